@@ -63,7 +63,7 @@ export const keptMutations: readonly Mutation[] = [
     broken: "!isOpening",
   }),
   mutation("no-renewal", "a follower renews its lease", "topic-talk.js", {
-    code: "leaseMs / 3;\n            this.#sayFollow(false);",
+    code: "leaseMs / 3;\n            this.#sayFollow();",
     broken: "leaseMs / 3;",
   }),
   mutation("no-bridge", "who is on several networks passes messages on", "topic-talk.js", {

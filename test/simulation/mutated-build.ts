@@ -20,18 +20,24 @@ export function mutatedBuild({ name, edits }: Mutation): URL {
   for (const part of ["src", "test/simulation"]) {
     cpSync(new URL(part, plainBuild), new URL(part, folder), { recursive: true });
   }
-  for (const edit of edits) apply(name, folder, edit);
+  for (const edit of edits) {
+    const path = new URL(edit.file, folder);
+    writeFileSync(path, edited(name, readFileSync(path, "utf8"), edit));
+  }
   return folder;
 }
 
-function apply(name: string, folder: URL, { file, code, broken }: Edit): void {
-  const path = new URL(file, folder);
-  const parts = readFileSync(path, "utf8").split(code);
+/**
+ * The text of a compiled file after one edit of the mutation `name`.
+ * @throws {Error} if the code to replace does not occur exactly once.
+ */
+export function edited(name: string, text: string, { file, code, broken }: Edit): string {
+  const parts = text.split(code);
   if (parts.length !== 2) {
     throw new Error(
       `mutation ${name}: ${file} has this ${parts.length - 1} times, ` +
         `but it has to be there once: ${code}`,
     );
   }
-  writeFileSync(path, parts.join(broken));
+  return parts.join(broken);
 }
