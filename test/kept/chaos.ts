@@ -7,6 +7,9 @@ import type { World } from "./world.ts";
  */
 const healingMs = 14_000;
 
+/** Less than the time between two beats. */
+const newsMs = 500;
+
 export function liveInChaos(world: World): void {
   const { random, networks } = world;
   world.isCalm = false;
@@ -26,7 +29,17 @@ export function liveInChaos(world: World): void {
     }
   }
   for (const program of world.programs) if (program.isStopped) world.goOn(program);
-  world.run(healingMs);
+  if (world.isOnlyTalk) keepTelling(world);
+  else world.run(healingMs);
+}
+
+/** Gaps have to close while news go on, such as the counts of a busy program. */
+function keepTelling(world: World): void {
+  const busy = world.programs.filter(() => world.random.chance(0.3));
+  for (let leftMs = healingMs; leftMs > 0; leftMs -= newsMs) {
+    for (const program of busy) world.send(program);
+    world.run(newsMs);
+  }
 }
 
 function act(world: World): void {

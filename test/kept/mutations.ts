@@ -83,6 +83,14 @@ export const keptMutations: readonly Mutation[] = [
     code: "this.#owner.isHeld(id)",
     broken: "false",
   }),
+  mutation("endless-news", "news beyond a gap do not delay the question for it", "following.js", {
+    code: "if (sender.run.upTo > knownUpTo)",
+    broken: "if (true)",
+  }),
+  mutation("late-ghost", "what was withdrawn is not taken from a late answer", "late-answers.js", {
+    code: "|| alive.has(sequence)",
+    broken: "|| true",
+  }),
 ];
 
 function mutation(

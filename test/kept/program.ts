@@ -66,6 +66,7 @@ export class Program {
   // As a sender.
 
   send(key: string, value: number): void {
+    const { latest } = this.#shelf;
     const sequence = this.#sequence++;
     const payload = this.#world.payloads.make(key, value);
     this.#shelf.keep(key, { sequence, payload, fields: nothing });
@@ -74,15 +75,19 @@ export class Program {
       this.#isKeeper = true;
       this.#talk.keepOn(topic, this.#shelf, this.#nowMs);
     }
+    if (this.#world.isOnlyTalk) this.#talk.tellNews(topic, latest, this.#nowMs);
     this.#settle();
+    if (this.#world.isOnlyTalk) return;
     this.#spread({ sender: this.id, sequence, key, value, reached: new Set() }, undefined);
   }
 
   withdraw(key: string): void {
     if (!this.#shelf.has(key)) return;
+    const { latest } = this.#shelf;
     const withdrawn = this.#shelf.withdraw(key, this.#sequence++);
     this.kept.delete(key);
-    if (withdrawn !== undefined) this.#talk.withdrew(topic, withdrawn, this.#nowMs);
+    if (this.#world.isOnlyTalk) this.#talk.tellNews(topic, latest, this.#nowMs);
+    else if (withdrawn !== undefined) this.#talk.withdrew(topic, withdrawn, this.#nowMs);
     this.#settle();
   }
 

@@ -20,6 +20,8 @@ export class World {
   readonly truth = new Truth();
   /** Whether messages are turned into bytes and back, which takes longer. */
   readonly isEncoded: boolean;
+  /** Whether changes are told to followers instead of sent as messages, as those of a network's picture are. */
+  readonly isOnlyTalk: boolean;
   readonly payloads: Payloads;
   readonly programsMax: number;
   programs: Program[] = [];
@@ -45,6 +47,7 @@ export class World {
     this.random = new Random(seed);
     const { random } = this;
     this.isEncoded = random.onceIn(10);
+    this.isOnlyTalk = seed % 5 === 4;
     this.payloads = new Payloads(random.pick([8, 8, 8, 5_000]));
     this.programsMax = random.pick([3, 5, 8, programsMax]);
     const count = random.pick([1, 1, 2, 3]);

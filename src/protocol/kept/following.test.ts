@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { Following, sendersMax } from "./following.ts";
+import { Shelf, ShelfSpace } from "./shelf.ts";
 import { View } from "./view.ts";
 
 const owner = {
@@ -58,7 +59,7 @@ test("what a sender told long ago is passed over after it was away and has lost 
   expect(took).toEqual([1, 2]);
 });
 
-test("what was told earlier fills no gap in what was told later, as it may have been withdrawn", () => {
+test("what was told earlier fills a gap in what was told later, unless it was withdrawn", () => {
   const took = [];
   const reader = { ...owner, took: (_, { sequence }) => took.push(sequence) };
   const following = new Following(new View(10, () => {}), reader, 0);
@@ -69,7 +70,7 @@ test("what was told earlier fills no gap in what was told later, as it may have 
   following.told({ ...later, values: [value(0)], after: -1, upTo: 0 }, 0);
   const earlier = { ...told, latest: 2, alive: undefined };
   following.told({ ...earlier, values: [value(1), value(2)], after: 0, upTo: 2 }, 10);
-  expect(took).toEqual([0]);
+  expect(took).toEqual([0, 2]);
   following.told({ ...later, values: [value(2)], after: 0, upTo: 3 }, 20);
   expect(took).toEqual([0, 2]);
 });
@@ -166,3 +167,80 @@ function wakeUntil(following, fromMs, isOver) {
   }
   throw new Error("it is never over");
 }
+
+/** A sender "x" that keeps three long values, one for each part of an answer, and a new follower of it. */
+function newcomerOf(peers = ["x"]) {
+  const shelf = new Shelf("t", new ShelfSpace({ keysMax: 10, bytesMax: 1e6 }));
+  const keep = (key, length) => {
+    const [payload, fields] = [new Uint8Array(length), new Uint8Array()];
+    shelf.keep(key, { sequence: shelf.latest + 1, payload, fields });
+  };
+  for (const key of "abc") keep(key, 30_000);
+  const [took, asked, results] = [[], [], []];
+  const reader = {
+    ...owner,
+    lines: [{ name: "me", peers: new Set(peers) }],
+    ask: (_, since) => asked.push(since),
+    took: (_, { sequence }) => took.push(sequence),
+    ready: (result) => results.push(result),
+  };
+  const following = new Following(new View(10, () => {}), reader, 0);
+  following.here({ from: "x", names: ["x"], others: [], isSure: true, latest: 2 }, 0);
+  const tell = (parts, nowMs = 0) => {
+    for (const part of parts) following.told({ from: "x", ...part }, nowMs);
+  };
+  /** Ten changes and one beat a second. */
+  const beBusy = (untilMs) => {
+    for (let nowMs = 100; nowMs <= untilMs; nowMs += 100) {
+      keep("count", 1);
+      tell(shelf.since(shelf.latest - 1), nowMs);
+      const beat = { from: "x", latest: shelf.latest, intervalMs: 1_000 };
+      if (nowMs % 1_000 === 0) following.beat(beat, nowMs);
+      following.wake(nowMs);
+    }
+  };
+  return { shelf, answer: [...shelf.since(-1)], tell, beBusy, took, asked, results };
+}
+
+test("of an answer that a withdrawal has overtaken, the other values are taken", () => {
+  const { shelf, answer, tell, took, results } = newcomerOf();
+  tell(answer.slice(0, 1));
+  shelf.withdraw("b", 3);
+  tell(shelf.since(2));
+  tell(answer.slice(1));
+  expect(took).toEqual([0, 2]);
+  expect(results).toEqual([{ isOver: true, isSure: true, missing: [] }]);
+});
+
+test("who has missed a part asks for it, though its sender never stops telling news", () => {
+  const { answer, tell, beBusy, asked } = newcomerOf();
+  tell([answer[0], answer[2]]);
+  beBusy(1_000);
+  expect(asked).toEqual([0]);
+});
+
+test("the news of a busy sender do not prolong the wait for one that is silent", () => {
+  const { answer, tell, beBusy, results } = newcomerOf(["x", "silent"]);
+  tell(answer);
+  beBusy(2_000);
+  expect(results).toEqual([{ isOver: true, isSure: false, missing: ["silent"] }]);
+});
+
+test("an earlier answer stays late when its sender was away and has lost a value here", () => {
+  const took = [];
+  const reader = { ...owner, took: (_, { sequence }) => took.push(sequence) };
+  const following = new Following(new View(10, () => {}), reader, 0);
+  const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
+  const told = { kind: "told", from: "x", to: ["me"], after: -1, isLast: true };
+  const beat = { kind: "beat", from: "x", number: 1, intervalMs: 1_000 };
+  following.beat({ ...beat, latest: 1 }, 0);
+  // Message 0 was withdrawn after the last beat.
+  following.told({ ...told, values: [value(1)], upTo: 2, latest: 2, alive: [1] }, 0);
+  following.put("b", 1, { sender: "x", sequence: 1 });
+  for (const nowMs of [4_900, 5_000]) following.wake(nowMs);
+  following.heardMessage({ sender: "y", sequence: 0 }, 5_000);
+  following.put("b", 0, { sender: "y", sequence: 0 });
+  following.beat({ ...beat, latest: 2 }, 6_000);
+  following.told({ ...told, values: [value(0), value(1)], upTo: 1, latest: 1 }, 6_000);
+  expect(took).toEqual([1]);
+});

@@ -1,4 +1,5 @@
 /** Following: what a plexus knows of the senders of a topic that it follows. */
+import { LateAnswers } from "./late-answers.ts";
 import type { Line } from "./line.ts";
 import type { Beat, Here, KeptValue, PlexusId, Told } from "./message.ts";
 import { RollCall, type RollCallResult } from "./roll-call.ts";
@@ -56,8 +57,7 @@ class Sender {
    * it still holds, it comes in a `Told`.
    */
   lateUpTo = -1;
-  /** A `Told` from before this change is late, too: it may have values that were withdrawn since. */
-  lateToldUpTo = -1;
+  readonly lateAnswers = new LateAnswers();
   /** The number up to which its values have to arrive; infinite until that is known. */
   toldUpTo: number = Number.POSITIVE_INFINITY;
   isStale = false;
@@ -80,7 +80,7 @@ class Sender {
   latestBefore = -1;
   /** Messages that were withdrawn before they arrived, each with the number of that change. */
   withdrawn: Map<number, number> | undefined;
-  /** When it was last asked, or last sent a `Told`. */
+  /** When it was last asked, or last sent what was missing. */
   askedAtMs: number = Number.NEGATIVE_INFINITY;
 
   /** True once all values that it kept have arrived. */
@@ -176,6 +176,7 @@ export class Following<T> {
     if (withdrawn !== undefined) this.#withdraw(from, sender, withdrawn, latest);
     if (sender.run.upTo >= latest) sender.withdrawn = undefined;
     this.view.settled(from, sender.run.upTo);
+    sender.lateAnswers.reached(sender.run.upTo);
     // All its messages were heard, from the first one on.
     if (!sender.isTold && latest >= 0 && sender.run.upTo >= latest) {
       sender.toldUpTo = latest;
@@ -186,25 +187,27 @@ export class Following<T> {
     sender.latestBefore = latest;
   }
 
-  told({ from, values, after, upTo, latest, isLast, alive }: Told, nowMs: number): void {
-    const sender = this.#senderOf(from);
-    // It may have waited in a bridge that stood still.
-    if (sender === undefined || latest < sender.lateToldUpTo) return;
+  told(message: Told, nowMs: number): void {
+    const sender = this.#senderOf(message.from);
+    // News may have overtaken it, or it has waited in a bridge that stood still.
+    const admitted = sender?.lateAnswers.admit(message);
+    if (sender === undefined || admitted === undefined) return;
+    const { from, values, after, upTo, latest, isLast, alive } = admitted;
     if (!sender.isGone) this.#heard(from, sender, nowMs);
+    const wasTold = sender.isTold;
+    const knownUpTo = sender.run.upTo;
     // Values that earlier messages cover may have been withdrawn since.
-    const news = values.filter(({ sequence }) => sequence > sender.run.upTo);
+    const news = values.filter(({ sequence }) => sequence > knownUpTo);
     for (const value of news) this.#owner.took(from, value);
     sender.run.reach(after, upTo);
+    sender.lateAnswers.reached(sender.run.upTo);
     sender.lateUpTo = Math.max(sender.lateUpTo, latest);
     if (isLast) sender.toldUpTo = Math.min(sender.toldUpTo, upTo);
-    // There may be more to come.
-    sender.askedAtMs = nowMs;
-    if (alive !== undefined) {
-      this.view.prune(from, alive, latest);
-      sender.lateToldUpTo = latest;
-    }
+    // There may be more to come. But news beyond a gap may never end, and must not delay the question.
+    if (sender.run.upTo > knownUpTo) sender.askedAtMs = nowMs;
+    if (alive !== undefined) this.view.prune(from, alive, latest);
     if (sender.isTold && !sender.isGone) this.#confirm(from, sender);
-    this.#rollCall?.told(from, sender.run.upTo, nowMs);
+    this.#rollCall?.told(from, { upTo: sender.run.upTo, wasTold }, nowMs);
     this.#look(nowMs);
   }
 
@@ -309,7 +312,7 @@ export class Following<T> {
     if (!this.view.wasRobbed(id)) return;
     sender.toldUpTo = Number.POSITIVE_INFINITY;
     sender.lateUpTo = Math.max(sender.lateUpTo, sender.run.upTo);
-    sender.lateToldUpTo = Math.max(sender.lateToldUpTo, sender.latestBefore);
+    sender.lateAnswers.refuse(sender.latestBefore);
     sender.run = new SequenceRun();
   }
 
@@ -323,6 +326,7 @@ export class Following<T> {
   #silence(id: PlexusId, sender: Sender): void {
     sender.isStale = true;
     sender.isBack = false;
+    sender.lateAnswers.refuse();
     this.view.setStale(id, true);
   }
 

@@ -31,9 +31,9 @@ test("it waits for a sender that has not told everything", () => {
   const lines = [lineOf(["x"])];
   // What it had told an earlier follower of this plexus was less.
   call.here(here("x", { latest: 9 }), 5, 1);
-  call.told("x", 8, 1);
+  call.told("x", { upTo: 8, wasTold: true }, 1);
   expect(call.result(() => lines, 1).isOver).toBe(false);
-  call.told("x", 9, 2);
+  call.told("x", { upTo: 9, wasTold: true }, 2);
   expect(call.result(() => lines, 2).isOver).toBe(true);
 });
 

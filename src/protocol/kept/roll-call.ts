@@ -12,6 +12,14 @@ export const askAgainMs = 500;
 /** Without any news for this long, a follower does not wait for the rest. */
 const patienceMs = 2_000;
 
+/** What is known of a sender whose values have just arrived. */
+interface ToldSoFar {
+  /** How far its messages are known now. */
+  readonly upTo: number;
+  /** True if all its values had arrived before these. */
+  readonly wasTold: boolean;
+}
+
 export class RollCall {
   #lastNewsMs: number;
   #isSure = true;
@@ -43,9 +51,12 @@ export class RollCall {
     if (latest > upTo) this.#telling.set(from, latest);
   }
 
-  /** Values of a sender have arrived. */
-  told(from: PlexusId, upTo: number, nowMs: number): void {
-    this.#lastNewsMs = nowMs;
+  /**
+   * Values of a sender have arrived. If it had told everything before, they are changes, which may
+   * never end, and nobody is waited for longer.
+   */
+  told(from: PlexusId, { upTo, wasTold }: ToldSoFar, nowMs: number): void {
+    if (!wasTold || this.#telling.has(from)) this.#lastNewsMs = nowMs;
     this.reached(from, upTo);
   }
 
