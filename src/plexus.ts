@@ -17,6 +17,7 @@ import {
 } from "./ganglion/ganglion.ts";
 import type { Impulse } from "./impulse.ts";
 import type { DropReason, Incident } from "./incident.ts";
+import { systemClock } from "./io/clock.ts";
 import { type Neuron, topicOf } from "./neuron.ts";
 import { Admission } from "./plexus/admission.ts";
 import { type PlexusBaseOptions, plexusBaseOptionTable } from "./plexus/base.ts";
@@ -422,10 +423,14 @@ export class Plexus extends PlexusQuestions {
     await allOver(this.#joints.all.map(({ ganglion }) => ganglion.flush({ signal })));
   }
 
-  protected override async shut(_endsMs: number, options: CloseOptions): Promise<void> {
+  protected override async shut(endsMs: number, options: CloseOptions): Promise<void> {
     this.closeQuestions();
-    this.forgetKept();
-    const { lingerMs = this.#lingerMsOfAll } = options;
+    let { lingerMs = this.#lingerMsOfAll } = options;
+    const goodbye = this.forgetKept(endsMs);
+    if (goodbye !== undefined) {
+      await goodbye;
+      lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
+    }
     await allOver(this.#joints.all.map(({ ganglion }) => ganglion.close({ lingerMs })));
   }
 

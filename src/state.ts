@@ -110,7 +110,7 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
   /**
    * The newest value of a key, from a living sender if there is one.
    * @param key Not for a neuron with `keep: true`, which has one value.
-   * @throws {UsageError} if the key is missing.
+   * @throws {UsageError} if the key is missing, or given for a neuron without keys.
    */
   get(key?: string): T | undefined {
     return this.#source.current(checkedKey("get", this.#neuron, key))?.value;
@@ -135,7 +135,10 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
     }
   }
 
-  /** Calls `listener` whenever a value appears, disappears, or becomes stale or certain again. */
+  /**
+   * Calls `listener` whenever a value appears, disappears, or becomes stale or certain again. If a key
+   * has several senders, that may change only what `all` returns.
+   */
   on(event: "change", listener: (change: StateChange<T>) => unknown): Subscription {
     // The type allows no other event, but a program may not have been checked.
     if ((event as string) !== "change") {

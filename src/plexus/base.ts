@@ -13,6 +13,7 @@ import type { Talk } from "../ganglion/talk.ts";
 import { Origin } from "../identity.ts";
 import type { Impulse } from "../impulse.ts";
 import { failureIncident } from "../incident.ts";
+import { systemClock } from "../io/clock.ts";
 import { checkNeuron, type Neuron, topicOf } from "../neuron.ts";
 import type { KeptLimits } from "../protocol/kept/shelf.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
@@ -20,10 +21,12 @@ import type { Reactant, ReactOptions } from "../reactant.ts";
 import { Receptor } from "../receptor.ts";
 import { checkedKey, State } from "../state.ts";
 import type { Subscription } from "../subscription.ts";
+import type { Wait } from "../waiting/wait.ts";
 import type { Crossing } from "./crossing.ts";
 import type { Joint } from "./joint.ts";
 import { ComingSource } from "./kept/coming-source.ts";
 import { Keeper } from "./kept/keeper.ts";
+import type * as keptCode from "./kept/kept-values.ts";
 import type { EarlyMessage, KeptOwner, KeptValues } from "./kept/kept-values.ts";
 import { NewestOnly } from "./kept/newest-only.ts";
 import { completeKeptOptions, type KeptOptions, keptOptionTable } from "./kept/options.ts";
@@ -221,23 +224,36 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     if (isFirst && this.#loading === undefined) this.#listen();
   }
 
+  get #talks(): Talk[] {
+    const talks = this.allJoints.flatMap(({ talk }) => talk ?? []);
+    return this.#above ? [...talks, this.#above] : talks;
+  }
+
   /**
    * Loads the code that receives questions, if it must first join a group or subscribe. Otherwise the
    * first question loads it.
    */
   #listen(): void {
-    const talking = [
-      ...this.allJoints.flatMap(({ talk }) => talk ?? []),
-      ...(this.#above ? [this.#above] : []),
-    ];
+    const talking = this.#talks;
     // As a bridge, or as a sender.
     const isAsked = talking.length > 1 || (this.#keeper?.shelves.size ?? 0) > 0;
     if (isAsked && talking.some(({ isShared }) => isShared)) void this.#withKept(() => {});
   }
 
-  /** Tells the others that the values kept here are no longer valid. */
-  protected forgetKept(): void {
-    this.#keptValues?.close();
+  /**
+   * Tells the others that the values kept here are no longer valid.
+   * @returns A promise if this plexus has only just begun to keep some, and cannot speak of them yet.
+   */
+  protected forgetKept(endsMs: number): Wait {
+    const hasSent = (this.#keeper?.shelves.size ?? 0) > 0 && this.#talks.length > 0;
+    if (!hasSent || this.#keptValues?.canSayGoodbye === true || systemClock.nowMs() >= endsMs) {
+      this.#keptValues?.close();
+      return undefined;
+    }
+    return import("./kept/kept-values.ts").then(
+      (code) => code.closeSoon(this.#keptValues ?? this.#startKept(code), endsMs),
+      (cause: unknown) => this.#keptFailed(cause),
+    );
   }
 
   /** Does something once the code is loaded, unless the plexus is closed meanwhile. */
@@ -245,31 +261,38 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     try {
       action(await this.loadKept());
     } catch (cause) {
-      if (cause instanceof ClosedError) return;
-      // A bundle may lack this module. Then a request from outside must not end the program.
-      const incident = failureIncident("reactant-failed", "kept values do not work here", cause);
-      this.report({ ganglion: this.name, ...incident });
+      if (!(cause instanceof ClosedError)) this.#keptFailed(cause);
     }
+  }
+
+  /** A bundle may lack the module. Then a request from outside must not end the program. */
+  #keptFailed(cause: unknown): void {
+    const incident = failureIncident("reactant-failed", "kept values do not work here", cause);
+    this.report({ ganglion: this.name, ...incident });
   }
 
   /** @internal @throws {ClosedError} (rejects) if the plexus is closed meanwhile. */
   protected loadKept(): Promise<KeptValues> {
-    this.#loading ??= import("./kept/kept-values.ts").then(({ KeptValues: Loaded, sitterOf }) => {
+    this.#loading ??= import("./kept/kept-values.ts").then((code) => {
       this.checkOpen();
-      const owner: KeptOwner = {
-        origin: this.impulseOrigin,
-        name: this.name,
-        capable: (topic) => this.capable(topic),
-        report: (incident) => this.report(incident),
-        addReceptor: (neuron, receptor) => this.addReceptor(neuron, receptor, undefined),
-        ledgerOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
-        sitter: this.#visibility === "hidden" ? undefined : sitterOf(this.#sitterParts),
-      };
-      this.#keptValues = new Loaded(owner, this.#obtainKeeper());
-      this.#keptValues.setJoints(this.allJoints, this.#above);
-      return this.#keptValues;
+      return this.#startKept(code);
     });
     return this.#loading;
+  }
+
+  #startKept({ KeptValues: Loaded, sitterOf }: typeof keptCode): KeptValues {
+    const owner: KeptOwner = {
+      origin: this.impulseOrigin,
+      name: this.name,
+      capable: (topic) => this.capable(topic),
+      report: (incident) => this.report(incident),
+      addReceptor: (neuron, receptor) => this.addReceptor(neuron, receptor, undefined),
+      ledgerOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
+      sitter: this.#visibility === "hidden" ? undefined : sitterOf(this.#sitterParts),
+    };
+    this.#keptValues = new Loaded(owner, this.#obtainKeeper());
+    this.#keptValues.setJoints(this.allJoints, this.#above);
+    return this.#keptValues;
   }
 
   get #sitterParts(): SitterParts {

@@ -27,6 +27,18 @@ export function liveCalmly(world: World): void {
   checkAll(world);
 }
 
+/** A program sends and closes at once, before it can know who follows. */
+export function passBy(world: World): void {
+  const program = world.start();
+  world.run(returnMs);
+  if (program.ports.length > 1) return;
+  for (let left = 10; left > 0; left--) world.send(program);
+  world.withdraw(program);
+  world.end(program, false);
+  world.run(passageMs);
+  checkGhosts(world);
+}
+
 function checkAll(world: World): void {
   for (const follower of followersOf(world)) {
     if (!follower.isReady) throw new Error(`${follower.id} is not ready`);

@@ -29,9 +29,13 @@ export const keptMutations: readonly Mutation[] = [
     code: "beatsMissedMax * sender.intervalMs",
     broken: "100 * sender.intervalMs",
   }),
-  mutation("no-goodbye", "a sender that closes says so", "topic-talk.js", {
-    code: "this.#beats.send(this.#parties.followerWays(nowMs), undefined, 0);",
+  mutation("no-goodbye", "a sender that closes says so", "beats.js", {
+    code: "this.#say(ways, { ...this.#message(), intervalMs: 0, isForAll });",
     broken: "{ }",
+  }),
+  mutation("quiet-exit", "a new sender that closes says so to all", "beats.js", {
+    code: "nowMs < this.#newUntilMs",
+    broken: "false",
   }),
   mutation("silent-withdrawal", "a withdrawal is told at once", "topic-talk.js", {
     code: "this.#beats.send(this.#parties.followerWays(nowMs), sequence);",
@@ -63,8 +67,8 @@ export const keptMutations: readonly Mutation[] = [
     broken: "!isOpening",
   }),
   mutation("no-renewal", "a follower renews its lease", "topic-talk.js", {
-    code: "leaseMs / 3;\n            this.#sayFollow();",
-    broken: "leaseMs / 3;",
+    code: "renewalMs;\n            this.#sayFollow();",
+    broken: "renewalMs;",
   }),
   mutation("no-bridge", "who is on several networks passes messages on", "topic-talk.js", {
     code: "this.#lines.filter((line) => line !== from.line)",

@@ -73,7 +73,7 @@ export class Program {
     this.kept.set(key, value);
     if (!this.#isKeeper) {
       this.#isKeeper = true;
-      this.#talk.keepOn(topic, this.#shelf, this.#nowMs);
+      this.#talk.keepOn(topic, this.#shelf, this.#nowMs, !this.#world.isOnlyTalk);
     }
     if (this.#world.isOnlyTalk) this.#talk.tellNews(topic, latest, this.#nowMs);
     this.#settle();

@@ -1,6 +1,6 @@
 /** RunSchedule: makes the world of one seed, and lives through it. */
 import type { Failure, Tally } from "../simulation/tally.ts";
-import { liveCalmly } from "./calm.ts";
+import { liveCalmly, passBy } from "./calm.ts";
 import { liveInChaos } from "./chaos.ts";
 import { World } from "./world.ts";
 
@@ -20,6 +20,7 @@ export function runSchedule(
       liveInChaos(world);
       liveCalmly(world);
     }
+    passBy(world);
     return undefined;
   } catch (error) {
     if (!(error instanceof Error)) throw error;

@@ -38,6 +38,7 @@ import { PlexusLine } from "./plexus-line.ts";
 import { type LineWay, say, tell } from "./say.ts";
 
 export { sitterOf } from "../network/sitter.ts";
+export { closeSoon } from "./goodbye.ts";
 
 /** What kept values need of their plexus. */
 export interface KeptOwner {
@@ -92,9 +93,10 @@ export class KeptValues implements KeeperWatcher {
   // For the keeper.
 
   keepsFrom(topic: string, shelf: Shelf): void {
-    if (isOnlyTalk(topic)) this.#spoken.add(topic);
+    const hasMessages = !isOnlyTalk(topic);
+    if (!hasMessages) this.#spoken.add(topic);
     this.#attend(topic);
-    this.#about(topic).act((talk, nowMs) => talk.keepOn(topic, shelf, nowMs));
+    this.#about(topic).act((talk, nowMs) => talk.keepOn(topic, shelf, nowMs, hasMessages));
   }
 
   withdrew(topic: string, sequence: number): void {
@@ -385,6 +387,11 @@ export class KeptValues implements KeeperWatcher {
       latest: -1,
       answers: [message.number],
     });
+  }
+
+  /** False while `close` would not reach all who may have got kept messages. */
+  get canSayGoodbye(): boolean {
+    return this.#values.talk.canSayGoodbye(this.#clock.nowMs());
   }
 
   /** Tells the others that the values kept here are no longer valid. */

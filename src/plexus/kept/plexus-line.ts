@@ -23,6 +23,10 @@ export class PlexusLine implements Line {
     return this.talk.peers;
   }
 
+  get neighbours(): ReadonlySet<string> | undefined {
+    return this.talk.neighbours;
+  }
+
   get isOpening(): boolean {
     return this.talk.isOpening;
   }

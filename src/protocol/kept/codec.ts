@@ -22,7 +22,7 @@ import type { KeptMessage, KeptValue, PlexusId, Told } from "./message.ts";
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6 } as const;
 
 const followFlags = { isNew: 1 } as const;
-const beatFlags = { withdrawn: 1, seeks: 2 } as const;
+const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4 } as const;
 const hereFlags = { isSure: 1 } as const;
 const toldFlags = { isLast: 1, alive: 2 } as const;
 
@@ -48,7 +48,8 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
     case "beat":
       writer.byte(
         (message.withdrawn === undefined ? 0 : beatFlags.withdrawn) |
-          (message.seeks ? beatFlags.seeks : 0),
+          (message.seeks ? beatFlags.seeks : 0) |
+          (message.isForAll ? beatFlags.isForAll : 0),
       );
       writer.varint(message.latest + 1);
       writer.varint(message.intervalMs);
@@ -98,7 +99,8 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const intervalMs = reader.varint();
       const withdrawn = (flags & beatFlags.withdrawn) === 0 ? undefined : reader.varint();
       const seeks = (flags & beatFlags.seeks) !== 0;
-      return { kind: "beat", ...head, number, latest, intervalMs, withdrawn, seeks };
+      const isForAll = (flags & beatFlags.isForAll) !== 0;
+      return { kind: "beat", ...head, number, latest, intervalMs, withdrawn, seeks, isForAll };
     }
     case kinds.here: {
       const to = readIds(reader);

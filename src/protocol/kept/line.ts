@@ -5,6 +5,8 @@ export interface Line {
   readonly name: string;
   /** The plexuses whose messages can arrive through it; undefined if it cannot know them. */
   readonly peers: ReadonlySet<string> | undefined;
+  /** Those at all its connections, also where messages only leave; undefined if `peers` has them all. */
+  readonly neighbours?: ReadonlySet<string> | undefined;
   /** True while it is being opened, so that `peers` may still lack some. */
   readonly isOpening: boolean;
   /** True if a message to all costs no more than one to a single peer. */

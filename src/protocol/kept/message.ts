@@ -45,6 +45,8 @@ export interface Beat extends Spread {
    * them, answer with `follow`.
    */
   readonly seeks: boolean;
+  /** True for the last words of a new sender: they are passed on to all, not only to known followers. */
+  readonly isForAll: boolean;
 }
 
 /**

@@ -5,6 +5,8 @@ import { Party } from "./party.ts";
 
 /** A follower renews this lease three times before it expires. */
 export const leaseMs = 30_000;
+/** Within this time each follower is heard. */
+export const renewalMs: number = leaseMs / 3;
 /** How many are remembered. Beyond that, new ones are ignored. */
 const partiesMax = 16_384;
 

@@ -46,6 +46,17 @@ export class ShelfSpace {
  */
 const toldBytesMax = 32 * 1024;
 
+/** How many withdrawals are remembered for followers that are not known yet. */
+const withdrawalsMax = 1_000;
+
+/** A message is no longer kept. */
+export interface Withdrawal {
+  /** The number of the message. */
+  readonly withdrawn: number;
+  /** The number of this change. */
+  readonly change: number;
+}
+
 export class Shelf {
   readonly #topic: string;
   readonly #space: ShelfSpace;
@@ -53,7 +64,7 @@ export class Shelf {
   readonly #values = new Map<string, KeptValue>();
   #byteCount = 0;
   #latest = -1;
-  #lastWithdrawal = -1;
+  readonly #withdrawals: Withdrawal[] = [];
 
   constructor(topic: string, space: ShelfSpace) {
     this.#topic = topic;
@@ -72,6 +83,11 @@ export class Shelf {
 
   get values(): Iterable<KeptValue> {
     return this.#values.values();
+  }
+
+  /** The last ones, oldest first. */
+  get withdrawals(): readonly Withdrawal[] {
+    return this.#withdrawals;
   }
 
   has(key: string): boolean {
@@ -104,7 +120,8 @@ export class Shelf {
     this.#space.take(-1, -byteCountOf(key, value), this.#topic);
     this.#byteCount -= byteCountOf(key, value);
     this.#latest = sequence;
-    this.#lastWithdrawal = sequence;
+    const withdrawal = { withdrawn: value.sequence, change: sequence };
+    if (this.#withdrawals.push(withdrawal) > withdrawalsMax) this.#withdrawals.shift();
     return value.sequence;
   }
 
@@ -125,7 +142,7 @@ export class Shelf {
     const latest = this.#latest;
     const atStart = [...this.#values];
     const sequences = atStart.map(([, { sequence: each }]) => each);
-    const lastWithdrawal = this.#lastWithdrawal;
+    const lastWithdrawal = this.#withdrawals.at(-1)?.change ?? -1;
     // In each part that covers a withdrawal, because others may get lost.
     const aliveFor = (after: number): readonly number[] | undefined =>
       lastWithdrawal > after ? sequences : undefined;

@@ -150,9 +150,12 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
     return following.heardMessage(id, nowMs);
   }
 
-  /** This plexus keeps values of a topic from now on. */
-  keepOn(topic: string, shelf: Shelf, nowMs: number): void {
-    this.#act(topic, nowMs, (talk) => talk.keepOn(shelf, nowMs));
+  /**
+   * This plexus keeps values of a topic from now on.
+   * @param hasMessages False if changes go by `tellNews`.
+   */
+  keepOn(topic: string, shelf: Shelf, nowMs: number, hasMessages = true): void {
+    this.#act(topic, nowMs, (talk) => talk.keepOn(shelf, hasMessages, nowMs));
   }
 
   /** A message was withdrawn from the shelf. */
@@ -223,6 +226,11 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
     }
     for (const topic of this.#topics.values()) topic.peersChanged(nowMs);
     this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs);
+  }
+
+  /** False while `close` would not reach all who may have got messages, because a line is opening. */
+  canSayGoodbye(nowMs: number): boolean {
+    return [...this.#topics.values()].every((topic) => topic.canSayGoodbye(nowMs));
   }
 
   /** Says goodbye: what is kept here is stale from now on. */

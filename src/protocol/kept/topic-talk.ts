@@ -18,7 +18,7 @@ import {
   type PlexusId,
   type Told,
 } from "./message.ts";
-import { leaseMs, Parties } from "./parties.ts";
+import { leaseMs, Parties, renewalMs } from "./parties.ts";
 import type { Party } from "./party.ts";
 import { Replies } from "./replies.ts";
 import { askAgainMs, type RollCallResult } from "./roll-call.ts";
@@ -77,8 +77,8 @@ export class TopicTalk<T> {
   // The sender.
 
   /** This plexus keeps values of the topic from now on. */
-  keepOn(shelf: Shelf, nowMs: number): void {
-    this.#beats.shelf = shelf;
+  keepOn(shelf: Shelf, hasMessages: boolean, nowMs: number): void {
+    this.#beats.begin(shelf, hasMessages, nowMs);
     // Existing followers may not be known here.
     for (const line of this.#lines) if (line.isShared) this.#beats.seek(line);
     this.#beats.plan(nowMs);
@@ -125,12 +125,12 @@ export class TopicTalk<T> {
   /** Announces that this sender closes. */
   goodbye(nowMs: number): void {
     if (this.#following !== undefined) this.unfollow();
-    if (this.#beats.shelf === undefined) return;
-    if (this.#parties.hasFollowers(nowMs)) {
-      this.#beats.send(this.#parties.followerWays(nowMs), undefined, 0);
-    }
-    this.#beats.shelf.clear();
-    this.#beats.shelf = undefined;
+    this.#beats.end(nowMs);
+  }
+
+  /** False while a goodbye would not reach all who may have got its messages. */
+  canSayGoodbye(nowMs: number): boolean {
+    return !this.#beats.isNew(nowMs) || !this.#lines.some(({ isOpening }) => isOpening);
   }
 
   // The follower.
@@ -156,7 +156,7 @@ export class TopicTalk<T> {
     for (const value of this.#beats.shelf?.values ?? []) owner.took(topic, owner.id, value);
     this.#sayFollow();
     this.#firstFollowNumber = this.#followNumber;
-    this.#followAtMs = nowMs + leaseMs / 3;
+    this.#followAtMs = nowMs + renewalMs;
     this.#askAgainAtMs = nowMs + askAgainMs;
   }
 
@@ -266,7 +266,7 @@ export class TopicTalk<T> {
   wake(nowMs: number): number {
     const beatAtMs = this.#beats.wake(nowMs);
     if (nowMs >= this.#followAtMs) {
-      this.#followAtMs = nowMs + leaseMs / 3;
+      this.#followAtMs = nowMs + renewalMs;
       this.#sayFollow();
     }
     if (nowMs >= this.#askAgainAtMs) {
@@ -308,7 +308,8 @@ export class TopicTalk<T> {
     const hops = message.hops + 1;
     // Most plexuses have one line only, and this is called for every beat.
     const isBridge = this.#owner.lines.some((line) => line !== way.line);
-    const ways = isBridge && hops <= keptHopsMax ? this.#parties.followerWays(nowMs, way.line) : [];
+    const ways =
+      isBridge && hops <= keptHopsMax ? this.#beats.waysFor(message, nowMs, way.line) : [];
     if (ways.length > 0) {
       const passedOn = { ...message, hops };
       for (const each of ways) this.#owner.say(each, passedOn);

@@ -74,6 +74,23 @@ export const keptCases: readonly GanglionCase[] = [
     },
   },
   {
+    name: "what a sender withdraws is gone, even if it has only just begun and closes at once",
+    needs: ["carriesTalk", "external"],
+    async run(world) {
+      const doors = plexusOf(await world.peer()).state(Door);
+      await doors.ready;
+      const script = plexusOf(await world.peer());
+      await script.ready(Door);
+      await world.settle();
+      for (const text of ["back:open", "front:open"]) await script.transmit(Door, text);
+      script.withdraw(Door, "back");
+      await script.close();
+      await changed(doors, () => doors.entry("front")?.isStale === true);
+      assert.deepEqual(valuesOf(doors), ["front:open"]);
+      doors.close();
+    },
+  },
+  {
     name: "where nobody can be asked for kept values, `ready` says so, and new ones arrive",
     lacks: "carriesTalk",
     async run(world) {
