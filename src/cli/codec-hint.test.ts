@@ -39,3 +39,7 @@ test.each([
 ])("%s needs no hint", (topic) => {
   expect(codecHint(topic)).toBeUndefined();
 });
+
+test("where only whole topics will do, no pattern is proposed", () => {
+  expect(codecHint("dev.home.Door", true)).toContain("did you mean 'dev.home.Door.json'?");
+});

@@ -1,11 +1,15 @@
 /** Finds topics to listen to that probably match nothing: those of MQTT, and those that end in no codec. */
 import { codecNameOf, isKnownCodec, ownTopicOf } from "./payload.ts";
 
-/** Undefined if the topic looks right. Only a hint, because a custom codec may have any name. */
-export function codecHint(topic: string): string | undefined {
+/**
+ * Undefined if the topic looks right. Only a hint, because a custom codec may have any name.
+ * @param isWhole True where no pattern may be proposed.
+ */
+export function codecHint(topic: string, isWhole = false): string | undefined {
   if (isKnownCodec(codecNameOf(topic))) return undefined;
   const own = ownTopicOf(topic);
-  const proposal = widerThan(own) ?? own;
+  const wider = widerThan(own) ?? own;
+  const proposal = isWhole ? wider.replace(/>$/, "json") : wider;
   if (own !== topic) {
     return `${topic} is written as in MQTT; here dots separate, and the wildcards are * and >; did you mean '${proposal}'?`;
   }

@@ -57,7 +57,7 @@ export async function echo(
     for (const topic of topics) {
       if (!options.kept) tap.add(topic);
     }
-    if (!options.quiet) tellTopicHints(topics, shell);
+    if (!options.quiet) tellTopicHints(topics, shell, options.kept);
     const places = placesOf(await joinToHear(plexus, via), via);
     for (const neuron of keptNeurons) {
       void tap.addKept(neuron).then((missingCount) => {

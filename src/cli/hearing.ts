@@ -51,9 +51,9 @@ export async function leave(plexus: Plexus): Promise<void> {
 }
 
 /** Says which topics probably match nothing. */
-export function tellTopicHints(topics: readonly string[], shell: Shell): void {
+export function tellTopicHints(topics: readonly string[], shell: Shell, areWhole = false): void {
   for (const topic of topics) {
-    const hint = codecHint(topic);
+    const hint = codecHint(topic, areWhole);
     if (hint !== undefined) tell(shell, hint);
   }
 }

@@ -44,9 +44,27 @@ test("a full plexus refuses a new key, and keeps what it has", () => {
   const shelf = shelfOf({ keysMax: 1 });
   shelf.keep("a", valueOf(0));
   expect(() => shelf.keep("b", valueOf(1))).toThrow(UsageError);
+  expect(() => shelf.keep("b", valueOf(1))).toThrow(
+    /has a new key, .* 1 values; .* kept\.keysMax$/,
+  );
   shelf.keep("a", valueOf(2));
   expect(sequencesOf([...shelf.since(-1)])).toEqual([[2]]);
   shelf.withdraw("a", 3);
   shelf.keep("b", valueOf(4));
   expect(shelf.has("b")).toBe(true);
+});
+
+test("a plexus that has no room for the bytes of a value says so", () => {
+  const shelf = shelfOf({ bytesMax: 1 });
+  expect(() => shelf.keep("a", valueOf(0))).toThrow(/needs \d+ bytes more, .* kept\.bytesMax$/);
+});
+
+test("it remembers the last 1,000 withdrawals", () => {
+  const shelf = shelfOf({});
+  for (let sequence = 0; sequence < 2_002; sequence += 2) {
+    shelf.keep("a", valueOf(sequence));
+    shelf.withdraw("a", sequence + 1);
+  }
+  expect(shelf.withdrawals).toHaveLength(1_000);
+  expect(shelf.withdrawals[0]).toEqual({ withdrawn: 2, change: 3 });
 });

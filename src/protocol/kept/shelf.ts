@@ -24,12 +24,14 @@ export class ShelfSpace {
    */
   take(keyCount: number, byteCount: number, topic: string): void {
     const { keysMax, bytesMax } = this.#limits;
-    const isFull = this.#keyCount + keyCount > keysMax || this.#byteCount + byteCount > bytesMax;
+    const lacksKeys = this.#keyCount + keyCount > keysMax;
+    const isFull = lacksKeys || this.#byteCount + byteCount > bytesMax;
     if (isFull && (keyCount > 0 || byteCount > 0)) {
+      const why = lacksKeys
+        ? `has a new key, but this plexus keeps at most ${keysMax} values`
+        : `needs ${byteCount} bytes more, but this plexus keeps ${this.#byteCount} of at most ${bytesMax}`;
       throw new UsageError(
-        `a value of ${topic} needs ${byteCount} bytes more: this plexus keeps ${this.#keyCount} values of ` +
-          `${this.#byteCount} bytes, and at most ${keysMax} of ${bytesMax}; withdraw some, or raise ` +
-          "kept.keysMax or kept.bytesMax",
+        `a value of ${topic} ${why}; withdraw some, or raise kept.${lacksKeys ? "keysMax" : "bytesMax"}`,
         {
           details: { topic, keyCount: this.#keyCount, byteCount: this.#byteCount, ...this.#limits },
         },
