@@ -241,19 +241,41 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   }
 
   /**
-   * Tells the others that the values kept here are no longer valid.
-   * @returns A promise if this plexus has only just begun to keep some, and cannot speak of them yet.
+   * Tells the others that the values kept here, and in the plexuses inside, are no longer valid.
+   * @returns A promise if that cannot be said at once.
    */
   protected forgetKept(endsMs: number): Wait {
-    const hasSent = (this.#keeper?.shelves.size ?? 0) > 0 && this.#talks.length > 0;
-    if (!hasSent || this.#keptValues?.canSayGoodbye === true || systemClock.nowMs() >= endsMs) {
-      this.#keptValues?.close();
+    const kept = this.#keptValues;
+    const plexuses = this.#withInner();
+    const hasSent = plexuses.some((each) => (each.#keeper?.shelves.size ?? 0) > 0);
+    const canSpeak = plexuses.length === 1 && kept && !(kept.isNewSender && kept.isOpening);
+    if (
+      !hasSent ||
+      canSpeak === true ||
+      this.#talks.length === 0 ||
+      systemClock.nowMs() >= endsMs
+    ) {
+      kept?.close();
       return undefined;
     }
     return import("./kept/kept-values.ts").then(
-      (code) => code.closeSoon(this.#keptValues ?? this.#startKept(code), endsMs),
+      async (code) => {
+        await code.sayGoodbye(
+          plexuses.map((each) => each.#startKept(code)),
+          endsMs,
+        );
+        this.#keptValues?.close();
+      },
       (cause: unknown) => this.#keptFailed(cause),
     );
+  }
+
+  /** This plexus, and all that close with it. */
+  #withInner(): PlexusBase[] {
+    const inner = this.allJoints.flatMap(({ ganglion }) =>
+      ganglion instanceof PlexusBase && !ganglion.isClosing ? ganglion.#withInner() : [],
+    );
+    return [this, ...inner];
   }
 
   /** Does something once the code is loaded, unless the plexus is closed meanwhile. */
@@ -281,6 +303,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   }
 
   #startKept({ KeptValues: Loaded, sitterOf }: typeof keptCode): KeptValues {
+    if (this.#keptValues !== undefined) return this.#keptValues;
     const owner: KeptOwner = {
       origin: this.impulseOrigin,
       name: this.name,

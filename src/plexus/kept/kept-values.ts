@@ -32,13 +32,14 @@ import { inEffectMsMax, within } from "../within.ts";
 import { Conversation } from "./conversation.ts";
 import { Feed, type Waiting } from "./feed.ts";
 import { Followed, followedValuesMax, type Taker } from "./followed.ts";
+import type { Leaving } from "./goodbye.ts";
 import type { Keeper, KeeperWatcher } from "./keeper.ts";
 import { muteTalk } from "./mute-talk.ts";
 import { PlexusLine } from "./plexus-line.ts";
 import { type LineWay, say, tell } from "./say.ts";
 
 export { sitterOf } from "../network/sitter.ts";
-export { closeSoon } from "./goodbye.ts";
+export { sayGoodbye } from "./goodbye.ts";
 
 /** What kept values need of their plexus. */
 export interface KeptOwner {
@@ -60,7 +61,7 @@ export interface EarlyMessage {
   readonly impulse: Impulse;
 }
 
-export class KeptValues implements KeeperWatcher {
+export class KeptValues implements KeeperWatcher, Leaving {
   readonly #owner: KeptOwner;
   readonly #keeper: Keeper;
   readonly #clock = new WakingClock(systemClock);
@@ -389,9 +390,16 @@ export class KeptValues implements KeeperWatcher {
     });
   }
 
-  /** False while `close` would not reach all who may have got kept messages. */
-  get canSayGoodbye(): boolean {
-    return this.#values.talk.canSayGoodbye(this.#clock.nowMs());
+  get isNewSender(): boolean {
+    return this.#values.talk.isNewSender(this.#clock.nowMs());
+  }
+
+  get isOpening(): boolean {
+    return this.#lines.some(({ isOpening }) => isOpening);
+  }
+
+  goodbye(): void {
+    this.#values.act((talk, nowMs) => talk.goodbye(nowMs));
   }
 
   /** Tells the others that the values kept here are no longer valid. */

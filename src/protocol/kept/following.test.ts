@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Following, sendersMax } from "./following.ts";
-import { Shelf, ShelfSpace } from "./shelf.ts";
+import { Shelf, ShelfSpace, withdrawalsMax } from "./shelf.ts";
 import { View } from "./view.ts";
 
 const owner = {
@@ -243,4 +243,19 @@ test("an earlier answer stays late when its sender was away and has lost a value
   following.beat({ ...beat, latest: 2 }, 6_000);
   following.told({ ...told, values: [value(0), value(1)], upTo: 1, latest: 1 }, 6_000);
   expect(took).toEqual([1]);
+});
+
+test("all that a sender can repeat of its withdrawals may overtake the messages", () => {
+  const following = new Following(new View(10_000, () => {}), owner, 0);
+  const beat = { kind: "beat", from: "x", intervalMs: 1_000 };
+  const sequences = Array.from({ length: withdrawalsMax }, (_, index) => index);
+  for (const withdrawn of sequences) {
+    following.beat({ ...beat, withdrawn, latest: withdrawalsMax + withdrawn }, 0);
+  }
+  following.beat({ ...beat, latest: 2 * withdrawalsMax - 1, intervalMs: 0 }, 0);
+  for (const sequence of sequences) {
+    expect(following.heardMessage({ sender: "x", sequence }, 1)).toBe(true);
+    following.put(`${sequence}`, sequence, { sender: "x", sequence });
+  }
+  expect(following.view.keyCount).toBe(0);
 });

@@ -4,6 +4,7 @@ import type { Line } from "./line.ts";
 import type { Beat, Here, KeptValue, PlexusId, Told } from "./message.ts";
 import { RollCall, type RollCallResult } from "./roll-call.ts";
 import { SequenceRun } from "./sequence-run.ts";
+import { withdrawalsMax } from "./shelf.ts";
 import type { PutResult, View } from "./view.ts";
 
 /** How often senders announce that they are alive, if few topics are followed. */
@@ -21,8 +22,6 @@ export const silenceMsMax: number = beatsMissedMax * beatMsMin;
 export const sendersMax = 16_384;
 /** A sender whose connection has ended may be gone after this many beats. */
 const lostBeats = 1.5;
-/** How many messages are remembered that were withdrawn before they arrived. */
-const withdrawnMax = 256;
 /** How long messages of a sender that is gone may still be under way. */
 const rememberedMs = 300_000;
 /** Messages that waited while nothing was read are read within this time. */
@@ -137,7 +136,7 @@ export class Following<T> {
     // The message may take a longer way. If it never arrives, a gap stays, and the sender will be
     // asked what it still keeps.
     sender.withdrawn ??= new Map();
-    if (sender.withdrawn.size < withdrawnMax) sender.withdrawn.set(sequence, change);
+    if (sender.withdrawn.size < withdrawalsMax) sender.withdrawn.set(sequence, change);
   }
 
   /**

@@ -48,8 +48,11 @@ export class ShelfSpace {
  */
 const toldBytesMax = 32 * 1024;
 
-/** How many withdrawals are remembered for followers that are not known yet. */
-const withdrawalsMax = 1_000;
+/**
+ * How many withdrawals a sender remembers for followers that are not known yet, and a follower while it
+ * waits for their messages.
+ */
+export const withdrawalsMax = 1_000;
 
 /** A message is no longer kept. */
 export interface Withdrawal {

@@ -228,14 +228,19 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
     this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs);
   }
 
-  /** False while `close` would not reach all who may have got messages, because a line is opening. */
-  canSayGoodbye(nowMs: number): boolean {
-    return [...this.#topics.values()].every((topic) => topic.canSayGoodbye(nowMs));
+  /** True while a goodbye has to go to all, because some followers may not be known yet. */
+  isNewSender(nowMs: number): boolean {
+    return [...this.#topics.values()].some((topic) => topic.isNewSender(nowMs));
   }
 
-  /** Says goodbye: what is kept here is stale from now on. */
-  close(nowMs: number): void {
+  /** What is kept here is stale from now on. What others say is still passed on. */
+  goodbye(nowMs: number): void {
     for (const topic of this.#topics.values()) topic.goodbye(nowMs);
+  }
+
+  /** Says goodbye, and forgets everything. */
+  close(nowMs: number): void {
+    this.goodbye(nowMs);
     this.#topics.clear();
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
   }

@@ -128,9 +128,9 @@ export class TopicTalk<T> {
     this.#beats.end(nowMs);
   }
 
-  /** False while a goodbye would not reach all who may have got its messages. */
-  canSayGoodbye(nowMs: number): boolean {
-    return !this.#beats.isNew(nowMs) || !this.#lines.some(({ isOpening }) => isOpening);
+  /** True while its goodbye has to go to all. */
+  isNewSender(nowMs: number): boolean {
+    return this.#beats.isNew(nowMs);
   }
 
   // The follower.

@@ -1,0 +1,65 @@
+import { describe, expect, onTestFinished, test } from "vitest";
+import { MulticastNodes } from "../../../test/support/multicast-nodes.ts";
+import { jsonCodec } from "../../codec/json.ts";
+import { PairGanglion } from "../../ganglion/pair.ts";
+import { Namespace } from "../../namespace.ts";
+import { Neuron } from "../../neuron.ts";
+import { Plexus } from "../../plexus.ts";
+import { until } from "../../testing/until.ts";
+import { sayGoodbye } from "./goodbye.ts";
+
+const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), {
+  keep: ({ name }) => name,
+});
+
+/** Each gives the follower's end, and a way to open the other one. */
+const transports = {
+  async pair() {
+    const near = new PairGanglion({ bind: { host: "127.0.0.1", port: 0 } });
+    await near.opened;
+    return [near, () => new PairGanglion({ connect: near.address })];
+  },
+  async multicast() {
+    const nodes = new MulticastNodes();
+    return [await nodes.open(), () => nodes.open()];
+  },
+};
+
+/** Each gives the plexus that sends, and the one that is closed. */
+const shapes = {
+  "inside of the plexus with the transport"(ganglion) {
+    const inner = new Plexus();
+    return [inner, new Plexus({ ganglia: [ganglion, inner] })];
+  },
+  "around the plexus with the transport"(ganglion) {
+    const outer = new Plexus({ ganglia: [new Plexus({ ganglia: [ganglion] })] });
+    return [outer, outer];
+  },
+};
+
+describe.each(Object.keys(transports))("over %s", (transport) => {
+  test.each(Object.keys(shapes))("the last words of a new sender %s are heard", async (shape) => {
+    const [near, openFar] = await transports[transport]();
+    const panel = new Plexus({ ganglia: [near] });
+    onTestFinished(() => panel.close());
+    const doors = panel.state(Door);
+    await doors.ready;
+    const [sender, top] = shapes[shape](await openFar());
+    await top.ready(Door);
+    for (const name of ["back", "front"]) await sender.transmit(Door, { name });
+    sender.withdraw(Door, "back");
+    await top.close();
+    await until("it is stale", () => doors.entry("front")?.isStale === true);
+    expect([...doors.keys()]).toEqual(["front"]);
+  });
+});
+
+test("a new sender waits for a transport that another plexus opens, but not for ever", async () => {
+  const log = [];
+  const sender = { isNewSender: true, isOpening: false, goodbye: () => log.push("goodbye") };
+  const bridge = { isNewSender: false, isOpening: true, goodbye: () => {} };
+  const said = sayGoodbye([sender, bridge], Number.POSITIVE_INFINITY);
+  expect(log).toEqual([]);
+  await said;
+  expect(log).toEqual(["goodbye"]);
+});
