@@ -1,8 +1,9 @@
 /** Opens the ends of real connections for a test, and closes all of them at once. */
-import type { Socket, Subscriber, XSubscriber } from "zeromq";
+import type { Publisher, Socket, Subscriber, XSubscriber } from "zeromq";
 import { formatAddress, type StreamAddress } from "../../src/io/address.ts";
 import { Connector, type ConnectorOptions } from "../../src/io/connector.ts";
 import { type Listener, listen } from "../../src/io/listener.ts";
+import { turn } from "../../src/testing/until.ts";
 import { SocketFolder } from "../support/socket-folder.ts";
 import { type Accepted, Owner } from "./endpoints.ts";
 import { Mailbox } from "./mailbox.ts";
@@ -75,6 +76,22 @@ export async function bound(socket: Socket, address = anyPort): Promise<StreamAd
 /** Connects a libzmq socket. */
 export function connect(socket: Socket, address: StreamAddress): void {
   socket.connect(endpointOf(address));
+}
+
+/**
+ * Sends a message until it has arrived: a PUB drops all before it knows a subscription, and does not tell
+ * when it does. One in each turn, so that none is half sent in the end: libzmq 4.3.5 may abort the process
+ * if its socket is closed then (session_base.cpp, `clean_pipes`).
+ */
+export async function publishUntil(
+  pub: Publisher,
+  frames: string[],
+  hasArrived: () => boolean,
+): Promise<void> {
+  while (!hasArrived()) {
+    await pub.send(frames);
+    await turn();
+  }
 }
 
 /** Collects the messages of a libzmq socket, with their frames as text. */

@@ -12,7 +12,7 @@ import { Neuron } from "../../src/neuron.ts";
 import { until } from "../../src/testing/until.ts";
 import { first, incidentsOf } from "../support/pairs.ts";
 import { addressOf, PubSubNodes } from "../support/pubsub-nodes.ts";
-import { bound, connect, Ends, places, received } from "./ends.ts";
+import { bound, connect, Ends, places, publishUntil, received } from "./ends.ts";
 import { bytesOf, goldenFrame } from "./recorder.ts";
 
 const Text = new Neuron("str", new Namespace("dev.plexo.test"), stringCodec);
@@ -99,8 +99,7 @@ describe.each(places)("pub/sub %s", (_, place) => {
     expect(await messages.take()).toEqual([Text.name, "to the SUB"]);
     const texts: string[] = [];
     node.react(Text, (text) => void texts.push(text));
-    // A PUB does not tell when it knows a subscription. It may drop all messages before that.
-    while (texts.length === 0) await pub.send([Text.name, "from the PUB"]);
+    await publishUntil(pub, [Text.name, "from the PUB"], () => texts.length > 0);
     expect(texts[0]).toBe("from the PUB");
   });
 });

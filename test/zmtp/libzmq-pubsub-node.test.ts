@@ -9,7 +9,7 @@ import { Plexus } from "../../src/plexus.ts";
 import { until } from "../../src/testing/until.ts";
 import { first, incidentsOf } from "../support/pairs.ts";
 import { addressOf, collect, PubSubNodes } from "../support/pubsub-nodes.ts";
-import { bound, connect, Ends, received } from "./ends.ts";
+import { bound, connect, Ends, publishUntil, received } from "./ends.ts";
 import type { Mailbox } from "./mailbox.ts";
 
 const namespace = new Namespace("dev.plexo.test");
@@ -164,10 +164,8 @@ test("subscriptions are renewed at a PUB that restarts at its port", async () =>
   incidentsOf(node);
   const texts = new Set<string>();
   node.react(Text, (text) => void texts.add(text));
-  const publish = async (pub: Publisher, text: string): Promise<void> => {
-    // A PUB does not tell when it knows a subscription. It may drop all messages before that.
-    while (!texts.has(text)) await pub.send([Text.name, text]);
-  };
+  const publish = (pub: Publisher, text: string): Promise<void> =>
+    publishUntil(pub, [Text.name, text], () => texts.has(text));
   await publish(before, "before");
   before.close();
   await until("it is gone", () => node.peerCount === 0);

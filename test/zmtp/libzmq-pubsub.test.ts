@@ -7,7 +7,7 @@ import { SubscriptionIndex } from "../../src/protocol/zmtp/subscription-index.ts
 import { topicHeadByteCount, writeTopicHead } from "../../src/protocol/zmtp/topic-message.ts";
 import { TopicMessageReader } from "../../src/protocol/zmtp/topic-message-reader.ts";
 import type { Accepted } from "./endpoints.ts";
-import { bound, connect, Ends, places, received } from "./ends.ts";
+import { bound, connect, Ends, places, publishUntil, received } from "./ends.ts";
 import { Mailbox } from "./mailbox.ts";
 import { bytesOf, hexOf } from "./recorder.ts";
 
@@ -319,8 +319,7 @@ describe.each(roles)("a subscriber of ours: %s", (_, meet) => {
     const pub = ends.keep(new Publisher({ linger: 0 }));
     const { end, messages } = await met(pub, "PUB");
     end.output?.append(encodeSubscribe(bytes("a"), "3.1"));
-    // A PUB does not tell when it knows a subscription. It may drop all messages before that.
-    while (messages.left.length === 0) await pub.send(["a", "is it there?"]);
+    await publishUntil(pub, ["a", "is it there?"], () => messages.left.length > 0);
     await pub.send(["b", "not asked for"]);
     await pub.send(["ab", "the last"]);
     let message: string[];
