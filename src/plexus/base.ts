@@ -245,17 +245,9 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
    * @returns A promise if that cannot be said at once.
    */
   protected forgetKept(endsMs: number): Wait {
-    const kept = this.#keptValues;
     const plexuses = this.#withInner();
-    const hasSent = plexuses.some((each) => (each.#keeper?.shelves.size ?? 0) > 0);
-    const canSpeak = plexuses.length === 1 && kept && !(kept.isNewSender && kept.isOpening);
-    if (
-      !hasSent ||
-      canSpeak === true ||
-      this.#talks.length === 0 ||
-      systemClock.nowMs() >= endsMs
-    ) {
-      kept?.close();
+    if (!this.#isGoodbyeSlow(plexuses) || systemClock.nowMs() >= endsMs) {
+      this.#keptValues?.close();
       return undefined;
     }
     return import("./kept/kept-values.ts").then(
@@ -268,6 +260,14 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
       },
       (cause: unknown) => this.#keptFailed(cause),
     );
+  }
+
+  /** Whether values were sent, and a goodbye has to wait for code, a transport or another plexus. */
+  #isGoodbyeSlow(plexuses: readonly PlexusBase[]): boolean {
+    const hasSent = plexuses.some((each) => (each.#keeper?.shelves.size ?? 0) > 0);
+    if (!hasSent || this.#talks.length === 0) return false;
+    const kept = this.#keptValues;
+    return kept === undefined || plexuses.length > 1 || (kept.isNewSender && kept.isOpening);
   }
 
   /** This plexus, and all that close with it. */

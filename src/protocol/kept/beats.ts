@@ -40,7 +40,7 @@ export class Beats {
 
   /** True while its last words have to go to all. */
   isNew(nowMs: number): boolean {
-    return nowMs < this.#newUntilMs;
+    return this.#shelf !== undefined && nowMs < this.#newUntilMs;
   }
 
   /**
