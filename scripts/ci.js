@@ -147,7 +147,8 @@ const steps = [
     },
     {
       name: "simulate:questions",
-      proves: "each question ends once and in time, whatever happens to programs and networks",
+      proves:
+        "each request runs at most once and ends in time, whatever happens to programs and networks",
       command: "nice npm run simulate:questions -- --first-seed 1 --schedules 3000 --seconds 60",
       minutesMax: 5,
       report: { path: questionsReportPath, read: readReport },
@@ -176,8 +177,8 @@ const steps = [
     },
     {
       name: "simulate:questions, mutations",
-      proves: "it would notice if a rule of questions were broken",
-      command: "nice npm run simulate:questions -- --mutations --first-seed 1 --schedules 200",
+      proves: "it would notice if a rule of requests were broken",
+      command: "nice npm run simulate:questions -- --mutations --first-seed 1 --schedules 1000",
       minutesMax: 5,
       report: { path: questionsReportPath, read: readReport },
     },

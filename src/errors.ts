@@ -81,41 +81,52 @@ export class ClosedError extends PlexoError {
 /** Options of an `AnswerError`. */
 export interface AnswerErrorOptions<Data> extends PlexoErrorOptions {
   readonly data?: Data | undefined;
+  /** A status code as in HTTP, such as 404. NATS clients get it as the code of the service error. */
+  readonly status?: number | undefined;
 }
 
 /**
- * An answerer has failed. Throw one there to send `data` along with the message. The asker gets one
- * with the message, and with the name of what was thrown in `thrownName`.
+ * A handler has failed. Throw one in a handler to send `data` and `status` along with the message;
+ * `Question.error` creates one whose data is type-checked. The requester gets an `AnswerError`
+ * whatever was thrown.
  */
 export class AnswerError<Data = unknown> extends PlexoError {
   override readonly name: string = "AnswerError";
   readonly code = "PLEXO_ANSWER";
   readonly data: Data;
-  /** Such as `TypeError`; `AnswerError` if that was thrown. */
+  /** The status code that the handler or the NATS service gave, if any. */
+  readonly status?: number | undefined;
+  /** The name of what was thrown, such as `TypeError` or `AnswerError`. */
   readonly thrownName: string;
 
+  /** @throws {UsageError} if `status` is not a whole number above 0. */
   constructor(
     message: string,
     options: AnswerErrorOptions<Data> & { readonly thrownName?: string } = {},
   ) {
     super(message, options);
+    const { status } = options;
+    if (status !== undefined && !(Number.isSafeInteger(status) && status > 0)) {
+      throw new UsageError(`status is ${status}; give a whole number above 0, such as 404`);
+    }
     // "as": without data, the type has none.
     this.data = options.data as Data;
+    this.status = status;
     this.thrownName = options.thrownName ?? "AnswerError";
   }
 }
 
 /**
- * Why a question has no answer:
- * - `nobody`: nobody answers this type.
- * - `gone`: the answerer has left, or no longer answers.
- * - `busy`: too many questions wait there.
- * - `unheard`: the question did not arrive, although its answerer is known.
- * - `timed-out`: no answer came in time. The question may have been acted on.
+ * Why a request has no reply. After the first three, no handler has started:
+ * - `nobody`: there is no responder.
+ * - `busy`: the responder's queue is full.
+ * - `unheard`: a responder is known, but the request did not reach it.
+ * - `gone`: the responder crashed or closed, or the reply was lost. The handler may have run.
+ * - `timed-out`: no reply came in time. The handler may have run.
  */
 export type NoAnswerReason = "nobody" | "gone" | "busy" | "unheard" | "timed-out";
 
-/** A question has no answer. */
+/** A request has no reply. */
 export class NoAnswerError extends PlexoError {
   override readonly name: string = "NoAnswerError";
   readonly code = "PLEXO_NO_ANSWER";

@@ -7,15 +7,16 @@ import { traceContextOf } from "./trace-context.ts";
 const dateMsMax = 8.64e15;
 
 /** Undefined for most messages: they have none. */
-export function fieldsOf({ trace, sentAtMs }: Impulse): Uint8Array | undefined {
-  if (trace === undefined && sentAtMs === undefined) return undefined;
-  return encodeFields({ ...trace, sentAtMs });
+export function fieldsOf({ trace, sentAtMs, call }: Impulse): Uint8Array | undefined {
+  if (trace === undefined && sentAtMs === undefined && call === undefined) return undefined;
+  return encodeFields({ ...trace, sentAtMs, call });
 }
 
-export function notesOf({ traceparent, tracestate, sentAtMs }: MessageFields): ArrivalNotes {
+export function notesOf({ traceparent, tracestate, sentAtMs, call }: MessageFields): ArrivalNotes {
   const isDate = sentAtMs !== undefined && sentAtMs <= dateMsMax;
   return {
     trace: traceContextOf(traceparent, tracestate),
     sentAtMs: isDate ? sentAtMs : undefined,
+    call,
   };
 }

@@ -19,6 +19,8 @@ interface Marks {
   readonly trace?: TraceContext | undefined;
   /** Milliseconds since 1970. */
   readonly sentAtMs?: number | undefined;
+  /** Identifies a request or a reply; see `protocol/questions/call-mark.ts`. */
+  readonly call?: Uint8Array | undefined;
 }
 
 /** What a transport knows about an incoming message besides its bytes and its id. */
@@ -28,6 +30,8 @@ export interface ArrivalNotes extends Marks {
   readonly receipt?: Receipt | undefined;
   /** True if its sender expects an answer by the transport's own means; see `Requests`. */
   readonly isRequest?: boolean | undefined;
+  /** True if a stream had stored it before the subscription began. */
+  readonly isReplayed?: boolean | undefined;
 }
 
 /**
@@ -128,6 +132,11 @@ export class Impulse<T = unknown> {
     return this.marks?.sentAtMs;
   }
 
+  /** @internal The call mark of a request or a reply. */
+  get call(): Uint8Array | undefined {
+    return this.marks?.call;
+  }
+
   /** @internal Notes what travels with a message that is transmitted here. */
   mark(marks: Marks): void {
     this.marks = marks;
@@ -145,6 +154,11 @@ export class Impulse<T = unknown> {
 
   /** @internal True if its sender expects an answer by the transport's own means. */
   get isRequest(): boolean {
+    return false;
+  }
+
+  /** @internal True if a stream had stored it before the subscription began. */
+  get isReplayed(): boolean {
     return false;
   }
 
@@ -298,6 +312,14 @@ class NotedImpulse<T> extends Impulse<T> {
 
   override get sentAtMs(): number | undefined {
     return this.#notes.sentAtMs;
+  }
+
+  override get call(): Uint8Array | undefined {
+    return this.#notes.call;
+  }
+
+  override get isReplayed(): boolean {
+    return this.#notes.isReplayed === true;
   }
 
   override get delivery(): Delivery | undefined {

@@ -72,7 +72,7 @@ export type { Patience, QueueOptions, QueuePolicy } from "./queue.ts";
 export type { RawReactant, Reactant, ReactOptions } from "./reactant.ts";
 export type { Obstacle, Schema } from "./schema.ts";
 export { State, type StateChange, type StateEntry, type StateReadiness } from "./state.ts";
-export type { Counts, Stats } from "./stats.ts";
+export type { Counts, Histogram, RequestStats, Stats } from "./stats.ts";
 export type { Subscription } from "./subscription.ts";
 export type { TopicPattern } from "./topic.ts";
 export type { TraceContext } from "./trace-context.ts";

@@ -4,7 +4,7 @@ import { checkOptions } from "./checks/options.ts";
 import { checkCount } from "./checks/ranges.ts";
 import type { Ganglion } from "./ganglion/ganglion.ts";
 import type { DropReason } from "./incident.ts";
-import type { Counts } from "./stats.ts";
+import type { Counts, Histogram, RequestStats } from "./stats.ts";
 
 /** Options of `openMetrics`. */
 export interface OpenMetricsOptions {
@@ -47,6 +47,7 @@ export function openMetrics(
     ...familiesOf("plexo", [total]),
     textOf("plexo_topics", "gauge", topicsHelp, [[{}, topics.length]]),
     ...familiesOf("plexo_topic", listed),
+    ...requestFamiliesOf(Object.entries(stats.requests ?? {}).slice(0, listedTopicsMax)),
     "# EOF\n",
   ].join("");
 }
@@ -119,6 +120,63 @@ function familiesOf(prefix: string, all: readonly Counted[]): readonly string[] 
   return [...families, textOf(name, "counter", "Messages dropped, by reason", dropped)];
 }
 
+/** The metrics of `ask` and `answer`; none if the plexus uses neither. */
+function requestFamiliesOf(all: readonly (readonly [string, RequestStats])[]): readonly string[] {
+  if (all.length === 0) return [];
+  const outcomes = (name: string, field: "asked" | "handled", help: string): string => {
+    const samples = all.flatMap(([topic, stats]) =>
+      Object.entries(stats[field]).map(([outcome, count]): Sample => [{ topic, outcome }, count]),
+    );
+    return textOf(name, "counter", help, samples);
+  };
+  const gauge = (name: string, field: "open" | "running" | "waiting", help: string): string =>
+    textOf(
+      name,
+      "gauge",
+      help,
+      all.map(([topic, stats]) => [{ topic }, stats[field]]),
+    );
+  const histogram = (name: string, field: "latency" | "handlerTime", help: string): string => {
+    const head = [`# TYPE ${name} histogram`, `# UNIT ${name} seconds`, `# HELP ${name} ${help}`];
+    const lines = all.flatMap(([topic, stats]) => histogramLinesOf(name, topic, stats[field]));
+    return [...head, ...lines, ""].join("\n");
+  };
+  return [
+    outcomes("plexo_requests", "asked", "Requests of this program that have ended, by outcome"),
+    gauge("plexo_open_requests", "open", "Requests of this program that wait for a reply"),
+    histogram("plexo_request_duration_seconds", "latency", "Time from a request to its end"),
+    outcomes(
+      "plexo_handled_requests",
+      "handled",
+      "Requests to this program that have ended, by outcome",
+    ),
+    gauge("plexo_running_requests", "running", "Requests whose handlers run now"),
+    gauge("plexo_queued_requests", "waiting", "Requests that wait for a free handler"),
+    histogram("plexo_handler_duration_seconds", "handlerTime", "Time for which handlers ran"),
+  ];
+}
+
+function histogramLinesOf(name: string, topic: string, histogram: Histogram): readonly string[] {
+  const { count, sumMs, buckets } = histogram;
+  const limits = Object.entries(buckets).sort(([one], [other]) => Number(one) - Number(other));
+  return [
+    ...limits.map(([limitMs, below]) => {
+      const seconds = Number(limitMs) / 1_000;
+      // OpenMetrics 1.0, "Canonical Numbers".
+      const le = Number.isInteger(seconds) ? seconds.toFixed(1) : `${seconds}`;
+      return lineOf(`${name}_bucket`, [{ topic, le }, below]);
+    }),
+    lineOf(`${name}_bucket`, [{ topic, le: "+Inf" }, count]),
+    lineOf(`${name}_count`, [{ topic }, count]),
+    lineOf(`${name}_sum`, [{ topic }, sumMs / 1_000]),
+  ];
+}
+
+function lineOf(name: string, [labels, value]: Sample): string {
+  const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`);
+  return `${name}${pairs.length === 0 ? "" : `{${pairs.join(",")}}`} ${value}`;
+}
+
 /** A metric family. Source: OpenMetrics 1.0, "Text format". */
 function textOf(
   name: string,
@@ -128,10 +186,7 @@ function textOf(
 ): string {
   const unit = name.endsWith("_bytes") ? [`# UNIT ${name} bytes`] : [];
   const sampleName = type === "counter" ? `${name}_total` : name;
-  const lines = samples.map(([labels, value]) => {
-    const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`);
-    return `${sampleName}${pairs.length === 0 ? "" : `{${pairs.join(",")}}`} ${value}`;
-  });
+  const lines = samples.map((sample) => lineOf(sampleName, sample));
   return [`# TYPE ${name} ${type}`, ...unit, `# HELP ${name} ${help}`, ...lines, ""].join("\n");
 }
 

@@ -401,7 +401,8 @@ export class Plexus extends PlexusQuestions {
 
   /** Counts of this plexus and its ganglia, including those that have closed. */
   override stats(): Stats {
-    return sumOf([super.stats(), ...this.#jointCounts.all()]);
+    const requests = this.requestStats;
+    return sumOf([{ ...super.stats(), ...(requests && { requests }) }, ...this.#jointCounts.all()]);
   }
 
   /** Counts of one topic, in this plexus and its ganglia. */
@@ -427,8 +428,8 @@ export class Plexus extends PlexusQuestions {
     this.closeQuestions();
     let { lingerMs = this.#lingerMsOfAll } = options;
     const goodbye = this.forgetKept(endsMs);
-    if (goodbye !== undefined) {
-      await goodbye;
+    if (goodbye !== undefined) await goodbye;
+    if (goodbye !== undefined || this.requestStats !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     await allOver(this.#joints.all.map(({ ganglion }) => ganglion.close({ lingerMs })));

@@ -161,6 +161,11 @@ export class BoundedQueue<T> {
     }
   }
 
+  /** The oldest message, which stays in the queue. */
+  peek(): T | undefined {
+    return this.#depth === 0 ? undefined : this.#items[this.#head];
+  }
+
   /** Removes and returns the oldest; the first waiting senders get its place. */
   shift(): T | undefined {
     if (this.#depth === 0) return undefined;

@@ -5,6 +5,7 @@ import { noPlaceError, type Receipt } from "./delivery.ts";
 import { ClosedError } from "./errors.ts";
 import type { Impulse } from "./impulse.ts";
 import type { DropReason } from "./incident.ts";
+import { type AsyncContext, captureContext } from "./io/async-context.ts";
 import type { Neuron } from "./neuron.ts";
 import {
   BoundedQueue,
@@ -32,6 +33,7 @@ interface Pending {
   readonly ledger: Ledger;
   /** Noted at the start: a value can be encoded while it waits. */
   readonly byteCount: number;
+  readonly context: AsyncContext;
 }
 
 /** A reactant resolves with this if it did not take the message, because nobody asks for it any more. */
@@ -141,7 +143,8 @@ export class Receptor {
     ledger.queueDepth += 1;
     impulse.receipt?.hold();
     const byteCount = impulse.heldByteCount;
-    return this.#queue.offer({ input, impulse, ledger, byteCount }, patience);
+    const context = captureContext();
+    return this.#queue.offer({ input, impulse, ledger, byteCount, context }, patience);
   }
 
   /** True once it accepts nothing more. */
@@ -232,12 +235,12 @@ export class Receptor {
       while (this.room > 0) {
         const next = queue.shift();
         if (next === undefined) break;
-        const { input, impulse, ledger } = next;
+        const { input, impulse, ledger, context } = next;
         const { receipt } = impulse;
         ledger.queueDepth -= 1;
         if (receipt?.isRecalled === true) receipt.failed(endedError());
         // There is room, so it is called at once.
-        else void this.take(input, impulse, ledger);
+        else void context.runInAsyncScope(() => this.take(input, impulse, ledger));
         receipt?.release();
       }
     } finally {

@@ -1,8 +1,10 @@
 /** State (plain term: live table): the kept values of a neuron, as this process knows them. */
+
 import { checkFunction, wrongArgument } from "./checks/given.ts";
 import { UsageError } from "./errors.ts";
 import type { Neuron } from "./neuron.ts";
 import type { Subscription } from "./subscription.ts";
+import { stoppable } from "./waiting/stoppable.ts";
 
 /** A kept value of one sender. */
 export interface StateEntry<T> {
@@ -152,7 +154,11 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
    * Yields all existing values, and then each change. If you are slower than the changes, you get the
    * last one of each key.
    */
-  async *[Symbol.asyncIterator](): AsyncIterator<StateChange<T>> {
+  [Symbol.asyncIterator](): AsyncIterator<StateChange<T>> {
+    return stoppable((stop) => this.#changes(stop));
+  }
+
+  async *#changes(stop: AbortSignal): AsyncGenerator<StateChange<T>, void, undefined> {
     const changed = new Set(this.#source.keys);
     let wake = (): void => {};
     const subscription = this.#source.watch((key) => {
@@ -161,7 +167,8 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
       changed.add(key);
       wake();
     });
-    let isOver = false;
+    stop.addEventListener("abort", () => subscription.unsubscribe());
+    let isOver = stop.aborted;
     void subscription.ended.then(() => {
       isOver = true;
       wake();

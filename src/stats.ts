@@ -1,4 +1,5 @@
 /** Stats: the counters of a ganglion as data. */
+import type { NoAnswerReason } from "./errors.ts";
 import type { DropReason } from "./incident.ts";
 
 /** Counts since the ganglion was created. */
@@ -28,6 +29,37 @@ export interface Counts {
 export interface Stats extends Counts {
   /** Counts per topic. What has no topic appears only in the totals. */
   readonly topics: Readonly<Record<string, Counts>>;
+  /** Counts of `ask` and `answer`, by request topic. Absent if a plexus uses neither. */
+  readonly requests?: Readonly<Record<string, RequestStats>>;
+}
+
+/** Counts of one request type. */
+export interface RequestStats {
+  /** Calls of `ask` and `askAll` that have ended, by outcome. `error` is an `AnswerError`. */
+  readonly asked: Readonly<
+    Record<"ok" | "error" | NoAnswerReason | "cancelled" | "unsendable", number>
+  >;
+  /** Those that have not ended yet. */
+  readonly open: number;
+  /** The time from their start to their end. */
+  readonly latency: Histogram;
+  /** Requests to this plexus that have ended, by outcome. */
+  readonly handled: Readonly<
+    Record<"ok" | "error" | "busy" | "cancelled" | "expired" | "handed-back", number>
+  >;
+  /** Handlers that run now, and requests that wait for a free slot. */
+  readonly running: number;
+  readonly waiting: number;
+  /** The time for which handlers ran. */
+  readonly handlerTime: Histogram;
+}
+
+/** A distribution of durations. */
+export interface Histogram {
+  readonly count: number;
+  readonly sumMs: number;
+  /** For each limit in ms, the number of durations up to that limit. */
+  readonly buckets: Readonly<Record<string, number>>;
 }
 
 type DroppedCounts = Partial<Record<DropReason, number>>;
@@ -125,7 +157,22 @@ export function sumOf(all: readonly Stats[]): Stats {
       topics.set(topic, known === undefined ? counts : addUp([known, counts]));
     }
   }
-  return { ...addUp(all), topics: Object.fromEntries(topics) };
+  const sum = { ...addUp(all), topics: Object.fromEntries(topics) };
+  const requests = all.flatMap((each) => (each.requests ? [each.requests] : []));
+  return requests.length === 0
+    ? sum
+    : { ...sum, requests: requests.reduce((one, other) => addNumbers(one, other)) };
+}
+
+/** Adds two trees of numbers, member by member. */
+function addNumbers<Tree>(one: Tree, other: Tree): Tree {
+  // "as": both have the same shape, but either may lack a member.
+  if (typeof one === "number") return (one + (other as number)) as Tree;
+  const sum = new Map<string, unknown>(Object.entries(one as object));
+  for (const [name, value] of Object.entries(other as object) as [string, unknown][]) {
+    sum.set(name, sum.has(name) ? addNumbers(sum.get(name), value) : value);
+  }
+  return Object.fromEntries(sum) as Tree;
 }
 
 /** The sum of `all`, which may be none. */

@@ -88,6 +88,11 @@ export class Synapse extends Dendrite {
     return verdict;
   }
 
+  /** True unless the id of a request or a reply was seen before. It may arrive as a frame and as a copy. */
+  isNew({ label }: Impulse, self: Origin): boolean {
+    return label !== undefined && !self.made(label) && this.#accept(label) !== "duplicate";
+  }
+
   #accept(label: Label): Verdict {
     const { originHigh, originLow, sequence } = label;
     if (
@@ -149,6 +154,12 @@ export class Synapse extends Dendrite {
     const { source } = impulse;
     if (source === undefined) this.#report(incident);
     else this.#report({ ...incident, ganglion: source.name, ...remoteOf(source) });
+  }
+
+  /** As `unreadable`, unless a reactant with the same codec has reported the message. */
+  unreadableOnce({ codec }: Neuron, impulse: Impulse, cause: unknown): void {
+    if (!this.receptors.some(({ neuron }) => neuron?.codec === codec))
+      this.unreadable(impulse, cause);
   }
 
   /** Reports that a `transmit` has failed. */

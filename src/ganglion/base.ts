@@ -250,7 +250,6 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
 
   close(options: CloseOptions = {}): Promise<void> {
     checkClose(options);
-    this.isClosing = true;
     this.#closing ??= this.#close(options);
     return this.#closing;
   }
@@ -294,8 +293,11 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
   }
 
   async #close(options: CloseOptions): Promise<void> {
-    this.synapses.forgetNeurons();
     const endsMs = systemClock.nowMs() + (options.lingerMs ?? this.lingerMs);
+    const draining = this.drain(endsMs);
+    if (draining !== undefined) await draining;
+    this.isClosing = true;
+    this.synapses.forgetNeurons();
     // The rest may call `close` again, which can find the promise of this call only after it has
     // returned.
     await Promise.resolve();

@@ -48,7 +48,7 @@ export abstract class GanglionCore<S extends Synapse> {
   readonly #readiness = new Readiness();
   /** The plexus that it is joined to. */
   protected junction: Junction | undefined;
-  /** True from the first call of `close`. */
+  /** True from the first call of `close`, or from the end of `drain`. */
   protected isClosing = false;
 
   constructor(options: GanglionOptions, name: string) {
@@ -129,6 +129,13 @@ export abstract class GanglionCore<S extends Synapse> {
    * @param signal Ends the wait, which would otherwise stay in memory until a peer comes.
    */
   protected abstract flushed(signal: AbortSignal | undefined): Promise<void>;
+  /**
+   * @internal Called at the start of `close`.
+   * @returns A promise while work that has begun still needs the ganglion to be open.
+   */
+  protected drain(_endsMs: number): Wait {
+    return undefined;
+  }
   /** Sends what is queued until `endsMs` on the system clock at most, and closes the transport. */
   protected abstract shut(endsMs: number, options: CloseOptions): Promise<void>;
   /**

@@ -10,8 +10,10 @@ import { ClosedError, PeerError, type PlexoError, UsageError } from "../errors.t
 import { arrivedLabel } from "../identity.ts";
 import type { ArrivalNotes, Impulse } from "../impulse.ts";
 import { fieldsOf, notesOf } from "../impulse-fields.ts";
+import { type AsyncContext, captureContext } from "../io/async-context.ts";
 import type { Neuron } from "../neuron.ts";
 import { EnvelopeReader } from "../protocol/envelope.ts";
+import { frameOf } from "../protocol/questions/call-mark.ts";
 import { Span } from "../protocol/span.ts";
 import { decodeTopic } from "../protocol/topic-text.ts";
 import { type Patience, type QueueOptions, queueOptionTable } from "../queue.ts";
@@ -81,6 +83,8 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   /** The synapse of a message for which `send` has returned a promise, until that is settled. */
   #sending: EnvelopeSynapse | undefined;
   readonly #sent = new Departures();
+  /** The contexts in which waiting messages were transmitted. */
+  readonly #contexts = new WeakMap<Impulse, AsyncContext>();
   #isFlushing = false;
   #isShut = false;
 
@@ -99,7 +103,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
     const carrier = this.#carrier();
     this.#outbox.connect(carrier);
-    this.#talk = new CustomTalk(this, carrier);
+    this.#talk = new CustomTalk(this, { host: this.carrierHost, carrier, messages: this.#outbox });
   }
 
   /**
@@ -137,10 +141,22 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
       this.#hear(payload);
       return undefined;
     }
+    if (notes?.call !== undefined && this.#takeCall(topic, payload, notes.call)) return undefined;
     const label = labelled ? arrivedLabel(this.#envelope) : undefined;
     const wait = this.arrived(topic, payload, label, notes);
     if (wait !== undefined) void this.#talk.hold(wait);
     return wait;
+  }
+
+  /** @returns False if the request or reply is for subscribers here, and not for this peer. */
+  #takeCall(topic: string, payload: Uint8Array, mark: Uint8Array): boolean {
+    const heads = this.framesIn(mark);
+    for (const head of heads) {
+      const [frame, sender] = frameOf(head, payload);
+      this.junction?.heard?.(frame, this, sender);
+    }
+    if (heads.length > 0) return true;
+    return !this.wantsUnknown(topic) && this.synapses.find(topic)?.hasReceptors !== true;
   }
 
   /** Another plexus has said something. */
@@ -184,6 +200,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     impulse: Impulse,
     patience: Patience | undefined,
   ): Wait {
+    if (this.#isBusy || !this.#outbox.isEmpty) this.#contexts.set(impulse, captureContext());
     return this.#outbox.offer(synapse, impulse, patience);
   }
 
@@ -198,7 +215,9 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
         const message = synapse.envelopes.encode(bytes, label, fieldsOf(impulse));
         this.#isBusy = true;
         try {
-          const sent: unknown = this.#medium.send(message);
+          const context = this.#contexts.get(impulse);
+          const send = (): unknown => this.#medium.send(message);
+          const sent = context === undefined ? send() : context.runInAsyncScope(send);
           if (isThenable(sent)) {
             void this.#follow(sent, synapse);
             return;
@@ -235,7 +254,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
         this.#talk.outbox.flush();
         this.#outbox.flush();
         // `send` itself may have caused talk.
-      } while (!this.#isBusy && !this.#talk.outbox.isEmpty);
+      } while (!this.#isBusy && (!this.#talk.outbox.isEmpty || this.#talk.outbox.hasFrames));
     } finally {
       this.#isFlushing = false;
     }
@@ -277,6 +296,8 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     await this.#outbox.empty();
     await this.#talk.outbox.empty();
     await this.flushed(undefined);
+    // Call frames wait only while `send` is busy.
+    while (this.#sending !== undefined) await this.#sent.wait(1);
   }
 
   override ref(): void {

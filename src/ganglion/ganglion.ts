@@ -245,8 +245,9 @@ export interface Junction {
    * Another plexus has sent a message of its own; see `Talk`.
    * @param peer The sender, if the ganglion knows it.
    * @param topic The only topic that it may be about; undefined for any.
+   * @returns A promise if it was a request or a reply, and a subscriber to it has no room for more.
    */
-  heard?(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): void;
+  heard?(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): unknown;
   /** `peers` or `isOpening` of the ganglion's `Talk` has changed. */
   talkersChanged?(from: Ganglion): void;
 }

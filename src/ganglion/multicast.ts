@@ -102,6 +102,8 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       troubles: this.#troubles,
       messageBytesMax: this.#traffic.messageBytesMax,
       groupKey: options.groupKey,
+      host: this.carrierHost,
+      willSend: (synapse) => this.#willSend(synapse),
       heard: ({ message, from }) => this.junction?.heard?.(message, this, from),
       changed: () => this.junction?.talkersChanged?.(this),
     });

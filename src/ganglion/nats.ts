@@ -21,6 +21,7 @@ import { checkTopicPart, type TopicPattern } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
 import { closeWithin } from "./linger.ts";
 import type { NatsArrival } from "./nats/arrival.ts";
+import { NatsCalls } from "./nats/calls.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
 import { CoreTraffic } from "./nats/core-traffic.ts";
 import { marksByteCount } from "./nats/headers.ts";
@@ -28,8 +29,8 @@ import { loadNats } from "./nats/library.ts";
 import { NatsLink } from "./nats/link.ts";
 import { type NatsOptions, natsOptionTable } from "./nats/options.ts";
 import { NatsReplies } from "./nats/replies.ts";
+import { requestsOf } from "./nats/requests.ts";
 import { judge } from "./nats/server-errors.ts";
-import { NatsService } from "./nats/service.ts";
 import { completeStreamOptions } from "./nats/stream/options.ts";
 import { StreamTraffic } from "./nats/stream-traffic.ts";
 import { isAboutServices, isTalkOfPlexuses, Subjects } from "./nats/subjects.ts";
@@ -69,8 +70,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly #outbox: Outbox<NatsSynapse>;
   readonly #traces: Traces;
   readonly #talk: NatsTalk;
-  /** Undefined with a stream, which answers each message itself, so that nobody else can. */
-  readonly #replies: NatsReplies | undefined;
+  readonly #calls: NatsCalls;
+  readonly #replies: NatsReplies;
+  readonly #hasStream: boolean;
   readonly #waitsForServer: boolean;
   /** These two settle the opening once it is clear whether a connection can be used. */
   #isOfUse = (): void => {};
@@ -113,15 +115,27 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
     this.#traffic = this.#makeTraffic(options, linkOptions.sendHighWaterBytes);
     this.#talk = this.#makeTalk();
-    if (options.stream === undefined) {
-      this.#replies = new NatsReplies(this.#link, this.#subjects, inboxPrefix);
-    }
+    this.#hasStream = options.stream !== undefined;
+    this.#replies = new NatsReplies(this.#link, inboxPrefix);
+    this.#calls = new NatsCalls({
+      host: this.carrierHost,
+      link: this.#link,
+      talk: this.#talk,
+      outbox: this.#outbox,
+      subjects: this.#subjects,
+      traces: this.#traces,
+      replies: this.#replies,
+      hasStream: this.#hasStream,
+      heard: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
+    });
+    this.#talk.calls = this.#calls;
     this.opening.begin(this.#open());
   }
 
   #makeTraffic({ group, stream, inboxPrefix }: NatsOptions, bytesMax: number): Traffic {
     const owner: TrafficOwner = {
       synapseFor: (topic) => this.#synapseFor(topic),
+      called: (topic, payload, notes) => this.#calls.take(topic, payload, notes),
       writable: () => this.#outbox.flush(),
       failed: (what, cause) => this.#failed(what, cause),
     };
@@ -258,6 +272,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#outbox.connect(undefined);
     this.#refusedRequests.clear();
     this.#talk.disconnected();
+    this.#replies.disconnected();
     this.readinessChanged();
     const lost = `the connection to the NATS server at ${server} was lost`;
     if (!(this.isClosing || this.#link.isClosing)) {
@@ -327,7 +342,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const byteCount = length + this.#traffic.headerByteCount(synapse) + marksByteCount(marks);
     // Marks that do not fit are left out, so that the message can go.
     const hasRoom = byteCount <= this.#link.messageBytesMax;
-    const reply = this.#replies?.subjectFor(synapse.topic, impulse.label);
+    // Without its call mark, every responder would execute the copy of a request.
+    if (!hasRoom && marks?.call !== undefined) {
+      synapse.dropped("unsendable");
+      return;
+    }
+    const reply = this.#replies.subjectFor(synapse.topic, impulse.label);
     this.#traffic.publish(synapse, impulse, hasRoom ? marks : undefined, reply);
   }
 
@@ -364,22 +384,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   protected override get requests(): Requests | undefined {
-    const replies = this.#replies;
-    if (replies === undefined) return undefined;
-    const service = new NatsService(this.#link, this.#subjects);
-    const hearAll = (topic: string): (() => void) =>
-      this.#traffic.hearAll?.(topic) ?? ((): void => {});
-    return {
-      hearAll,
-      take: (topic, taker) => {
-        const ends = [hearAll(topic), service.take(topic, taker)];
-        return () => {
-          for (const end of ends) end();
-        };
-      },
-      isServed: (topic) => replies.isServed(topic),
-      expect: (topic, number, taker) => replies.expect(topic, number, taker),
-    };
+    const parts = { link: this.#link, subjects: this.#subjects, replies: this.#replies };
+    return requestsOf({ ...parts, traffic: this.#traffic, hasStream: this.#hasStream });
   }
 
   protected override junctionChanged(): void {

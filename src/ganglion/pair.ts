@@ -38,6 +38,7 @@ import type { WireLink } from "./wire/link.ts";
 import { NumberedSynapses } from "./wire/numbered-synapses.ts";
 import { Outbox } from "./wire/outbox.ts";
 import { unlessSilent } from "./wire/silence.ts";
+import type { SocketCallsOwner } from "./wire/socket-calls.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
 import type { SocketTalkOwner } from "./wire/socket-talk.ts";
 
@@ -229,7 +230,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#lookers.add(link);
     // It was admitted before it had identified itself.
     this.#seat.leave(link);
-    this.junction?.talkersChanged?.(this);
+    this.peersChanged();
   }
 
   #connected(link: PairLink): void {
@@ -247,7 +248,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#outbox.connect(this.#reader);
     this.junction?.changed(this);
     this.readinessChanged();
-    this.junction?.talkersChanged?.(this);
+    this.peersChanged();
   }
 
   /** The peer, unless it only looks at the network: messages wait for a peer that reads them. */
@@ -259,7 +260,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   #disconnected(): void {
     this.#outbox.connect(undefined);
     this.readinessChanged();
-    this.junction?.talkersChanged?.(this);
+    this.peersChanged();
   }
 
   protected override links(): Iterable<WireLink> {
@@ -277,10 +278,19 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     };
   }
 
+  protected override callsOwner(): SocketCallsOwner {
+    return {
+      linkTo: (peerId) => {
+        const link = [this.#seat.sitter, ...this.#lookers].find((each) => each?.peerId === peerId);
+        return link && { link, outbox: link === this.#reader ? this.#outbox : undefined };
+      },
+    };
+  }
+
   /** The first attempt to connect is over, so nothing needs to wait for the peer any longer. */
   #triedToConnect(): void {
     this.#isConnecting = false;
-    this.junction?.talkersChanged?.(this);
+    this.peersChanged();
   }
 
   #refused(link: PairLink, why: string): void {
@@ -303,7 +313,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   #closed(link: PairLink, reason: CloseReason): void {
     this.#links.delete(link);
-    if (this.#lookers.delete(link)) this.junction?.talkersChanged?.(this);
+    if (this.#lookers.delete(link)) this.peersChanged();
     this.countLost(link);
     if (reason !== undefined) this.#failed(reason, link);
     this.#seat.leave(link);

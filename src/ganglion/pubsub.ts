@@ -26,6 +26,7 @@ import { Publisher } from "./pubsub/publisher.ts";
 import { Sources } from "./pubsub/sources.ts";
 import { PubSubSynapse, type Subscriber } from "./pubsub/synapse.ts";
 import type { WireLink } from "./wire/link.ts";
+import type { SocketCallsOwner } from "./wire/socket-calls.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
 import type { SocketTalkOwner } from "./wire/socket-talk.ts";
 
@@ -72,7 +73,9 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       },
       {
         subscribersChanged: () => this.readinessChanged(),
-        linksChanged: () => this.junction?.talkersChanged?.(this),
+        linksChanged: () => this.peersChanged(),
+        // A new node may publish, too, and its last attempt to reach it may be seconds away.
+        nodeConnected: () => this.#sources.retryNow(),
         malformed: (cause, link) => this.malformed(cause, link),
         failed: (cause, place) => this.connectionFailed(cause, place),
         talked: (message, link) => this.talked(message, link),
@@ -98,7 +101,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       lost: (link) => this.countLost(link),
       untaken: (link, count) => this.countUntaken(link, count),
       talked: (message, link) => this.talked(message, link),
-      changed: () => this.junction?.talkersChanged?.(this),
+      changed: () => this.peersChanged(),
     });
     this.#sources.add(options.peers ?? []);
     this.opening.begin(bind === undefined ? Promise.resolve() : this.#listen(bind));
@@ -226,6 +229,31 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     };
     const isOpening = (): boolean => this.#sources.isOpening;
     return { sources: () => this.#sources.links(), links, linkTo, isOpening };
+  }
+
+  /** Requests and replies may travel in either direction of a connection. */
+  protected override callsOwner(): SocketCallsOwner {
+    return {
+      linkTo: (peerId) => {
+        const subscriber = this.#publisher.subscriberOf(peerId);
+        if (subscriber !== undefined) return subscriber;
+        const link = [...this.#sources.links()].find((each) => each.peerId === peerId);
+        return link && { link, outbox: undefined };
+      },
+      publish: (impulse, peers) => this.#publishCopy(impulse, peers),
+    };
+  }
+
+  #publishCopy(impulse: Impulse, peers: readonly string[]): void {
+    const synapse =
+      this.synapses.find(impulse.topic) ?? this.obtainPassing(impulse.topic, undefined);
+    const all = this.#publisher.recipientsOf(synapse);
+    const recipients = all.filter(({ link }) => !peers.includes(link.peerId ?? ""));
+    if (recipients.length === 0) return;
+    synapse.sent += recipients.length;
+    synapse.bytesSent += recipients.length * impulse.bytes.length;
+    const patience = { timeoutMs: this.sendTimeoutMs };
+    this.#publisher.offer(recipients, synapse, impulse, patience)?.catch(() => {});
   }
 
   protected override inEffect(): Promise<void> {

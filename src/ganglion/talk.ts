@@ -1,7 +1,9 @@
 /** Talk: what plexuses say to each other besides messages. A ganglion carries it, and does not read it. */
+
 import type { Impulse } from "../impulse.ts";
 import type { TopicPattern } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
+import type { CallCarrier } from "./call-carrier.ts";
 
 /**
  * The part of a ganglion that carries talk to remote plexuses. Incoming talk goes to
@@ -59,4 +61,6 @@ export interface Talk {
    * is none, or the server does not answer now. Absent if the transport has no such server.
    */
   stored?(topic: string): Promise<Impulse | undefined>;
+  /** @internal Carries requests and replies. Without it they are sent with `say`. */
+  readonly calls?: CallCarrier | undefined;
 }

@@ -1,15 +1,17 @@
 /** TransportGanglion: what all ganglia that reach other processes have in common. */
 
-import { ClosedError } from "../errors.ts";
+import { ClosedError, PeerError } from "../errors.ts";
 import { type Label, Origin } from "../identity.ts";
 import { type ArrivalNotes, Impulse } from "../impulse.ts";
 import type { Neuron } from "../neuron.ts";
+import { headsFor, roleOnly } from "../protocol/questions/call-mark.ts";
 import type { Patience } from "../queue.ts";
 import { Synapse } from "../synapse.ts";
 import { Utf8Writer } from "../text/utf8-writer.ts";
 import { isPattern, type TopicPattern, TopicSet } from "../topic.ts";
 import { both, type Wait } from "../waiting/wait.ts";
 import { GanglionBase } from "./base.ts";
+import type { CarrierHost } from "./call-carrier.ts";
 import { Opening } from "./opening.ts";
 
 /** A synapse of a transport, with the topic's bytes and whether the plexus wants it. */
@@ -123,12 +125,63 @@ export abstract class TransportGanglion<
     label: Label | undefined,
     notes?: ArrivalNotes,
   ): Wait {
+    if (notes?.call !== undefined) {
+      if (this.framesIn(notes.call).length > 0) return undefined;
+      notes = { ...notes, call: roleOnly(notes.call) };
+    }
     synapse.received += 1;
     synapse.bytesReceived += bytes.length;
     const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, bytes, this, label, notes);
     const wait = this.#handOn(synapse, impulse);
     // The queue that refused the message has counted it, and there is no sender here to notify.
     return wait?.catch(() => {});
+  }
+
+  /**
+   * The heads of the call frames for this ganglion in a call mark. If there are any, the plexus gets
+   * the message as a frame, and passes it to its subscribers then.
+   */
+  protected framesIn(mark: Uint8Array): readonly Uint8Array[] {
+    try {
+      return headsFor(mark, this.plexusTalk?.name ?? "");
+    } catch (cause) {
+      if (!(cause instanceof PeerError)) throw cause;
+      return [];
+    }
+  }
+
+  /** For the carrier of its call frames. */
+  protected get carrierHost(): CarrierHost<S> {
+    const synapseOf = ({ neuron, topic }: Impulse): S =>
+      (neuron && this.synapseOf(neuron)) ??
+      this.synapses.find(topic) ??
+      this.obtainPassing(topic, neuron);
+    return {
+      synapseOf,
+      checkSize: (impulse) => this.checkSize(synapseOf(impulse), impulse.bytes.length),
+      sent: (impulse) => {
+        const synapse = synapseOf(impulse);
+        synapse.sent += 1;
+        synapse.bytesSent += impulse.bytes.length;
+      },
+      received: (impulse) => {
+        const synapse = synapseOf(impulse);
+        synapse.received += 1;
+        synapse.bytesReceived += impulse.bytes.length;
+        return synapse.hasReceptors ? this.#deliver(synapse, impulse) : undefined;
+      },
+      offer: (impulse) => {
+        const patience = { timeoutMs: this.sendTimeoutMs };
+        const synapse = synapseOf(impulse);
+        try {
+          if (this.isClosing) return;
+          this.checkSize(synapse, impulse.bytes.length);
+          this.offer(synapse, impulse, patience)?.catch(() => {});
+        } catch (cause) {
+          synapse.dropped("unsendable", 1, cause);
+        }
+      },
+    };
   }
 
   #handOn(synapse: S, impulse: Impulse): Wait {

@@ -71,6 +71,8 @@ export class Connection {
   #reason: CloseReason;
   /** When to destroy a connection that is ending. */
   #endsMs: number | undefined;
+  /** True if the peer has ended behind frames that were read ahead. */
+  #isEndUnread = false;
   #writeWaits = false;
   #roomCount = 0;
   #unsentBytes = 0;
@@ -159,6 +161,13 @@ export class Connection {
   /** Continues, first with what has been read already. */
   resume(): void {
     this.#guard(() => this.#session.resume(this.#clock.nowMs()));
+    this.#readOrNot();
+    if (this.#isEndUnread) this.#peerEnded();
+  }
+
+  /** Lets replies overtake while paused; see `Session.readAhead`. */
+  readAhead(): void {
+    this.#guard(() => this.#session.readAhead(this.#clock.nowMs()));
     this.#readOrNot();
   }
 
@@ -252,6 +261,7 @@ export class Connection {
       ping: (context) => this.#sink.ping(context),
       pong: (context) => this.#sink.pong(context),
       talk: (message) => this.#sink.talk?.(message),
+      held: (isHeld) => this.#sink.held?.(isHeld),
     };
   }
 
@@ -280,6 +290,7 @@ export class Connection {
     // Not a Buffer, whose `slice` differs from that of a Uint8Array.
     const bytes = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length);
     this.#guard(() => this.#session.receive(bytes, this.#clock.nowMs()));
+    if (this.#session.hasReadAhead) this.#readOrNot();
   }
 
   /** @returns True if the system has taken everything. */
@@ -354,6 +365,8 @@ export class Connection {
   }
 
   #peerEnded(): void {
+    this.#isEndUnread = this.#session.hasReadAhead;
+    if (this.#isEndUnread) return;
     this.#endSession();
     // If this end is ending already, the peer has the rest of `lingerMs` to read what is pending.
     if (this.#endsMs === undefined) this.end(partingMs);

@@ -23,6 +23,11 @@ export class Turn {
   }
 }
 
+/** Resolves at the end of this turn of the event loop. */
+export function nextTurn(): Promise<void> {
+  return new Promise((resolve) => void atTurnEnd(resolve));
+}
+
 /** @returns A function that prevents it. */
 function atTurnEnd(act: () => void): () => void {
   // Browsers have no `setImmediate`.

@@ -2,6 +2,7 @@
  * PlexusBase: what a plexus does with the messages that are transmitted in it, before they go
  * anywhere: it marks them, and keeps those of neurons with `keep`. The rest of a plexus is routing.
  */
+
 import { checkChoice } from "../checks/choice.ts";
 import type { OptionTable } from "../checks/options.ts";
 import { ClosedError, UsageError } from "../errors.ts";
@@ -11,17 +12,20 @@ import type { Ganglion, ReadyOptions } from "../ganglion/ganglion.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../ganglion/options.ts";
 import type { Talk } from "../ganglion/talk.ts";
 import { Origin } from "../identity.ts";
-import type { Impulse } from "../impulse.ts";
+import type { ArrivalNotes, Impulse } from "../impulse.ts";
 import { failureIncident } from "../incident.ts";
 import { systemClock } from "../io/clock.ts";
 import { checkNeuron, type Neuron, topicOf } from "../neuron.ts";
 import type { KeptLimits } from "../protocol/kept/shelf.ts";
+import { isCallFrame } from "../protocol/questions/call-kinds.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import type { Reactant, ReactOptions } from "../reactant.ts";
 import { Receptor } from "../receptor.ts";
 import { checkedKey, State } from "../state.ts";
 import type { Subscription } from "../subscription.ts";
 import type { Wait } from "../waiting/wait.ts";
+import type { CallHost } from "./calls/host.ts";
+import type { CallRouter } from "./calls/router.ts";
 import type { Crossing } from "./crossing.ts";
 import type { Joint } from "./joint.ts";
 import { ComingSource } from "./kept/coming-source.ts";
@@ -75,7 +79,8 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   /** @internal The sender of what is transmitted here. */
   protected readonly impulseOrigin: Origin = new Origin();
   readonly #keptLimits: KeptLimits;
-  readonly #givenName: string | undefined;
+  /** @internal */
+  protected readonly givenName: string | undefined;
   readonly #visibility: Visibility;
   readonly #watches: Watching | undefined;
   readonly #troubles = new Troubles((topic) => {
@@ -87,6 +92,8 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   #keeper: Keeper | undefined;
   /** Loaded when somebody follows kept values, here or elsewhere. */
   #keptValues: KeptValues | undefined;
+  /** @internal Created together with the kept values, whose routes it uses. */
+  protected callRouter: CallRouter | undefined;
   #loading: Promise<KeptValues> | undefined;
   /** The way to the plexus around this one, for what is said about kept values. */
   #above: Talk | undefined;
@@ -95,7 +102,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   constructor(options: PlexusBaseOptions) {
     super(options, "plexus");
     this.#keptLimits = completeKeptOptions(options.kept);
-    this.#givenName = options.name;
+    this.givenName = options.name;
     this.#visibility = checkChoice("visibility", options.visibility ?? "full", visibilities);
     this.#watches = options.watches && checkChoice("watches", options.watches, watchings);
     this.incidents.noted = (incident) => this.#troubles.add(incident);
@@ -139,10 +146,17 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     if (Object.hasOwn(this, "conduct")) return;
     const conduct = this.conduct.bind(this);
     this.conduct = (crossing, impulse, patience) => {
-      this.#marking?.mark(impulse);
+      // Requests and replies are marked before they wait for a responder.
+      if (impulse.label === undefined) this.#marking?.mark(impulse);
       if (crossing.kept !== undefined) this.keepImpulse(crossing, impulse);
       return conduct(crossing, impulse, patience);
     };
+  }
+
+  /** @internal Adds the trace and the time to the marks of a request or a reply. */
+  protected markCall(impulse: Impulse, marks: ArrivalNotes): void {
+    if (this.#marking === undefined) impulse.mark(marks);
+    else this.#marking.mark(impulse, marks.call);
   }
 
   // Kept values.
@@ -302,7 +316,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     return this.#loading;
   }
 
-  #startKept({ KeptValues: Loaded, sitterOf }: typeof keptCode): KeptValues {
+  #startKept({ KeptValues: Loaded, CallRouter: Router, sitterOf }: typeof keptCode): KeptValues {
     if (this.#keptValues !== undefined) return this.#keptValues;
     const owner: KeptOwner = {
       origin: this.impulseOrigin,
@@ -314,13 +328,29 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
       sitter: this.#visibility === "hidden" ? undefined : sitterOf(this.#sitterParts),
     };
     this.#keptValues = new Loaded(owner, this.#obtainKeeper());
+    this.callRouter = new Router(this.#callHost, this.#keptValues);
     this.#keptValues.setJoints(this.allJoints, this.#above);
     return this.#keptValues;
   }
 
+  get #callHost(): CallHost {
+    return {
+      plexus: this,
+      origin: this.impulseOrigin,
+      patience: { timeoutMs: this.sendTimeoutMs },
+      joints: () => this.allJoints,
+      junction: () => this.junction,
+      findCrossing: (topic) => {
+        const crossing = this.synapseForArrival(topic);
+        return typeof crossing === "string" ? undefined : crossing;
+      },
+      report: (incident) => this.report(incident),
+    };
+  }
+
   get #sitterParts(): SitterParts {
     return {
-      name: this.#givenName,
+      name: this.givenName,
       tellsSchemas: this.#visibility === "full",
       joints: () => this.allJoints,
       crossings: () => this.synapses.values(),
@@ -342,8 +372,8 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   // What plexuses say to each other.
 
   /** @internal */
-  heard(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): void {
-    this.#hear(message, from, peer, topic);
+  heard(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): unknown {
+    return this.#hear(message, from, peer, topic);
   }
 
   /** While it closes, it still passes on what others say: perhaps that they close. */
@@ -352,14 +382,16 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     from: Ganglion | undefined,
     peer: string | undefined,
     topic?: string,
-  ): void {
+  ): Wait {
     if (this.#keptValues !== undefined) {
+      if (isCallFrame(message)) return this.callRouter?.receive(message, from, peer, topic);
       this.#keptValues.heard(message, from, peer, topic);
     } else if (!this.isClosing) {
       // A copy, because the bytes may be a part of a buffer that is used again.
       const copy = message.slice();
-      void this.#withKept((kept) => kept.heard(copy, from, peer, topic));
+      void this.#withKept(() => void this.#hear(copy, from, peer, topic));
     }
+    return undefined;
   }
 
   /** @internal */
@@ -370,7 +402,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   /** For the plexus around this one. */
   protected override get plexusTalk(): Talk {
     return new Passage("outer", this.impulseOrigin.text, (message, peer) => {
-      this.#hear(message, undefined, peer);
+      void this.#hear(message, undefined, peer);
     });
   }
 

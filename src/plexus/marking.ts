@@ -24,11 +24,12 @@ export class Marking {
   }
 
   /** Call this during `transmit`, while `traceContext` still returns the caller's trace. */
-  mark(impulse: Impulse): void {
+  mark(impulse: Impulse, call?: Uint8Array): void {
     const { traceContext, timestamps } = this.#options;
     impulse.mark({
       trace: traceContext && currentTrace(traceContext, this.#failed),
       sentAtMs: timestamps ? Date.now() : undefined,
+      call,
     });
   }
 }

@@ -1,11 +1,11 @@
-/** PlexusQuestions: the questions of a plexus, and its answers to those of others. */
+/** PlexusQuestions: the requests of a plexus, and its replies to those of others. */
+
 import { checkFunction } from "../checks/given.ts";
 import { checkOptions } from "../checks/options.ts";
 import { checkCount, checkMilliseconds } from "../checks/ranges.ts";
 import { AnswerError, NoAnswerError, UsageError } from "../errors.ts";
 import { Impulse } from "../impulse.ts";
-import { timerMsMax } from "../io/clock.ts";
-import type { Neuron } from "../neuron.ts";
+import { systemClock, timerMsMax } from "../io/clock.ts";
 import {
   type Answer,
   type Answerer,
@@ -14,34 +14,42 @@ import {
   answerOptionTable,
   askOptionTable,
   checkQuestion,
+  checkSubject,
   type Question,
 } from "../question.ts";
+import type { RequestStats } from "../stats.ts";
 import { Registration, type Subscription } from "../subscription.ts";
-import { onAbort, unlessAborted } from "../waiting/abort.ts";
+import { stoppable } from "../waiting/stoppable.ts";
+import { both, type Wait } from "../waiting/wait.ts";
 import { PlexusBase } from "./base.ts";
-import type { BeginMessage } from "./questions/answer-desk.ts";
-import type { AskerOwner } from "./questions/asker.ts";
-import type { Dialogue } from "./questions/dialogue.ts";
-import type { Standing } from "./questions/reception.ts";
-import { AllAnswers, OneAnswer } from "./questions/takers.ts";
+import type { CallRouter } from "./calls/router.ts";
+import type { RequestHost } from "./questions/host.ts";
+import type { RequestService } from "./questions/request-service.ts";
+import type { EndpointHandle } from "./questions/responder.ts";
 
 const concurrencyDefault = 100;
 const waitingMaxDefault = 1_000;
 
-/** A question that is answered here. */
+/** Of the time to close, this much is left for sending the last replies. */
+const sendingMsMax = 100;
+
+/** A request type that is handled here. */
 interface AnsweredTopic {
   readonly answerTopic: string;
   readonly registration: Registration;
 }
 
 export abstract class PlexusQuestions extends PlexusBase {
-  #dialogue: Promise<Dialogue> | undefined;
-  #loaded: Dialogue | undefined;
-  /** What is answered here, by topic. */
+  #loading: Promise<RequestService> | undefined;
+  #service: RequestService | undefined;
+  /** By request topic. */
   readonly #answered = new Map<string, AnsweredTopic>();
+  /** True from the call of `close`, while running handlers may still transmit and ask. */
+  #isDraining = false;
 
   /**
-   * Answers questions of others, and of this program, until the subscription ends.
+   * Handles the requests of other programs, and of this one, until the subscription ends. Each
+   * request of `ask` starts at most one handler in the whole network.
    * @throws {UsageError} if this plexus answers the type already. @throws {ClosedError}
    */
   answer<Asked, Answered>(
@@ -53,32 +61,36 @@ export abstract class PlexusQuestions extends PlexusBase {
     checkFunction("the answerer given to answer", answerer);
     checkOptions("answer", options, answerOptionTable);
     const { concurrency = concurrencyDefault, waitingMax = waitingMaxDefault, signal } = options;
+    const { silenceMsMax } = options;
     const limits = {
       concurrency: checkCount("concurrency", concurrency),
       waitingMax: checkCount("waitingMax", waitingMax, 0),
+      silenceMsMax:
+        silenceMsMax === undefined ? undefined : checkMilliseconds("silenceMsMax", silenceMsMax),
     };
     const { asked, answered } = question;
     const { name: topic } = asked;
-    // Throws if the plexus is closed, or does not accept such messages.
+    if (this.#isDraining) throw this.closedError();
+    // Throws if the plexus does not accept such messages.
     for (const neuron of [asked, answered]) this.obtainSynapse(neuron.name, neuron);
     this.#checkFree(topic);
-    let standing: Standing | undefined;
-    const begun = this.#loadDialogue().then((dialogue) => {
-      if (this.#answered.get(topic)?.registration !== registration) return undefined;
-      // "as": messages of the neurons' topics have their types.
-      const call = answerer as Answerer<unknown, unknown>;
-      standing = dialogue.answer(question, call, limits);
-      return standing.ready;
-    });
-    begun.catch(() => {});
+    let handle: EndpointHandle | undefined;
     const registration: Registration = new Registration(
       () => {
         this.#answered.delete(topic);
-        standing?.end();
+        handle?.end();
       },
       () => begun,
     );
     this.#answered.set(topic, { answerTopic: answered.name, registration });
+    const begin = async ({ responder }: RequestService): Promise<void> => {
+      if (this.#answered.get(topic)?.registration !== registration || this.#isDraining) return;
+      // "as": messages of the neurons' topics have their types.
+      handle = responder.answer(question, answerer as Answerer<unknown, unknown>, limits);
+      await handle.ready;
+    };
+    const begun = this.#service ? begin(this.#service) : this.#load().then(begin);
+    begun.catch(() => {});
     if (signal !== undefined) registration.endBy(signal);
     return registration;
   }
@@ -96,10 +108,10 @@ export abstract class PlexusQuestions extends PlexusBase {
   }
 
   /**
-   * Asks one of the plexuses that answer the question; they take turns.
-   * @returns The answer; the last part of it if it comes in parts.
-   * @throws {AnswerError} (rejects) if the answerer has failed.
-   * @throws {NoAnswerError} (rejects) if nobody answers, or not in time.
+   * Sends a request to one of its responders, round-robin.
+   * @returns The reply; its last part if the handler returns a stream.
+   * @throws {AnswerError} (rejects) if the handler has failed.
+   * @throws {NoAnswerError} (rejects) if there is no responder, or no reply in time.
    * @throws {CodecError | ClosedError} (rejects) as `transmit` does.
    */
   async ask<Asked, Answered>(
@@ -108,86 +120,97 @@ export abstract class PlexusQuestions extends PlexusBase {
     options: AskOptions<NoInfer<Asked>, NoInfer<Answered>> = {},
   ): Promise<Answered> {
     checkAsk("ask", question, options);
-    const { signal } = options;
-    signal?.throwIfAborted();
-    const taker = new OneAnswer(question.asked.name);
-    const dialogue = await this.#loadDialogue();
-    let giveUp = (): void => {};
+    const service = this.#service ?? (await this.#load());
+    options.signal?.throwIfAborted();
+    this.checkOpen();
     try {
-      giveUp = await dialogue.ask(question, value, options as AskOptions, false, taker);
-      // "as": messages of the answer's topic have its type.
-      return (await unlessAborted(taker.answer, signal)) as Answered;
+      // "as": messages of the reply topic have its type.
+      return (await service.ask(question, value, options as AskOptions)) as Answered;
     } catch (cause) {
-      // Created for this question, where the news arrived. From here, its stack leads to the caller.
+      // The error was created where the reply arrived. From here, its stack leads to the caller.
       const isOwn = cause instanceof AnswerError || cause instanceof NoAnswerError;
       if (isOwn) Error.captureStackTrace?.(cause);
       throw cause;
-    } finally {
-      // Without effect if the question is over.
-      giveUp();
     }
   }
 
   /**
-   * Asks everybody who answers the question. If one fails, the others continue.
+   * Sends a request to all its responders, and yields each part of each reply. If one responder
+   * fails, the others continue. A reply stream waits while the loop is busy.
    *
    * ```ts
    * for await (const { sender, value, error } of plexus.askAll(Count, { tank: "A" })) {
    *   console.log(sender, value ?? error);
    * }
    * ```
-   * @throws {NoAnswerError} (rejects) if nobody answers it. @throws {CodecError | ClosedError}
+   * @throws {NoAnswerError} (rejects) if there is no responder. @throws {CodecError | ClosedError}
    */
-  async *askAll<Asked, Answered, Failure>(
+  askAll<Asked, Answered, Failure>(
     question: Question<Asked, Answered, Failure>,
     value: NoInfer<Asked>,
     options: AskOptions<NoInfer<Asked>, NoInfer<Answered>> = {},
   ): AsyncGenerator<Answer<Answered, Failure>, void, undefined> {
-    checkAsk("askAll", question, options);
-    const { signal } = options;
-    signal?.throwIfAborted();
-    const taker = new AllAnswers();
-    const dialogue = await this.#loadDialogue();
-    const giveUp = await dialogue.ask(question, value, options as AskOptions, true, taker);
-    if (signal?.aborted) taker.closed(signal.reason);
-    const forgetSignal = signal && onAbort(signal, () => taker.closed(signal.reason));
-    try {
-      // "as": see `ask`.
-      yield* taker.take() as AsyncGenerator<Answer<Answered, Failure>, void, undefined>;
-    } finally {
-      forgetSignal?.();
-      giveUp();
-    }
+    const replies = stoppable((stop) => this.#askAll(question, value, options as AskOptions, stop));
+    // "as": see `ask`.
+    return replies as AsyncGenerator<Answer<Answered, Failure>, void, undefined>;
   }
 
-  #loadDialogue(): Promise<Dialogue> {
-    this.#dialogue ??= Promise.all([import("./questions/dialogue.ts"), this.loadKept()]).then(
-      ([{ Dialogue: Loaded }, kept]) => {
+  async *#askAll(
+    question: Question,
+    value: unknown,
+    options: AskOptions,
+    stop: AbortSignal,
+  ): AsyncGenerator<Answer<unknown>, void, undefined> {
+    checkAsk("askAll", question, options);
+    const service = this.#service ?? (await this.#load());
+    options.signal?.throwIfAborted();
+    this.checkOpen();
+    if (!stop.aborted) yield* service.askAll(question, value, options, stop);
+  }
+
+  #load(): Promise<RequestService> {
+    this.#loading ??= Promise.all([import("./questions/request-service.ts"), this.loadKept()]).then(
+      ([loaded, kept]) => {
         this.checkOpen();
-        this.#loaded = new Loaded(this.#dialogueOwner, kept);
-        return this.#loaded;
+        // "as": it is created with the kept values.
+        this.#service = new loaded.RequestService(this.#host, kept, this.callRouter as CallRouter);
+        return this.#service;
       },
     );
-    return this.#dialogue;
+    return this.#loading;
   }
 
-  get #dialogueOwner(): AskerOwner {
+  get #host(): RequestHost {
+    const patience = { timeoutMs: this.sendTimeoutMs };
     return {
       id: this.impulseOrigin.text,
+      givenName: this.givenName,
+      crossingOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
       addReceptor: (neuron, receptor) => this.addReceptor(neuron, receptor, undefined),
-      ledgerOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
-      transmitNumbered: (neuron, value, begin) => this.#transmitNumbered(neuron, value, begin),
-      answers: ({ topic, answer }) => this.answerTopicOf(topic) === answer,
-      untilHeard: async (neuron, receivers, timeMs, given) => {
-        const limit = AbortSignal.timeout(Math.min(timerMsMax, Math.ceil(Math.max(0, timeMs))));
-        const signal = given === undefined ? limit : AbortSignal.any([limit, given]);
-        // NATS cannot count receivers. In any other case, the question ends by its timeout.
+      prepare: (crossing, neuron, value, marks) => {
+        const impulse = Impulse.ofValue(neuron, value);
+        crossing.encode(impulse);
+        this.markCall(impulse, marks);
+        return impulse;
+      },
+      identify: (crossing, impulse) => {
+        if (crossing.kept !== undefined) this.keepImpulse(crossing, impulse);
+        impulse.label ??= this.impulseOrigin.label(crossing.sequence++);
+      },
+      transmit: (crossing, impulse) => this.conduct(crossing, impulse, patience),
+      untilSubscribed: async (neuron, receivers, timeMs) => {
+        const signal = AbortSignal.timeout(Math.min(timerMsMax, Math.ceil(Math.max(0, timeMs))));
+        // NATS cannot count receivers. In any other case, the request ends by its timeout.
         await this.#outermost.ready(neuron, { receivers, signal }).catch(() => {});
       },
       isAlone: () =>
         this.#outermost.allJoints.some(
           ({ ganglion, talk }) => ganglion.external && talk?.peers?.size === 0,
         ),
+      disconnected: () =>
+        this.#outermost.allJoints.find(
+          ({ talk }) => talk?.peers === undefined && talk?.calls?.reaches("") === false,
+        )?.ganglion.name,
       requests: (topic) =>
         this.#outermost.allJoints.flatMap(({ ganglion, requests }) =>
           requests !== undefined && ganglion.capable(topic) ? requests : [],
@@ -201,30 +224,38 @@ export abstract class PlexusQuestions extends PlexusBase {
     return around instanceof PlexusQuestions ? around.#outermost : this;
   }
 
-  async #transmitNumbered(neuron: Neuron, value: unknown, begin: BeginMessage): Promise<void> {
-    const crossing = this.obtainSynapse(neuron.name, neuron);
-    const impulse = Impulse.ofValue(neuron, value);
-    // If this throws, nobody has heard of the message yet.
-    crossing.encode(impulse);
-    if (crossing.kept !== undefined) this.keepImpulse(crossing, impulse);
-    impulse.label ??= this.impulseOrigin.label(crossing.sequence++);
-    begin(impulse.label.sequence, impulse.bytes);
-    await this.conduct(crossing, impulse, { timeoutMs: this.sendTimeoutMs });
-  }
-
   protected override jointsChanged(): void {
     super.jointsChanged();
-    this.#loaded?.gangliaChanged();
+    this.#service?.gangliaChanged();
   }
 
   override talkersChanged(): void {
     super.talkersChanged();
-    this.#loaded?.peersChanged();
+    this.#service?.peersChanged();
   }
 
-  /** Ends all questions, and notifies everybody who waits for answers. */
+  /** @internal Undefined until the plexus asks or answers. */
+  protected get requestStats(): Record<string, RequestStats> | undefined {
+    return this.#service?.stats();
+  }
+
+  /** @internal Lets the running handlers finish, here and in the plexuses inside this one. */
+  protected override drain(endsMs: number): Wait {
+    this.#isDraining = true;
+    const sendingMs = Math.min(sendingMsMax, (endsMs - systemClock.nowMs()) / 10);
+    let wait = this.#service?.responder.drain(endsMs - sendingMs);
+    for (const { ganglion } of this.allJoints) {
+      if (ganglion instanceof PlexusQuestions) wait = both(wait, ganglion.drain(endsMs));
+    }
+    return wait;
+  }
+
+  /** Ends all requests, and notifies the requesters of the handlers that still run. */
   protected closeQuestions(): void {
-    this.#loaded?.close(this.closedError());
+    for (const { ganglion } of this.allJoints) {
+      if (ganglion instanceof PlexusQuestions) ganglion.#service?.responder.close();
+    }
+    this.#service?.close(this.closedError());
     for (const { registration } of [...this.#answered.values()]) registration.unsubscribe();
   }
 }
@@ -233,4 +264,6 @@ function checkAsk(call: string, question: Question, options: AskOptions<never, n
   checkQuestion(question, call);
   checkOptions(call, options, askOptionTable);
   if (options.timeoutMs !== undefined) checkMilliseconds("timeoutMs", options.timeoutMs);
+  if (options.subject !== undefined) checkSubject(options.subject);
+  options.signal?.throwIfAborted();
 }

@@ -18,9 +18,14 @@ export class ByteReader {
     return this.#at >= this.#bytes.length;
   }
 
+  /** The index of the next byte. */
+  get position(): number {
+    return this.#at;
+  }
+
   byte(): number {
-    // "as": `#skip` has checked that it is there.
-    return this.#bytes[this.#skip(1)] as number;
+    // "as": `skip` has checked that it is there.
+    return this.#bytes[this.skip(1)] as number;
   }
 
   varint(): number {
@@ -37,13 +42,18 @@ export class ByteReader {
 
   /** A view of `byteCount` bytes. */
   bytes(byteCount: number): Uint8Array {
-    const start = this.#skip(byteCount);
+    const start = this.skip(byteCount);
     return this.#bytes.subarray(start, this.#at);
   }
 
   /** A view of bytes that are preceded by their length. */
   block(): Uint8Array {
     return this.bytes(this.varint());
+  }
+
+  /** A view of all remaining bytes. */
+  rest(): Uint8Array {
+    return this.bytes(this.#bytes.length - this.#at);
   }
 
   text(): string {
@@ -55,7 +65,8 @@ export class ByteReader {
     }
   }
 
-  #skip(byteCount: number): number {
+  /** @returns The position before the skipped bytes. */
+  skip(byteCount: number): number {
     const start = this.#at;
     if (byteCount > this.#bytes.length - start) {
       throw new PeerError(`a message of ${this.#bytes.length} bytes that ends too early`, {

@@ -1,5 +1,5 @@
 /**
- * How a NATS service describes itself, and reads the descriptions of others. Source: NATS ADR-32,
+ * How a NATS service describes itself. Source: NATS ADR-32,
  * "Service API": every service answers `$SRV.PING`, `$SRV.INFO` and `$SRV.STATS` with JSON. A name
  * and an id after that address only some. An error is an answer with two headers.
  */
@@ -14,6 +14,8 @@ export interface Service {
   readonly name: string;
   readonly id: string;
   readonly version: string;
+  /** The name of the plexus, if it has one. */
+  readonly plexusName: string | undefined;
   /** The time of its start, in ISO 8601. */
   readonly started: string;
   readonly endpoints: Iterable<Endpoint>;
@@ -35,9 +37,10 @@ export const serviceQueueGroup = "q";
 const plexoMark = "plexo";
 
 export function describeService(verb: ServiceVerb, service: Service): string {
-  const { name, id, version, started } = service;
+  const { name, id, version, plexusName, started } = service;
   const type = `io.nats.micro.v1.${verb.toLowerCase()}_response`;
-  const head = { type, name, id, version, metadata: { [plexoMark]: version } };
+  const metadata = { [plexoMark]: version, name: plexusName };
+  const head = { type, name, id, version, metadata };
   if (verb === "PING") return JSON.stringify(head);
   const endpoints = [...service.endpoints].map((endpoint) => ({
     name: endpoint.name,
@@ -60,25 +63,24 @@ function statsOf({ requestCount, errorCount, lastError, processingMs }: Endpoint
   };
 }
 
-/**
- * Returns the subjects, perhaps with wildcards, that another service claims to answer; none for one
- * of plexo, whose answers are found in another way, and none if the description cannot be read.
- */
-export function subjectsServedBy(info: Uint8Array): string[] {
-  const { metadata, endpoints } = objectIn(info);
-  const isOurs = typeof metadata === "object" && metadata !== null && plexoMark in metadata;
-  if (isOurs || !Array.isArray(endpoints)) return [];
-  return endpoints.flatMap((endpoint: { readonly subject?: unknown } | null) => {
-    const subject = endpoint?.subject;
-    return typeof subject === "string" ? subject : [];
-  });
-}
+/** The members of a stream's acknowledgement. Source: NATS JetStream API, "PubAck". */
+const confirmationMembers = new Set([
+  "stream",
+  "seq",
+  "duplicate",
+  "domain",
+  "val",
+  "batch",
+  "count",
+]);
 
-/** True for the confirmation of a stream that it has stored a message: that is not an answer. */
-export function isStreamConfirmation(answer: Uint8Array): boolean {
-  if (answer.length > streamConfirmationBytesMax) return false;
-  const { stream, seq } = objectIn(answer);
-  return typeof stream === "string" && typeof seq === "number";
+/** True for the acknowledgement of a stream that it has stored a message: that is not a reply. */
+export function isStreamConfirmation(reply: Uint8Array): boolean {
+  if (reply.length > streamConfirmationBytesMax) return false;
+  const members = objectIn(reply);
+  const { stream, seq } = members;
+  if (typeof stream !== "string" || typeof seq !== "number") return false;
+  return Object.keys(members).every((name) => confirmationMembers.has(name));
 }
 
 const streamConfirmationBytesMax = 1_024;
@@ -94,9 +96,13 @@ function objectIn(json: Uint8Array): Readonly<Record<string, unknown>> {
 
 export const errorHeaderName = "Nats-Service-Error";
 export const errorCodeHeaderName = "Nats-Service-Error-Code";
+/** Added by a plexus that has not started its handler. */
+export const refusalHeaderName = "Plexo-Refusal";
 
 /** The headers of an answer that is an error. Its message becomes one line. */
-export function errorHeaders(code: number, message: string): string {
+export function errorHeaders(code: number, message: string, refusal?: string): string {
   const line = message.replaceAll(/\p{Cc}+/gu, " ");
-  return `NATS/1.0\r\n${errorHeaderName}: ${line}\r\n${errorCodeHeaderName}: ${code}\r\n\r\n`;
+  const lines = ["NATS/1.0", `${errorHeaderName}: ${line}`, `${errorCodeHeaderName}: ${code}`];
+  if (refusal !== undefined) lines.push(`${refusalHeaderName}: ${refusal}`);
+  return `${lines.join("\r\n")}\r\n\r\n`;
 }

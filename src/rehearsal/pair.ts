@@ -6,11 +6,13 @@
  * most of the time from the first message to its answer. A program that only sends one message and ends
  * pays some milliseconds for what it does not need.
  */
+
 import { bytesCodec } from "../codec/bytes.ts";
 import { PairLink } from "../ganglion/pair/link.ts";
 import { PairSynapse } from "../ganglion/pair/synapse.ts";
 import { NumberedSynapses } from "../ganglion/wire/numbered-synapses.ts";
 import { Outbox } from "../ganglion/wire/outbox.ts";
+import type { SocketCallsOwner } from "../ganglion/wire/socket-calls.ts";
 import { SocketGanglion } from "../ganglion/wire/socket-ganglion.ts";
 import type { SocketTalkOwner } from "../ganglion/wire/socket-talk.ts";
 import type { Impulse } from "../impulse.ts";
@@ -77,7 +79,7 @@ class Actor extends SocketGanglion<PairSynapse> {
       writable: () => {},
       malformed: () => {},
       closed: () => {},
-      talked: () => {},
+      talked: () => undefined,
       introduced: () => {},
       arrived: () => undefined,
       arrivedCompact: (message) => this.arrivedNumbered(message, this.#synapses),
@@ -119,6 +121,10 @@ class Actor extends SocketGanglion<PairSynapse> {
 
   protected override talkOwner(): SocketTalkOwner {
     return { sources: () => [], linkTo: () => undefined, isOpening: () => false };
+  }
+
+  protected override callsOwner(): SocketCallsOwner {
+    return { linkTo: () => undefined };
   }
 
   protected override receivers(): number {

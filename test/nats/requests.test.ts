@@ -235,7 +235,7 @@ test("an answer that is too long for the server is an error, and so is one witho
   await expect(plexus.ask(Count, {})).rejects.toThrow("error 404");
 });
 
-test("a plexus asks a program that just replies, if it is told that one may", async () => {
+test("a plexus asks a client that replies without being a service", async () => {
   const server = await startServer();
   const { client } = await bareClient(server);
   const { plexus } = await join(server);
@@ -243,8 +243,6 @@ test("a plexus asks a program that just replies, if it is told that one may", as
     callback: (_, message) => message.respond(JSON.stringify({ bottles: 7 })),
   });
   await client.flush();
-  const nobody = await plexus.ask(Count, {}).catch((error) => error);
-  expect(nobody).toBeInstanceOf(NoAnswerError);
-  expect(nobody.reason).toBe("nobody");
+  expect(await plexus.ask(Count, {})).toEqual({ bottles: 7 });
   expect(await plexus.ask(Count, {}, { match: () => true })).toEqual({ bottles: 7 });
 });

@@ -1,40 +1,90 @@
-/** Mutations: for each rule of questions and answers, a way to break it. The simulation has to find each. */
+/** Mutations: for each rule of requests, a way to break it. The simulation has to find each. */
 import type { Mutation } from "../simulation/mutations.ts";
 
 const folder = "src/protocol/questions";
 
 export const questionMutations: readonly Mutation[] = [
-  mutation("endless", "a question ends when its time is over", "asking.js", {
-    code: "if (nowMs < this.#deadlineMs)",
-    broken: "if (true)",
+  // This is how plexo 0.2 decides: a responder that starts also executes requests meant for others.
+  mutation("guess", "the mark decides whether a message is a request for all", "call-mark.js", {
+    code: "return !isMarked && !isKnownRequester;",
+    broken: "return !isKnownRequester;",
   }),
-  mutation("twice", "who has answered is not heard again", "asking.js", {
-    code: "open.left.delete(from);",
-    broken: "{ }",
+  mutation("duplicate", "a call id is accepted once", "responder-session.js", {
+    code: "if (!this.#use(id))",
+    broken: "if (!this.#use(id) && false)",
   }),
-  mutation("impatient-parts", "parts come in their order", "asking.js", {
-    code: "fromOne.parts.set(note.part, note);",
-    broken: "fromOne.parts.set(fromOne.next, note);",
+  mutation(
+    "no-tombstone",
+    "a request that was reported as unseen never starts",
+    "responder-session.js",
+    {
+      code: 'this.#use(id) ? "unseen" : "lost"',
+      broken: '"unseen"',
+    },
+  ),
+  mutation(
+    "one-token",
+    "a replayed request does not match a new session",
+    "responder-sessions.js",
+    {
+      code: "token: ++this.#lastToken",
+      broken: "token: 1",
+    },
+  ),
+  mutation("eager-repeat", "a request that may have run is not repeated", "requester-session.js", {
+    code: ' && end !== "gone"',
+    broken: "",
   }),
-  mutation("immortal", "who has gone answers no more", "asking.js", {
-    code: "const isMeant = topic === undefined ||",
-    broken: "const isMeant = false &&",
+  mutation(
+    "drain-all",
+    "only calls that have not arrived are handed back",
+    "requester-session.js",
+    {
+      code: "call.id >= fromId",
+      broken: "true",
+    },
+  ),
+  mutation(
+    "silent-drain",
+    "a closing responder hands back what is under way",
+    "responder-session.js",
+    {
+      code: "fromId: this.#nextId",
+      broken: "fromId: 2 ** 40",
+    },
+  ),
+  mutation(
+    "late-start",
+    "the delay of a request counts against its timeout",
+    "responder-session.js",
+    {
+      code: "endsMs - delayMs",
+      broken: "endsMs",
+    },
+  ),
+  mutation("unread-cancel", "the input is read before a delayed call starts", "call-queue.js", {
+    code: "const unreadMsMax = 25;",
+    broken: "const unreadMsMax = Infinity;",
   }),
-  mutation("hoarder", "values that belong to nobody are forgotten", "asking.js", {
-    code: "if (nowMs >= this.#valuesUntilMs)",
-    broken: "if (false)",
-  }),
-  mutation("crowd", "no more questions than allowed are answered at once", "answering.js", {
-    code: "desk.running.size < desk.limits.concurrency",
+  mutation("crowd", "no more handlers than allowed run at once", "call-queue.js", {
+    code: "this.#running.size < concurrency",
     broken: "true",
   }),
-  mutation("forgotten-queue", "a question that waits is answered in its turn", "answering.js", {
-    code: "this.#run(desk, next[1]);",
-    broken: "{ }",
+  mutation("flood", "a stream waits for its reader", "session-call.js", {
+    code: "this.cost < windowCost",
+    broken: "true",
   }),
-  mutation("excuse", "who has not heard the question says so", "answering.js", {
-    code: 'note.item.isAgain ? "lost" : "unheard"',
-    broken: '"busy"',
+  mutation("no-resend", "a lost reply is sent again", "session-call.js", {
+    code: "missing[0].beat >= seenBeat",
+    broken: "true",
+  }),
+  mutation("any-order", "parts arrive in order", "requester-session.js", {
+    code: "part !== call.received",
+    broken: "false",
+  }),
+  mutation("hoarder", "silent sessions are forgotten", "responder-sessions.js", {
+    code: "session.silentMs <= sessionMemoryMs",
+    broken: "true",
   }),
 ];
 

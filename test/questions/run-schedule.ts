@@ -18,9 +18,10 @@ export function runSchedule(
     const { message } = error;
     return { seed, guarantee: "questions", message, afterSchedules: tally.schedules };
   } finally {
+    const requests = [...world.ledger.requests.values()];
     for (const [name, count] of [
-      ["answers", world.answerCount],
-      ["questions", world.overCount],
+      ["replies", requests.filter(({ outcome }) => outcome === "ok").length],
+      ["requests", requests.length],
     ] as const) {
       tally.checks[name] = (tally.checks[name] ?? 0) + count;
     }

@@ -1,153 +1,201 @@
-/** World: programs that ask each other, and the network between them. Equal seeds give equal worlds. */
-import type { Asked, NoAnswer } from "../../src/protocol/questions/asking.ts";
-import type { Note } from "../../src/protocol/questions/note.ts";
+/** World: requesters, responders and the network between them. Equal seeds give equal worlds. */
+import type { CallFrame } from "../../src/protocol/questions/call-frame.ts";
+import { callRoles } from "../../src/protocol/questions/call-mark.ts";
+import type { CallLimits } from "../../src/protocol/questions/call-queue.ts";
+import { FrameReader } from "../../src/protocol/questions/frame-reader.ts";
+import { FrameWriter } from "../../src/protocol/questions/frame-writer.ts";
+import { joinBytes } from "../../src/protocol/zmtp/join-bytes.ts";
 import { Random } from "../../src/testing/random.ts";
 import { EventQueue } from "../../src/testing/sim/event-queue.ts";
-import { type Message, Program } from "./program.ts";
+import { Ledger, Request } from "./ledger.ts";
+import { type Message, type Process, textOf } from "./process.ts";
+import { Requester } from "./requester.ts";
+import { Responder } from "./responder.ts";
 
-const programsMax = 8;
-const livedMs = 4_000;
-/** By then every question is over, and every answer has come. */
-const restMs = 15_000;
-/** A connection that breaks is noticed within this time. */
-const silenceMsMax = 4_000;
+const livedMs = 5_000;
+/** By then all pauses are over, all requests have ended, and all sessions are forgotten. */
+const restMs = 400_000;
+/** Longer than a responder remembers a session. */
+const longMs = 70_000;
+const respondersMax = 4;
+const requestMark = Uint8Array.of(callRoles.request);
 
 export class World {
   nowMs = 0;
   readonly random: Random;
-  readonly programs = new Set<Program>();
-  answerCount = 0;
-  overCount = 0;
+  readonly ledger = new Ledger(this);
+  /** True if responders only join and drain, and the network is reliable. No request may fail. */
+  readonly isRolling: boolean;
+  readonly limits: CallLimits;
+  readonly #processes = new Map<string, Process>();
   readonly #queue = new EventQueue<undefined, () => void>();
   readonly #show: ((line: string) => void) | undefined;
-  /** Whether notes and messages may be lost, or overtake each other. */
-  readonly #isReliable: boolean;
-  readonly #loss: number;
-  /** Whether programs end, or stop answering. */
-  readonly #hasFaults: boolean;
-  readonly #concurrency: number;
-  readonly #waitingMax: number;
-  /** When the last thing on a connection arrives, so that none overtakes it. */
+  readonly #writer = new FrameWriter();
+  readonly #reader = new FrameReader<Message>((_, { bytes }) => ({ bytes }));
+  readonly #isOrdered: boolean;
+  /** The shares of the frames that are lost, and that arrive once more. */
+  #loss: number;
+  #replay: number;
+  /** When the last frame on a connection arrives, so that none overtakes it. */
   readonly #lastMs = new Map<string, number>();
-  #programCount = 0;
+  /** The shortest delay of a frame with a time in each session, and the request of each call. */
+  readonly #fastestMs = new Map<string, number>();
+  readonly #calls = new Map<string, string>();
+  #processCount = 0;
 
   constructor(seed: number, show?: (line: string) => void) {
     this.random = new Random(seed);
     this.#show = show;
     const { random } = this;
-    this.#isReliable = random.chance(0.6);
-    this.#loss = this.#isReliable ? 0 : random.pick([0, 0.01, 0.2]);
-    this.#hasFaults = random.chance(0.7);
-    this.#concurrency = random.pick([1, 2, 100]);
-    this.#waitingMax = random.pick([0, 3, 1_000]);
-    for (let left = random.pick([2, 3, programsMax]); left > 0; left--) this.#start();
+    this.isRolling = random.chance(0.3);
+    this.#isOrdered = this.isRolling || random.chance(0.6);
+    this.#loss = this.isRolling ? 0 : random.pick([0, 0.01, 0.2]);
+    this.#replay = this.isRolling ? 0 : random.pick([0, 0.05, 0.3]);
+    this.limits = this.isRolling
+      ? { concurrency: random.pick([5, 100]), waitingMax: 100_000 }
+      : { concurrency: random.pick([1, 2, 100]), waitingMax: random.pick([0, 3, 1_000]) };
+    for (let left = random.pick([1, 3]); left > 0; left--)
+      this.#add(new Requester(this.#nextId(), this));
+    for (let left = random.pick([1, 3]); left > 0; left--) this.#startResponder();
   }
 
   live(): void {
     while (this.nowMs < livedMs) {
       this.#act();
-      this.#run(this.random.between(0, this.random.pick([1, 20, 300])));
+      this.#run(this.random.between(0, this.random.pick([1, 20, 200])));
     }
+    this.#loss = 0;
+    this.#replay = 0;
+    this.#startResponder();
     this.#run(restMs);
-    for (const program of this.programs) this.#checkRest(program);
+    this.#checkRest();
   }
 
   after(delayMs: number, action: () => void): void {
     this.#queue.push(this.nowMs + delayMs, undefined, action);
   }
 
-  say(from: Program, to: string, note: Note): void {
-    this.note(() => `${from.id} to ${to}: ${JSON.stringify({ ...note, data: undefined })}`);
-    const program = [...this.programs].find(({ id }) => id === to);
-    if (program !== undefined) this.#carry(from.id, program, () => program.receive(from.id, note));
-  }
-
-  /** Everybody hears a message. */
-  spread(message: Message): void {
-    for (const program of this.programs) {
-      this.#carry(message.sender, program, () => program.hear(message));
-    }
-  }
-
   note(line: () => string): void {
     this.#show?.(`${(this.nowMs / 1_000).toFixed(3)} ${line()}`);
   }
 
-  /** Checks that there was a reason. */
-  unanswered(
-    asker: Program,
-    { number }: Asked,
-    { from, why }: { from?: string | undefined; why: NoAnswer },
-  ): void {
-    this.note(() => `question ${number} of ${asker.id}: ${from} gives no answer: ${why}`);
-    if (!this.#hasFaults && (why === "gone" || why === "closed")) {
-      throw new Error(`question ${number} of ${asker.id}: ${from} is said to be ${why}`);
+  /** Carries a frame in its encoded form. */
+  send(frame: CallFrame<Message>): undefined {
+    const { random } = this;
+    const { from, to } = frame.address;
+    const message = "message" in frame ? frame.message : undefined;
+    const head = this.#writer.write(frame, 0, message && { sequence: 0, fields: undefined });
+    const bytes = message ? joinBytes(head, message.bytes) : head;
+    this.note(() => `${from} to ${to}: ${describe(frame)}`);
+    const sentMs = this.nowMs;
+    const arrive = (): void => this.#arrive(bytes, sentMs);
+    if (random.chance(this.#replay))
+      this.after(random.between(0, random.pick([50, 2 * longMs])), arrive);
+    if (random.chance(this.#loss)) return;
+    let atMs = this.nowMs + random.between(0.1, this.#isOrdered ? 5 : 40);
+    if (this.#isOrdered) {
+      atMs = Math.max(atMs, this.#lastMs.get(`${from} ${to}`) ?? 0);
+      this.#lastMs.set(`${from} ${to}`, atMs);
     }
-    if (this.#loss === 0 && !this.#hasFaults && why === "unheard") {
-      throw new Error(`question ${number} of ${asker.id} was not heard by ${from}`);
-    }
-    if (why === "busy" && this.#waitingMax === 1_000) {
-      throw new Error(`question ${number} of ${asker.id}: ${from} is said to be busy`);
+    this.#queue.push(atMs, undefined, arrive);
+  }
+
+  /** Every responder subscribes to the request type, and so gets the copy for subscribers. */
+  publishCopy(sender: Requester, request: Message): void {
+    for (const responder of this.#all(Responder)) {
+      this.after(this.random.between(0.1, 5), () => {
+        responder.input(() => responder.receiveCopy(sender.id, request, requestMark));
+      });
     }
   }
 
-  #carry(from: string, to: Program, arrive: () => void): void {
-    const { random } = this;
-    if (to.id !== from && random.chance(this.#loss)) return;
-    let atMs = this.nowMs + random.between(0.1, this.#isReliable ? 5 : 40);
-    if (this.#isReliable) {
-      const connection = `${from} ${to.id}`;
-      atMs = Math.max(atMs, this.#lastMs.get(connection) ?? 0);
-      this.#lastMs.set(connection, atMs);
+  exit(process: Process): void {
+    if (!this.#processes.delete(process.id)) return;
+    this.note(() => `${process.id} exits`);
+    process.isRunning = false;
+    this.#withdrawOffer(process, 4_000);
+  }
+
+  #arrive(bytes: Uint8Array, sentMs: number): void {
+    const frame = this.#reader.read(bytes);
+    if (frame === undefined) throw new Error(`a frame of kind ${bytes[0]} cannot be read`);
+    const { from, to, session } = frame.address;
+    const receiver = this.#processes.get(to);
+    const key = `${from} ${session}`;
+    if (frame.kind === "request") this.#calls.set(`${key} ${frame.id}`, textOf(frame.message));
+    if (frame.kind === "cancel") {
+      const request = this.ledger.requests.get(this.#calls.get(`${key} ${frame.id}`) ?? "");
+      // One that arrives within a few milliseconds of the start cannot be known.
+      this.after(30, () => request?.cancelledAt.add(to));
     }
-    this.#queue.push(atMs, undefined, () => {
-      if (to.isRunning) arrive();
+    receiver?.input(() => {
+      if (frame.kind === "hello" || frame.kind === "request") {
+        const fastestMs = Math.min(this.#fastestMs.get(key) ?? Infinity, this.nowMs - sentMs);
+        this.#fastestMs.set(key, fastestMs);
+        if (frame.kind === "request")
+          this.ledger.slackMs.set(`${textOf(frame.message)} ${to}`, fastestMs);
+      }
+      receiver.receive(frame);
     });
   }
 
   #act(): void {
     const { random } = this;
-    const programs = [...this.programs];
-    const program = programs[random.below(programs.length)];
-    if (program === undefined || (programs.length < programsMax && random.onceIn(40))) {
-      this.#start();
-      return;
+    const responders = this.#all(Responder);
+    const [requesters, choice] = [this.#all(Requester), random.below(100)];
+    const requester = requesters[random.below(requesters.length)];
+    const responder = responders[random.below(responders.length)];
+    if (choice < 80 && requester !== undefined) requester.input(() => this.#ask(requester));
+    else if (choice < 87 && responders.length < respondersMax) this.#startResponder();
+    else if (choice < 92 && responder?.queue.isDraining === false) {
+      this.note(() => `${responder.id} drains`);
+      responder.input(() => responder.drain(this.isRolling ? restMs / 2 : random.pick([0, 2_000])));
+      this.#withdrawOffer(responder, 50);
+    } else if (this.isRolling) return;
+    else if (choice < 98) {
+      const paused = random.chance(0.7) ? responder : requester;
+      paused?.pause(random.between(0, random.pick([200, 3_000, 3_000, longMs])));
+    } else if (responder !== undefined && choice < 99) this.exit(responder);
+    else if (requester !== undefined && requesters.length > 1) this.exit(requester);
+  }
+
+  #ask(requester: Requester): void {
+    for (let left = this.random.pick([1, 1, 10]); left > 0; left--) {
+      const request = new Request(`request ${this.ledger.requests.size}`, requester, this);
+      this.ledger.requests.set(request.name, request);
+      requester.ask(request);
     }
-    const choice = random.below(100);
-    if (choice < 70) this.#ask(program, programs);
-    else if (choice < 80) program.giveUp(random.below(program.records.size + 1));
-    else if (!this.#hasFaults) return;
-    else if (choice < 84) this.#end(program);
-    else if (choice < 90 && program.isAnswering) program.answerNoMore();
-    else if (!program.isAnswering) program.answer(this.#concurrency, this.#waitingMax);
   }
 
-  #ask(program: Program, programs: readonly Program[]): void {
-    const { random } = this;
-    const answerers = programs.filter(({ isAnswering }) => isAnswering);
-    const first = answerers[random.below(answerers.length)];
-    if (first === undefined) return;
-    const to = random.onceIn(4) ? answerers : [first];
-    for (let left = random.pick([1, 1, 10]); left > 0; left--) program.ask(to.map(({ id }) => id));
-  }
-
-  #start(): void {
-    const id = (++this.#programCount).toString(16).padStart(16, "0");
-    const program = new Program(id, this);
-    this.note(() => `${id} starts`);
-    this.programs.add(program);
-    if (this.random.chance(0.7)) program.answer(this.#concurrency, this.#waitingMax);
-  }
-
-  #end(program: Program): void {
-    this.note(() => `${program.id} ends`);
-    program.isRunning = false;
-    this.programs.delete(program);
-    for (const other of this.programs) {
-      this.after(this.random.between(0, silenceMsMax), () => {
-        if (other.isRunning) other.gone(program.id);
+  #startResponder(): void {
+    const responder = this.#add(new Responder(this.#nextId(), this));
+    for (const requester of this.#all(Requester)) {
+      // Each learns of the other after some time, and the copies of requests may arrive before.
+      this.after(this.random.between(0, 300), () => responder.knownRequesters.add(requester.id));
+      this.after(this.random.between(0, 300), () => {
+        if (responder.isRunning && !responder.queue.isDraining) requester.offers.add(responder.id);
       });
     }
+  }
+
+  #withdrawOffer({ id }: Process, delayMsMax: number): void {
+    for (const { offers } of this.#all(Requester)) {
+      this.after(this.random.between(0, delayMsMax), () => offers.delete(id));
+    }
+  }
+
+  #nextId(): string {
+    return (++this.#processCount).toString(16).padStart(16, "0");
+  }
+
+  #add<P extends Process>(process: P): P {
+    this.note(() => `${process.id} starts as a ${process.constructor.name}`);
+    this.#processes.set(process.id, process);
+    return process;
+  }
+
+  #all<P extends Process>(kind: new (...args: never) => P): P[] {
+    return [...this.#processes.values()].filter((process) => process instanceof kind) as P[];
   }
 
   #run(durationMs: number): void {
@@ -159,16 +207,26 @@ export class World {
     this.nowMs = untilMs;
   }
 
-  #checkRest({ id, asking, answering, records }: Program): void {
-    for (const [number, { isOver }] of records) {
-      if (!isOver) throw new Error(`question ${number} of ${id} never ended`);
+  #checkRest(): void {
+    for (const { name, outcome, requester } of this.ledger.requests.values()) {
+      if (outcome === undefined && requester.isRunning) throw new Error(`${name} never ends`);
     }
-    const left = [
-      asking.openCount,
-      asking.waitingCount,
-      answering.openCount,
-      answering.lateCount,
-    ].join(", ");
-    if (left !== "0, 0, 0, 0") throw new Error(`${id} still remembers ${left}`);
+    for (const { id, sessions } of this.#all(Requester)) {
+      if (sessions.size > 0) throw new Error(`${id} still has ${sessions.size} sessions`);
+    }
+    for (const { id, sessions, queue } of this.#all(Responder)) {
+      const left = [sessions.all.length, queue.waitingCount, queue.runningCount].join(", ");
+      if (left !== "0, 0, 0")
+        throw new Error(`${id} still has ${left} sessions, waiting and running calls`);
+    }
   }
+}
+
+function describe(frame: CallFrame<Message>): string {
+  const message = "message" in frame ? frame.message : undefined;
+  return JSON.stringify({
+    ...frame,
+    address: frame.address.session,
+    message: message && textOf(message),
+  });
 }

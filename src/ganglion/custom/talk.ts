@@ -9,8 +9,9 @@ import type { SynapseOwner } from "../../synapse.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { Talk } from "../talk.ts";
 import { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
-import { type Carrier, Outbox } from "../wire/outbox.ts";
+import { Outbox } from "../wire/outbox.ts";
 import { type HeardTalk, SharedTalk } from "../wire/shared-talk.ts";
+import { CustomCalls, type CustomCallsParts } from "./calls.ts";
 
 export const talkTopic = "$plexo.talk";
 
@@ -32,16 +33,23 @@ export class CustomTalk implements Talk {
   readonly isOverheard = true;
   /** A separate one, so that talk takes no place from messages. */
   readonly outbox: Outbox<EnvelopeSynapse>;
+  readonly calls: CustomCalls;
   readonly #frames = new SharedTalk(new Origin().text);
   /** By their ids, bridges that take these for messages drop copies. */
   readonly #origin = new Origin();
   readonly #synapse: TalkSynapse;
   #heldCount = 0;
 
-  constructor(owner: SynapseOwner, carrier: Carrier<EnvelopeSynapse>) {
+  constructor(owner: SynapseOwner, parts: Omit<CustomCallsParts, "control" | "name" | "wrap">) {
     this.#synapse = new TalkSynapse(talkTopic, undefined, owner);
     this.outbox = new Outbox("talk", queue, queueBytesMax);
-    this.outbox.connect(carrier);
+    this.outbox.connect(parts.carrier);
+    this.calls = new CustomCalls({
+      ...parts,
+      control: this.outbox,
+      name: this.name,
+      wrap: (frame, peer) => [this.#synapse, this.#impulseOf(frame, peer)],
+    });
   }
 
   get name(): string {
@@ -56,10 +64,13 @@ export class CustomTalk implements Talk {
   attend(): void {}
 
   say(_topic: string, message: Uint8Array, peer: string | undefined): Wait {
-    const label = this.#origin.label(this.#synapse.sequence++);
-    const frame = this.#frames.frame(message, peer);
-    const impulse = Impulse.ofBytes(talkTopic, frame, undefined, label);
+    const impulse = this.#impulseOf(message, peer);
     return this.outbox.offer(this.#synapse, impulse, undefined)?.catch(() => {});
+  }
+
+  #impulseOf(message: Uint8Array, peer: string | undefined): Impulse {
+    const label = this.#origin.label(this.#synapse.sequence++);
+    return Impulse.ofBytes(talkTopic, this.#frames.frame(message, peer), undefined, label);
   }
 
   /** Returns undefined for what is not for this end. @throws {PeerError} if it is malformed. */

@@ -2,6 +2,7 @@
  * MulticastTalk: carries talk in a multicast group of its own. Only nodes whose plexus uses talk join
  * it, and say so in their heartbeats.
  */
+
 import type { EpgmChannel } from "../../epgm/channel.ts";
 import type { EpgmListener } from "../../epgm/listener.ts";
 import type { EpgmNode } from "../../epgm/node.ts";
@@ -14,7 +15,8 @@ import type { TopicPattern } from "../../topic.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { Talk } from "../talk.ts";
 import { type HeardTalk, SharedTalk } from "../wire/shared-talk.ts";
-import { type ControlPlane, goodbyeGraceMs } from "./control-plane.ts";
+import { MulticastCalls, type MulticastCallsParts } from "./calls.ts";
+import { goodbyeGraceMs } from "./control-plane.ts";
 import type { Troubles } from "./troubles.ts";
 import type { Uplink } from "./uplink.ts";
 
@@ -40,9 +42,8 @@ const settling = { stepCount: 4, stepMs: 25 } as const;
 const comingSteps = 40;
 
 /** The parts of a node that talk needs. */
-export interface TalkParts {
+export interface TalkParts extends Omit<MulticastCallsParts, "frameBytesMax"> {
   readonly space: AddressSpace;
-  readonly control: ControlPlane;
   readonly uplink: Uplink;
   readonly troubles: Troubles;
   readonly messageBytesMax: number;
@@ -58,6 +59,7 @@ export class MulticastTalk implements Talk {
   /** Never: whatever waits for a reactant, all that arrives is read. */
   readonly isHeld = false;
   readonly realm?: string;
+  readonly calls: MulticastCalls;
   readonly #parts: TalkParts;
   readonly #frames: SharedTalk;
   #isWanted = false;
@@ -85,6 +87,8 @@ export class MulticastTalk implements Talk {
 
   constructor(parts: TalkParts) {
     this.#parts = parts;
+    const frameBytesMax = parts.messageBytesMax + headBytesMax / 2;
+    this.calls = new MulticastCalls(this, { ...parts, frameBytesMax });
     this.#frames = new SharedTalk(nameOf(parts.control.instanceId));
     if (parts.groupKey !== undefined) this.realm = `key ${fingerprintOf(parts.groupKey)}`;
   }

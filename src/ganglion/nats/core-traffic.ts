@@ -163,6 +163,8 @@ export class CoreTraffic implements Traffic {
     try {
       const arrival = arrivalOf(message, Boolean(message.reply));
       if (this.#copies.noteArrival(synapse.topic, arrival.label, standing)) return;
+      const { bytes, notes } = arrival;
+      if (notes?.call !== undefined) this.#owner.called?.(synapse.topic, bytes, notes);
       synapse.backlog.take(arrival);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;

@@ -24,7 +24,10 @@ const messageIdLineByteCount = 13 + 32 + 1 + 2;
 const slabBytes = 256 * idBlockByteCount;
 
 /** Optional headers, which few messages have. */
-export type Marks = Pick<ArrivalNotes, "trace" | "sentAtMs">;
+export type Marks = Pick<ArrivalNotes, "trace" | "sentAtMs" | "call">;
+
+/** Has the call mark of a request or a reply, in hexadecimal digits. */
+const callHeaderName = "Plexo-Call";
 
 /** Writes headers. Nearly all contain only an id, which costs no string and no headers object. */
 export class HeaderWriter {
@@ -62,12 +65,34 @@ function textOf({ label, marks, messageId }: Headers): string {
   return `${lines.join("\r\n")}\r\n\r\n`;
 }
 
-function linesOf({ trace, sentAtMs }: Marks): string[] {
+function linesOf({ trace, sentAtMs, call }: Marks): string[] {
   const lines: string[] = [];
   if (trace !== undefined) lines.push(`traceparent: ${trace.traceparent}`);
   if (trace?.tracestate !== undefined) lines.push(`tracestate: ${trace.tracestate}`);
   if (sentAtMs !== undefined) lines.push(`${sentAtHeaderName}: ${sentAtText(sentAtMs)}`);
+  if (call !== undefined) lines.push(`${callHeaderName}: ${hexOf(call)}`);
   return lines;
+}
+
+const hexPairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
+function hexOf(bytes: Uint8Array): string {
+  let text = "";
+  for (const byte of bytes) text += hexPairs[byte];
+  return text;
+}
+
+/** Undefined if there is no such header, or it is not hexadecimal. */
+function callIn(headers: MsgHdrs): Uint8Array | undefined {
+  const text = headerIn(headers, callHeaderName);
+  if (text.length % 2 !== 0 || !/^[0-9a-f]+$/.test(text)) return undefined;
+  const digitAt = (index: number): number => {
+    const code = text.charCodeAt(index);
+    return code < 0x61 ? code - 0x30 : code - 0x57;
+  };
+  const bytes = new Uint8Array(text.length / 2);
+  for (let at = 0; at < bytes.length; at++) bytes[at] = digitAt(2 * at) * 16 + digitAt(2 * at + 1);
+  return bytes;
 }
 
 /** The bytes that marks take in the headers, with their names. */
@@ -124,11 +149,6 @@ export interface Received extends Headed {
   readonly id?: Label;
 }
 
-/** Whether a message comes from a program with plexo. */
-export function hasId({ id, headers }: Received): boolean {
-  return id !== undefined || headerIn(headers, idHeaderName) !== "";
-}
-
 /** What the client library calls `Match.IgnoreCase`. */
 const anyCase = "insensitive" as Match;
 
@@ -157,12 +177,13 @@ export function arrivalOf({ data: bytes, id, headers }: Received, isRequest = fa
   const text = headerIn(headers, idHeaderName);
   const trace = traceContextOf(headerIn(headers, "traceparent"), traceStateIn(headers));
   const sentAtMs = sentAtFrom(headerIn(headers, sentAtHeaderName));
+  const call = callIn(headers);
   return {
     bytes,
     label: text === "" ? undefined : arrivedLabel(idFromText(text)),
     notes:
-      trace === undefined && sentAtMs === undefined && !isRequest
+      trace === undefined && sentAtMs === undefined && call === undefined && !isRequest
         ? undefined
-        : { trace, sentAtMs, isRequest },
+        : { trace, sentAtMs, call, isRequest },
   };
 }

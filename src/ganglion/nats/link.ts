@@ -59,6 +59,8 @@ export interface Standing {
   readonly subject: string;
   readonly queue: string | undefined;
   readonly callback: (error: Error | null, message: Received) => void;
+  /** True if a refusal is not reported, because the program works without the subscription. */
+  readonly isOptional?: boolean;
   /** True if it is no longer wanted, and only its last messages are still taken. */
   isEnding?: boolean;
   /** The subscription on the current connection. */
@@ -255,9 +257,11 @@ export class NatsLink {
   #refuse(subject: string, cause: Error): void {
     const what = `the NATS server does not let this end subscribe to ${subject}`;
     const refusal = new TransportError(explain(what, cause), { cause, details: { subject } });
-    for (const each of this.#standing) if (each.subject === subject) each.refusal = refusal;
+    const refused = [...this.#standing].filter((each) => each.subject === subject);
+    for (const each of refused) each.refusal = refusal;
+    const isOptional = refused.length > 0 && refused.every((each) => each.isOptional === true);
     // A program works without it, too.
-    const isNeeded = !isTalkOfPlexuses(subject) && !isAboutServices(subject);
+    const isNeeded = !isOptional && !isTalkOfPlexuses(subject) && !isAboutServices(subject);
     if (isNeeded) this.#owner.failed(what, cause, subject);
   }
 

@@ -1,124 +1,126 @@
-/** NatsReplies: finds services of others, and takes their answers to questions asked here. */
+/** NatsReplies: the inbox for replies of NATS services, and of other clients without plexo. */
+import { UsageError } from "../../errors.ts";
 import { type Label, Origin } from "../../identity.ts";
-import { systemClock } from "../../io/clock.ts";
 import {
   errorCodeHeaderName,
   errorHeaderName,
   isStreamConfirmation,
-  subjectsServedBy,
+  refusalHeaderName,
 } from "../../protocol/nats-services.ts";
-import { matches } from "../../topic.ts";
 import type { ReplyTaker } from "../requests.ts";
-import { headerIn, type Received } from "./headers.ts";
-import type { NatsLink } from "./link.ts";
-import { inboxPrefixDefault, type Subjects } from "./subjects.ts";
-
-/** How long services have to say what they answer, and after each of them the next one. */
-const searchMs = 500;
-const nextMs = 100;
-/** How long a service that was found is assumed to be there. */
-const foundMs = 10_000;
+import { HeaderWriter, headerIn, type Marks, publishOptionsOf, type Received } from "./headers.ts";
+import type { NatsLink, Standing } from "./link.ts";
+import { inboxPrefixDefault } from "./subjects.ts";
 
 /** The server's status if nobody receives a request. Source: NATS ADR-35, "No responders". */
 const nobodyCode = 503;
 
 export class NatsReplies {
   readonly #link: NatsLink;
-  readonly #subjects: Subjects;
   readonly #inbox: string;
-  #isSubscribed = false;
+  #subscription: Standing | undefined;
   #count = 0;
-  /** Functions that wait for an answer, by the last part of its subject. */
-  readonly #takers = new Map<string, (message: Received) => void>();
-  /** The subjects for answers to messages that are about to be sent. */
+  /** By the last part of the reply subject. */
+  readonly #takers = new Map<string, ReplyTaker>();
+  /** The reply subjects of messages that are about to be sent. */
   readonly #expected = new Map<string, string>();
-  /** The time until which topics are assumed to be served. */
-  readonly #foundUntilMs = new Map<string, number>();
+  /** The connection on which the server is known to have processed the subscription. */
+  #confirmed: Promise<void> | undefined;
 
-  constructor(link: NatsLink, subjects: Subjects, inboxPrefix: string = inboxPrefixDefault) {
+  constructor(link: NatsLink, inboxPrefix: string = inboxPrefixDefault) {
     this.#link = link;
-    this.#subjects = subjects;
     this.#inbox = `${inboxPrefix}.${new Origin().text}`;
   }
 
-  async isServed(topic: string): Promise<boolean> {
-    const untilMs = this.#foundUntilMs.get(topic) ?? Number.NEGATIVE_INFINITY;
-    if (systemClock.nowMs() < untilMs) return true;
-    const isFound = await this.#search(this.#subjects.of(topic));
-    if (isFound) this.#foundUntilMs.set(topic, systemClock.nowMs() + foundMs);
-    else this.#foundUntilMs.delete(topic);
-    return isFound;
+  /** See `Requests.openInbox`. */
+  async open(): Promise<"disconnected" | "denied" | undefined> {
+    const subscription = this.#subscribe();
+    try {
+      // The link reports a refusal some microtasks after it has arrived: hence two round trips.
+      this.#confirmed ??= this.#link.flushed().then(() => this.#link.flushed());
+      await this.#confirmed;
+    } catch {
+      this.#confirmed = undefined;
+      return "disconnected";
+    }
+    if (!this.#link.isConnected) return "disconnected";
+    return subscription.refusal === undefined ? undefined : "denied";
   }
 
-  /** Asks all services what they answer. */
-  #search(subject: string): Promise<boolean> {
-    return new Promise((resolve) => {
-      const end = (isFound: boolean): void => {
-        inbox.forget();
-        last.cancel();
-        next?.cancel();
-        resolve(isFound);
-      };
-      const inbox = this.#open((message) => {
-        if (isNobody(message)) end(false);
-        else if (subjectsServedBy(message.data).some((served) => matches(served, subject))) {
-          end(true);
-        } else {
-          next?.cancel();
-          next = systemClock.startTimer(nextMs, () => end(false));
-        }
-      });
-      const last = systemClock.startTimer(searchMs, () => end(false));
-      let next: typeof last | undefined;
-      this.#link.publishUncounted("$SRV.INFO", new Uint8Array(0), { reply: inbox.subject });
-    });
+  /** The next connection may have other permissions. */
+  disconnected(): void {
+    this.#confirmed = undefined;
   }
 
   expect(topic: string, number: number, taker: ReplyTaker): () => void {
     const key = `${number} ${topic}`;
-    const inbox = this.#open((message) => {
-      const { data, headers } = message;
-      const error = headerIn(headers, errorHeaderName);
-      const code = headerIn(headers, errorCodeHeaderName);
-      if (isNobody(message)) {
-        this.#foundUntilMs.delete(topic);
-        taker.foundNobody();
-      } else if (error !== "" || code !== "") taker.failed(error || `error ${code}`, data);
-      else if (!isStreamConfirmation(data)) taker.replied(data);
-    });
-    this.#expected.set(key, inbox.subject);
+    const name = this.#add(taker);
+    this.#expected.set(key, `${this.#inbox}.${name}`);
     return () => {
       this.#expected.delete(key);
-      inbox.forget();
+      this.#takers.delete(name);
     };
   }
 
-  /** The subject for answers to a message; undefined for nearly all. */
+  /** The reply subject of a message; undefined for nearly all. */
   subjectFor(topic: string, label: Label | undefined): string | undefined {
     if (this.#expected.size === 0 || label === undefined || label.hops > 0) return undefined;
     return this.#expected.get(`${label.sequence} ${topic}`);
   }
 
-  #open(taker: (message: Received) => void): { subject: string; forget: () => void } {
-    if (!this.#isSubscribed) this.#subscribe();
-    const name = `${++this.#count}`;
-    this.#takers.set(name, taker);
-    return { subject: `${this.#inbox}.${name}`, forget: () => void this.#takers.delete(name) };
+  /** See `Requests.request`. */
+  request(subject: string, payload: Uint8Array, marks: Marks, taker: ReplyTaker): () => void {
+    const isMarked = marks.trace !== undefined || marks.sentAtMs !== undefined;
+    const headers = new HeaderWriter().write(undefined, isMarked ? marks : undefined);
+    const byteCount = headers.length + payload.length;
+    const bytesMax = this.#link.messageBytesMax;
+    if (byteCount > bytesMax) {
+      throw new UsageError(
+        `a request of ${byteCount} bytes to ${subject}, and the NATS server takes ${bytesMax} at most; raise max_payload there`,
+        { details: { subject, byteCount, bytesMax } },
+      );
+    }
+    const name = this.#add(taker);
+    const options = publishOptionsOf(headers, `${this.#inbox}.${name}`);
+    this.#link.publishUncounted(subject, payload, options);
+    return () => void this.#takers.delete(name);
   }
 
-  #subscribe(): void {
-    this.#isSubscribed = true;
-    this.#link.subscribe({
+  #add(taker: ReplyTaker): string {
+    this.#subscribe();
+    const name = `${++this.#count}`;
+    this.#takers.set(name, taker);
+    return name;
+  }
+
+  #subscribe(): Standing {
+    if (this.#subscription !== undefined) return this.#subscription;
+    this.#subscription = {
       subject: `${this.#inbox}.*`,
       queue: undefined,
+      isOptional: true,
       callback: (error, message) => {
         if (error !== null) return;
-        this.#takers.get(message.subject.slice(this.#inbox.length + 1))?.(message);
+        const taker = this.#takers.get(message.subject.slice(this.#inbox.length + 1));
+        if (taker !== undefined) deliver(message, taker);
       },
-    });
+    };
+    this.#link.subscribe(this.#subscription);
+    return this.#subscription;
   }
 }
 
-function isNobody({ data, headers }: Received): boolean {
-  return data.length === 0 && headers?.code === nobodyCode;
+function deliver({ data, headers }: Received, taker: ReplyTaker): void {
+  const text = headerIn(headers, errorHeaderName);
+  const code = headerIn(headers, errorCodeHeaderName);
+  if (data.length === 0 && headers?.code === nobodyCode) taker.foundNobody();
+  else if (text !== "" || code !== "") {
+    const refusal = headerIn(headers, refusalHeaderName);
+    taker.failed({
+      status: /^[1-9]\d{0,8}$/.test(code) ? Number(code) : undefined,
+      message: text || `error ${code}`,
+      data,
+      refusal: refusal === "busy" || refusal === "handed-back" ? refusal : undefined,
+    });
+  } else if (!isStreamConfirmation(data)) taker.replied(data);
 }

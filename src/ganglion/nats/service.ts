@@ -2,8 +2,9 @@
  * NatsService: offers the questions that are answered here as a NATS service, and takes its
  * requests as questions; see `protocol/nats-services.ts`.
  */
+
+import { PeerError } from "../../errors.ts";
 import { Origin } from "../../identity.ts";
-import { systemClock } from "../../io/clock.ts";
 import {
   describeService,
   type Endpoint,
@@ -12,9 +13,10 @@ import {
   serviceQueueGroup,
   serviceVerbs,
 } from "../../protocol/nats-services.ts";
+import { callRoles } from "../../protocol/questions/call-mark.ts";
 import { version } from "../../version.ts";
-import type { Request } from "../requests.ts";
-import { hasId, publishOptionsOf, type Received } from "./headers.ts";
+import type { Request, ServiceEndpoint } from "../requests.ts";
+import { arrivalOf, publishOptionsOf, type Received } from "./headers.ts";
 import type { NatsLink, Standing } from "./link.ts";
 import type { Subjects } from "./subjects.ts";
 
@@ -24,87 +26,52 @@ const noBytes = new Uint8Array(0);
 /** Sends an answer to the reply subject of a request. */
 type Respond = (payload: Uint8Array, headers: Uint8Array) => void;
 
-class Served implements Endpoint {
-  readonly name: string;
-  readonly subject: string;
-  requestCount = 0;
-  errorCount = 0;
-  lastError = "";
-  processingMs = 0;
-
-  constructor(topic: string, subject: string) {
-    this.name = topic.replaceAll(/[^\w-]/g, "-");
-    this.subject = subject;
-  }
-}
-
-class ServiceRequest implements Request {
-  readonly payload: Uint8Array;
-  readonly #served: Served;
-  readonly #respond: Respond;
-  readonly #startedMs = systemClock.nowMs();
-
-  constructor(payload: Uint8Array, served: Served, respond: Respond) {
-    this.payload = payload;
-    this.#served = served;
-    this.#respond = respond;
-    served.requestCount += 1;
-  }
-
-  respond(answer: Uint8Array): void {
-    this.#end(answer, noBytes);
-  }
-
-  fail(code: number, message: string, data: Uint8Array): void {
-    this.#served.errorCount += 1;
-    this.#served.lastError = `${code}:${message}`;
-    this.#end(data, utf8.encode(errorHeaders(code, message)));
-  }
-
-  #end(payload: Uint8Array, headers: Uint8Array): void {
-    this.#served.processingMs += systemClock.nowMs() - this.#startedMs;
-    this.#respond(payload, headers);
-  }
-}
+const failedStatus = 500;
 
 export class NatsService {
   readonly #link: NatsLink;
   readonly #subjects: Subjects;
-  readonly #served = new Map<string, Served>();
-  readonly #service: Service;
+  readonly #served = new Map<string, () => Endpoint>();
+  readonly #identity: Omit<Service, "endpoints" | "plexusName">;
+  #plexusName: string | undefined;
   /** The subscriptions by which others find services, while anything is answered here. */
   #descriptions: readonly Standing[] = [];
 
   constructor(link: NatsLink, subjects: Subjects) {
     this.#link = link;
     this.#subjects = subjects;
-    this.#service = {
+    this.#identity = {
       name: "plexo",
       id: new Origin().text,
       version,
       started: new Date().toISOString(),
-      endpoints: { [Symbol.iterator]: () => this.#served.values() },
     };
   }
 
-  take(topic: string, taker: (request: Request) => void): () => void {
-    const served = new Served(topic, this.#subjects.of(topic));
-    const standing = this.#subscribe(served.subject, serviceQueueGroup, (message, respond) => {
-      // Programs with plexo say by a note whom they ask.
-      if (!hasId(message)) taker(new ServiceRequest(message.data, served, respond));
+  take(topic: string, endpoint: ServiceEndpoint): () => Promise<void> {
+    const subject = this.#subjects.of(topic);
+    const standing = this.#subscribe(subject, serviceQueueGroup, (message, respond) => {
+      const request = requestOf(message, respond);
+      if (request !== undefined) endpoint.take(request);
     });
     if (this.#served.size === 0) this.#descriptions = this.#describe();
-    this.#served.set(topic, served);
-    return () => {
+    const name = topic.replaceAll(/[^\w-]/g, "-");
+    this.#served.set(topic, () => ({ name, subject, ...endpoint.stats() }));
+    this.#plexusName = endpoint.plexusName;
+    return async () => {
       this.#served.delete(topic);
-      void this.#link.unsubscribe(standing);
-      if (this.#served.size > 0) return;
-      for (const each of this.#descriptions) void this.#link.unsubscribe(each);
+      const ended = [standing, ...(this.#served.size === 0 ? this.#descriptions : [])];
+      await Promise.all(ended.map((each) => this.#link.unsubscribe(each)));
     };
+  }
+
+  get #service(): Service {
+    const endpoints = [...this.#served.values()].map((describe) => describe());
+    return { ...this.#identity, plexusName: this.#plexusName, endpoints };
   }
 
   #describe(): Standing[] {
-    const { name, id } = this.#service;
+    const { name, id } = this.#identity;
     return serviceVerbs.flatMap((verb) =>
       ["", `.${name}`, `.${name}.${id}`].map((which) =>
         this.#subscribe(`$SRV.${verb}${which}`, undefined, (_, respond) => {
@@ -122,8 +89,8 @@ export class NatsService {
       return;
     }
     // A short error is sent instead.
-    const why = `the answer has ${byteCount} bytes, and the NATS server takes ${bytesMax} at most`;
-    const errorOptions = publishOptionsOf(utf8.encode(errorHeaders(500, why)));
+    const why = `the reply has ${byteCount} bytes, and the NATS server takes ${bytesMax} at most`;
+    const errorOptions = publishOptionsOf(utf8.encode(errorHeaders(failedStatus, why)));
     this.#link.publishUncounted(reply, noBytes, errorOptions);
   }
 
@@ -144,5 +111,25 @@ export class NatsService {
     };
     this.#link.subscribe(standing);
     return standing;
+  }
+}
+
+/** Undefined for the request of a plexus that has chosen its responder, and for a malformed one. */
+function requestOf(message: Received, respond: Respond): Request | undefined {
+  try {
+    const { bytes: payload, label, notes } = arrivalOf(message);
+    if (label !== undefined && notes?.call?.[0] !== callRoles.open) return undefined;
+    return {
+      payload,
+      label,
+      notes,
+      respond: (reply) => respond(reply, noBytes),
+      fail: ({ status = failedStatus, message: text, data, refusal }) =>
+        respond(data, utf8.encode(errorHeaders(status, text, refusal))),
+    };
+  } catch (cause) {
+    // The subscription to the type gets the same message, and reports it.
+    if (!(cause instanceof PeerError)) throw cause;
+    return undefined;
   }
 }

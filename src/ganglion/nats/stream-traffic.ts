@@ -197,7 +197,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     let headers = this.#writer.write(label, marks, id);
     // Marks that do not fit are left out, so that the message can go.
     if (marks && !this.#keeper.capacity.fits(subject, headers.length + bytes.length)) {
-      headers = this.#writer.write(label, undefined, id);
+      headers = this.#writer.write(label, marks.call && { call: marks.call }, id);
     }
     this.#publisher.send({
       subject,
@@ -370,7 +370,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
       return;
     }
     try {
-      this.#bring(synapse, message);
+      this.#bring(synapse, message, consumer.isReplay(message));
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       synapse.dropped("malformed", 1, cause);
@@ -392,7 +392,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
   }
 
   /** @throws {PeerError} if the id is invalid. */
-  #bring(synapse: NatsSynapse, message: JsMsg): void {
+  #bring(synapse: NatsSynapse, message: JsMsg, isReplayed: boolean): void {
     const { bytes, label, notes } = arrivalOf(message);
     const { messageId, ...delivery } = deliveryOf(message);
     const isOwn = label !== undefined && this.#ownOrigins.has(originOf(label));
@@ -421,6 +421,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
         ...notes,
         delivery: { ...delivery, messageId, attempt: receipt.attempt },
         receipt,
+        isReplayed,
       },
     });
   }

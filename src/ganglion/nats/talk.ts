@@ -2,11 +2,14 @@
  * NatsTalk: carries talk past streams and groups, on subjects of its own; see `Subjects.ofTalk`. A
  * plexus without permission for them is not heard, but works otherwise.
  */
+
 import { PeerError, UsageError } from "../../errors.ts";
 import { Origin } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
+import { callKinds } from "../../protocol/questions/call-kinds.ts";
 import { isPattern, type TopicPattern } from "../../topic.ts";
 import type { Wait } from "../../waiting/wait.ts";
+import type { CallCarrier } from "../call-carrier.ts";
 import type { Talk } from "../talk.ts";
 import { SharedTalk } from "../wire/shared-talk.ts";
 import type { Received } from "./headers.ts";
@@ -41,6 +44,7 @@ export class NatsTalk implements Talk {
   readonly isHeld = false;
   readonly stored?: (topic: string) => Promise<Impulse | undefined>;
   readonly realm?: string;
+  calls: CallCarrier | undefined;
   readonly #frames = new SharedTalk(new Origin().text);
   readonly #headByteCount = this.#frames.frame(new Uint8Array(0), undefined).length;
   readonly #link: NatsLink;
@@ -52,6 +56,8 @@ export class NatsTalk implements Talk {
   readonly #refused = new Set<string>();
   /** The topics with a message that was too long. */
   readonly #reported = new Set<string>();
+  /** The topics whose replies arrive here. They stay subscribed. */
+  readonly #pinned = new Set<string>();
   #aheadBytes = 0;
 
   constructor(link: NatsLink, subjects: Subjects, owner: NatsTalkOwner) {
@@ -76,7 +82,7 @@ export class NatsTalk implements Talk {
 
   attend(target: TopicPattern, wanted: boolean): void {
     const known = this.#standings.get(target);
-    if (wanted === (known !== undefined)) return;
+    if (wanted === (known !== undefined) || (!wanted && this.#pinned.has(target))) return;
     if (known !== undefined) {
       this.#standings.delete(target);
       for (const standing of known) void this.#link.unsubscribe(standing);
@@ -95,6 +101,12 @@ export class NatsTalk implements Talk {
     this.attend(topic, true);
   }
 
+  /** Subscribes to the control messages of a topic until `leave`. */
+  pin(topic: string): void {
+    this.#pinned.add(topic);
+    this.attend(topic, true);
+  }
+
   #standingOn(subject: string, target: TopicPattern): Standing {
     return {
       subject,
@@ -107,6 +119,7 @@ export class NatsTalk implements Talk {
 
   /** Nobody here listens any more. */
   leave(): void {
+    this.#pinned.clear();
     for (const target of [...this.#standings.keys()]) this.attend(target, false);
   }
 
@@ -147,7 +160,9 @@ export class NatsTalk implements Talk {
       if (heard?.isForOne === true && isPattern(target)) topic = topic.replace(forOnePeer, "");
       // The server sends it once for each subscription.
       if (isPattern(target) && this.#standings.has(topic)) return;
-      if (heard !== undefined) this.#owner.heard(heard.message, heard.from, topic);
+      // A request has to use the subject of its type, where the server checks its permission.
+      if (heard === undefined || heard.message[0] === callKinds.request) return;
+      this.#owner.heard(heard.message, heard.from, topic);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       this.#owner.malformed(topic, cause);

@@ -35,7 +35,8 @@ export class Traces {
   marksOf(impulse: Impulse): Marks | undefined {
     const own = this.#current === undefined ? undefined : this.#own.get(impulse);
     const trace = own ?? impulse.trace;
-    const { sentAtMs } = impulse;
-    return trace === undefined && sentAtMs === undefined ? undefined : { trace, sentAtMs };
+    const { sentAtMs, call } = impulse;
+    const isPlain = trace === undefined && sentAtMs === undefined && call === undefined;
+    return isPlain ? undefined : { trace, sentAtMs, call };
   }
 }

@@ -1,6 +1,6 @@
 /** Traffic: how messages travel on a connection: to current subscribers, or through a stream. */
 import type { NatsConnection } from "@nats-io/transport-node";
-import type { Impulse } from "../../impulse.ts";
+import type { ArrivalNotes, Impulse } from "../../impulse.ts";
 import type { DropReason } from "../../incident.ts";
 import type { TopicPattern } from "../../topic.ts";
 import type { Marks } from "./headers.ts";
@@ -62,6 +62,8 @@ export interface Traffic {
 export interface TrafficOwner {
   /** Where messages of a topic go, or the reason why this one is dropped. A drop is counted. */
   synapseFor(topic: string): NatsSynapse | DropReason;
+  /** A message with a call mark has arrived, without a stream. @throws {PeerError} */
+  called?(topic: string, payload: Uint8Array, notes: ArrivalNotes): void;
   /** There is room for messages again. */
   writable(): void;
   /** Something has failed, and no caller can catch it. */

@@ -30,11 +30,13 @@ export interface PublisherOwner {
   subscribersChanged(): void;
   /** A subscriber has come or gone. */
   linksChanged(): void;
+  /** A plexo peer has connected. */
+  nodeConnected(): void;
   malformed(cause: PeerError, link: WireLink): void;
   /** @param place Where the connection came from; undefined if none was made. */
   failed(cause: NonNullable<CloseReason>, place?: Place): void;
   /** A subscriber has said something. */
-  talked(message: Uint8Array, link: WireLink): void;
+  talked(message: Uint8Array, link: WireLink): Wait;
   /** A link is gone. `link.unconfirmed` messages may be lost with it. */
   lost(link: WireLink): void;
 }
@@ -93,6 +95,11 @@ export class Publisher {
   /** The connections to subscribers. */
   *links(): Generator<WireLink> {
     for (const { link } of this.#subscribers) yield link;
+  }
+
+  /** The subscriber with this ganglion id, unless its connection is closing. */
+  subscriberOf(peerId: string): Subscriber | undefined {
+    return [...this.#subscribers].findLast(({ link }) => link.peerId === peerId && link.talks);
   }
 
   /** The subscribers that want a topic now, by its bytes. */
@@ -214,6 +221,7 @@ export class Publisher {
     const link: SubscriberLink = new SubscriberLink(connection, {
       ready: () => {
         subscriber.outbox.connect(link);
+        if (link.isOurs) this.#owner.nodeConnected();
         this.#owner.linksChanged();
       },
       writable: () => subscriber.outbox.flush(),

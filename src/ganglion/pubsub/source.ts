@@ -1,10 +1,12 @@
 /** Source: one publisher that a pub/sub ganglion listens to. */
+
 import { PeerError } from "../../errors.ts";
 import type { Place, StreamAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection } from "../../io/connection.ts";
 import { Connector, type ConnectorOptions } from "../../io/connector.ts";
 import { makeGate } from "../../waiting/gate.ts";
+import type { Wait } from "../../waiting/wait.ts";
 import { FailureNews } from "../wire/failure-news.ts";
 import { Leftovers } from "../wire/leftovers.ts";
 import type { WireLink } from "../wire/link.ts";
@@ -24,7 +26,7 @@ export interface SourceOwner {
    */
   failed(cause: NonNullable<CloseReason>, place?: Place): void;
   /** The publisher has said something besides its messages. */
-  talked(message: Uint8Array, link: WireLink): void;
+  talked(message: Uint8Array, link: WireLink): Wait;
   /** The publisher has connected or disconnected, or could not be reached. */
   changed(): void;
   /** A link is gone. */
@@ -103,6 +105,11 @@ export class Source {
 
   cancel(prefix: Uint8Array): void {
     this.#asked?.cancel(prefix);
+  }
+
+  /** Skips the rest of the delay before the next attempt to connect. */
+  retryNow(): void {
+    if (!this.#isRefused) this.#connector.tryNow();
   }
 
   /** Resolves when the publisher knows all subscriptions, or has turned out to be unreachable. */

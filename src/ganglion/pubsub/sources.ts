@@ -95,6 +95,11 @@ export class Sources {
     this.#leaving.delete(source);
   }
 
+  /** Tries to connect to all publishers that are not connected. */
+  retryNow(): void {
+    for (const source of this.#byAddress.values()) source.retryNow();
+  }
+
   /** Subscribes to a topic, or to all topics that match a pattern. Calls add up. */
   want(target: TopicPattern): void {
     const prefix = prefixOf(target);

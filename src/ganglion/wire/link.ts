@@ -4,9 +4,11 @@ import type { StreamAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection, ConnectionSink } from "../../io/connection.ts";
 import type { SendBuffer } from "../../io/send-buffer.ts";
-import { compactHeadBytesMax } from "../../protocol/compact/form.ts";
+import { callsVersion, compactHeadBytesMax } from "../../protocol/compact/form.ts";
+import { isCallFrame } from "../../protocol/questions/call-kinds.ts";
+import { mayOvertake } from "../../protocol/questions/overtaking.ts";
 import { Span } from "../../protocol/span.ts";
-import { encodeTalk, talkHeadByteCount } from "../../protocol/zmtp/command.ts";
+import { talkHeadByteCount } from "../../protocol/zmtp/command.ts";
 import type { Peer } from "../../protocol/zmtp/handshake.ts";
 import type { Watching } from "../../protocol/zmtp/metadata.ts";
 import { makeGate } from "../../waiting/gate.ts";
@@ -15,33 +17,13 @@ import type { WireSynapse } from "../transport.ts";
 import { DeliveryCount } from "./delivery-count.ts";
 import { type InstanceIds, parseInstanceId } from "./instance-id.ts";
 import { encodeIntroduction, type Introduction, readIntroduction } from "./introduction.ts";
-import type { Leftovers } from "./leftovers.ts";
+import type { LinkOwner } from "./link-owner.ts";
 import { Probes } from "./probes.ts";
 import type { Watched } from "./silence.ts";
+import { writeTalk } from "./talk-frame.ts";
 import { UnsentCount } from "./unsent-count.ts";
 
-/** What every link needs of its ganglion. */
-export interface WireLinkOwner {
-  /** Frames of earlier links, to be taken first; undefined if links are never held. */
-  readonly leftovers?: Leftovers<WireLink>;
-  /**
-   * The peer waits to be admitted. Called after its greeting, and again after its READY, which
-   * identifies it.
-   */
-  knocks?(): void;
-  /** The handshake is over. */
-  ready(): void;
-  /** The link has room for messages again. */
-  writable(): void;
-  /** Something that is not a message has arrived, and was dropped. */
-  malformed(cause: PeerError): void;
-  /** A plexo peer has said something besides its messages. The bytes are a view. */
-  talked(message: Uint8Array): void;
-  /** The peer was joined to a plexus after the handshake, or let go. */
-  introduced(): void;
-  /** The connection has ended. This is the last call. */
-  closed(reason: CloseReason): void;
-}
+export type WireLinkOwner = LinkOwner<WireLink>;
 
 /** How many more malformed than valid messages a peer may send; each costs an error. */
 const malformedSurplusMax = 100;
@@ -70,6 +52,10 @@ export abstract class WireLink implements ConnectionSink, Watched {
   /** The peer certainly accepts payloads of this length, whatever their topic. */
   #sureBytesMax = -1;
   #isEnding = false;
+  #hasCalls = false;
+  #readsAhead = false;
+  /** True while the peer has asked this end to hold back its messages. */
+  #isPeerFull = false;
   #holdCount = 0;
   /** The promise of the last `holdUntil`; frames that come while held wait for it. */
   #lastHold: Promise<void> | undefined;
@@ -145,7 +131,9 @@ export abstract class WireLink implements ConnectionSink, Watched {
 
   /** True while the link has room for messages, and the peer accepts them. */
   get isWritable(): boolean {
-    return this.#output !== undefined && this.#output.writable && this.isWanted;
+    return (
+      this.#output !== undefined && this.#output.writable && this.isWanted && !this.#isPeerFull
+    );
   }
 
   /** True if all messages of this connection have the compact form, in both directions. */
@@ -253,10 +241,27 @@ export abstract class WireLink implements ConnectionSink, Watched {
 
   /** Says something to a peer that `talks`. @returns A promise while there is no room for more. */
   say(message: Uint8Array): Wait {
-    const { output } = this;
-    if (output.closed) return undefined;
-    output.append(encodeTalk(message));
-    return output.writable ? undefined : output.taken();
+    if (this.#hasCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
+    return writeTalk(this.output, message);
+  }
+
+  /** True if the peer takes call frames. */
+  get carriesCalls(): boolean {
+    return this.#hasCalls && this.talks && !this.output.closed;
+  }
+
+  /** Sends a call frame to a peer that `carriesCalls`. @returns As `say`. */
+  sendCall(head: Uint8Array, payload: Uint8Array | undefined): Wait {
+    if (!this.#readsAhead) this.#readAhead();
+    return writeTalk(this.output, head, payload);
+  }
+
+  /** Only connections that carry requests read ahead. */
+  #readAhead(): void {
+    this.#readsAhead = true;
+    // If frames wait, they would be passed on while the caller is still sending.
+    if (this.isHeld) queueMicrotask(() => this.#connection.readAhead());
+    else this.#connection.readAhead();
   }
 
   /** For `Leftovers`: takes a frame that arrived while the link was held. */
@@ -423,6 +428,7 @@ export abstract class WireLink implements ConnectionSink, Watched {
   ready(peer: Peer, output: SendBuffer): void {
     this.#meet(peer);
     this.#isCompact = peer.plexo?.compactVersion !== undefined;
+    this.#hasCalls = (peer.plexo?.compactVersion ?? 0) >= callsVersion;
     this.#sureBytesMax = this.messageBytesMax - headBytesMax;
     this.#output = output;
     if (this.#ownIntroduction !== undefined) this.introduce(this.#ownIntroduction);
@@ -464,13 +470,20 @@ export abstract class WireLink implements ConnectionSink, Watched {
   }
 
   talk(message: Uint8Array): void {
-    const introduction = readIntroduction(message);
+    const introduction = isCallFrame(message) ? undefined : readIntroduction(message);
     if (introduction === undefined) {
-      this.#owner.talked(message);
+      // A slow subscriber to requests or replies slows the sender down, as for other messages.
+      const wait = this.#owner.talked(message);
+      if (wait !== undefined && this.#readsAhead && this.isTaking) this.holdUntil(wait);
       return;
     }
     this.#introduction = introduction;
     this.#owner.introduced();
+  }
+
+  held(isHeld: boolean): void {
+    this.#isPeerFull = isHeld && this.#hasCalls;
+    if (!isHeld) this.#owner.writable();
   }
 
   closed(reason: CloseReason): void {

@@ -1,4 +1,5 @@
 /** Outbox: messages that wait because there is no peer, or a slow one. */
+
 import type { UsageError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
@@ -9,6 +10,7 @@ import {
   type QueueOptions,
 } from "../../queue.ts";
 import { countBy } from "../../stats.ts";
+import { type Gate, makeGate } from "../../waiting/gate.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { WireSynapse } from "../transport.ts";
 
@@ -25,12 +27,30 @@ export interface Carrier<S> {
 interface Letter<S> {
   readonly synapse: S;
   readonly impulse: Impulse;
+  readonly number: number;
 }
+
+/** A call frame that waits for the messages before it. */
+interface WaitingFrame {
+  readonly send: () => void;
+  readonly byteCount: number;
+  /** The number of the last message before it. */
+  readonly after: number;
+}
+
+/** Beyond either limit, the senders of call frames have to wait. */
+const framesMax = 1_000;
+const frameBytesMax = 1024 * 1024;
 
 /** @typeParam S What the transport keeps for each topic. */
 export class Outbox<S extends WireSynapse> {
   readonly #queue: BoundedQueue<Letter<S>>;
   #carrier: Carrier<S> | undefined;
+  #letterCount = 0;
+  readonly #frames: WaitingFrame[] = [];
+  #frameBytes = 0;
+  /** Opens when no call frame waits any more. */
+  #framesSent: Gate | undefined;
 
   /**
    * @param what Names the queue in errors.
@@ -52,6 +72,7 @@ export class Outbox<S extends WireSynapse> {
   /** Sends the waiting messages, and then all others, by `carrier`. Undefined if there is none now. */
   connect(carrier: Carrier<S> | undefined): void {
     this.#carrier = carrier;
+    if (carrier === undefined) this.#dropFrames();
     this.flush();
   }
 
@@ -61,12 +82,56 @@ export class Outbox<S extends WireSynapse> {
       return undefined;
     }
     synapse.queueDepth += 1;
-    return this.#queue.offer({ synapse, impulse }, patience);
+    return this.#queue.offer({ synapse, impulse, number: ++this.#letterCount }, patience);
+  }
+
+  /**
+   * Sends a call frame after the messages that wait now. The policy of the queue does not apply to
+   * it. It is dropped if there is no peer, because its session detects and repairs that.
+   * @param send Called while the carrier has room.
+   * @returns A promise while the caller should pass no further frame.
+   */
+  after(send: () => void, byteCount: number): Wait {
+    if (this.#carrier === undefined) return undefined;
+    if (this.#carrier.isWritable && this.isEmpty && this.#frames.length === 0) {
+      send();
+      return undefined;
+    }
+    this.#frames.push({ send, byteCount, after: this.#letterCount });
+    this.#frameBytes += byteCount;
+    if (this.#frames.length < framesMax && this.#frameBytes < frameBytesMax) return undefined;
+    this.#framesSent ??= makeGate();
+    return this.#framesSent.opened;
+  }
+
+  /** True while call frames wait. */
+  get hasFrames(): boolean {
+    return this.#frames.length > 0;
+  }
+
+  /** @returns False if a message is before the next call frame. */
+  #sendFrame(): boolean {
+    const [frame] = this.#frames;
+    const nextNumber = this.#queue.peek()?.number ?? Number.POSITIVE_INFINITY;
+    if (frame === undefined || nextNumber <= frame.after) return false;
+    this.#frames.shift();
+    this.#frameBytes -= frame.byteCount;
+    if (this.#frames.length === 0) this.#dropFrames();
+    frame.send();
+    return true;
+  }
+
+  #dropFrames(): void {
+    this.#frames.length = 0;
+    this.#frameBytes = 0;
+    this.#framesSent?.open();
+    this.#framesSent = undefined;
   }
 
   /** Sends waiting messages while the carrier has room. */
   flush(): void {
     while (this.#carrier?.isWritable) {
+      if (this.#frames.length > 0 && this.#sendFrame()) continue;
       const letter = this.#queue.shift();
       if (letter === undefined) break;
       letter.synapse.queueDepth -= 1;
@@ -132,6 +197,7 @@ export class Outbox<S extends WireSynapse> {
    */
   close(why?: Error): void {
     this.#carrier = undefined;
+    this.#dropFrames();
     const left = this.#queue.clear(why);
     for (const [synapse, count] of countBy(left, (letter) => letter.synapse)) {
       synapse.queueDepth -= count;

@@ -29,6 +29,7 @@ import { formatInstanceId } from "./instance-id.ts";
 import type { WireLink } from "./link.ts";
 import type { NumberedSynapses } from "./numbered-synapses.ts";
 import type { StreamOptions } from "./options.ts";
+import { SocketCalls, type SocketCallsOwner } from "./socket-calls.ts";
 import { SocketTalk, type SocketTalkOwner } from "./socket-talk.ts";
 
 const messageBytesMaxDefault = 64 * 1024 * 1024;
@@ -42,6 +43,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   /** Distinguishes this ganglion from all others for plexo peers. */
   readonly #id: string = new Origin().text;
   #talk: SocketTalk | undefined;
+  #calls: SocketCalls | undefined;
   #topics = this.#indexTopics();
 
   /** @throws {UsageError} if an option is invalid. */
@@ -119,16 +121,26 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
 
   protected abstract talkOwner(): SocketTalkOwner;
 
+  protected abstract callsOwner(): SocketCallsOwner;
+
+  /** A peer has connected or disconnected, or has introduced itself. */
+  protected peersChanged(): void {
+    this.#calls?.linksChanged();
+    this.junction?.talkersChanged?.(this);
+  }
+
   protected override get plexusTalk(): Talk {
-    this.#talk ??= new SocketTalk(this.#id, this.talkOwner(), (topic, cause) =>
+    this.#calls ??= new SocketCalls(this.carrierHost, this.callsOwner());
+    this.#talk ??= new SocketTalk(this.#id, this.talkOwner(), this.#calls, (topic, cause) =>
       this.droppedElsewhere("unsendable", topic, cause),
     );
     return this.#talk;
   }
 
   /** The peer has said something to the plexus here. */
-  protected talked(message: Uint8Array, { peerId }: WireLink): void {
-    this.junction?.heard?.(message, this, peerId);
+  protected talked(message: Uint8Array, { peerId }: WireLink): Wait {
+    const wait = this.junction?.heard?.(message, this, peerId);
+    return wait instanceof Promise ? wait : undefined;
   }
 
   /** True if the link leads to this ganglion itself. */

@@ -1,6 +1,8 @@
 /** SocketTalk: carries talk on the connections of a pair or a pub/sub node. */
+
 import { UsageError } from "../../errors.ts";
 import type { Wait } from "../../waiting/wait.ts";
+import type { CallCarrier } from "../call-carrier.ts";
 import type { Talk } from "../talk.ts";
 import type { WireLink } from "./link.ts";
 
@@ -23,10 +25,12 @@ export class SocketTalk implements Talk {
   readonly name: string;
   readonly isShared = false;
   readonly isOverheard = false;
+  readonly calls: CallCarrier;
   readonly #owner: SocketTalkOwner;
   readonly #refuse: Refuse;
 
-  constructor(name: string, owner: SocketTalkOwner, refuse: Refuse) {
+  constructor(name: string, owner: SocketTalkOwner, calls: CallCarrier, refuse: Refuse) {
+    this.calls = calls;
     this.name = name;
     this.#owner = owner;
     this.#refuse = refuse;

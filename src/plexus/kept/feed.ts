@@ -2,7 +2,9 @@
  * Feed: gives a reactant the values that are kept, each when nothing else waits for it. So they take no
  * place in its queue, and a slow reactant loses none.
  */
+
 import type { Impulse } from "../../impulse.ts";
+import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import type { Neuron } from "../../neuron.ts";
 import type { Ledger, Receptor } from "../../receptor.ts";
 import { placeOf } from "./newest-only.ts";
@@ -18,7 +20,7 @@ export class Feed {
   readonly #ledger: Ledger;
   readonly #isKept: (waiting: Waiting) => boolean;
   /** The newest of each sender and key. */
-  readonly #waiting = new Map<string, Waiting>();
+  readonly #waiting = new Map<string, Waiting & { readonly context: AsyncContext }>();
   #isRunning = false;
 
   /** @param isKept Whether a value that has waited still holds. */
@@ -35,7 +37,8 @@ export class Feed {
   }
 
   take(value: unknown, impulse: Impulse): void {
-    this.#waiting.set(placeOf(this.#neuron, value, impulse), { value, impulse });
+    const waiting = { value, impulse, context: captureContext() };
+    this.#waiting.set(placeOf(this.#neuron, value, impulse), waiting);
     if (!this.#isRunning) void this.#run();
   }
 
@@ -48,7 +51,8 @@ export class Feed {
       const waiting = this.#waiting.get(place);
       this.#waiting.delete(place);
       if (waiting === undefined || !this.#isKept(waiting)) continue;
-      void this.#receptor.take(waiting.value, waiting.impulse, this.#ledger);
+      const { value, impulse, context } = waiting;
+      void context.runInAsyncScope(() => this.#receptor.take(value, impulse, this.#ledger));
     }
     this.#isRunning = false;
   }

@@ -1,6 +1,8 @@
 /** Followed: the kept values of one neuron, for all states and reactants here that follow them. */
+
 import { originOfText, textOfOrigin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
+import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import type { Neuron } from "../../neuron.ts";
 import type { ReadyOutput } from "../../protocol/kept/talk.ts";
 import { View } from "../../protocol/kept/view.ts";
@@ -32,7 +34,8 @@ export class Followed {
   #isReady: (readiness: StateReadiness) => void = () => {};
   #failed: (cause: Error) => void = () => {};
   readonly #watchers = new Map<Registration, (key: string) => unknown>();
-  readonly #changed = new Set<string>();
+  /** The keys whose listeners are about to be called, with the context of the last change. */
+  readonly #changed = new Map<string, AsyncContext>();
   /** The states and reactants that use it. */
   readonly #users = new Set<object | Taker>();
   /** Takers that were not given a stale value, by key. They get it if it is certain again. */
@@ -189,16 +192,20 @@ export class Followed {
   /** Listeners are called soon, but not while the protocol is running, because they may transmit. */
   #change(key: string): void {
     if (this.#changed.size === 0) queueMicrotask(() => this.#tellChanges());
-    this.#changed.add(key);
+    this.#changed.set(key, captureContext());
   }
 
   #tellChanges(): void {
-    for (const key of this.#changed) {
+    for (const [key, context] of this.#changed) {
       this.#changed.delete(key);
-      for (const changed of [...this.#watchers.values()]) this.#tell(changed, key);
-      for (const [taker, withheld] of this.#withheld) {
-        if (withheld.delete(key)) this.#tellTaker(taker, key, withheld);
-      }
+      context.runInAsyncScope(() => this.#tellChange(key));
+    }
+  }
+
+  #tellChange(key: string): void {
+    for (const changed of [...this.#watchers.values()]) this.#tell(changed, key);
+    for (const [taker, withheld] of this.#withheld) {
+      if (withheld.delete(key)) this.#tellTaker(taker, key, withheld);
     }
   }
 

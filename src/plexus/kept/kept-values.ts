@@ -2,6 +2,7 @@
  * KeptValues: follows what other plexuses keep, and sends them what is kept here. Loaded on demand,
  * so that programs without kept values need not load this code.
  */
+
 import { ClosedError, PeerError, UsageError } from "../../errors.ts";
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { Talk } from "../../ganglion/talk.ts";
@@ -15,6 +16,7 @@ import type { Neuron } from "../../neuron.ts";
 import { decodeFields } from "../../protocol/compact/fields.ts";
 import { decodeKeptMessage } from "../../protocol/kept/codec.ts";
 import { type MessageId, sendersMax } from "../../protocol/kept/following.ts";
+import type { Way } from "../../protocol/kept/line.ts";
 import type { KeptMessage, KeptValue, PlexusId } from "../../protocol/kept/message.ts";
 import type { Shelf } from "../../protocol/kept/shelf.ts";
 import type { KeptOutput, ReadyOutput } from "../../protocol/kept/talk.ts";
@@ -38,6 +40,7 @@ import { muteTalk } from "./mute-talk.ts";
 import { PlexusLine } from "./plexus-line.ts";
 import { type LineWay, say, tell } from "./say.ts";
 
+export { CallRouter } from "../calls/router.ts";
 export { sitterOf } from "../network/sitter.ts";
 export { sayGoodbye } from "./goodbye.ts";
 
@@ -114,9 +117,14 @@ export class KeptValues implements KeeperWatcher, Leaving {
     return this.#values.talk.isFollowedBy(answersTopic, id, this.#clock.nowMs());
   }
 
-  /** How many connected peers lead to these answerers. */
-  countPeersTo(answerers: readonly PlexusId[]): number {
-    return this.#values.talk.countPeersTo(answersTopic, answerers);
+  /** The route to a plexus that asks or answers. */
+  wayTo(id: PlexusId): Way | undefined {
+    return this.#values.talk.wayTo(answersTopic, id);
+  }
+
+  /** @param ganglion Undefined for the plexus around this one. */
+  lineOf(ganglion: Ganglion | undefined): PlexusLine | undefined {
+    return this.#isClosed ? undefined : this.#lines.find((line) => line.ganglion === ganglion);
   }
 
   /** Sends something to a plexus that answers questions, or asks. */
@@ -352,8 +360,8 @@ export class KeptValues implements KeeperWatcher, Leaving {
     peer: string | undefined,
     topic?: string,
   ): void {
-    const line = this.#lines.find(({ ganglion }) => ganglion === from);
-    if (line === undefined || this.#isClosed) return;
+    const line = this.lineOf(from);
+    if (line === undefined) return;
     const message = this.#read(() => decodeKeptMessage(bytes));
     if (message === undefined || (topic !== undefined && message.topic !== topic)) return;
     const takes = (about: string): boolean => line.takes(about) && this.#owner.capable(about);

@@ -1,13 +1,16 @@
 /** AtEachGanglion: does something for a topic at every ganglion with requests, also at later ones. */
-import type { Requests } from "../../ganglion/requests.ts";
 
-/** @returns A function that ends it. */
-type Begin = (requests: Requests, topic: string) => () => void;
+import type { Requests } from "../../ganglion/requests.ts";
+import type { Wait } from "../../waiting/wait.ts";
+
+/** Undoes `Begin`. It may return a promise that resolves when that is in effect. */
+type End = () => unknown;
+type Begin = (requests: Requests, topic: string) => End;
 
 export class AtEachGanglion {
   readonly #requestsOf: (topic: string) => readonly Requests[];
   readonly #begin: Begin;
-  readonly #ends = new Map<string, Map<Requests, () => void>>();
+  readonly #ends = new Map<string, Map<Requests, End>>();
 
   /** @param requestsOf Those of the ganglia that accept a topic now. */
   constructor(requestsOf: (topic: string) => readonly Requests[], begin: Begin) {
@@ -21,13 +24,15 @@ export class AtEachGanglion {
     this.gangliaChanged();
   }
 
-  end(topic: string): void {
-    for (const end of this.#ends.get(topic)?.values() ?? []) end();
+  /** @returns A promise that resolves when the end is in effect, if there is such a ganglion. */
+  end(topic: string): Wait {
+    const ended = [...(this.#ends.get(topic)?.values() ?? [])].map((end) => end());
     this.#ends.delete(topic);
+    return ended.length === 0 ? undefined : Promise.all(ended).then(() => {});
   }
 
   endAll(): void {
-    for (const topic of [...this.#ends.keys()]) this.end(topic);
+    for (const topic of [...this.#ends.keys()]) void this.end(topic);
   }
 
   gangliaChanged(): void {

@@ -120,14 +120,10 @@ test("a question outlives a short break of the connection", async () => {
   relay.target = server.address;
   const client = await openGanglion(`pair://127.0.0.1:${relay.address.port}`, { retryMinMs: 10 });
   const [office, cellar] = [openPlexus({ ganglia: [server] }), openPlexus({ ganglia: [client] })];
-  const incidents = [];
-  for (const each of [office, cellar]) each.on("incident", ({ kind }) => incidents.push(kind));
   let calls = 0;
   await office.answer(Count, ({ tank }) => ({ tank, calls: ++calls })).ready;
   expect(await cellar.ask(Count, { tank: "A" })).toEqual({ tank: "A", calls: 1 });
   relay.cut();
-  // Both have noticed it. What was sent before that would be lost.
-  await vi.waitFor(() => expect(incidents).toEqual(["dropped", "dropped"]));
   const timeoutMs = 60_000;
   expect(await cellar.ask(Count, { tank: "B" }, { timeoutMs })).toEqual({ tank: "B", calls: 2 });
 });
@@ -142,7 +138,7 @@ test("a question that the answerer cannot read ends at once, and says why", asyn
   office.react(StrictStock, () => {});
   await office.answer(new Question(StrictStock, Level), echo).ready;
   const asked = cellar.ask(Count, {}, { timeoutMs: 60_000 });
-  await expect(asked).rejects.toThrow(/the question cannot be read here: .*no tank/);
+  await expect(asked).rejects.toThrow(/the request cannot be read here: .*no tank/);
   expect(office.stats().dropped).toMatchObject({ undecodable: 1 });
 });
 

@@ -11,12 +11,15 @@ export interface MessageFields {
   readonly tracestate?: string | undefined;
   /** When the message was sent, in milliseconds since 1970. */
   readonly sentAtMs?: number | undefined;
+  /** Identifies a request or a reply; see `questions/call-mark.ts`. */
+  readonly call?: Uint8Array | undefined;
 }
 
 const fieldKeys = {
   traceparent: 1,
   tracestate: 2,
   sentAt: 3,
+  call: 4,
 } as const;
 
 /** The version, both ids and the flags of a traceparent, without the dashes between them. */
@@ -24,7 +27,8 @@ const traceBytesMin = 26;
 const traceLengthMin = 55;
 
 /** Returns the fields with their length, as in a message. */
-export function encodeFields({ traceparent, tracestate, sentAtMs }: MessageFields): Uint8Array {
+export function encodeFields(given: MessageFields): Uint8Array {
+  const { traceparent, tracestate, sentAtMs, call } = given;
   const fields: Uint8Array[] = [];
   const add = (key: number, value: Uint8Array): void => {
     fields.push(varintOf(key), varintOf(value.length), value);
@@ -32,6 +36,7 @@ export function encodeFields({ traceparent, tracestate, sentAtMs }: MessageField
   if (traceparent !== undefined) add(fieldKeys.traceparent, traceBytesOf(traceparent));
   if (tracestate !== undefined) add(fieldKeys.tracestate, asciiBytes(tracestate));
   if (sentAtMs !== undefined) add(fieldKeys.sentAt, varintOf(sentAtMs));
+  if (call !== undefined) add(fieldKeys.call, call);
   const all = joinBytes(...fields);
   return joinBytes(varintOf(all.length), all);
 }
@@ -53,13 +58,14 @@ export function decodeFields(bytes: Uint8Array): MessageFields {
  * Reads fields without the length before them. Unknown ones are ignored.
  * @throws {PeerError} if they are malformed.
  */
-function readFields(bytes: Uint8Array): MessageFields {
+export function readFields(bytes: Uint8Array): MessageFields {
   const fields: { -readonly [Name in keyof MessageFields]: MessageFields[Name] } = {};
   const reader = new ByteReader(bytes);
   while (!reader.isAtEnd) {
     const key = reader.varint();
     const value = reader.block();
     if (key === fieldKeys.sentAt) fields.sentAtMs = new ByteReader(value).varint();
+    else if (key === fieldKeys.call && value.length > 0) fields.call = value;
     else if (key === fieldKeys.tracestate) fields.tracestate = asciiText(value);
     else if (key === fieldKeys.traceparent && value.length >= traceBytesMin) {
       fields.traceparent = traceparentOf(value);

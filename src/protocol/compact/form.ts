@@ -28,7 +28,13 @@ export const compactFlags = {
 } as const;
 
 /** The highest version of this form that this end speaks. It is announced in READY. */
-export const compactVersion = 1;
+export const compactVersion = 2;
+
+/**
+ * From this version on, peers exchange call frames, and the commands HOLD and RELEASE. The layout
+ * of messages is that of version 1.
+ */
+export const callsVersion = 2;
 
 /** The highest number of a topic: the last that has two bytes. */
 export const topicNumberMax: number = 2 ** 14 - 1;

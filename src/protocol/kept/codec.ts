@@ -188,7 +188,7 @@ function readIds(reader: ByteReader): PlexusId[] {
   return ids;
 }
 
-function bytesOfId(id: PlexusId): Uint8Array {
+export function bytesOfId(id: PlexusId): Uint8Array {
   const [high, low] = [Number.parseInt(id.slice(0, 8), 16), Number.parseInt(id.slice(8), 16)];
   const bytes = new Uint8Array(8);
   for (let index = 0; index < 4; index++) {
@@ -199,7 +199,7 @@ function bytesOfId(id: PlexusId): Uint8Array {
 }
 
 /** @throws {PeerError} if it is 0, which stands for no id. */
-function idOf({ buffer, byteOffset }: Uint8Array): PlexusId {
+export function idOf({ buffer, byteOffset }: Uint8Array): PlexusId {
   const view = new DataView(buffer, byteOffset, 8);
   const [high, low] = [view.getUint32(0), view.getUint32(4)];
   if (high === 0 && low === 0) throw new PeerError("a message from or to the id 0");

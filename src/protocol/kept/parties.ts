@@ -53,14 +53,4 @@ export class Parties extends Map<PlexusId, Party> {
     }
     return ways;
   }
-
-  /** How many connected peers lead to these plexuses. */
-  countPeersTo(ids: readonly PlexusId[]): number {
-    const peers = new Set<string>();
-    for (const id of ids) {
-      const { line, peer } = this.get(id)?.wayToSender ?? {};
-      if (peer !== undefined && line?.peers?.has(peer) === true) peers.add(peer);
-    }
-    return peers.size;
-  }
 }

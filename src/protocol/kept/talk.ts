@@ -176,9 +176,9 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
     return this.#topics.get(topic)?.write(to, content) ?? false;
   }
 
-  /** How many connected peers lead to plexuses that were heard about a topic. */
-  countPeersTo(topic: string, ids: readonly PlexusId[]): number {
-    return this.#topics.get(topic)?.countPeersTo(ids) ?? 0;
+  /** The route to a plexus that was heard about a topic. */
+  wayTo(topic: string, id: PlexusId): Way | undefined {
+    return this.#topics.get(topic)?.wayTo(id);
   }
 
   /** Whether another plexus follows a topic. */

@@ -174,9 +174,9 @@ export class TopicTalk<T> {
     return true;
   }
 
-  /** How many connected peers lead to these plexuses. */
-  countPeersTo(ids: readonly PlexusId[]): number {
-    return this.#parties.countPeersTo(ids);
+  /** The route to a plexus that has been heard. */
+  wayTo(id: PlexusId): Way | undefined {
+    return this.#parties.get(id)?.wayToSender;
   }
 
   // Everybody.

@@ -4,8 +4,10 @@
  * Source: RFC 37 (ZMTP 3.1), "Formal Grammar", "The NULL Security Mechanism" (ERROR) and "Connection
  * Heartbeating" (PING, PONG).
  */
+
 import { PeerError, UsageError } from "../../errors.ts";
 import { readUint16, writeUint16 } from "../big-endian.ts";
+import type { Span } from "../span.ts";
 import { asciiBytes, asciiText, isVisible } from "./ascii.ts";
 import { frameFlags, frameHeadByteCount, writeFrameHead } from "./frame.ts";
 
@@ -61,14 +63,21 @@ export function encodeCommand(name: string, data: Uint8Array): Uint8Array {
 }
 
 /** The command for what plexo peers exchange besides messages. Others ignore it. */
-export const talkName = "TALK";
+const talkName = "TALK";
 
 /** The name, with its length before it. */
 export const talkHeadByteCount: number = 1 + talkName.length;
 
-/** Returns a whole frame. Only for peers that announce the compact form. */
-export function encodeTalk(message: Uint8Array): Uint8Array {
-  return encodeCommand(talkName, message);
+/** The body of a TALK frame, up to its data. */
+export const talkHead: Uint8Array = Uint8Array.of(talkName.length, ...asciiBytes(talkName));
+
+/** The data of a TALK command; undefined for any other. It is faster than `parseCommand`. */
+export function talkIn({ chunk, start, end }: Span): Uint8Array | undefined {
+  if (end - start < talkHeadByteCount) return undefined;
+  for (let index = 0; index < talkHeadByteCount; index++) {
+    if (chunk.bytes[start + index] !== talkHead[index]) return undefined;
+  }
+  return chunk.cut(start + talkHeadByteCount, end);
 }
 
 /**

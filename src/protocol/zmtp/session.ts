@@ -1,9 +1,17 @@
 /** Session: one connection's conversation in ZMTP 3.1 or 3.0, from greeting to close. */
 import { PeerError, TransportError } from "../../errors.ts";
 import { checkAbove0 } from "../check-above-0.ts";
-import { compactHeadBytesMax } from "../compact/form.ts";
+import { callsVersion, compactHeadBytesMax } from "../compact/form.ts";
+import { mayOvertake } from "../questions/overtaking.ts";
 import type { Span } from "../span.ts";
-import { encodeError, explainReason, parseCommand, parseError, talkName } from "./command.ts";
+import {
+  encodeCommand,
+  encodeError,
+  explainReason,
+  parseCommand,
+  parseError,
+  talkIn,
+} from "./command.ts";
 import { FrameRules, frameFlags } from "./frame.ts";
 import { type FrameHandler, FrameReader } from "./frame-reader.ts";
 import { type Admission, Handshake, type Peer } from "./handshake.ts";
@@ -16,6 +24,7 @@ import {
 import type { FrameCipher, MechanismMaker } from "./mechanism.ts";
 import { checkPlexoIdentity, type PlexoIdentity } from "./metadata.ts";
 import { NullMechanism } from "./null-mechanism.ts";
+import { ReadAhead } from "./read-ahead.ts";
 import { nextState, type SessionEvent, type SessionState } from "./session-state.ts";
 import type { SocketType } from "./socket-type.ts";
 import { type MessageSink, type SubscriberSink, SubscriptionReader } from "./subscription.ts";
@@ -60,8 +69,10 @@ export interface SessionSink extends HeartbeatSink, SubscriberSink {
    *   discarded.
    */
   ready(peer: Peer, cipher: FrameCipher | undefined): MessageSink;
-  /** A plexo peer has said something besides its messages; see `encodeTalk`. The bytes are a view. */
+  /** A plexo peer has said something besides its messages, in a TALK command. The bytes are a view. */
   talk?(message: Uint8Array): void;
+  /** A plexo peer asks this end to hold back its messages, or lets it continue; see `readAhead`. */
+  held?(isHeld: boolean): void;
 }
 
 const bodyBytesMaxDefault = 64 * 1024 * 1024;
@@ -92,6 +103,7 @@ export class Session implements FrameHandler {
   /** True while the last frame of a message is missing. */
   #isWithinMessage = false;
   #paused = false;
+  #ahead: ReadAhead | undefined;
   #peerHasEnded = false;
   /** The time of the current call. */
   #nowMs = 0;
@@ -158,22 +170,44 @@ export class Session implements FrameHandler {
   pause(): void {
     if (this.#peerHasEnded) return;
     this.#paused = true;
-    this.#reader.pause();
+    if (!this.isReading) this.#reader.pause();
     this.#heartbeat.suspend();
+  }
+
+  /**
+   * From now on `pause` holds back only the frames that must not overtake, so that replies still
+   * arrive. The session keeps the others, and asks the peer with HOLD to send no more messages.
+   * Only for peers of `callsVersion`.
+   * @throws {PeerError} like `receive`.
+   */
+  readAhead(nowMs: number): void {
+    if (this.#state !== "traffic") return;
+    this.#ahead ??= new ReadAhead((isHolding) => {
+      this.#sink.send(encodeCommand(isHolding ? "HOLD" : "RELEASE", new Uint8Array(0)));
+    });
+    this.#serve(nowMs, () => this.#readOn());
+  }
+
+  /** True while frames that were read ahead wait for `resume`. */
+  get hasReadAhead(): boolean {
+    return this.#state === "traffic" && this.#ahead?.isEmpty === false;
   }
 
   /** Passes on what was kept, and continues. @throws {PeerError} like `receive`. */
   resume(nowMs: number): void {
     this.#paused = false;
     this.#heartbeat.resume(nowMs);
-    this.#serve(nowMs, () => this.#readOn());
+    this.#serve(nowMs, () => {
+      this.#passAhead();
+      this.#readOn();
+    });
   }
 
   /**
    * False while received bytes are only kept: after `pause`, or while the peer waits to be admitted.
    */
   get isReading(): boolean {
-    return !this.#paused && this.#state !== "knocking";
+    return !(this.#ahead?.isFull ?? this.#paused) && this.#state !== "knocking";
   }
 
   /**
@@ -227,7 +261,13 @@ export class Session implements FrameHandler {
    */
   end(): TransportError | undefined {
     this.#peerHasEnded = true;
-    if (this.#state === "traffic") this.#serve(this.#nowMs, () => this.#reader.resume());
+    this.#paused = false;
+    if (this.#state === "traffic") {
+      this.#serve(this.#nowMs, () => {
+        this.#passAhead();
+        this.#reader.resume();
+      });
+    }
     const error = this.#endError();
     this.close();
     return error;
@@ -259,7 +299,24 @@ export class Session implements FrameHandler {
 
   /** Called by the frame reader. */
   frame(body: Span, flags: number): void {
-    this.#receiveFrame(body, this.#cipher === undefined ? flags : this.#cipher.open(body));
+    const opened = this.#cipher === undefined ? flags : this.#cipher.open(body);
+    const ahead = this.#paused ? this.#ahead : undefined;
+    if (ahead === undefined || overtakes(body, opened)) {
+      this.#receiveFrame(body, opened);
+      return;
+    }
+    ahead.push(body, opened);
+    if (ahead.isFull) this.#reader.pause();
+  }
+
+  #passAhead(): void {
+    const ahead = this.#ahead;
+    if (ahead === undefined) return;
+    while (!this.#paused && this.#state === "traffic") {
+      const flags = ahead.shift();
+      if (flags === undefined) return;
+      this.#receiveFrame(ahead.body, flags);
+    }
   }
 
   /** Called by the frame reader. Encrypted frames have to be opened one by one. */
@@ -274,9 +331,11 @@ export class Session implements FrameHandler {
       this.#isWithinMessage = more;
       // "as": no messages are accepted before `ready`.
       (this.#messages as MessageSink).frame(body, more);
-    } else {
-      this.#receiveCommand(body.bytes);
+      return;
     }
+    const talk = this.#state === "handshake" ? undefined : talkIn(body);
+    if (talk === undefined) this.#receiveCommand(body.bytes);
+    else this.#sink.talk?.(talk);
   }
 
   #greet(chunk: Uint8Array): number {
@@ -298,7 +357,7 @@ export class Session implements FrameHandler {
     if (this.#state === "handshake") this.#shakeHands(name, data);
     else if (name === "PING") this.#heartbeat.receivePing(data, !this.#reader.hasMore);
     else if (name === "PONG") this.#heartbeat.receivePong(data);
-    else if (name === talkName) this.#sink.talk?.(data);
+    else if (name === "HOLD" || name === "RELEASE") this.#sink.held?.(name === "HOLD");
     else this.#subscriptions?.command(name, data);
     // Other commands are ignored, as in libzmq: they may belong to a later revision.
   }
@@ -340,15 +399,17 @@ export class Session implements FrameHandler {
     // Encrypted frames have to be opened as a whole, so a PUB cannot skip the long ones.
     const keepsAll = !this.#isPublisher || this.#cipher !== undefined;
     const bytesMaxDefault = this.#isPublisher && keepsAll ? commandBytesMax : bodyBytesMaxDefault;
-    const bytesMax = this.#options.bodyBytesMax ?? bytesMaxDefault;
+    // A subscriber that only connects sends its requests to the publisher, as commands.
+    const takesCalls = (this.#peer?.plexo?.compactVersion ?? 0) >= callsVersion;
+    const callBytesMax = takesCalls ? this.#options.plexo?.messageBytesMax : undefined;
+    const bytesMax = this.#options.bodyBytesMax ?? callBytesMax ?? bytesMaxDefault;
     // In the compact form, the head of a message shares its frame with the payload.
     const isCompact =
       this.#options.plexo?.compactVersion !== undefined && isCompactPeer(this.#peer);
     const headBytesMax = isCompact ? compactHeadBytesMax : 0;
     this.#rules.allowMessages(bytesMax + headBytesMax + (this.#cipher?.addedByteCount ?? 0));
     if (!keepsAll) this.#rules.keepUpTo(commandBytesMax);
-    // What a publisher receives is short.
-    if (isCompact && !this.#isPublisher) this.#rules.allowLongCommands();
+    if (isCompact && (!this.#isPublisher || takesCalls)) this.#rules.allowLongCommands();
     if (this.#isPublisher) this.#rules.mendCommands();
   }
 
@@ -396,6 +457,14 @@ export class Session implements FrameHandler {
     if (!this.#isWithinMessage) return undefined;
     return new TransportError("the peer ended the connection between two frames of a message");
   }
+}
+
+function overtakes(body: Span, flags: number): boolean {
+  if ((flags & frameFlags.command) === 0) return false;
+  const talk = talkIn(body);
+  if (talk !== undefined) return mayOvertake(talk);
+  const { name } = parseCommand(body.bytes);
+  return name === "HOLD" || name === "RELEASE";
 }
 
 function isCompactPeer(peer: Peer | undefined): boolean {

@@ -240,6 +240,11 @@ export class StreamConsumer {
     }
   }
 
+  /** True if the stream had stored the message before this consumer was created. */
+  isReplay({ time }: JsMsg): boolean {
+    return this.#info !== undefined && time.getTime() < Date.parse(this.#info.created);
+  }
+
   #limits(): Pick<ConsumerConfig, "ack_wait" | "max_ack_pending"> {
     const { ackWaitMs, inFlightMax } = this.#options;
     return { ack_wait: ackWaitMs * nsPerMs, max_ack_pending: inFlightMax };

@@ -1,7 +1,7 @@
 /**
- * Notes: what askers and answerers tell each other besides the messages. The question and its
- * answers are ordinary messages, which everybody can hear; a note says who is to act on one, and
- * what it belongs to.
+ * Notes: the request protocol of plexo 0.2, for peers without call frames. Request and replies are
+ * ordinary messages. A note says which responder has to handle a request, and which request a reply
+ * belongs to.
  *
  * ```
  * kind    1 byte, see `kinds`
@@ -12,8 +12,8 @@
  *
  * Readers skip kinds that they do not know, and bytes after the fields that they know.
  */
-import { ByteReader } from "../byte-reader.ts";
-import { ByteWriter } from "../byte-writer.ts";
+import { ByteReader } from "../../byte-reader.ts";
+import { ByteWriter } from "../../byte-writer.ts";
 
 /** Identifies a question of the plexus that has asked it. */
 export interface QuestionId {
@@ -22,7 +22,12 @@ export interface QuestionId {
   readonly number: number;
 }
 
-export type Note = AskNote | DropNote | AnswerNote | FailNote | RefuseNote;
+export type Note = AskNote | DropNote | AnswerNote | FailNote | RefuseNote | ProbeNote;
+
+/** A responder echoes `probe` as `probed`. The number is that of a session that is being opened. */
+interface ProbeNote extends QuestionId {
+  readonly kind: "probe" | "probed";
+}
 
 /** "This message is a question for you." */
 interface AskNote extends QuestionId {
@@ -65,16 +70,16 @@ export interface FailNote extends QuestionId {
  * - `closed`: it no longer answers.
  * - `lost`: a connection broke meanwhile, and the question or its answer was lost with it.
  */
-export type Refusal = (typeof refusals)[number];
+export type NoteRefusal = (typeof refusals)[number];
 
 /** "I do not even try to answer." */
 interface RefuseNote extends QuestionId {
   readonly kind: "refuse";
-  readonly why: Refusal;
+  readonly why: NoteRefusal;
 }
 
 const refusals = ["busy", "unheard", "closed", "lost"] as const;
-const kinds = { ask: 1, drop: 2, answer: 3, fail: 4, refuse: 5 } as const;
+const kinds = { ask: 1, drop: 2, answer: 3, fail: 4, refuse: 5, probe: 6, probed: 7 } as const;
 const lastFlag = 1;
 const againFlag = 1;
 
@@ -89,6 +94,8 @@ export function encodeNote(note: Note): Uint8Array {
       writer.byte(note.isAgain === true ? againFlag : 0);
       break;
     case "drop":
+    case "probe":
+    case "probed":
       break;
     case "answer":
       writer.byte(note.isLast ? lastFlag : 0);
@@ -128,6 +135,10 @@ export function decodeNote(bytes: Uint8Array): Note | undefined {
       };
     case kinds.drop:
       return { kind: "drop", ...id };
+    case kinds.probe:
+      return { kind: "probe", ...id };
+    case kinds.probed:
+      return { kind: "probed", ...id };
     case kinds.answer: {
       const isLast = (reader.byte() & lastFlag) !== 0;
       const part = reader.varint();

@@ -1,0 +1,73 @@
+/**
+ * CustomCalls: carries call frames on a medium where all receive everything. A request or a reply is
+ * one ordinary envelope, with the head of its frame in the call mark.
+ */
+import type { Label } from "../../identity.ts";
+import type { Impulse } from "../../impulse.ts";
+import { isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
+import { encodeCallMark, signedHead } from "../../protocol/questions/call-mark.ts";
+import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import {
+  type CallCarrier,
+  type CarrierHost,
+  type OutgoingFrame,
+  remarked,
+} from "../call-carrier.ts";
+import type { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
+import type { Carrier, Outbox } from "../wire/outbox.ts";
+
+export interface CustomCallsParts {
+  readonly host: CarrierHost<EnvelopeSynapse>;
+  readonly carrier: Carrier<EnvelopeSynapse>;
+  /** The queues of ordinary messages, and of control messages. */
+  readonly messages: Outbox<EnvelopeSynapse>;
+  readonly control: Outbox<EnvelopeSynapse>;
+  /** The name of this ganglion for its peers. */
+  readonly name: string;
+  /** Wraps a control message for one peer. */
+  wrap(frame: Uint8Array, peer: string): readonly [EnvelopeSynapse, Impulse];
+}
+
+export class CustomCalls implements CallCarrier {
+  readonly #parts: CustomCallsParts;
+  /** The id of the message that subscribers got last. Its frames to further peers are not for them. */
+  #published: Label | undefined;
+
+  constructor(parts: CustomCallsParts) {
+    this.#parts = parts;
+  }
+
+  reaches(): boolean {
+    return true;
+  }
+
+  check({ impulse }: OutgoingFrame): void {
+    if (impulse !== undefined) this.#parts.host.checkSize(impulse);
+  }
+
+  send(frame: OutgoingFrame): Wait {
+    const { carrier, messages, control } = this.#parts;
+    const [synapse, impulse] = this.#envelopeOf(frame);
+    const outbox = isOrderedFrame(frame.head) ? messages : control;
+    return outbox.after(() => carrier.carry(synapse, impulse), impulse.bytes.length);
+  }
+
+  received(impulse: Impulse): Wait {
+    return this.#parts.host.received(impulse);
+  }
+
+  #envelopeOf({ peer, head, impulse }: OutgoingFrame): readonly [EnvelopeSynapse, Impulse] {
+    const { host } = this.#parts;
+    if (impulse === undefined) return this.#parts.wrap(head, peer);
+    host.sent(impulse);
+    if (impulse.label === this.#published) {
+      return this.#parts.wrap(joinBytes(head, impulse.bytes), peer);
+    }
+    this.#published = impulse.label;
+    const mark = encodeCallMark(impulse.call?.[0] ?? 0, [
+      { peer, head: signedHead(this.#parts.name, head) },
+    ]);
+    return [host.synapseOf(impulse), remarked(impulse, mark)];
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * MulticastCalls: carries call frames in the group of the control messages, where other nodes drop
+ * them unread. The group of the type gets a copy only if it has further subscribers.
+ */
+import { UsageError } from "../../errors.ts";
+import type { Impulse } from "../../impulse.ts";
+import { callRoles, encodeCallMark } from "../../protocol/questions/call-mark.ts";
+import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import {
+  type CallCarrier,
+  type CarrierHost,
+  checkFrameLength,
+  type OutgoingFrame,
+  remarked,
+} from "../call-carrier.ts";
+import type { Talk } from "../talk.ts";
+import type { ControlPlane } from "./control-plane.ts";
+import type { MulticastSynapse } from "./synapse.ts";
+
+export interface MulticastCallsParts {
+  readonly host: CarrierHost<MulticastSynapse>;
+  readonly control: ControlPlane;
+  readonly frameBytesMax: number;
+  /** Gets an address for the type, by which subscribers to a pattern learn of it. */
+  willSend(synapse: MulticastSynapse): void;
+}
+
+export class MulticastCalls implements CallCarrier {
+  readonly #talk: Talk;
+  readonly #parts: MulticastCallsParts;
+
+  constructor(talk: Talk, parts: MulticastCallsParts) {
+    this.#talk = talk;
+    this.#parts = parts;
+  }
+
+  reaches(peer: string): boolean {
+    return this.#talk.peers?.has(peer) === true;
+  }
+
+  check(frame: OutgoingFrame): void {
+    if (frame.impulse !== undefined) this.#parts.host.checkSize(frame.impulse);
+    checkFrameLength(frame, this.#parts.frameBytesMax, "messageBytesMax at all nodes");
+  }
+
+  send({ peer, topic, head, impulse }: OutgoingFrame): Wait {
+    if (impulse === undefined) return this.#talk.say(topic, head, peer);
+    this.#parts.host.sent(impulse);
+    return this.#talk.say(topic, joinBytes(head, impulse.bytes), peer);
+  }
+
+  publish(impulse: Impulse, peers: readonly string[]): void {
+    const { host, control } = this.#parts;
+    const synapse = host.synapseOf(impulse);
+    this.#parts.willSend(synapse);
+    const role = impulse.call?.[0] ?? callRoles.request;
+    const isReply = role === callRoles.reply;
+    // A responder subscribes to its requests. A requester does not subscribe to its replies.
+    const hasOthers = control.receiverCount(synapse.topic) > (isReply ? 0 : peers.length);
+    if (control.hasLegacyPeers && !isReply) {
+      if (hasOthers) synapse.dropped("unsendable", 1, withoutMarkError(synapse.topic));
+      return;
+    }
+    // Before the type has an address, its subscribers may be unknown.
+    if (!hasOthers && !control.hasLegacyPeers && synapse.hasOutgoing) return;
+    const targets = peers.map((peer) => ({ peer }));
+    host.offer(remarked(impulse, encodeCallMark(role, targets)));
+  }
+
+  received(impulse: Impulse): Wait {
+    return this.#parts.host.received(impulse);
+  }
+}
+
+function withoutMarkError(topic: string): UsageError {
+  return new UsageError(
+    `subscribers get no copy of a request of ${topic} while pyplexo is on this network: ` +
+      "messages then have no id, and every responder would execute the copy",
+    { details: { topic } },
+  );
+}

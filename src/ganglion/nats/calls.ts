@@ -1,0 +1,182 @@
+/**
+ * NatsCalls: carries call frames over NATS. A request is published on the subject of its type, with
+ * the head of its frame in a header, so that the server's permissions apply to it. All other frames
+ * go to a control subject of the one peer.
+ */
+
+import { PeerError } from "../../errors.ts";
+import type { ArrivalNotes, Impulse } from "../../impulse.ts";
+import { callKinds, isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
+import {
+  type CallTarget,
+  callRoles,
+  encodeCallMark,
+  frameOf,
+  headsFor,
+  signedHead,
+} from "../../protocol/questions/call-mark.ts";
+import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import {
+  type CallCarrier,
+  type CarrierHost,
+  checkFrameLength,
+  type OutgoingFrame,
+  remarked,
+} from "../call-carrier.ts";
+import type { Outbox } from "../wire/outbox.ts";
+import { arrivalOf, HeaderWriter, type Marks, publishOptionsOf } from "./headers.ts";
+import type { NatsLink } from "./link.ts";
+import type { NatsReplies } from "./replies.ts";
+import type { Subjects } from "./subjects.ts";
+import type { NatsSynapse } from "./synapse.ts";
+import type { NatsTalk } from "./talk.ts";
+import type { Traces } from "./traces.ts";
+
+export interface NatsCallsParts {
+  readonly host: CarrierHost<NatsSynapse>;
+  readonly link: NatsLink;
+  readonly talk: NatsTalk;
+  readonly outbox: Outbox<NatsSynapse>;
+  readonly subjects: Subjects;
+  readonly traces: Traces;
+  readonly replies: NatsReplies;
+  readonly hasStream: boolean;
+  heard(frame: Uint8Array, peer: string, topic: string): void;
+}
+
+/** The frames of one request. With `askAll` there are several, which share one message. */
+interface PendingRequest {
+  readonly impulse: Impulse;
+  readonly marks: Marks | undefined;
+  readonly targets: CallTarget[];
+  byteCount: number;
+}
+
+/** The id, the time, the names of the headers, and the names of two peers. */
+const headersBytesMax = 256;
+
+export class NatsCalls implements CallCarrier {
+  readonly #parts: NatsCallsParts;
+  readonly #writer = new HeaderWriter();
+  readonly #attended = new Set<string>();
+  #pending: PendingRequest | undefined;
+  /** From the queue, for the request that was passed to it last. */
+  #wait: Wait;
+
+  constructor(parts: NatsCallsParts) {
+    this.#parts = parts;
+  }
+
+  reaches(): boolean {
+    return this.#parts.link.isConnected;
+  }
+
+  check(frame: OutgoingFrame): void {
+    if (frame.impulse !== undefined) this.#parts.host.checkSize(frame.impulse);
+    const bytesMax = this.#parts.link.messageBytesMax - overheadOf(frame);
+    checkFrameLength(frame, bytesMax, "max_payload of the NATS server");
+  }
+
+  send(frame: OutgoingFrame): Wait {
+    const { host, talk, outbox } = this.#parts;
+    const { peer, topic, head, impulse } = frame;
+    if (impulse !== undefined) host.sent(impulse);
+    if (impulse !== undefined && head[0] === callKinds.request) return this.#add(frame, impulse);
+    this.#flush();
+    if (isOrderedFrame(head)) return outbox.after(() => void talk.say(topic, head, peer), 0);
+    return talk.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer);
+  }
+
+  /** The server does not say whether a reply has subscribers. */
+  publish(impulse: Impulse, peers: readonly string[]): void {
+    const role = impulse.call?.[0] ?? callRoles.request;
+    // The frame of a request is its ordinary message.
+    if (role !== callRoles.reply && peers.length > 0) return;
+    const targets = peers.map((peer) => ({ peer }));
+    this.#parts.host.offer(remarked(impulse, encodeCallMark(role, targets)));
+  }
+
+  received(impulse: Impulse): Wait {
+    return this.#parts.host.received(impulse);
+  }
+
+  attend(topic: string, kind: "requests" | "replies"): void {
+    if (kind === "replies") this.#parts.talk.pin(topic);
+    else if (this.#parts.hasStream && !this.#attended.has(topic)) this.#subscribe(topic);
+  }
+
+  /** Requests bypass the stream's consumer, which delays, shares and replays its messages. */
+  #subscribe(topic: string): void {
+    this.#attended.add(topic);
+    this.#parts.link.subscribe({
+      subject: this.#parts.subjects.of(topic),
+      queue: undefined,
+      callback: (error, message) => {
+        if (error !== null) return;
+        try {
+          const { bytes, notes } = arrivalOf(message);
+          if (notes !== undefined) this.take(topic, bytes, notes);
+        } catch (cause) {
+          // The consumer gets the same message, and reports it.
+          if (!(cause instanceof PeerError)) throw cause;
+        }
+      },
+    });
+  }
+
+  /**
+   * Passes on the frames for this peer in a message that has arrived.
+   * @throws {PeerError} if its call mark is malformed.
+   */
+  take(topic: string, payload: Uint8Array, { call }: ArrivalNotes): void {
+    if (call?.[0] !== callRoles.request) return;
+    for (const head of headsFor(call, this.#parts.talk.name)) {
+      const [frame, sender] = frameOf(head, payload);
+      // The name becomes a part of a subject.
+      if (/^[0-9a-f]{16}$/.test(sender)) this.#parts.heard(frame, sender, topic);
+    }
+  }
+
+  #add(frame: OutgoingFrame, impulse: Impulse): Wait {
+    const { link, talk, traces } = this.#parts;
+    const byteCount = frame.head.length + overheadOf(frame);
+    const { impulse: before, byteCount: beforeByteCount = 0 } = this.#pending ?? {};
+    if (before !== impulse || beforeByteCount + byteCount > link.messageBytesMax) this.#flush();
+    if (this.#pending === undefined) {
+      traces.note(impulse);
+      const marks = traces.marksOf(impulse);
+      this.#pending = { impulse, marks, targets: [], byteCount: impulse.bytes.length };
+      queueMicrotask(() => this.#flush());
+    }
+    this.#pending.targets.push({ peer: frame.peer, head: signedHead(talk.name, frame.head) });
+    this.#pending.byteCount += byteCount;
+    return this.#wait;
+  }
+
+  #flush(): void {
+    if (this.#pending === undefined) return;
+    const { impulse, marks, targets, byteCount } = this.#pending;
+    this.#pending = undefined;
+    const { host, link, outbox, replies } = this.#parts;
+    const call = encodeCallMark(callRoles.request, targets);
+    const headers = this.#writer.write(impulse.label, { ...marks, call });
+    const options = publishOptionsOf(headers, replies.subjectFor(impulse.topic, impulse.label));
+    const publish = (): void => {
+      // A trace may not fit, or another server may have a lower limit.
+      if (headers.length + impulse.bytes.length > link.messageBytesMax) {
+        host.synapseOf(impulse).dropped("unsendable");
+      } else link.publish(host.synapseOf(impulse).subject, impulse.bytes, options, byteCount);
+    };
+    const wait = outbox.after(publish, byteCount);
+    this.#wait = wait;
+    void wait?.then(() => {
+      if (this.#wait === wait) this.#wait = undefined;
+    });
+  }
+}
+
+/** What NATS adds to head and payload. A header has two hexadecimal digits for each byte. */
+function overheadOf({ head, impulse }: OutgoingFrame): number {
+  return headersBytesMax + (impulse === undefined ? 0 : head.length);
+}

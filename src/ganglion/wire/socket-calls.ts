@@ -1,0 +1,83 @@
+/** SocketCalls: carries call frames on the connections of a pair or a pub/sub node. */
+import type { Impulse } from "../../impulse.ts";
+import { isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import {
+  type CallCarrier,
+  type CarrierHost,
+  checkFrameLength,
+  type OutgoingFrame,
+} from "../call-carrier.ts";
+import type { WireSynapse } from "../transport.ts";
+import type { WireLink } from "./link.ts";
+import type { Outbox } from "./outbox.ts";
+
+/** The connection to a peer. */
+export interface CallLink {
+  readonly link: WireLink;
+  /** The queue of ordinary messages for the peer; undefined if none are sent on this connection. */
+  readonly outbox: Pick<Outbox<WireSynapse>, "after"> | undefined;
+}
+
+export interface SocketCallsOwner {
+  linkTo(peer: string): CallLink | undefined;
+  readonly publish?: CallCarrier["publish"];
+}
+
+export class SocketCalls implements CallCarrier {
+  readonly publish?: NonNullable<CallCarrier["publish"]>;
+  readonly #host: CarrierHost<WireSynapse>;
+  readonly #owner: SocketCallsOwner;
+  readonly #links = new Map<string, CallLink>();
+
+  constructor(host: CarrierHost<WireSynapse>, owner: SocketCallsOwner) {
+    this.#host = host;
+    this.#owner = owner;
+    if (owner.publish !== undefined) this.publish = owner.publish;
+  }
+
+  /** Connections have opened or closed. */
+  linksChanged(): void {
+    this.#links.clear();
+  }
+
+  reaches(peer: string): boolean {
+    return this.#linkTo(peer) !== undefined;
+  }
+
+  check(frame: OutgoingFrame): void {
+    const { impulse } = frame;
+    const link = this.#linkTo(frame.peer)?.link;
+    if (impulse !== undefined) {
+      this.#host.checkSize(impulse);
+      const objection = link?.objectionTo(this.#host.synapseOf(impulse), impulse.bytes.length);
+      if (objection !== undefined) throw objection;
+    }
+    if (link !== undefined) checkFrameLength(frame, link.talkBytesMax, "messageBytesMax");
+  }
+
+  send({ peer, head, impulse }: OutgoingFrame): Wait {
+    const { link, outbox } = this.#linkTo(peer) ?? {};
+    const payload = impulse?.bytes;
+    const byteCount = head.length + (payload?.length ?? 0);
+    // The peer may have reconnected with a lower limit while the frame waited.
+    if (link === undefined || byteCount > link.talkBytesMax) return undefined;
+    if (impulse !== undefined) this.#host.sent(impulse);
+    if (outbox === undefined || !isOrderedFrame(head)) return link.sendCall(head, payload);
+    return outbox.after(() => void link.sendCall(head, payload), byteCount);
+  }
+
+  received(impulse: Impulse): Wait {
+    return this.#host.received(impulse);
+  }
+
+  #linkTo(peer: string): CallLink | undefined {
+    let found = this.#links.get(peer);
+    if (found === undefined) {
+      found = this.#owner.linkTo(peer);
+      if (found?.link.carriesCalls !== true) return undefined;
+      this.#links.set(peer, found);
+    }
+    return found.link.carriesCalls ? found : undefined;
+  }
+}

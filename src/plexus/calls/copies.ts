@@ -1,0 +1,77 @@
+/** Copies: passes a request or a reply to its subscribers, such as loggers, as an ordinary message. */
+import type { Impulse } from "../../impulse.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { Crossing } from "../crossing.ts";
+import type { PlexusLine } from "../kept/plexus-line.ts";
+import type { CallHost } from "./host.ts";
+import type { NextHop } from "./next-hop.ts";
+
+/**
+ * No request and no reply waits for a copy: the queue that has no room for it counts the drop.
+ * @param hops The peers that get the message as a call frame, and pass it on themselves.
+ * @param from Where it arrived as a call frame; undefined if it was sent here.
+ * @returns A promise while a subscriber in this plexus has no room. It never rejects.
+ */
+export function publishCopies(
+  host: CallHost,
+  crossing: Crossing,
+  impulse: Impulse,
+  hops: readonly NextHop[],
+  from?: PlexusLine,
+): Wait {
+  const { routes } = crossing;
+  const [only] = routes.joints;
+  // Nearly always the plexus has one ganglion.
+  if (
+    routes.joints.length === 1 &&
+    hops.length === 1 &&
+    hops[0]?.line.ganglion === only?.ganglion
+  ) {
+    if (from === undefined) hops[0]?.carrier.publish?.(impulse, hops[0].peers);
+  } else if (routes.joints.length > 1 || only?.ganglion !== from?.ganglion) {
+    publishOnJoints(host, crossing, impulse, hops, from);
+  }
+  const junction = host.junction();
+  if (junction !== undefined) {
+    const isAbove = (line: PlexusLine): boolean => line.ganglion === undefined;
+    const isServed =
+      (from !== undefined && isAbove(from)) || hops.some(({ line }) => isAbove(line));
+    // Claimed, because nobody has to subscribe to a request or a reply.
+    impulse.claim();
+    if (!isServed) junction.arrive(impulse, host.plexus, host.patience)?.catch(() => {});
+  }
+  if (!crossing.hasReceptors) return undefined;
+  return crossing.transduce(impulse, from ? undefined : host.patience)?.catch(() => {});
+}
+
+function publishOnJoints(
+  host: CallHost,
+  crossing: Crossing,
+  impulse: Impulse,
+  hops: readonly NextHop[],
+  from: PlexusLine | undefined,
+): void {
+  const networkOf = ({ ganglion }: PlexusLine): unknown =>
+    host.joints().find((joint) => joint.ganglion === ganglion)?.network;
+  // Ganglia of one segment reach the same peers.
+  const served = new Set([...hops.map(({ line }) => networkOf(line)), from && networkOf(from)]);
+  impulse.claim();
+  for (const joint of crossing.routes.joints) {
+    const own = hops.filter(({ line }) => line.ganglion === joint.ganglion);
+    const [first] = own;
+    if (joint.ganglion === from?.ganglion) continue;
+    if (first !== undefined && (first.line.talk.calls !== undefined || !first.line.isShared)) {
+      first.carrier.publish?.(
+        impulse,
+        own.map(({ peers }) => peers[0]),
+      );
+    } else if (first !== undefined || !served.has(joint.network)) {
+      served.add(joint.network);
+      // Without subscribers, pub/sub would count the copy as dropped.
+      const { calls } = joint.talk ?? {};
+      if (calls?.publish !== undefined) calls.publish(impulse, []);
+      else if (joint.receivers(crossing.topic) !== 0)
+        void joint.forward(impulse, host.patience, crossing);
+    }
+  }
+}

@@ -1,0 +1,171 @@
+/** NextHop: the peer to which call frames go next, with the frames that wait for the transport. */
+import { TransportError } from "../../errors.ts";
+import {
+  type CallCarrier,
+  checkFrameLength,
+  type OutgoingFrame,
+} from "../../ganglion/call-carrier.ts";
+import type { Talk } from "../../ganglion/talk.ts";
+import type { Impulse } from "../../impulse.ts";
+import { encodeFields } from "../../protocol/compact/fields.ts";
+import type { CallFrame } from "../../protocol/questions/call-frame.ts";
+import type { FrameWriter, MessageHead } from "../../protocol/questions/frame-writer.ts";
+import { answersTopic } from "../../protocol/questions/overtaking.ts";
+import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import type { PlexusLine } from "../kept/plexus-line.ts";
+
+/** Where the frames of a session go: to a peer, or back into this plexus. */
+export interface Hop {
+  /** @returns The error if the frame cannot be sent. */
+  send(frame: CallFrame<Impulse>): Error | undefined;
+  /** True while replies wait for the transport. */
+  readonly isBlocked: boolean;
+  /** True while requests wait for it. */
+  readonly hasWaitingRequests: boolean;
+  readonly isReachable: boolean;
+}
+
+/** Beyond this, requests are rejected, and forwarded frames are dropped. */
+const queueBytesMax = 64 * 1024 * 1024;
+/** An estimate of the memory that a waiting frame takes besides its bytes. */
+const frameByteCount = 256;
+
+export class NextHop implements Hop {
+  readonly line: PlexusLine;
+  /** The name of the peer, as a list for `CallCarrier.publish`. */
+  readonly peers: readonly [string];
+  readonly carrier: CallCarrier;
+  readonly #writer: FrameWriter;
+  /** Two queues, so that replies do not wait for requests. */
+  readonly #requests: FrameQueue;
+  readonly #replies: FrameQueue;
+
+  /** @param unblocked Called when the waiting replies have gone to the transport. */
+  constructor(line: PlexusLine, peer: string, writer: FrameWriter, unblocked: () => void) {
+    this.line = line;
+    this.peers = [peer];
+    this.carrier = line.talk.calls ?? carrierOver(line.talk);
+    this.#writer = writer;
+    this.#requests = new FrameQueue(this.carrier, () => {});
+    this.#replies = new FrameQueue(this.carrier, unblocked);
+  }
+
+  get isBlocked(): boolean {
+    return this.#replies.isBlocked;
+  }
+
+  get hasWaitingRequests(): boolean {
+    return this.#requests.isBlocked;
+  }
+
+  get isReachable(): boolean {
+    return this.carrier.reaches(this.peers[0]);
+  }
+
+  /** @param hops How many transports a forwarded frame has crossed. */
+  send(frame: CallFrame<Impulse>, hops?: number): Error | undefined {
+    const { kind, address } = frame;
+    const impulse = kind === "request" || kind === "reply" ? frame.message : undefined;
+    const outgoing: OutgoingFrame = {
+      peer: this.peers[0],
+      // A `welcome` takes the path of the replies, and so proves that they can arrive.
+      topic:
+        impulse !== undefined || kind === "reply" || kind === "welcome"
+          ? address.topic
+          : answersTopic,
+      head: this.#writer.write(frame, hops ?? 0, impulse && headOf(impulse)),
+      impulse,
+    };
+    try {
+      this.carrier.check(outgoing);
+    } catch (cause) {
+      // "as": carriers throw only errors.
+      return cause as Error;
+    }
+    const queue = kind === "request" || kind === "check" ? this.#requests : this.#replies;
+    // The replies of this plexus are limited by `concurrency`: no handler starts while they wait.
+    if (queue.isFull && (kind !== "reply" || hops !== undefined)) return fullError(address.topic);
+    queue.send(outgoing);
+    return undefined;
+  }
+}
+
+/** Passes frames to a carrier in order, as far as it has room. */
+class FrameQueue {
+  isBlocked = false;
+  readonly #carrier: CallCarrier;
+  readonly #emptied: () => void;
+  #frames: (OutgoingFrame | undefined)[] = [];
+  #first = 0;
+  #byteCount = 0;
+
+  constructor(carrier: CallCarrier, emptied: () => void) {
+    this.#carrier = carrier;
+    this.#emptied = emptied;
+  }
+
+  get isFull(): boolean {
+    return this.#byteCount >= queueBytesMax;
+  }
+
+  send(frame: OutgoingFrame): void {
+    if (this.isBlocked) {
+      this.#frames.push(frame);
+      this.#byteCount += byteCountOf(frame);
+      return;
+    }
+    const wait = this.#carrier.send(frame);
+    if (wait === undefined) return;
+    this.isBlocked = true;
+    const resume = (): void => this.#resume();
+    wait.then(resume, resume);
+  }
+
+  #resume(): void {
+    this.isBlocked = false;
+    for (let frame = this.#frames[this.#first]; frame && !this.isBlocked; ) {
+      this.#frames[this.#first++] = undefined;
+      this.#byteCount -= byteCountOf(frame);
+      this.send(frame);
+      frame = this.#frames[this.#first];
+    }
+    if (2 * this.#first >= this.#frames.length) {
+      this.#frames = this.#frames.slice(this.#first);
+      this.#first = 0;
+    }
+    if (!this.isBlocked) this.#emptied();
+  }
+}
+
+function byteCountOf({ head, impulse }: OutgoingFrame): number {
+  return frameByteCount + head.length + (impulse?.bytes.length ?? 0);
+}
+
+function headOf({ label, trace, sentAtMs }: Impulse): MessageHead {
+  const hasFields = trace !== undefined || sentAtMs !== undefined;
+  return {
+    sequence: label?.sequence ?? 0,
+    fields: hasFields ? encodeFields({ ...trace, sentAtMs }) : undefined,
+  };
+}
+
+/** For a plexus inside another one, and for ganglia that have no carrier of their own. */
+function carrierOver(talk: Talk): CallCarrier {
+  return {
+    reaches: (peer) => talk.peers?.has(peer) !== false,
+    check: (frame) => {
+      const bytesMax = talk.messageBytesMax?.(frame.peer) ?? Number.POSITIVE_INFINITY;
+      checkFrameLength(frame, bytesMax, "the limit of the transport");
+    },
+    send: ({ peer, topic, head, impulse }) =>
+      talk.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer),
+    received: () => undefined,
+  };
+}
+
+function fullError(topic: string): TransportError {
+  return new TransportError(
+    `a message of ${topic} was not sent: ${queueBytesMax} bytes of requests or replies wait for the same peer`,
+    { details: { topic, queueBytesMax } },
+  );
+}

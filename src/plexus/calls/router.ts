@@ -1,0 +1,245 @@
+/**
+ * CallRouter: passes call frames to the plexus that they are addressed to. A bridge stores no
+ * sessions: it forwards each frame along the route by which it knows the addressee's offers.
+ */
+import { PeerError } from "../../errors.ts";
+import { forgetOldest } from "../../forget-oldest.ts";
+import type { Ganglion } from "../../ganglion/ganglion.ts";
+import { hopsMax, originOfText } from "../../identity.ts";
+import { type ArrivalNotes, Impulse } from "../../impulse.ts";
+import { notesOf } from "../../impulse-fields.ts";
+import type { Way } from "../../protocol/kept/line.ts";
+import type {
+  CallAddress,
+  CallFrame,
+  Reply,
+  Request,
+} from "../../protocol/questions/call-frame.ts";
+import { reverse } from "../../protocol/questions/call-frame.ts";
+import { callKinds } from "../../protocol/questions/call-kinds.ts";
+import { callRoles } from "../../protocol/questions/call-mark.ts";
+import { type FrameMessage, FrameReader } from "../../protocol/questions/frame-reader.ts";
+import { FrameWriter } from "../../protocol/questions/frame-writer.ts";
+import { answersTopic } from "../../protocol/questions/overtaking.ts";
+import { because } from "../../text/cause.ts";
+import { isTopic } from "../../topic.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { Crossing } from "../crossing.ts";
+import type { PlexusLine } from "../kept/plexus-line.ts";
+import { publishCopies } from "./copies.ts";
+import type { CallHost } from "./host.ts";
+import { type Hop, NextHop } from "./next-hop.ts";
+
+/** The requester and the responder of this plexus. */
+export interface CallEndpoint {
+  /** @param hop Leads back to the sender. */
+  receive(frame: CallFrame<Impulse>, hop: Hop): void;
+  /** A hop has room for replies again. */
+  unblocked(): void;
+}
+
+/** The routes that the control messages about offers have established. */
+export interface CallRoutes {
+  lineOf(ganglion: Ganglion | undefined): PlexusLine | undefined;
+  wayTo(plexus: string): Way | undefined;
+}
+
+export const requestMarks: ArrivalNotes = { call: Uint8Array.of(callRoles.request) };
+export const replyMarks: ArrivalNotes = { call: Uint8Array.of(callRoles.reply) };
+
+/** What is derived from an address, once for all its frames. */
+interface AddressInfo {
+  readonly originHigh: number;
+  readonly originLow: number;
+  /** The last line on which the filters let its topic pass. */
+  allowedOn: PlexusLine | undefined;
+}
+
+const hopsPerLineMax = 16_384;
+const noHops: readonly NextHop[] = [];
+
+export class CallRouter {
+  /** Undefined until this plexus asks or answers. */
+  endpoint: CallEndpoint | undefined;
+  readonly #host: CallHost;
+  readonly #routes: CallRoutes;
+  readonly #id: string;
+  readonly #writer = new FrameWriter();
+  readonly #reader = new FrameReader((address, message) => this.#impulseOf(address, message));
+  readonly #addresses = new WeakMap<CallAddress, AddressInfo>();
+  readonly #hops = new WeakMap<PlexusLine, Map<string, NextHop>>();
+  /** Of the frame that is being read. */
+  #source: Ganglion | undefined;
+  #hopCount = 0;
+  #marks = requestMarks;
+  #crossing: Crossing | undefined;
+
+  /** For requests to this plexus itself. Each frame keeps the async context of its sender. */
+  readonly #localHop: Hop = {
+    send: (frame): undefined => {
+      queueMicrotask(() => this.endpoint?.receive(frame, this.#localHop));
+    },
+    isBlocked: false,
+    hasWaitingRequests: false,
+    isReachable: true,
+  };
+
+  constructor(host: CallHost, routes: CallRoutes) {
+    this.#host = host;
+    this.#routes = routes;
+    this.#id = host.origin.text;
+  }
+
+  /** The first hop to a plexus; undefined if no route is known. */
+  hopTo(plexus: string): Hop | undefined {
+    return plexus === this.#id ? this.#localHop : this.#nextHopTo(plexus);
+  }
+
+  /** Passes a request or a reply that was sent to `hops` to its other subscribers. */
+  publish(crossing: Crossing, impulse: Impulse, hops: readonly (Hop | undefined)[]): void {
+    void publishCopies(this.#host, crossing, impulse, hops.filter(isNextHop));
+  }
+
+  /**
+   * Takes a call frame from a ganglion, or from the plexus around this one.
+   * @param permitted The only topic that the sender may use, if the transport checks that.
+   * @returns A promise while a subscriber to its message has no room for more.
+   */
+  receive(
+    bytes: Uint8Array,
+    from: Ganglion | undefined,
+    peer: string | undefined,
+    permitted: string | undefined,
+  ): Wait {
+    const line = this.#routes.lineOf(from);
+    if (line === undefined || peer === undefined) return undefined;
+    const frame = this.#read(bytes, line);
+    if (frame === undefined || !this.#isAllowed(frame, line, permitted)) return undefined;
+    const [crossing, hopCount] = [this.#crossing, this.#hopCount];
+    const back = this.#hopOn(line, peer);
+    const isOwn = frame.address.to === this.#id;
+    const next = isOwn ? undefined : this.#forward(frame, back, hopCount);
+    if (!isOwn && next === undefined) return undefined;
+    if (frame.kind === "hello" && this.#host.findCrossing(frame.address.topic) !== undefined) {
+      back.carrier.attend?.(frame.address.topic, "requests");
+    }
+    let wait: Wait;
+    if ((frame.kind === "request" || frame.kind === "reply") && frame.message !== undefined) {
+      wait = back.carrier.received(frame.message)?.catch(() => {});
+      if (crossing?.isNew(frame.message, this.#host.origin) === true) {
+        wait =
+          publishCopies(this.#host, crossing, frame.message, next ? [next] : noHops, line) ?? wait;
+      }
+    }
+    if (isOwn) this.endpoint?.receive(frame, back);
+    return wait;
+  }
+
+  #read(bytes: Uint8Array, { ganglion, talk }: PlexusLine): CallFrame<Impulse> | undefined {
+    // Between a plexus and one inside it, a frame crosses no transport.
+    const isTransport = talk.calls !== undefined || talk.isShared;
+    this.#source = isTransport ? ganglion : undefined;
+    this.#hopCount = (bytes[1] ?? 0) + (isTransport ? 1 : 0);
+    this.#marks = bytes[0] === callKinds.reply ? replyMarks : requestMarks;
+    try {
+      return this.#hopCount > hopsMax ? undefined : this.#reader.read(bytes);
+    } catch (cause) {
+      if (!(cause instanceof PeerError)) throw cause;
+      const message = because("a malformed request or reply was dropped", cause);
+      const { name } = ganglion ?? this.#host.plexus;
+      this.#host.report({ kind: "dropped", reason: "malformed", message, ganglion: name, cause });
+      return undefined;
+    }
+  }
+
+  #impulseOf(address: CallAddress, { sequence, fields, bytes }: FrameMessage): Impulse {
+    const { originHigh, originLow } = this.#infoOf(address);
+    const label = { originHigh, originLow, sequence, hops: this.#hopCount };
+    const marks = fields ? { ...notesOf(fields), ...this.#marks } : this.#marks;
+    this.#crossing = this.#host.findCrossing(address.topic);
+    const neuron = this.#crossing?.neuron ?? address.topic;
+    return Impulse.ofBytes(neuron, bytes, this.#source, label, marks);
+  }
+
+  #infoOf(address: CallAddress): AddressInfo {
+    let info = this.#addresses.get(address);
+    if (info === undefined) {
+      const { originHigh, originLow } = originOfText(address.from);
+      info = { originHigh, originLow, allowedOn: undefined };
+      this.#addresses.set(address, info);
+    }
+    return info;
+  }
+
+  #isAllowed(frame: CallFrame<Impulse>, line: PlexusLine, permitted: string | undefined): boolean {
+    const { kind, address } = frame;
+    const { topic } = address;
+    if (permitted !== undefined) {
+      const needsTopic = kind === "request" || kind === "reply" || kind === "welcome";
+      if (permitted !== (needsTopic ? topic : answersTopic)) return false;
+    }
+    const info = this.#infoOf(address);
+    if (info.allowedOn === line) return true;
+    const isAllowed = isTopic(topic) && line.takes(topic) && this.#host.plexus.capable(topic);
+    if (isAllowed) info.allowedOn = line;
+    return isAllowed;
+  }
+
+  /** @returns The next hop; undefined if the frame was not forwarded. */
+  #forward(frame: CallFrame<Impulse>, back: NextHop, hopCount: number): NextHop | undefined {
+    const { kind, address } = frame;
+    const next = this.#nextHopTo(address.to);
+    if (next === undefined || next === back || !next.line.takes(address.topic)) return undefined;
+    // As for other messages, a bridge passes on only the types that it knows.
+    const isRequest = kind === "request" || kind === "hello";
+    const isKnown = (): boolean => this.#host.findCrossing(address.topic) !== undefined;
+    if (isRequest && hopCount > 0 && next.line.ganglion !== undefined && !isKnown())
+      return undefined;
+    const error = next.send(frame, hopCount);
+    if (error === undefined) return next;
+    if (kind === "request" || kind === "reply")
+      this.#reject(frame, error, kind === "reply" ? next : back);
+    return undefined;
+  }
+
+  /** Counts a message that cannot be forwarded, and sends the requester the reason. */
+  #reject(frame: Request<Impulse> | Reply<Impulse>, error: Error, toRequester: NextHop): void {
+    const { id, address } = frame;
+    const isFull = error.name === "TransportError";
+    this.#host.findCrossing(address.topic)?.dropped(isFull ? "queue-full" : "unsendable", 1, error);
+    // The session repairs a loss to a full queue.
+    if (isFull) return;
+    const message = because(`the bridge ${this.#host.plexus.name} cannot forward it`, error);
+    toRequester.send(
+      {
+        kind: "fail",
+        address: frame.kind === "reply" ? address : reverse(address, address.topic),
+        id,
+        part: frame.kind === "reply" ? frame.part : 0,
+        failure: { name: error.name, message, data: new Uint8Array(0) },
+      },
+      0,
+    );
+  }
+
+  #nextHopTo(plexus: string): NextHop | undefined {
+    const { line, peer } = this.#routes.wayTo(plexus) ?? {};
+    // "as": in a plexus, all lines have this class.
+    return peer === undefined ? undefined : this.#hopOn(line as PlexusLine, peer);
+  }
+
+  #hopOn(line: PlexusLine, peer: string): NextHop {
+    let hops = this.#hops.get(line);
+    if (hops === undefined) this.#hops.set(line, (hops = new Map<string, NextHop>()));
+    let hop = hops.get(peer);
+    if (hop === undefined) {
+      hop = new NextHop(line, peer, this.#writer, () => this.endpoint?.unblocked());
+      forgetOldest(hops.set(peer, hop), hopsPerLineMax);
+    }
+    return hop;
+  }
+}
+
+function isNextHop(hop: Hop | undefined): hop is NextHop {
+  return hop instanceof NextHop;
+}

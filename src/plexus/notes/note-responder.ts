@@ -1,0 +1,181 @@
+/**
+ * NoteResponder: takes the requests that arrive as ordinary messages from other programs. Such a
+ * message is a request for this plexus if a note says so, or if its sender does not use `ask`.
+ */
+import type { Impulse } from "../../impulse.ts";
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import type { Failure, Refusal } from "../../protocol/questions/call-frame.ts";
+import { isPlainRequest } from "../../protocol/questions/call-mark.ts";
+import type { Note } from "../../protocol/questions/notes/note.ts";
+import {
+  keyOf,
+  type NotedRequest,
+  NoteJoiner,
+} from "../../protocol/questions/notes/note-joiner.ts";
+import type { Endpoint } from "../questions/endpoint.ts";
+import { type CallTimes, PublishedCall } from "../questions/published-calls.ts";
+import type { ServiceParts } from "../questions/service-parts.ts";
+
+/** After a connection has opened, requesters have announced themselves within this time. */
+const settlingMs = 300;
+/** Beyond this many, messages are not held back until then. */
+const heldMax = 1_000;
+
+export class NoteResponder {
+  readonly #parts: ServiceParts;
+  readonly #endpointOf: (topic: string) => Endpoint | undefined;
+  readonly #joiner: NoteJoiner<Impulse>;
+  readonly #calls = new Map<string, NotedCall>();
+  /** Messages of unknown senders, which may turn out to be old requesters. */
+  #held: (readonly [sender: string, message: Impulse])[] = [];
+  #settledAtMs = 0;
+  #timer: ClockTimer | undefined;
+
+  constructor(parts: ServiceParts, endpointOf: (topic: string) => Endpoint | undefined) {
+    this.#parts = parts;
+    this.#endpointOf = endpointOf;
+    this.#joiner = new NoteJoiner({
+      joined: (request, message, leftMs) => this.#start(request, message, leftMs),
+      refused: ({ from, topic, number }, why) =>
+        parts.sendNote(from, { kind: "refuse", topic, number, why }),
+    });
+  }
+
+  receive(from: string, note: Note): void {
+    const request = { from, topic: note.topic, number: note.number };
+    const call = this.#calls.get(keyOf(request));
+    if (note.kind === "drop") {
+      this.#joiner.drop(request);
+      call?.cancel();
+    } else if (note.kind === "ask" && (call === undefined || call.state === "ended")) {
+      if (this.#endpointOf(note.topic) === undefined) this.#refuseClosed(request);
+      else this.#joiner.note(request, note, systemClock.nowMs());
+    }
+  }
+
+  /** An ordinary message of a request type has arrived from another program with ids. */
+  published(sender: string, message: Impulse): void {
+    const nowMs = systemClock.nowMs();
+    const isEarly = nowMs < this.#settledAtMs && message.source !== undefined;
+    const mustWait = (isEarly || this.#held.length > 0) && this.#isPlain(sender, message);
+    if (!mustWait) return this.#take(sender, message);
+    this.#held.push([sender, message]);
+    this.#timer ??= systemClock.startTimer(this.#settledAtMs - nowMs, () => this.release());
+    if (this.#held.length >= heldMax) this.release();
+  }
+
+  /** A connection or a subscription has begun, by which unknown requesters may be heard. */
+  peersChanged(): void {
+    this.#settledAtMs = systemClock.nowMs() + settlingMs;
+  }
+
+  /** Stops waiting for requesters to announce themselves. */
+  release(): void {
+    const held = this.#held;
+    this.#held = [];
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    for (const [sender, message] of held) this.#take(sender, message);
+  }
+
+  tick(nowMs: number): void {
+    this.#joiner.tick(nowMs);
+    for (const [key, call] of this.#calls) {
+      if (call.state === "ended") this.#calls.delete(key);
+      else call.checkRequester(this.#parts.isRequester(call.request.from));
+    }
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#calls.clear();
+  }
+
+  #isPlain(sender: string, { call }: Impulse): boolean {
+    return isPlainRequest(call, this.#parts.isRequester(sender));
+  }
+
+  #take(from: string, message: Impulse): void {
+    const { topic, label } = message;
+    const request = { from, topic, number: label?.sequence ?? 0 };
+    const isPlain = this.#isPlain(from, message) && !this.#joiner.awaits(request);
+    const endpoint = this.#endpointOf(topic);
+    if (!isPlain) this.#joiner.message(request, message, systemClock.nowMs());
+    else if (endpoint?.queue.isDraining === false) endpoint.takePlain(message);
+    else endpoint?.crossing.dropped("closed");
+  }
+
+  #start(request: NotedRequest, message: Impulse, leftMs: number): void {
+    const endpoint = this.#endpointOf(request.topic);
+    if (endpoint === undefined) return this.#refuseClosed(request);
+    const times = { arrivedMs: systemClock.nowMs(), leftMs };
+    const call = new NotedCall(request, message, times, endpoint, this.#parts.sendNote);
+    this.#calls.set(keyOf(request), call);
+    endpoint.queue.add(call);
+  }
+
+  #refuseClosed({ from, topic, number }: NotedRequest): void {
+    this.#parts.sendNote(from, { kind: "refuse", topic, number, why: "closed" });
+  }
+}
+
+/** A call whose replies are ordinary messages, each with a note. */
+class NotedCall extends PublishedCall {
+  readonly request: NotedRequest;
+  readonly #endpoint: Endpoint;
+  readonly #sendNote: ServiceParts["sendNote"];
+  #part = 0;
+  #wasRequesterKnown = false;
+
+  constructor(
+    request: NotedRequest,
+    message: Impulse,
+    times: CallTimes,
+    endpoint: Endpoint,
+    sendNote: ServiceParts["sendNote"],
+  ) {
+    super(message, request.from, times);
+    this.request = request;
+    this.#endpoint = endpoint;
+    this.#sendNote = sendNote;
+  }
+
+  reply(reply: Impulse | undefined, isLast: boolean): undefined {
+    const { from, topic, number } = this.request;
+    const part = this.#part;
+    const message = reply?.label?.sequence;
+    this.#sendNote(from, { kind: "answer", topic, number, part, message, isLast });
+    // If the message cannot be sent, the error takes the place of this part.
+    const sending = reply && this.#endpoint.publish(reply);
+    const sent = (): void => void (this.#part = part + 1);
+    this.sending = sending?.then(sent);
+    if (sending === undefined) sent();
+  }
+
+  fail({ name, message, data }: Failure): void {
+    const { from, topic, number } = this.request;
+    this.#sendNote(from, { kind: "fail", topic, number, part: this.#part, name, message, data });
+  }
+
+  refuse(reason: Refusal): void {
+    const { from, topic, number } = this.request;
+    // The requester notices its timeout itself.
+    if (reason === "expired") return;
+    this.#sendNote(from, {
+      kind: "refuse",
+      topic,
+      number,
+      why: reason === "busy" ? reason : "closed",
+    });
+  }
+
+  cancel(): void {
+    this.#endpoint.queue.cancel(this);
+  }
+
+  /** Cancels the call if its requester has gone. */
+  checkRequester(isKnown: boolean): void {
+    if (this.#wasRequesterKnown && !isKnown) this.cancel();
+    this.#wasRequesterKnown = isKnown;
+  }
+}

@@ -1,0 +1,122 @@
+/** Collectors: pass the replies to a request to its caller: the last one for `ask`, all for `askAll`. */
+import { type AnswerError, NoAnswerError } from "../../errors.ts";
+import type { Answer } from "../../question.ts";
+
+export interface Collector {
+  /** True if it takes the replies of all responders. */
+  readonly isForAll: boolean;
+  /** @param consumed Call it when the caller has taken the value, so that the stream continues. */
+  part(sender: string | undefined, value: unknown, consumed?: () => void): void;
+  /** Nothing more comes from this sender. */
+  failed(sender: string | undefined, error: AnswerError | NoAnswerError): void;
+  /** Nothing more comes. */
+  over(): void;
+  /** The request has failed as a whole, or the caller has cancelled it. */
+  abort(cause: unknown): void;
+}
+
+/** Settles with the reply of one responder: the last part, if there are several. */
+export class LastReply implements Collector {
+  readonly isForAll = false;
+  readonly reply: Promise<unknown>;
+  readonly #topic: string;
+  #resolve!: (value: unknown) => void;
+  #reject!: (cause: unknown) => void;
+  #hasValue = false;
+  #value: unknown;
+
+  constructor(topic: string) {
+    this.#topic = topic;
+    this.reply = new Promise((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+    });
+  }
+
+  part(_sender: string | undefined, value: unknown, consumed?: () => void): void {
+    this.#hasValue = true;
+    this.#value = value;
+    consumed?.();
+  }
+
+  failed(_sender: string | undefined, error: AnswerError | NoAnswerError): void {
+    this.abort(error);
+  }
+
+  over(): void {
+    if (this.#hasValue) this.#resolve(this.#value);
+    else {
+      const text = `the responder has ended its stream without a reply to ${this.#topic}`;
+      this.#reject(new NoAnswerError("gone", text, { details: { topic: this.#topic } }));
+    }
+  }
+
+  abort(cause: unknown): void {
+    // Spares `over` the creation of an error.
+    this.#hasValue = true;
+    this.#reject(cause);
+  }
+}
+
+/** How many replies without flow control may wait for the caller. */
+const uncontrolledMax = 10_000;
+
+interface Waiting {
+  readonly answer: Answer<unknown>;
+  readonly consumed: (() => void) | undefined;
+}
+
+/** All replies, in the order of their arrival. */
+export class AllReplies implements Collector {
+  readonly isForAll = true;
+  readonly #waiting: Waiting[] = [];
+  #uncontrolledCount = 0;
+  #wake: () => void = () => {};
+  #isOver = false;
+  #abort: { readonly cause: unknown } | undefined;
+
+  part(sender: string | undefined, value: unknown, consumed?: () => void): void {
+    this.#add({ answer: { sender, value }, consumed });
+  }
+
+  failed(sender: string | undefined, error: AnswerError | NoAnswerError): void {
+    this.#add({ answer: { sender, error }, consumed: undefined });
+  }
+
+  over(): void {
+    this.#isOver = true;
+    this.#wake();
+  }
+
+  abort(cause: unknown): void {
+    this.#abort ??= { cause };
+    this.over();
+  }
+
+  /** @throws the cause given to `abort`, after the replies that had arrived before. */
+  async *take(): AsyncGenerator<Answer<unknown>, void, undefined> {
+    for (;;) {
+      for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
+        if (next.consumed === undefined) this.#uncontrolledCount -= 1;
+        next.consumed?.();
+        yield next.answer;
+      }
+      // This may be the reason of an `AbortSignal`, which can be any value.
+      if (this.#abort !== undefined) await Promise.reject(this.#abort.cause);
+      if (this.#isOver) return;
+      // Nothing can change between the loop and this line.
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+  }
+
+  #add(waiting: Waiting): void {
+    if (this.#isOver) return;
+    if (waiting.consumed === undefined && ++this.#uncontrolledCount > uncontrolledMax) {
+      const text = `${uncontrolledMax} replies of responders without flow control wait for the caller, and further ones are lost; read them faster`;
+      this.abort(new NoAnswerError("gone", text, { details: { repliesMax: uncontrolledMax } }));
+    } else this.#waiting.push(waiting);
+    this.#wake();
+  }
+}

@@ -1,0 +1,132 @@
+/** Directory: announces the requests that this plexus handles, and finds the responders of others. */
+import { systemClock } from "../../io/clock.ts";
+import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
+import type { StateSource } from "../../state.ts";
+import type { KeptValues } from "../kept/kept-values.ts";
+import { answersTopic } from "../network/topic.ts";
+import { type Offer, offersNeuron } from "./offer.ts";
+
+export interface Listing extends Offer {
+  /** The id of the responder. */
+  readonly id: string;
+}
+
+/** The responder of a topic that was lost last. */
+export interface Loss extends Listing {
+  readonly atMs: number;
+  /** True if it has fallen silent; false if it has withdrawn its offer. */
+  readonly isSilent: boolean;
+}
+
+const offersMax = 10_000;
+const noFields = new Uint8Array(0);
+
+export class Directory {
+  /** True once all plexuses that can be reached have sent their offers. */
+  isComplete = false;
+  /** When a peer last connected or left. The offers of a new one arrive a moment later. */
+  peersChangedMs: number = Number.NEGATIVE_INFINITY;
+  /** Grows with each change of the listings. */
+  version = 0;
+  readonly #kept: KeptValues;
+  readonly #id: string;
+  readonly #changed: () => void;
+  readonly #shelf = new Shelf(
+    answersTopic,
+    new ShelfSpace({ keysMax: offersMax, bytesMax: Number.POSITIVE_INFINITY }),
+  );
+  #sequence = 0;
+  /** The offers of this plexus, including those that it has not announced yet. */
+  readonly #own = new Map<string, Listing>();
+  /** The offers of others; subscribed to from the first request on. */
+  #source: StateSource<Offer> | undefined;
+  /** The fresh offers of others, for the topics that were looked up. */
+  readonly #listings = new Map<string, readonly Listing[]>();
+  readonly #losses = new Map<string, Loss>();
+
+  constructor(kept: KeptValues, id: string, changed: () => void) {
+    this.#kept = kept;
+    this.#id = id;
+    this.#changed = changed;
+  }
+
+  /** Lists an offer for requests of this plexus itself. */
+  add(offer: Offer): void {
+    this.#own.set(offer.topic, { ...offer, id: this.#id });
+    this.#change();
+  }
+
+  /** Announces an offer to others. */
+  announce(offer: Offer): void {
+    const { latest } = this.#shelf;
+    const payload = offersNeuron.codec.encode(offer);
+    this.#shelf.keep(offer.topic, { sequence: this.#sequence++, payload, fields: noFields });
+    if (latest < 0) this.#kept.keepsFrom(answersTopic, this.#shelf);
+    this.#kept.tellNews(answersTopic, latest);
+  }
+
+  withdraw(topic: string): void {
+    this.#own.delete(topic);
+    const withdrawn = this.#shelf.has(topic) && this.#shelf.withdraw(topic, this.#sequence++);
+    if (typeof withdrawn === "number") this.#kept.withdrew(answersTopic, withdrawn);
+    this.#change();
+  }
+
+  /** The responders of a request topic, whatever their reply topic. */
+  respondersOf(topic: string): readonly Listing[] {
+    const others = this.#listings.get(topic) ?? this.#lookUp(topic);
+    const own = this.#own.get(topic);
+    return own === undefined ? others : [own, ...others];
+  }
+
+  /** Whether a responder's offer is fresh, stale or withdrawn. */
+  stateOf(id: string, topic: string): "fresh" | "stale" | "absent" {
+    if (id === this.#id) return "fresh";
+    const entry = this.#offers.all(topic).find(({ sender }) => sender === id);
+    if (entry === undefined) return "absent";
+    return entry.isStale ? "stale" : "fresh";
+  }
+
+  lossOf(topic: string): Loss | undefined {
+    return this.#losses.get(topic);
+  }
+
+  #lookUp(topic: string): readonly Listing[] {
+    const listings = this.#offers.all(topic).flatMap(({ sender: id, isStale, value }) => {
+      return isStale || id === undefined || id === this.#id ? [] : { ...value, id };
+    });
+    this.#listings.set(topic, listings);
+    return listings;
+  }
+
+  get #offers(): StateSource<Offer> {
+    if (this.#source !== undefined) return this.#source;
+    const source = this.#kept.sourceOf(offersNeuron);
+    this.#source = source;
+    source.watch((topic) => this.#update(topic));
+    const complete = (): void => {
+      this.isComplete = true;
+      this.#changed();
+    };
+    // It rejects if the plexus closes first.
+    source.ready.then(complete, () => {});
+    return source;
+  }
+
+  #update(topic: string): void {
+    const before = this.#listings.get(topic);
+    if (before === undefined) return;
+    const now = new Set(this.#lookUp(topic).map(({ id }) => id));
+    for (const listing of before) {
+      if (now.has(listing.id)) continue;
+      const isSilent = this.stateOf(listing.id, topic) === "stale";
+      this.#losses.set(topic, { ...listing, atMs: systemClock.nowMs(), isSilent });
+    }
+    this.#change();
+  }
+
+  #change(): void {
+    this.version += 1;
+    this.#changed();
+  }
+}

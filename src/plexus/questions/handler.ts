@@ -1,0 +1,258 @@
+/** Handler: runs the function given to `answer` for one call, and sends its replies or its error. */
+import { AnswerError, CodecError } from "../../errors.ts";
+import type { ArrivalNotes, Impulse } from "../../impulse.ts";
+import { systemClock } from "../../io/clock.ts";
+import { nextTurn } from "../../io/turn.ts";
+import type { Failure } from "../../protocol/questions/call-frame.ts";
+import type { AbortReason, Call } from "../../protocol/questions/call-queue.ts";
+import { SessionCall } from "../../protocol/questions/session-call.ts";
+import type { Answerer, Question, QuestionCall } from "../../question.ts";
+import { because, reasonOf } from "../../text/cause.ts";
+import type { TraceContext } from "../../trace-context.ts";
+import { isThenable } from "../../waiting/thenable.ts";
+import { replyMarks } from "../calls/router.ts";
+import type { Crossing } from "../crossing.ts";
+import { PublishedCall } from "./published-calls.ts";
+import type { ReturnChannel } from "./return-channel.ts";
+import type { ServiceParts } from "./service-parts.ts";
+
+/** What the calls of one handler share. */
+export interface HandlerParts extends Pick<ServiceParts, "host" | "router"> {
+  readonly question: Question;
+  readonly answerer: Answerer<unknown, unknown>;
+  readonly crossing: Crossing;
+  readonly replyCrossing: Crossing;
+  /** The handler of a call has ended. @param failure Undefined if it has succeeded. */
+  finished(call: Call<Impulse>, startedMs: number, failure: Failure | undefined): void;
+}
+
+const abortTexts: Readonly<Record<AbortReason, string>> = {
+  cancelled: "the requester no longer waits for the reply",
+  expired: "the request has timed out",
+  closing: "the plexus closes",
+};
+const unreadableStatus = 400;
+/** A stream lets other work run after this time. */
+const sliceMs = 10;
+const noMarks: ArrivalNotes = {};
+const noData = new Uint8Array(0);
+
+/** One run of a handler. The handler sees it as its second argument. */
+export class HandlerRun {
+  readonly #parts: HandlerParts;
+  readonly #call: Call<Impulse>;
+  readonly #startedMs: number;
+  /** Created only when it is read: that takes longer than all the rest. */
+  #controller: AbortController | undefined;
+  /** Continues a stream that waits for credit, or for its next part. */
+  #wake: (() => void) | undefined;
+
+  constructor(parts: HandlerParts, call: Call<Impulse>, nowMs: number) {
+    this.#parts = parts;
+    this.#call = call;
+    this.#startedMs = nowMs;
+  }
+
+  start(): void {
+    const { question, answerer, crossing } = this.#parts;
+    const { message } = this.#call;
+    let value: unknown;
+    try {
+      value = message.valueBy(question.asked);
+    } catch (cause) {
+      crossing.unreadableOnce(question.asked, message, cause);
+      const text = because("the request cannot be read here", cause);
+      this.#fail(new AnswerError(text, { status: unreadableStatus }));
+      return;
+    }
+    try {
+      const result = answerer(value, new CallView(this, this.#call));
+      if (isAsyncIterable(result)) this.#settle(this.#stream(result));
+      else if (!isThenable(result)) this.#complete(result);
+      else {
+        Promise.resolve(result).then(
+          (reply) => this.#complete(reply),
+          (cause: unknown) => this.#fail(cause),
+        );
+      }
+    } catch (cause) {
+      this.#fail(cause);
+    }
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      this.#call.onChange = () => this.#changed();
+      if (this.#call.abortReason !== undefined) this.#changed();
+    }
+    return this.#controller.signal;
+  }
+
+  #changed(): void {
+    const { abortReason } = this.#call;
+    this.#wake?.();
+    if (abortReason === undefined || this.#controller === undefined) return;
+    const controller = this.#controller;
+    const abort = (): void => controller.abort(new Error(abortTexts[abortReason]));
+    this.#call.context?.runInAsyncScope(abort);
+  }
+
+  #complete(reply: unknown): void {
+    try {
+      const sending = this.#call.abortReason === undefined ? this.#send(reply, true) : undefined;
+      if (sending === undefined) this.#finish(undefined);
+      else this.#settle(sending);
+    } catch (cause) {
+      this.#fail(cause);
+    }
+  }
+
+  #settle(work: Promise<void>): void {
+    work.then(
+      () => this.#finish(undefined),
+      (cause: unknown) => this.#fail(cause),
+    );
+  }
+
+  /** @returns A promise while a reply without a session is being sent. @throws as `transmit` does. */
+  #send(value: unknown, isLast: boolean): Promise<void> | undefined {
+    const { host, router, question, replyCrossing } = this.#parts;
+    const call = this.#call;
+    const marks = call instanceof SessionCall ? replyMarks : noMarks;
+    const impulse = host.prepare(replyCrossing, question.answered, value, marks);
+    host.identify(replyCrossing, impulse);
+    const error = call.reply(impulse, isLast);
+    if (error !== undefined) throw error;
+    if (call instanceof PublishedCall) return call.sending;
+    // "as": the sessions of a plexus have no other channels.
+    const { hop } = (call as SessionCall<Impulse>).channel as ReturnChannel;
+    router.publish(replyCrossing, impulse, [hop]);
+    return undefined;
+  }
+
+  async #stream(parts: AsyncIterable<unknown>): Promise<void> {
+    const call = this.#call;
+    call.onChange = () => this.#changed();
+    const iterator = parts[Symbol.asyncIterator]();
+    let sliceEndsMs = systemClock.nowMs() + sliceMs;
+    while (call.abortReason === undefined) {
+      if (!call.hasCredit) {
+        await new Promise<void>((resolve) => (this.#wake = resolve));
+        continue;
+      }
+      const next = await this.#nextOf(iterator);
+      if (next === "aborted") {
+        // A generator ends only after its pending step, which may never come. Its slot is free now.
+        Promise.resolve(iterator.return?.()).catch(() => {});
+        return;
+      }
+      if (next.done === true) {
+        if (call.abortReason === undefined) call.reply(undefined, true);
+        return;
+      }
+      try {
+        const sending = call.abortReason === undefined ? this.#send(next.value, false) : undefined;
+        if (sending !== undefined) await sending;
+      } catch (cause) {
+        await Promise.resolve(iterator.return?.()).catch(() => {});
+        throw cause;
+      }
+      if (systemClock.nowMs() < sliceEndsMs) continue;
+      await nextTurn();
+      sliceEndsMs = systemClock.nowMs() + sliceMs;
+    }
+    await iterator.return?.();
+  }
+
+  /** Not a `Promise.race` with one promise for the abort: that would keep every part in memory. */
+  #nextOf(iterator: AsyncIterator<unknown>): Promise<IteratorResult<unknown> | "aborted"> {
+    return new Promise((resolve, reject) => {
+      this.#wake = () => {
+        if (this.#call.abortReason !== undefined) resolve("aborted");
+      };
+      Promise.resolve(iterator.next()).then(resolve, reject);
+    });
+  }
+
+  #fail(cause: unknown): void {
+    if (this.#call.abortReason !== undefined) {
+      this.#finish(undefined);
+      return;
+    }
+    const failure = failureOf(this.#parts, cause);
+    this.#call.fail(failure);
+    this.#finish(failure);
+  }
+
+  #finish(failure: Failure | undefined): void {
+    this.#call.onChange = undefined;
+    this.#call.context = undefined;
+    this.#parts.finished(this.#call, this.#startedMs, failure);
+  }
+}
+
+/** The second argument of a handler. */
+class CallView implements QuestionCall {
+  readonly sender: string | undefined;
+  readonly #run: HandlerRun;
+  readonly #request: Impulse;
+
+  constructor(run: HandlerRun, { sender, message }: Call<Impulse>) {
+    this.sender = sender;
+    this.#run = run;
+    this.#request = message;
+  }
+
+  get signal(): AbortSignal {
+    return this.#run.signal;
+  }
+
+  get trace(): TraceContext | undefined {
+    return this.#request.trace;
+  }
+
+  get sentAt(): Date | undefined {
+    return this.#request.sentAt;
+  }
+}
+
+/** Reports what was thrown unless it is an `AnswerError`, and returns what the requester learns. */
+function failureOf({ question, crossing }: HandlerParts, cause: unknown): Failure {
+  const isSecret =
+    question.asked.codec.isSecret === true || question.answered.codec.isSecret === true;
+  // Unlike the two types, errors are not encrypted.
+  const told = isSecret
+    ? new AnswerError("it has failed; as its type is encrypted, it does not say why")
+    : cause;
+  const message = reasonOf(told);
+  const name = told instanceof Error && typeof told.name === "string" ? told.name : "Error";
+  if (!(cause instanceof AnswerError)) {
+    crossing.reactantFailed(cause);
+    return { name, message, data: noData };
+  }
+  const failure = { name, message, status: cause.status, data: noData };
+  if (cause.data === undefined || (isSecret && question.failure?.isSecret !== true)) return failure;
+  try {
+    return { ...failure, data: encodeData(question, cause.data) };
+  } catch (error) {
+    const what = `the data of the AnswerError "${cause.message}" does not fit the codec failure, and was not sent`;
+    const reported = new CodecError(because(what, error), { cause: error });
+    // The line of the throw has to be fixed.
+    reported.stack = `${String(reported)}\n${/^\s+at [^]*/m.exec(cause.stack ?? "")?.[0] ?? ""}`;
+    crossing.reactantFailed(reported);
+    return failure;
+  }
+}
+
+/** @throws {CodecError} if the data does not fit. */
+function encodeData({ failure }: Question, data: unknown): Uint8Array {
+  if (failure !== undefined) return failure.encode(data);
+  const text = JSON.stringify(data) as string | undefined;
+  if (text !== undefined) return new TextEncoder().encode(text);
+  throw new CodecError("it cannot be written as JSON");
+}
+
+function isAsyncIterable(value: unknown): value is AsyncIterable<unknown> {
+  return typeof value === "object" && value !== null && Symbol.asyncIterator in value;
+}

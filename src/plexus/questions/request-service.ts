@@ -1,0 +1,110 @@
+/**
+ * RequestService: the requests of a plexus, and its replies to those of others. It is loaded with
+ * the first call of `ask` or `answer`, which spares other programs this code.
+ */
+import type { Impulse } from "../../impulse.ts";
+import { type CallFrame, isRequesterFrame } from "../../protocol/questions/call-frame.ts";
+import { decodeNote, encodeNote, type Note } from "../../protocol/questions/notes/note.ts";
+import type { Answer, AskOptions, Question } from "../../question.ts";
+import type { RequestStats } from "../../stats.ts";
+import type { Hop } from "../calls/next-hop.ts";
+import type { CallEndpoint, CallRouter } from "../calls/router.ts";
+import type { KeptValues } from "../kept/kept-values.ts";
+import { AllReplies, LastReply } from "./collectors.ts";
+import { RequestCounters } from "./counters.ts";
+import { Directory } from "./directory.ts";
+import type { RequestHost } from "./host.ts";
+import { Requester } from "./requester.ts";
+import { Responder } from "./responder.ts";
+import type { ServiceParts } from "./service-parts.ts";
+
+export class RequestService implements CallEndpoint {
+  readonly responder: Responder;
+  readonly #requester: Requester;
+  readonly #counters = new Map<string, RequestCounters>();
+
+  constructor(host: RequestHost, kept: KeptValues, router: CallRouter) {
+    const parts: ServiceParts = {
+      host,
+      router,
+      directory: new Directory(kept, host.id, () => this.#requester.changed()),
+      sendNote: (to, note) => kept.write(to, encodeNote(note)),
+      isRequester: (id) => kept.isAsker(id),
+      countersOf: (topic) => {
+        const counters = this.#counters.get(topic) ?? new RequestCounters();
+        this.#counters.set(topic, counters);
+        return counters;
+      },
+    };
+    this.#requester = new Requester(parts);
+    this.responder = new Responder(parts);
+    router.endpoint = this;
+    kept.lettered = (sender, content) => {
+      const note = decodeNote(content);
+      if (note !== undefined) this.#receiveNote(sender, note, parts);
+    };
+  }
+
+  /** @throws {CodecError | UsageError | ClosedError} as `transmit` does. */
+  ask(question: Question, value: unknown, options: AskOptions): Promise<unknown> {
+    const collector = new LastReply(question.asked.name);
+    this.#requester.ask(question, value, options, collector);
+    return collector.reply;
+  }
+
+  /** @param left Aborts when the reader leaves while it waits for a reply. */
+  async *askAll(
+    question: Question,
+    value: unknown,
+    options: AskOptions,
+    left: AbortSignal,
+  ): AsyncGenerator<Answer<unknown>, void, undefined> {
+    const collector = new AllReplies();
+    const request = this.#requester.ask(question, value, options, collector);
+    const leave = (): void => {
+      collector.over();
+      request.abort(undefined, "cancelled");
+    };
+    left.addEventListener("abort", leave);
+    try {
+      yield* collector.take();
+    } finally {
+      leave();
+    }
+  }
+
+  receive(frame: CallFrame<Impulse>, hop: Hop): void {
+    if (isRequesterFrame(frame)) this.responder.receive(frame, hop);
+    else this.#requester.receive(frame);
+  }
+
+  unblocked(): void {
+    this.responder.unblocked();
+  }
+
+  gangliaChanged(): void {
+    this.#requester.gangliaChanged();
+    this.responder.gangliaChanged();
+  }
+
+  peersChanged(): void {
+    this.#requester.peersChanged();
+    this.responder.peersChanged();
+  }
+
+  /** By request topic. */
+  stats(): Record<string, RequestStats> {
+    return Object.fromEntries([...this.#counters].map(([topic, each]) => [topic, each.snapshot()]));
+  }
+
+  close(cause: Error): void {
+    this.responder.close();
+    this.#requester.close(cause);
+  }
+
+  #receiveNote(from: string, note: Note, { sendNote }: ServiceParts): void {
+    if (note.kind === "probe") sendNote(from, { ...note, kind: "probed" });
+    else if (note.kind === "ask" || note.kind === "drop") this.responder.receiveNote(from, note);
+    else this.#requester.receiveNote(from, note);
+  }
+}

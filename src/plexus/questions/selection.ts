@@ -1,0 +1,174 @@
+/** Selection: chooses the responders of one request type. It waits while they may still appear. */
+import { NoAnswerError } from "../../errors.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { Question } from "../../question.ts";
+import type { RequestHost } from "./host.ts";
+import type { PendingRequest } from "./pending-request.ts";
+import { nobodyError, otherReplyTypeError } from "./request-errors.ts";
+import { type LinkParts, ResponderLink } from "./responder-link.ts";
+
+export interface SelectionParts extends LinkParts {
+  readonly host: RequestHost;
+  /** Resolves when something may have changed, and after 20 ms at the latest. */
+  change(): Promise<void>;
+}
+
+/** After the first offer or `welcome`, the others get this long, so that the load is shared. */
+const graceMs = 50;
+/** Within this time a new peer has sent its offers. */
+const introductionMs = 250;
+/** A request waits this long for a lost responder to return, or for its successor. */
+const returnMs = 1_500;
+
+export class Selection {
+  /** True if the NATS server does not let this plexus receive replies of services. */
+  isInboxDenied = false;
+  readonly #question: Question;
+  readonly #parts: SelectionParts;
+  #links: readonly ResponderLink[] = [];
+  #version = -1;
+  #turn = 0;
+  /** When the first responder became known. */
+  #foundMs = Number.POSITIVE_INFINITY;
+
+  constructor(question: Question, parts: SelectionParts) {
+    this.#question = question;
+    this.#parts = parts;
+  }
+
+  /** The responders with a fresh offer. */
+  get links(): readonly ResponderLink[] {
+    const { directory } = this.#parts;
+    if (this.#version === directory.version) return this.#links;
+    const { asked, answered } = this.#question;
+    const listings = directory.respondersOf(asked.name);
+    const known = new Map(this.#links.map((link) => [link.listing.id, link]));
+    this.#version = directory.version;
+    this.#links = listings.flatMap((listing) => {
+      if (listing.answer !== answered.name) return [];
+      const link = known.get(listing.id) ?? new ResponderLink(listing, this.#parts);
+      link.listing = listing;
+      link.reroute();
+      return link;
+    });
+    if (this.#links.length > 0) this.#foundMs = Math.min(this.#foundMs, systemClock.nowMs());
+    return this.#links;
+  }
+
+  /** The next responder, round-robin. One whose session is still opening is the last resort. */
+  next(nowMs: number): ResponderLink | undefined {
+    const { links } = this;
+    const { directory, id } = this.#parts;
+    const isEarly = !directory.isComplete && nowMs < this.#foundMs + graceMs;
+    if (isEarly && links[0]?.listing.id !== id) return undefined;
+    let opening = -1;
+    for (let count = 0; count < links.length; count++) {
+      const index = (this.#turn + count) % links.length;
+      // "as": the index is in range.
+      const link = links[index] as ResponderLink;
+      const state = stateOf(link, nowMs);
+      if (state === "open") return this.#take(index);
+      if (state === "opening" && opening < 0) opening = index;
+    }
+    return opening < 0 ? undefined : this.#take(opening);
+  }
+
+  #take(index: number): ResponderLink | undefined {
+    this.#turn = index + 1;
+    return this.#links[index];
+  }
+
+  /**
+   * Waits until the responders of a request are known.
+   * @returns None if no plexus offers to handle it, or the request has ended.
+   * @throws {UsageError} (rejects) if the responders have another reply type.
+   */
+  async find(request: PendingRequest): Promise<readonly ResponderLink[]> {
+    const { directory, host } = this.#parts;
+    const { name: topic } = this.#question.asked;
+    for (let openingMs: number | undefined; !request.isOver; await this.#parts.change()) {
+      const nowMs = systemClock.nowMs();
+      const { links } = this;
+      if (!request.collector.isForAll) {
+        const link = this.next(nowMs);
+        if (link !== undefined) return [link];
+      } else if (directory.isComplete && links.length > 0) {
+        // Frames that are sent together share one message on NATS.
+        openingMs ??= nowMs;
+        const states = links.map((link) => stateOf(link, nowMs));
+        if (states.includes("opening") && nowMs < openingMs + 2 * graceMs) continue;
+        const found = links.filter((_, index) => states[index] !== "refused");
+        if (found.length > 0) return found;
+      }
+      if (links.length > 0 || !directory.isComplete) continue;
+      const [other] = directory.respondersOf(topic);
+      const isMatched = request.options.match !== undefined;
+      if (other !== undefined && !isMatched)
+        throw otherReplyTypeError(this.#question, other.answer);
+      if (!this.#mayReturn(nowMs) && (isMatched || host.disconnected() === undefined)) break;
+    }
+    return [];
+  }
+
+  #mayReturn(nowMs: number): boolean {
+    const loss = this.#parts.directory.lossOf(this.#question.asked.name);
+    if (loss === undefined) return false;
+    return nowMs < loss.atMs + Math.max(returnMs, (loss.isSilent && loss.silenceMsMax) || 0);
+  }
+
+  /**
+   * Waits while a transport has no peers, and then for the offers of the first one.
+   * @returns True if it is worth asking again.
+   */
+  async awaitsPeers(request: PendingRequest): Promise<boolean> {
+    const { host } = this.#parts;
+    const isWaiting = (): boolean => !request.isOver && this.links.length === 0;
+    if (systemClock.nowMs() < request.handedBackMs + returnMs) {
+      await this.offers(request, 2 * graceMs);
+      return true;
+    }
+    if (!host.isAlone()) {
+      await this.offersOfNewPeers(request);
+      return !isWaiting();
+    }
+    while (isWaiting() && host.isAlone()) await this.#parts.change();
+    await this.offers(request);
+    return true;
+  }
+
+  /** Waits for an offer if a peer has just connected. */
+  offersOfNewPeers(request: PendingRequest): Promise<void> {
+    const ageMs = systemClock.nowMs() - this.#parts.directory.peersChangedMs;
+    return this.offers(request, introductionMs - ageMs);
+  }
+
+  /** Waits for an offer, for `timeMs` at most. */
+  async offers(request: PendingRequest, timeMs: number = introductionMs): Promise<void> {
+    const untilMs = systemClock.nowMs() + timeMs;
+    while (!request.isOver && this.links.length === 0 && systemClock.nowMs() < untilMs) {
+      await this.#parts.change();
+    }
+  }
+
+  /** The error for a request that has found no responder. */
+  absenceError(): NoAnswerError {
+    const { host, directory } = this.#parts;
+    const { name: topic } = this.#question.asked;
+    const disconnected = host.disconnected();
+    if (this.links.length > 0 && disconnected === undefined) {
+      const text = `the timeout passed before a request could reach the responders of ${topic}`;
+      return new NoAnswerError("unheard", text, { details: { topic } });
+    }
+    const { isInboxDenied } = this;
+    const loss = directory.lossOf(topic);
+    return nobodyError(topic, { disconnected, loss, isInboxDenied, nowMs: systemClock.nowMs() });
+  }
+}
+
+function stateOf(link: ResponderLink, nowMs: number): "open" | "opening" | "refused" | "away" {
+  if (link.usesNotes) return "open";
+  if (!link.isReachable) link.reroute();
+  if (!link.isReachable) return "away";
+  const { state } = link.session(nowMs);
+  return state === "open" || state === "opening" ? state : "refused";
+}

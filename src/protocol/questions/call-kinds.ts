@@ -1,0 +1,30 @@
+/** The first byte of each call frame: all that a transport has to know about these frames. */
+
+/** Frames share the control channel with the messages about kept values, whose kinds are lower. */
+export const callKinds = {
+  hello: 16,
+  request: 17,
+  cancel: 18,
+  credit: 19,
+  check: 20,
+  bye: 21,
+  welcome: 24,
+  reply: 25,
+  fail: 26,
+  refuse: 27,
+  drain: 28,
+  reset: 29,
+} as const;
+
+/** True if a control message is a call frame. Kinds up to 31 are reserved for them. */
+export function isCallFrame(bytes: Uint8Array): boolean {
+  return (bytes[0] ?? 0) >>> 4 === 1;
+}
+
+/**
+ * True for frames that keep their order with ordinary messages: a request, and the `check` that
+ * must not arrive before it. All other frames may overtake ordinary messages.
+ */
+export function isOrderedFrame(bytes: Uint8Array): boolean {
+  return bytes[0] === callKinds.request || bytes[0] === callKinds.check;
+}

@@ -1,0 +1,110 @@
+/**
+ * CallMark: the optional field that identifies an ordinary message as a request or a reply.
+ * Subscribers get such messages like any others. Responders must not execute them.
+ *
+ * ```
+ * role     1 byte, see `callRoles`
+ * [open]   varint: the timeout in ms
+ * [others] for each peer that gets the message as a call frame: its name as a text, and a block with
+ *          the sender's name in 16 characters and the frame's head. The block is empty if the frame
+ *          is sent separately.
+ * ```
+ */
+import { ByteReader } from "../byte-reader.ts";
+import { ByteWriter } from "../byte-writer.ts";
+import { asciiBytes, asciiText } from "../zmtp/ascii.ts";
+import { joinBytes } from "../zmtp/join-bytes.ts";
+
+export const callRoles = {
+  /** The copy of a request for subscribers. */
+  request: 1,
+  /** The copy of a reply for subscribers. */
+  reply: 2,
+  /** A request whose responder gets a note; see `notes/`. */
+  noted: 3,
+  /** A request without a known responder. The transport may choose one, as NATS does. */
+  open: 4,
+} as const;
+
+/** A peer that gets a message as a call frame. */
+export interface CallTarget {
+  readonly peer: string;
+  readonly head?: Uint8Array | undefined;
+}
+
+const noHead = new Uint8Array(0);
+
+export function encodeCallMark(role: number, targets: readonly CallTarget[]): Uint8Array {
+  const writer = new ByteWriter(128);
+  writer.byte(role);
+  for (const { peer, head = noHead } of targets) {
+    writer.text(peer);
+    writer.block(head);
+  }
+  return writer.finish();
+}
+
+export function encodeOpenMark(timeoutMs: number): Uint8Array {
+  const writer = new ByteWriter(16);
+  writer.byte(callRoles.open);
+  writer.varint(wholeMsOf(timeoutMs));
+  return writer.finish();
+}
+
+/** The timeout of an open request; undefined for other roles. @throws {PeerError} if malformed. */
+export function timeoutIn(mark: Uint8Array): number | undefined {
+  const reader = new ByteReader(mark);
+  return reader.byte() === callRoles.open ? reader.varint() : undefined;
+}
+
+/**
+ * The heads of the frames for a peer, some perhaps empty; none if the mark does not name the peer.
+ * @throws {PeerError} if the mark is malformed.
+ */
+export function headsFor(mark: Uint8Array, peer: string): Uint8Array[] {
+  const heads: Uint8Array[] = [];
+  const reader = new ByteReader(mark);
+  if (reader.byte() === callRoles.open) return heads;
+  while (!reader.isAtEnd) {
+    const isNamed = reader.text() === peer;
+    const head = reader.block();
+    if (isNamed) heads.push(head);
+  }
+  return heads;
+}
+
+const nameLength = 16;
+
+/** A head for a mark: the receiver needs the name of the sending peer for its response. */
+export function signedHead(sender: string, head: Uint8Array): Uint8Array {
+  return joinBytes(asciiBytes(sender), head);
+}
+
+/** Undoes `signedHead`, and completes the frame with its payload. */
+export function frameOf(
+  signed: Uint8Array,
+  payload: Uint8Array,
+): [frame: Uint8Array, sender: string] {
+  const sender = asciiText(signed.subarray(0, nameLength));
+  return [joinBytes(signed.subarray(nameLength), payload), sender];
+}
+
+/** The mark without its targets, which mean nothing on other transports. */
+export function roleOnly(mark: Uint8Array): Uint8Array {
+  return mark[0] === callRoles.open ? mark : mark.subarray(0, 1);
+}
+
+/**
+ * Whether every responder executes a message of its request type. That is so if the sender does
+ * not use `ask`. The mark decides; knowledge of the sender matters only for messages without one.
+ * @param isKnownRequester True if the sender is known to use `ask`.
+ */
+export function isPlainRequest(mark: Uint8Array | undefined, isKnownRequester: boolean): boolean {
+  const isMarked = mark !== undefined && mark[0] !== callRoles.reply;
+  return !isMarked && !isKnownRequester;
+}
+
+/** Rounds a duration, which may be infinite, for a varint. */
+export function wholeMsOf(timeMs: number): number {
+  return Math.min(Math.max(0, Math.ceil(timeMs)), 2 ** 42);
+}

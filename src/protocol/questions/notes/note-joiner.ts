@@ -1,0 +1,104 @@
+/** NoteJoiner: the responder's side of notes. It joins each request with its note, in either order. */
+import type { PlexusId } from "../../kept/message.ts";
+import type { NoteRefusal, QuestionId } from "./note.ts";
+
+export interface NotedRequest extends QuestionId {
+  readonly from: PlexusId;
+}
+
+export interface NoteJoinerSink<M> {
+  joined(request: NotedRequest, message: M, leftMs: number): void;
+  refused(request: NotedRequest, why: NoteRefusal): void;
+}
+
+/**
+ * A note and its message arrive within this time, or one of them was lost. A long message may take
+ * half of the request's timeout.
+ */
+const togetherMs = 1_000;
+const togetherMsMax = 10_000;
+/** How many notes may wait; beyond that, requests are refused. As many messages are remembered. */
+const waitingMax = 10_000;
+
+interface WaitingNote {
+  readonly request: NotedRequest;
+  readonly endsMs: number;
+  readonly isAgain: boolean;
+  readonly untilMs: number;
+}
+
+export class NoteJoiner<M> {
+  readonly #sink: NoteJoinerSink<M>;
+  readonly #notes = new Map<string, WaitingNote>();
+  /** Messages without a note, oldest first. Most are requests for other responders. */
+  readonly #messages = new Map<string, { readonly message: M; readonly untilMs: number }>();
+
+  constructor(sink: NoteJoinerSink<M>) {
+    this.#sink = sink;
+  }
+
+  /** True if a note has announced the request. */
+  awaits(request: NotedRequest): boolean {
+    return this.#notes.has(keyOf(request));
+  }
+
+  note(
+    request: NotedRequest,
+    { leftMs, isAgain = false }: { readonly leftMs: number; readonly isAgain?: boolean },
+    nowMs: number,
+  ): void {
+    const key = keyOf(request);
+    const known = this.#messages.get(key);
+    if (known !== undefined) {
+      this.#messages.delete(key);
+      this.#sink.joined(request, known.message, leftMs);
+    } else if (this.#notes.size >= waitingMax) this.#sink.refused(request, "busy");
+    else if (!this.#notes.has(key)) {
+      const untilMs = nowMs + Math.max(togetherMs, Math.min(leftMs / 2, togetherMsMax));
+      this.#notes.set(key, { request, endsMs: nowMs + leftMs, isAgain, untilMs });
+    }
+  }
+
+  message(request: NotedRequest, message: M, nowMs: number): void {
+    const key = keyOf(request);
+    const note = this.#notes.get(key);
+    if (note !== undefined) {
+      this.#notes.delete(key);
+      this.#sink.joined(request, message, note.endsMs - nowMs);
+      return;
+    }
+    this.#messages.set(key, { message, untilMs: nowMs + togetherMs });
+    if (this.#messages.size > waitingMax) forgetExpired(this.#messages, nowMs, waitingMax / 2);
+  }
+
+  /** The requester no longer waits. */
+  drop(request: NotedRequest): void {
+    this.#notes.delete(keyOf(request));
+  }
+
+  tick(nowMs: number): void {
+    for (const [key, { request, isAgain, untilMs }] of this.#notes) {
+      if (untilMs > nowMs) continue;
+      this.#notes.delete(key);
+      // A request whose note is repeated may have been handled before.
+      this.#sink.refused(request, isAgain ? "lost" : "unheard");
+    }
+    forgetExpired(this.#messages, nowMs, waitingMax);
+  }
+}
+
+export function keyOf({ from, topic, number }: NotedRequest): string {
+  return `${from} ${number} ${topic}`;
+}
+
+/** Forgets the oldest entries: those that have expired, and those beyond `countMax`. */
+export function forgetExpired(
+  entries: Map<string, { readonly untilMs: number }>,
+  nowMs: number,
+  countMax: number,
+): void {
+  for (const [key, { untilMs }] of entries) {
+    if (untilMs > nowMs && entries.size <= countMax) return;
+    entries.delete(key);
+  }
+}

@@ -1,0 +1,203 @@
+/**
+ * ResponderSession: the responder's side of a session. It accepts each call id at most once,
+ * whatever is duplicated, reordered or replayed.
+ */
+import {
+  type CallAddress,
+  type CallChannel,
+  type CallMessage,
+  type Check,
+  type Hello,
+  type Refusal,
+  type Request,
+  type RequesterFrame,
+  type ResponderFrame,
+  tickMs,
+} from "./call-frame.ts";
+import type { CallQueue } from "./call-queue.ts";
+import { type CallSession, SessionCall } from "./session-call.ts";
+
+/** The room for the outcomes of finished calls, which all sessions of a responder share. */
+export interface OutcomeBudget {
+  freeCost: number;
+}
+
+export interface ResponderSessionParts<M extends CallMessage> {
+  readonly address: CallAddress;
+  readonly channel: CallChannel<ResponderFrame<M>>;
+  readonly token: number;
+  readonly queue: CallQueue<M>;
+  readonly budget: OutcomeBudget;
+}
+
+/** Calls are cancelled when their requester has been silent for this long. */
+const silenceMsMax = 30_000;
+/** The same while the connection is closed. It covers the longest delay before a reconnect. */
+const disconnectedMsMax = 8_000;
+/** How many ids are remembered whose requests have not arrived. Older ones count as used. */
+const skippedMax = 10_000;
+/** Two clocks may differ in speed by this much. */
+const driftMax = 0.001;
+
+export class ResponderSession<M extends CallMessage> implements CallSession<M> {
+  readonly address: CallAddress;
+  readonly channel: CallChannel<ResponderFrame<M>>;
+  readonly token: number;
+  readonly queue: CallQueue<M>;
+  beat = 0;
+  readUntilMs: number = Number.NEGATIVE_INFINITY;
+  /** Counted in ticks. */
+  silentMs = 0;
+  readonly #budget: OutcomeBudget;
+  /** Calls that wait or run, and finished ones whose outcome may have to be sent again. */
+  readonly #calls = new Map<number, SessionCall<M>>();
+  /** All ids below this one are used, except those in `#skipped`. */
+  #nextId = 0;
+  readonly #skipped = new Set<number>();
+  #endedBelow = 0;
+  #isDraining = false;
+  /** The least difference so far between a frame's time of arrival and its `sentMs`. */
+  #offsetMs = Number.POSITIVE_INFINITY;
+  #offsetAtMs = 0;
+
+  constructor({ address, channel, token, queue, budget }: ResponderSessionParts<M>) {
+    this.address = address;
+    this.channel = channel;
+    this.token = token;
+    this.queue = queue;
+    this.#budget = budget;
+  }
+
+  receive(frame: RequesterFrame<M>, nowMs: number): void {
+    this.silentMs = 0;
+    switch (frame.kind) {
+      case "request":
+        return this.#request(frame, nowMs);
+      case "hello":
+        this.#observe(frame, nowMs);
+        this.beat += 1;
+        this.channel.send({
+          kind: "welcome",
+          address: this.address,
+          token: this.token,
+          beat: this.beat,
+        });
+        return;
+      case "cancel":
+        // A cancellation may overtake its request.
+        this.#use(frame.id);
+        return this.#forget(frame.id);
+      case "credit":
+        return this.#calls.get(frame.id)?.credit(frame.consumed);
+      case "check":
+        return this.#check(frame);
+      case "bye":
+        return this.close();
+      default:
+        frame satisfies never;
+    }
+  }
+
+  tick(): void {
+    this.silentMs += tickMs;
+    if (this.silentMs < (this.channel.isReachable ? silenceMsMax : disconnectedMsMax)) return;
+    for (const { id, state } of this.#calls.values()) if (state !== "ended") this.#forget(id);
+  }
+
+  /** The channel has room again. */
+  unblocked(): void {
+    for (const call of this.#calls.values()) call.onChange?.();
+    this.queue.unblocked();
+  }
+
+  /** Hands back all calls whose requests have not arrived. The queue hands back those that wait. */
+  drain(): void {
+    this.#isDraining = true;
+    for (const id of this.#skipped) this.#refuse(id, "handed-back");
+    this.channel.send({ kind: "drain", address: this.address, fromId: this.#nextId });
+  }
+
+  close(): void {
+    for (const id of this.#calls.keys()) this.#forget(id);
+  }
+
+  completed(call: SessionCall<M>): void {
+    if (!this.#calls.has(call.id)) return;
+    if (call.cost + call.message.bytes.length > this.#budget.freeCost) {
+      this.#calls.delete(call.id);
+      return;
+    }
+    call.reservedCost = call.cost + call.message.bytes.length;
+    this.#budget.freeCost -= call.reservedCost;
+  }
+
+  #request(frame: Request<M>, nowMs: number): void {
+    const { id, message, timeoutMs } = frame;
+    const delayMs = this.#observe(frame, nowMs);
+    if (!this.#use(id)) return;
+    const endsMs = nowMs + timeoutMs;
+    const call = new SessionCall(this, id, message, endsMs - delayMs, endsMs);
+    this.#calls.set(id, call);
+    if (this.#isDraining) call.refuse("handed-back");
+    else this.queue.add(call);
+  }
+
+  /** @returns How much longer the frame was under way than the fastest one. */
+  #observe({ sentMs, endedBelow }: Hello | Request<M>, nowMs: number): number {
+    const driftMs = (nowMs - this.#offsetAtMs) * driftMax;
+    this.#offsetMs = Math.min(this.#offsetMs + driftMs, nowMs - sentMs);
+    this.#offsetAtMs = nowMs;
+    const earliestMs = sentMs + this.#offsetMs;
+    this.readUntilMs = Math.max(this.readUntilMs, earliestMs);
+    if (endedBelow > this.#endedBelow) this.#forgetBelow(endedBelow);
+    return Math.max(0, nowMs - earliestMs);
+  }
+
+  /** @returns True if this is the first use of the id. */
+  #use(id: number): boolean {
+    if (id < this.#nextId) return this.#skipped.delete(id);
+    const first = Math.max(this.#nextId, id - (skippedMax - this.#skipped.size));
+    for (let skipped = first; skipped < id; skipped++) this.#skipped.add(skipped);
+    this.#nextId = id + 1;
+    return true;
+  }
+
+  #check({ beat, fromId, belowId, calls }: Check): void {
+    const open = new Set<number>();
+    for (const progress of calls) {
+      const { id } = progress;
+      open.add(id);
+      const call = this.#calls.get(id);
+      if (call !== undefined) call.check(progress, beat);
+      else this.#refuse(id, this.#use(id) ? "unseen" : "lost");
+    }
+    for (const id of this.#calls.keys()) {
+      if (id >= fromId && id < belowId && !open.has(id)) this.#forget(id);
+    }
+  }
+
+  #refuse(id: number, reason: Refusal): void {
+    this.channel.send({ kind: "refuse", address: this.address, id, reason });
+  }
+
+  #forgetBelow(belowId: number): void {
+    if (belowId - this.#endedBelow <= this.#calls.size) {
+      for (let id = this.#endedBelow; id < belowId; id++) this.#forget(id);
+    } else {
+      for (const id of this.#calls.keys()) if (id < belowId) this.#forget(id);
+    }
+    if (this.#skipped.size > 0) {
+      for (const id of this.#skipped) if (id < belowId) this.#skipped.delete(id);
+    }
+    this.#endedBelow = belowId;
+    this.#nextId = Math.max(this.#nextId, belowId);
+  }
+
+  #forget(id: number): void {
+    const call = this.#calls.get(id);
+    if (call === undefined) return;
+    this.#calls.delete(id);
+    this.#budget.freeCost += call.reservedCost;
+    this.queue.cancel(call);
+  }
+}

@@ -1,0 +1,18 @@
+/** Stoppable: an async generator whose `return` takes effect while it waits for its next value. */
+
+/**
+ * By itself, a generator handles `return` only after its pending step, which may never end.
+ * @param start Makes the generator. It has to end that step when `stop` aborts.
+ */
+export function stoppable<Generator extends AsyncGenerator<unknown, void, undefined>>(
+  start: (stop: AbortSignal) => Generator,
+): Generator {
+  const controller = new AbortController();
+  const generator = start(controller.signal);
+  const end = generator.return.bind(generator);
+  generator.return = (value) => {
+    controller.abort();
+    return end(value);
+  };
+  return generator;
+}
