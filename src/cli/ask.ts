@@ -1,5 +1,5 @@
-/** `plexo ask`: asks a question, and prints the answer. */
-import { AnswerError, NoAnswerError, Plexus } from "plexo";
+/** `plexo ask`: sends a request, and prints the reply. */
+import { AnswerError, NoAnswerError, Plexus, stringCodec, UsageError } from "plexo";
 import { Network } from "plexo/network";
 import { onOneLine } from "../text/one-line.ts";
 import { makeDecoder, needsSchema } from "./decoder.ts";
@@ -7,8 +7,15 @@ import { leave } from "./hearing.ts";
 import { tellIncidents } from "./incidents.ts";
 import { inputOfArguments } from "./input.ts";
 import { LineOutput } from "./output.ts";
-import { codecNameOf, lineOfPayload, payloadReaderOf, printPayload } from "./payload.ts";
-import { rawQuestion } from "./raw-question.ts";
+import {
+  codecNameOf,
+  isKnownCodec,
+  lineOfPayload,
+  payloadReaderOf,
+  printPayload,
+} from "./payload.ts";
+import { isWhole } from "./raw-neuron.ts";
+import { rawQuestion, usualAnswerTopic } from "./raw-question.ts";
 import { reasonHint } from "./reason-hint.ts";
 import { exitCodes, type Shell } from "./shell.ts";
 import { chooseVia, joinAll } from "./via.ts";
@@ -16,92 +23,137 @@ import { chooseVia, joinAll } from "./via.ts";
 export interface AskOptions {
   /** URLs; if empty, those in the environment are used. */
   readonly via: readonly string[];
-  /** The topic of the answer; undefined if the answerers are to be asked for it. */
+  /** The reply topic; undefined if it is to be taken from the responders. */
   readonly answerTopic: string | undefined;
   readonly timeoutMs: number;
-  /** Whether to ask everybody who answers it. */
+  /** Whether to ask all responders. */
   readonly all: boolean;
+  /** Whether the topic is a NATS subject, even if it ends in a codec. */
+  readonly subject: boolean;
   readonly quiet: boolean;
 }
 
+/** The type of a request to a NATS subject. It only selects the codec, and is not sent. */
+const textTopic = `plexo.Text.${stringCodec.name}`;
+
 /**
  * @returns The exit code.
- * @throws {UsageError} if a topic, the question or a URL is malformed.
- * @throws {AnswerError} if the answerer has failed.
+ * @throws {UsageError} if a topic, the request or a URL is malformed.
+ * @throws {AnswerError} if the handler has failed.
  * @throws {NoAnswerError} @throws {TransportError}
  */
 export async function ask(
-  topic: string,
+  name: string,
   text: string,
   options: AskOptions,
   shell: Shell,
 ): Promise<number> {
+  const via = chooseVia(options.via, shell.env);
+  const hasNats = via.some((url) => /^nats:/i.test(url));
+  const isSubject = options.subject || (hasNats && !endsInCodec(name));
+  if (isSubject && !hasNats)
+    throw new UsageError("--subject needs a NATS server: add --via nats://…");
+  const [topic, subject] = isSubject ? [textTopic, name] : [name, undefined];
   const [message] = inputOfArguments([text], await payloadReaderOf(topic));
   const payload = message?.payload ?? new Uint8Array(0);
-  if (options.answerTopic !== undefined) rawQuestion(topic, options.answerTopic);
+  const givenTopic = options.answerTopic ?? (isSubject ? usualAnswerTopic(topic) : undefined);
+  if (givenTopic !== undefined) rawQuestion(topic, givenTopic);
   const endsMs = Date.now() + options.timeoutMs;
+  const leftMs = (): number => Math.max(1, endsMs - Date.now());
   const plexus = new Plexus({ visibility: "hidden" });
-  const tellNoMore = tellIncidents(plexus, shell, options);
+  const stopReports = tellIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
-  let isAnswered = false;
+  const send = (answerTopic: string): Promise<boolean> => {
+    const askOptions = { timeoutMs: leftMs(), signal: shell.interruption, subject };
+    return printReplies({ plexus, topic, answerTopic, payload, askOptions }, options.all, output);
+  };
+  let isAnswered: boolean | undefined;
   try {
-    await joinAll(plexus, chooseVia(options.via, shell.env), {});
-    const answerTopic =
-      options.answerTopic ?? (await findAnswerTopic(plexus, topic, options, shell));
-    const codecName = codecNameOf(answerTopic);
-    const decode = needsSchema(codecName) ? undefined : await makeDecoder(codecName, "");
-    const question = rawQuestion(topic, answerTopic);
-    const askOptions = {
-      timeoutMs: Math.max(1, endsMs - Date.now()),
-      signal: shell.interruption,
-    };
-    if (!options.all) {
-      const answer = await plexus.ask(question, payload, askOptions).catch(withData);
-      void output.write(lineOfPayload(codecName, answer, decode));
-      isAnswered = true;
-    } else {
-      for await (const { sender = "", value, error } of plexus.askAll(
-        question,
-        payload,
-        askOptions,
-      )) {
-        isAnswered ||= value !== undefined;
-        const members =
-          value === undefined
-            ? `"error":${onOneLine(JSON.stringify(error.message))}${dataOf(error)}`
-            : printPayload(codecName, value, decode);
-        void output.write(`{"sender":"${sender}",${members}}`);
-      }
-    }
+    await joinAll(plexus, via, {});
+    if (givenTopic !== undefined) isAnswered = await send(givenTopic);
+    else if (hasNats) isAnswered = await sendBlindly(usualAnswerTopic(topic), send);
+    isAnswered ??= await send(await findAnswerTopic(plexus, topic, leftMs(), options.via, shell));
   } finally {
-    tellNoMore();
+    stopReports();
     await leave(plexus);
   }
   await output.finish();
   return isAnswered ? exitCodes.done : exitCodes.failed;
 }
 
-/** The data that an answerer has added to an error, as a member of the line; empty without any. */
+/**
+ * Sends a request without knowing the reply type, which other NATS clients do not announce.
+ * @returns Undefined if no handler has started, so that the request can be sent again.
+ */
+async function sendBlindly(
+  answerTopic: string,
+  send: (answerTopic: string) => Promise<boolean>,
+): Promise<boolean | undefined> {
+  try {
+    return await send(answerTopic);
+  } catch (error) {
+    if (error instanceof UsageError && "answer" in error.details) return undefined;
+    if (error instanceof NoAnswerError && error.details["cause"] === "never-seen") return undefined;
+    throw error;
+  }
+}
+
+interface RawRequest {
+  readonly plexus: Plexus;
+  readonly topic: string;
+  readonly answerTopic: string;
+  readonly payload: Uint8Array;
+  readonly askOptions: Parameters<Plexus["ask"]>[2];
+}
+
+/** @returns True if there was a reply. */
+async function printReplies(
+  { plexus, topic, answerTopic, payload, askOptions }: RawRequest,
+  isForAll: boolean,
+  output: LineOutput,
+): Promise<boolean> {
+  const codecName = codecNameOf(answerTopic);
+  const decode = needsSchema(codecName) ? undefined : await makeDecoder(codecName, "");
+  const question = rawQuestion(topic, answerTopic);
+  if (!isForAll) {
+    const reply = await plexus.ask(question, payload, askOptions).catch(withData);
+    void output.write(lineOfPayload(codecName, reply, decode));
+    return true;
+  }
+  let isAnswered = false;
+  for await (const { sender = "", value, error } of plexus.askAll(question, payload, askOptions)) {
+    isAnswered ||= value !== undefined;
+    const members =
+      value === undefined
+        ? `"error":${onOneLine(JSON.stringify(error.message))}${dataOf(error)}`
+        : printPayload(codecName, value, decode);
+    void output.write(`{"sender":"${sender}",${members}}`);
+  }
+  return isAnswered;
+}
+
+/** The data that a handler has added to an error, as a member of the line; empty without any. */
 function dataOf(error: AnswerError | NoAnswerError): string {
   const hasData = error instanceof AnswerError && error.data !== undefined;
   return hasData ? `,"data":${onOneLine(JSON.stringify(error.data))}` : "";
 }
 
-/** @throws the same error, with the answerer's data in its message. */
+/** @throws the same error, with the handler's data in its message. */
 function withData(error: unknown): never {
   if (!(error instanceof AnswerError) || error.data === undefined) throw error;
   throw new AnswerError(`${error.message}: ${JSON.stringify(error.data)}`, { cause: error });
 }
 
 /**
- * Waits for somebody who answers the topic.
- * @returns The topic of the answers.
+ * Waits for a responder.
+ * @returns Its reply topic.
  * @throws {NoAnswerError} @throws {Interruption}
  */
 async function findAnswerTopic(
   plexus: Plexus,
   topic: string,
-  { timeoutMs, via }: AskOptions,
+  timeoutMs: number,
+  via: readonly string[],
   { interruption }: Shell,
 ): Promise<string> {
   interruption.throwIfAborted();
@@ -127,6 +179,10 @@ async function findAnswerTopic(
     clearTimeout(timer);
     network.close();
   }
+}
+
+function endsInCodec(name: string): boolean {
+  return isWhole(name) && isKnownCodec(codecNameOf(name));
 }
 
 function nobodyError(topic: string, via: readonly string[]): NoAnswerError {

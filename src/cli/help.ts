@@ -198,16 +198,19 @@ Examples:
     npx plexo send dev.app.Log.string_UTF-8 --via pubsub://127.0.0.1 --wait 1m`;
 
 export const askHelp: string = `
-The question is written as a message of send: JSON if the topic ends in json.
-The answer is printed in the same way. If several programs answer, one of them
-is asked; with --all all of them are.
+The request is written like a message of send: JSON if the topic ends in json.
+The reply is printed in the same way. If there are several responders, one of
+them is asked; with --all, all of them are.
 
-ask ends with 1 and the reason if the answerer fails, or nobody answers in time.
-Over pub/sub both programs need an address, and the other's in peers.
+Over NATS, a name that does not end in a codec is a subject: the request is sent
+as text to the service that listens there, and its reply is printed as text.
+
+ask exits with 1 and the reason if the handler fails, or at the timeout.
 
 Examples:
   npx plexo ask dev.brewery.Stock.json '{"tank":"A"}'
-  npx plexo ask dev.brewery.Stock.json '{"tank":"A"}' --all --timeout 2s`;
+  npx plexo ask dev.brewery.Stock.json '{"tank":"A"}' --all --timeout 2s
+  npx plexo ask orders.get '{"id":7}' --via nats://127.0.0.1`;
 
 export const answerHelp: string = `
 For each question the command is started anew. It reads the question as a line,

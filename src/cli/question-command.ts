@@ -9,6 +9,7 @@ interface AskFlags {
   readonly answer?: string;
   readonly timeout: number;
   readonly all?: boolean;
+  readonly subject?: boolean;
   readonly quiet?: boolean;
 }
 
@@ -39,13 +40,15 @@ export function addQuestions(
     )
     .option("--answer <topic>", "the topic of the answer, if no answerer names it")
     .option("--all", "ask all who answer it; prints a line of JSON for each answer")
+    .option("--subject", "treat <topic> as a NATS subject, even if it ends in a codec")
     .addOption(quietOption())
     .addHelpText("after", askHelp)
     .action(async (topic: string, question: string, flags: AskFlags) => {
       const { via = [], answer, timeout: timeoutMs, all = false, quiet = false } = flags;
+      const { subject = false } = flags;
       // No other command loads what these need.
       const { ask } = await import("./ask.ts");
-      const options = { via, answerTopic: answer, timeoutMs, all, quiet };
+      const options = { via, answerTopic: answer, timeoutMs, all, subject, quiet };
       finish(await ask(topic, question, options, shell));
     });
   program
