@@ -82,8 +82,20 @@ export function checkOptions<Options>(
   given: Options | undefined,
   table: OptionTable<NoInfer<Options>>,
 ): void {
-  if (given === undefined) return;
+  if (given === undefined || isPlainlyValid(given, table)) return;
   checkTable(`what was given to ${what} as options`, what, given, table);
+}
+
+/** The fast path of `checkTable`: it builds no texts. */
+function isPlainlyValid(given: unknown, table: Table): boolean {
+  if (typeof given !== "object" || given?.constructor !== Object) return false;
+  for (const name in given) {
+    const kind = table[name];
+    // "as": it has this member.
+    const value = (given as Record<string, unknown>)[name];
+    if (typeof kind !== "string" || (value !== undefined && !fits[kind](value))) return false;
+  }
+  return true;
 }
 
 function checkTable(subject: string, what: string, given: unknown, table: Table): void {

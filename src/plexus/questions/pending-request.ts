@@ -42,6 +42,8 @@ export class PendingRequest {
   readonly startedMs: number;
   readonly endsMs: number;
   impulse: Impulse;
+  /** Its key among the open requests of the plexus. */
+  number = -1;
   isOver = false;
   /** True once subscribers have been sent their copy. */
   isPublished = false;

@@ -1,8 +1,10 @@
 /** Requester: the open requests of a plexus, with their timeouts and their sessions. */
+
 import type { Impulse } from "../../impulse.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { type ResponderFrame, tickMs } from "../../protocol/questions/call-frame.ts";
+import { IdTable } from "../../protocol/questions/id-table.ts";
 import type { Note } from "../../protocol/questions/notes/note.ts";
 import type { RequesterSession } from "../../protocol/questions/requester-session.ts";
 import type { AskOptions, Question } from "../../question.ts";
@@ -29,7 +31,8 @@ export class Requester {
   /** By request and reply topic. */
   readonly #types = new Map<string, TypeRequester>();
   readonly #typeOf = new WeakMap<Question, TypeRequester>();
-  readonly #requests = new Set<PendingRequest>();
+  readonly #requests = new IdTable<PendingRequest>();
+  #requestCount = 0;
   readonly #sessions = new Map<number, LinkedSession>();
   #sessionCount = 0;
   /** Rings at the next timeout or tick. It keeps the process alive while requests are open. */
@@ -53,7 +56,7 @@ export class Requester {
       },
       change: () => this.#nextChange(),
       ended: (request) => {
-        this.#requests.delete(request);
+        this.#requests.delete(request.number);
         if (this.#requests.size === 0) this.#alarm.unref();
       },
     };
@@ -70,7 +73,9 @@ export class Requester {
     const impulse = this.#parts.host.prepare(type.crossing, question.asked, value, requestMarks);
     const request = new PendingRequest(type, question, impulse, options, collector);
     const { startedMs, endsMs } = request;
-    if (this.#requests.add(request).size === 1) this.#alarm.ref();
+    request.number = this.#requestCount++;
+    this.#requests.add(request.number, request);
+    if (this.#requests.size === 1) this.#alarm.ref();
     if (endsMs < this.#timeoutAtMs || this.#tickAtMs === Number.POSITIVE_INFINITY) {
       this.#timeoutAtMs = Math.min(this.#timeoutAtMs, endsMs);
       this.#tickAtMs = Math.min(this.#tickAtMs, startedMs + tickMs);
@@ -120,7 +125,7 @@ export class Requester {
   }
 
   close(cause: Error): void {
-    for (const request of [...this.#requests]) request.abort(cause, "cancelled");
+    for (const request of this.#requests.values()) request.abort(cause, "cancelled");
     for (const { session } of this.#sessions.values()) session.close("gone");
     this.#sessions.clear();
     this.#alarm.set(undefined);
@@ -153,12 +158,12 @@ export class Requester {
 
   #timeOut(nowMs: number): void {
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const request of this.#requests) {
+    for (const request of this.#requests.values()) {
       if (request.endsMs <= nowMs) request.timeOut();
       else nextMs = Math.min(nextMs, request.endsMs);
     }
     // With many open requests, several timeouts share one pass over them.
-    this.#timeoutAtMs = Math.max(nextMs, nowMs + this.#requests.size / 1_000);
+    this.#timeoutAtMs = Math.max(nextMs, nowMs + this.#requests.size / 200);
   }
 
   #tick(nowMs: number): void {
@@ -167,6 +172,7 @@ export class Requester {
       if (session.state === "closed") this.#sessions.delete(number);
     }
     this.#parts.notes.tick(nowMs);
+    this.#requests.trim();
     const isIdle = this.#sessions.size === 0 && this.#requests.size === 0;
     this.#tickAtMs = isIdle ? Number.POSITIVE_INFINITY : nowMs + tickMs;
   }

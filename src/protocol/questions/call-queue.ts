@@ -2,8 +2,10 @@
  * CallQueue: decides when the requests of one type start. It applies the limits of `answer` to
  * calls from all sources, and never starts a call that was cancelled or has expired.
  */
+
 import type { PlexusId } from "../kept/message.ts";
 import type { Failure, Refusal } from "./call-frame.ts";
+import { IdTable } from "./id-table.ts";
 
 export interface CallLimits {
   /** How many handlers may run at once. */
@@ -36,6 +38,7 @@ export abstract class Call<M> {
   context: { runInAsyncScope(act: () => void): void } | undefined = undefined;
   // The rest belongs to the queue, which is a linked list.
   state: "new" | "waiting" | "running" | "ended" = "new";
+  startNumber = -1;
   previous: Call<M> | undefined = undefined;
   next: Call<M> | undefined = undefined;
 
@@ -83,7 +86,10 @@ export class CallQueue<M> {
   #first: Call<M> | undefined;
   #last: Call<M> | undefined;
   #waitingCount = 0;
-  readonly #running = new Set<Call<M>>();
+  readonly #running = new IdTable<Call<M>>();
+  #startCount = 0;
+  /** Running calls whose outcome no requester waits for. */
+  #abortedCount = 0;
   #isDraining = false;
 
   constructor(limits: CallLimits, owner: CallQueueOwner) {
@@ -138,7 +144,8 @@ export class CallQueue<M> {
       } else {
         this.#unlink(candidate);
         candidate.state = "running";
-        this.#running.add(candidate);
+        candidate.startNumber = this.#startCount++;
+        this.#running.add(candidate.startNumber, candidate);
         return candidate;
       }
     }
@@ -150,9 +157,11 @@ export class CallQueue<M> {
 
   /** The handler of a call has ended. An aborted call keeps its slot until then. */
   finish(call: Call<M>, outcome: "ok" | "error"): void {
-    if (!this.#running.delete(call)) return;
+    if (call.state !== "running") return;
+    this.#running.delete(call.startNumber);
     call.state = "ended";
     if (call.abortReason === undefined) this.#owner.ended(outcome);
+    else this.#abortedCount -= 1;
     if (this.#first !== undefined || this.#isDraining) this.#owner.changed();
   }
 
@@ -172,8 +181,10 @@ export class CallQueue<M> {
   }
 
   tick(nowMs: number): void {
+    this.#running.trim();
     for (const call of this.#waiting()) if (nowMs >= call.startByMs) this.#refuse(call, "expired");
-    for (const call of this.#running) if (nowMs >= call.abortAtMs) this.#abort(call, "expired");
+    for (const call of this.#running.values())
+      if (nowMs >= call.abortAtMs) this.#abort(call, "expired");
     if (this.#isDraining) this.#owner.changed();
   }
 
@@ -192,7 +203,7 @@ export class CallQueue<M> {
   close(): void {
     this.#isDraining = true;
     this.clear();
-    for (const call of this.#running) {
+    for (const call of this.#running.values()) {
       if (call.abortReason === undefined) call.refuse("aborted");
       this.#abort(call, "closing");
     }
@@ -200,14 +211,13 @@ export class CallQueue<M> {
 
   /** True if a requester waits for the outcome of a call. */
   get hasWork(): boolean {
-    if (this.#first !== undefined) return true;
-    for (const { abortReason } of this.#running) if (abortReason === undefined) return true;
-    return false;
+    return this.#first !== undefined || this.#running.size > this.#abortedCount;
   }
 
   #abort(call: Call<M>, reason: AbortReason): void {
-    if (call.abortReason !== undefined) return;
+    if (call.abortReason !== undefined || call.state !== "running") return;
     call.abortReason = reason;
+    this.#abortedCount += 1;
     this.#owner.ended(reason === "expired" ? reason : "cancelled");
     call.onChange?.();
     if (this.#isDraining) this.#owner.changed();

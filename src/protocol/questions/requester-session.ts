@@ -2,6 +2,7 @@
  * RequesterSession: the requester's side of a session. Each call ends once, and its end says
  * whether the request can be repeated safely.
  */
+
 import {
   type CallAddress,
   type CallChannel,
@@ -19,6 +20,7 @@ import {
   windowCost,
 } from "./call-frame.ts";
 import { wholeMsOf } from "./call-mark.ts";
+import { IdTable } from "./id-table.ts";
 
 /**
  * Why a call ends without a reply, besides the refusals of the responder:
@@ -83,8 +85,7 @@ export class RequesterSession<M extends CallMessage> {
   state: SessionState = "opening";
   /** Calls that wait for the session to open. */
   readonly #unsent = new Set<OutgoingCall<M>>();
-  /** In the order of their ids. */
-  readonly #calls = new Map<number, OutgoingCall<M>>();
+  readonly #calls = new IdTable<OutgoingCall<M>>();
   #token = 0;
   #beat = 0;
   #nextId = 0;
@@ -134,7 +135,7 @@ export class RequesterSession<M extends CallMessage> {
     if (nowMs >= call.endsMs) return call.sink.unanswered("expired");
     call.id = this.#nextId++;
     call.sentMs = nowMs;
-    this.#calls.set(call.id, call);
+    this.#calls.add(call.id, call);
     this.#reportedBelow = this.#endedBelow;
     const error = this.channel.send({
       kind: "request",
@@ -151,7 +152,8 @@ export class RequesterSession<M extends CallMessage> {
 
   /** The caller no longer waits. The sink is not called again. */
   cancel(call: OutgoingCall<M>): void {
-    if (this.#unsent.delete(call) || !this.#remove(call)) return;
+    if (call.id < 0) this.#unsent.delete(call);
+    if (!this.#remove(call)) return;
     this.channel.send({ kind: "cancel", address: this.address, id: call.id });
   }
 
@@ -191,6 +193,7 @@ export class RequesterSession<M extends CallMessage> {
   tick(nowMs: number): void {
     if (this.state === "closed") return;
     this.#endUnsent();
+    this.#calls.trim();
     if (this.#calls.size > 0) {
       this.#usedMs = nowMs;
       this.#silentMs += tickMs;
@@ -211,7 +214,7 @@ export class RequesterSession<M extends CallMessage> {
     this.state = "closed";
     this.channel.send({ kind: "bye", address: this.address });
     this.#endUnsent();
-    for (const call of [...this.#calls.values()]) this.#end(call, end);
+    for (const call of this.#calls.values()) this.#end(call, end);
   }
 
   #welcome({ token, beat }: Welcome, nowMs: number): void {
@@ -229,7 +232,7 @@ export class RequesterSession<M extends CallMessage> {
 
   #check(): void {
     this.#isCheckDue = false;
-    const all = [...this.#calls.values()];
+    const all = this.#calls.values();
     const head = { kind: "check", address: this.address, token: this.#token } as const;
     for (let at = 0, fromId = 0; at < all.length; at += checkedCallsMax) {
       const calls = all.slice(at, at + checkedCallsMax).map(progressOf);
@@ -260,7 +263,7 @@ export class RequesterSession<M extends CallMessage> {
   #drain(fromId: number): void {
     this.state = "retired";
     this.#endUnsent();
-    for (const call of [...this.#calls.values()]) {
+    for (const call of this.#calls.values()) {
       if (call.id >= fromId) this.#end(call, "handed-back");
     }
   }
@@ -271,7 +274,7 @@ export class RequesterSession<M extends CallMessage> {
     this.#endUnsent();
     // A responder forgets a session only after a long silence. So it cannot have received a recent
     // request before that, and it rejects the token afterwards.
-    for (const call of [...this.#calls.values()]) {
+    for (const call of this.#calls.values()) {
       this.#end(call, nowMs - call.sentMs < sessionMemoryMs / 2 ? "unseen" : "lost");
     }
   }
@@ -288,7 +291,7 @@ export class RequesterSession<M extends CallMessage> {
 
   /** @returns False if the call had ended already. */
   #remove({ id }: OutgoingCall<M>): boolean {
-    if (!this.#calls.delete(id)) return false;
+    if (id < 0 || !this.#calls.delete(id)) return false;
     while (this.#endedBelow < this.#nextId && !this.#calls.has(this.#endedBelow)) {
       this.#endedBelow += 1;
     }

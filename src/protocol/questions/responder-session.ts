@@ -2,6 +2,7 @@
  * ResponderSession: the responder's side of a session. It accepts each call id at most once,
  * whatever is duplicated, reordered or replayed.
  */
+
 import {
   type CallAddress,
   type CallChannel,
@@ -15,6 +16,7 @@ import {
   tickMs,
 } from "./call-frame.ts";
 import type { CallQueue } from "./call-queue.ts";
+import { IdTable } from "./id-table.ts";
 import { type CallSession, SessionCall } from "./session-call.ts";
 
 /** The room for the outcomes of finished calls, which all sessions of a responder share. */
@@ -50,7 +52,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   silentMs = 0;
   readonly #budget: OutcomeBudget;
   /** Calls that wait or run, and finished ones whose outcome may have to be sent again. */
-  readonly #calls = new Map<number, SessionCall<M>>();
+  readonly #calls = new IdTable<SessionCall<M>>();
   /** All ids below this one are used, except those in `#skipped`. */
   #nextId = 0;
   readonly #skipped = new Set<number>();
@@ -100,6 +102,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
 
   tick(): void {
     this.silentMs += tickMs;
+    this.#calls.trim();
     if (this.silentMs < (this.channel.isReachable ? silenceMsMax : disconnectedMsMax)) return;
     for (const { id, state } of this.#calls.values()) if (state !== "ended") this.#forget(id);
   }
@@ -118,7 +121,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   }
 
   close(): void {
-    for (const id of this.#calls.keys()) this.#forget(id);
+    for (const { id } of this.#calls.values()) this.#forget(id);
   }
 
   completed(call: SessionCall<M>): void {
@@ -137,7 +140,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     if (!this.#use(id)) return;
     const endsMs = nowMs + timeoutMs;
     const call = new SessionCall(this, id, message, endsMs - delayMs, endsMs);
-    this.#calls.set(id, call);
+    this.#calls.add(id, call);
     if (this.#isDraining) call.refuse("handed-back");
     else this.queue.add(call);
   }
@@ -171,7 +174,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
       if (call !== undefined) call.check(progress, beat);
       else this.#refuse(id, this.#use(id) ? "unseen" : "lost");
     }
-    for (const id of this.#calls.keys()) {
+    for (const { id } of this.#calls.values()) {
       if (id >= fromId && id < belowId && !open.has(id)) this.#forget(id);
     }
   }
@@ -184,7 +187,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     if (belowId - this.#endedBelow <= this.#calls.size) {
       for (let id = this.#endedBelow; id < belowId; id++) this.#forget(id);
     } else {
-      for (const id of this.#calls.keys()) if (id < belowId) this.#forget(id);
+      for (const { id } of this.#calls.values()) if (id < belowId) this.#forget(id);
     }
     if (this.#skipped.size > 0) {
       for (const id of this.#skipped) if (id < belowId) this.#skipped.delete(id);
