@@ -1,4 +1,4 @@
-/** A question that is answered in parts, until who asks has enough. */
+/** A streamed reply, which the requester cancels when it has enough. */
 import { setTimeout } from "node:timers/promises";
 import { Namespace, Neuron, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
@@ -21,7 +21,7 @@ const stopped = new Promise<void>((resolve) => {
 
 for await (const { value } of plexus.askAll(Pressing, { litres: 1_000 })) {
   console.log(`pressed: ${value?.litres} litres`);
-  // To leave the loop is to give up; `signal` does it from outside.
+  // Leaving the loop cancels the request. So does the option `signal`.
   if (value?.litres === 60) break;
 }
 await stopped;

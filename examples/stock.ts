@@ -1,4 +1,4 @@
-/** What the storehouse is asked, and what it answers. */
+/** The request and the reply of the storehouse. */
 import { Namespace, Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";

@@ -1,4 +1,4 @@
-/** Answers how many bottles a tank fills. Start as many as you like: they take turns. */
+/** Answers how many bottles a tank fills. Start as many as you like: they share the requests. */
 import { AnswerError, openGanglion, Plexus } from "plexo";
 import { Count } from "./stock.ts";
 

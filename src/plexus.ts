@@ -166,7 +166,7 @@ export class Plexus extends PlexusQuestions {
     const there = this.#route(crossing, impulse, from, patience, round);
     const here = crossing.transduce(impulse, patience);
     if (there !== "nobody") return both(here, there);
-    if (!impulse.isClaimed) {
+    if (!impulse.isClaimed && !impulse.isCopy) {
       if (from === undefined) {
         this.#reach.checkCapable(crossing.topic);
         checkSpelling(crossing.topic, this.synapses.wanted());

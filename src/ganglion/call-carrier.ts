@@ -33,8 +33,8 @@ export interface CallCarrier {
   publish?(impulse: Impulse, peers: readonly string[]): void;
   /** Counts the message of a frame that has arrived. */
   received(impulse: Impulse): Wait;
-  /** Lets the requests, or the replies, of a topic arrive. Absent if they always do. */
-  attend?(topic: string, kind: "requests" | "replies"): void;
+  /** Lets a topic's requests (own or to be forwarded) or replies arrive. Absent if they always do. */
+  attend?(topic: string, kind: "requests" | "forwarded" | "replies"): void;
 }
 
 /**

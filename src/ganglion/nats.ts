@@ -126,6 +126,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       traces: this.#traces,
       replies: this.#replies,
       hasStream: this.#hasStream,
+      hasGroup: options.group !== undefined,
       heard: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
     });
     this.#talk.calls = this.#calls;

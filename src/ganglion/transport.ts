@@ -194,6 +194,7 @@ export abstract class TransportGanglion<
 
   #deliver(synapse: S, impulse: Impulse): Wait {
     if (!synapse.hasReceptors) {
+      if (impulse.isCopy) return undefined;
       synapse.dropped("unclaimed");
       impulse.receipt?.failed(new ClosedError(`nobody reacts to ${synapse.topic} any more`));
       return undefined;

@@ -74,12 +74,15 @@ test("every example is run here, and listed in the README of the examples", () =
     ...shop,
     "late-loggers",
     "metrics",
+    "orders",
+    "worker",
+    "worker-pool",
     "plexo-multicast",
   ];
   expect(names.sort()).toEqual([...Object.keys(outputs), ...others].sort());
   const readme = readFileSync("examples/README.md", "utf8");
   const shown = files.filter(
-    (file) => !["door.ts", "foo-bar.ts", "spans.ts", "stock.ts"].includes(file),
+    (file) => !["door.ts", "foo-bar.ts", "orders.ts", "spans.ts", "stock.ts"].includes(file),
   );
   expect(shown.filter((file) => !readme.includes(`(${file})`))).toEqual([]);
 });
@@ -99,6 +102,14 @@ test.each(Object.entries(outputs))(
     expect(example.complaints).toBe("");
   },
 );
+
+test("worker-pool: no order fails or runs twice while the workers are restarted", async () => {
+  const example = start("worker-pool", multicastUrl());
+  const lines = await example.ended;
+  expect(lines.filter((line) => line.startsWith("restarted"))).toHaveLength(3);
+  expect(lines.at(-1)).toMatch(/^([1-9]\d*) orders, \1 filled, 0 failed, 0 filled twice$/);
+  expect(example.complaints).toBe("");
+});
 
 test("late-loggers: each gets what is published after it has joined", async () => {
   const example = start("late-loggers", String(await freePort()));

@@ -42,6 +42,7 @@ export interface NatsCallsParts {
   readonly traces: Traces;
   readonly replies: NatsReplies;
   readonly hasStream: boolean;
+  readonly hasGroup: boolean;
   heard(frame: Uint8Array, peer: string, topic: string): void;
 }
 
@@ -101,12 +102,15 @@ export class NatsCalls implements CallCarrier {
     return this.#parts.host.received(impulse);
   }
 
-  attend(topic: string, kind: "requests" | "replies"): void {
-    if (kind === "replies") this.#parts.talk.pin(topic);
-    else if (this.#parts.hasStream && !this.#attended.has(topic)) this.#subscribe(topic);
+  attend(topic: string, kind: "requests" | "forwarded" | "replies"): void {
+    const { talk, hasStream, hasGroup } = this.#parts;
+    // A responder subscribes outside its group already.
+    const isShared = hasStream || (hasGroup && kind === "forwarded");
+    if (kind === "replies") talk.pin(topic);
+    else if (isShared && !this.#attended.has(topic)) this.#subscribe(topic);
   }
 
-  /** Requests bypass the stream's consumer, which delays, shares and replays its messages. */
+  /** Requests bypass a group and a stream's consumer, which share, delay or replay messages. */
   #subscribe(topic: string): void {
     this.#attended.add(topic);
     this.#parts.link.subscribe({

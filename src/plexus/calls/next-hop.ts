@@ -68,11 +68,7 @@ export class NextHop implements Hop {
     const impulse = kind === "request" || kind === "reply" ? frame.message : undefined;
     const outgoing: OutgoingFrame = {
       peer: this.peers[0],
-      // A `welcome` takes the path of the replies, and so proves that they can arrive.
-      topic:
-        impulse !== undefined || kind === "reply" || kind === "welcome"
-          ? address.topic
-          : answersTopic,
+      topic: permissionTopicOf(frame),
       head: this.#writer.write(frame, hops ?? 0, impulse && headOf(impulse)),
       impulse,
     };
@@ -168,4 +164,13 @@ function fullError(topic: string): TransportError {
     `a message of ${topic} was not sent: ${queueBytesMax} bytes of requests or replies wait for the same peer`,
     { details: { topic, queueBytesMax } },
   );
+}
+
+/**
+ * The topic whose permissions apply to a frame. A `welcome` takes the path of the replies, and so
+ * proves that they can arrive.
+ */
+export function permissionTopicOf({ kind, address }: CallFrame<Impulse>): string {
+  const isOfType = kind === "request" || kind === "reply" || kind === "fail" || kind === "welcome";
+  return isOfType ? address.topic : answersTopic;
 }

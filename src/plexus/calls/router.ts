@@ -28,7 +28,7 @@ import type { Crossing } from "../crossing.ts";
 import type { PlexusLine } from "../kept/plexus-line.ts";
 import { publishCopies } from "./copies.ts";
 import type { CallHost } from "./host.ts";
-import { type Hop, NextHop } from "./next-hop.ts";
+import { type Hop, NextHop, permissionTopicOf } from "./next-hop.ts";
 
 /** The requester and the responder of this plexus. */
 export interface CallEndpoint {
@@ -121,7 +121,7 @@ export class CallRouter {
     const next = isOwn ? undefined : this.#forward(frame, back, hopCount);
     if (!isOwn && next === undefined) return undefined;
     if (frame.kind === "hello" && this.#host.findCrossing(frame.address.topic) !== undefined) {
-      back.carrier.attend?.(frame.address.topic, "requests");
+      back.carrier.attend?.(frame.address.topic, isOwn ? "requests" : "forwarded");
     }
     let wait: Wait;
     if ((frame.kind === "request" || frame.kind === "reply") && frame.message !== undefined) {
@@ -174,10 +174,9 @@ export class CallRouter {
   #isAllowed(frame: CallFrame<Impulse>, line: PlexusLine, permitted: string | undefined): boolean {
     const { kind, address } = frame;
     const { topic } = address;
-    if (permitted !== undefined) {
-      const needsTopic = kind === "request" || kind === "reply" || kind === "welcome";
-      if (permitted !== (needsTopic ? topic : answersTopic)) return false;
-    }
+    if (permitted !== undefined && permitted !== permissionTopicOf(frame)) return false;
+    // A bridge that rejects a request does not know the reply topic.
+    if (kind === "fail" && topic === answersTopic) return true;
     const info = this.#infoOf(address);
     if (info.allowedOn === line) return true;
     const isAllowed = isTopic(topic) && line.takes(topic) && this.#host.plexus.capable(topic);
@@ -213,7 +212,7 @@ export class CallRouter {
     toRequester.send(
       {
         kind: "fail",
-        address: frame.kind === "reply" ? address : reverse(address, address.topic),
+        address: frame.kind === "reply" ? address : reverse(address, answersTopic),
         id,
         part: frame.kind === "reply" ? frame.part : 0,
         failure: { name: error.name, message, data: new Uint8Array(0) },

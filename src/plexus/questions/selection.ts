@@ -55,7 +55,7 @@ export class Selection {
     return this.#links;
   }
 
-  /** The next responder, round-robin. One whose session is still opening is the last resort. */
+  /** The next responder, round-robin. One that has not responded lately, or not yet, is the last resort. */
   next(nowMs: number): ResponderLink | undefined {
     const { links } = this;
     const { directory, id } = this.#parts;
@@ -169,6 +169,7 @@ function stateOf(link: ResponderLink, nowMs: number): "open" | "opening" | "refu
   if (link.usesNotes) return "open";
   if (!link.isReachable) link.reroute();
   if (!link.isReachable) return "away";
-  const { state } = link.session(nowMs);
+  const { state, isSuspect } = link.session(nowMs);
+  if (state === "open" && isSuspect) return "opening";
   return state === "open" || state === "opening" ? state : "refused";
 }

@@ -149,10 +149,11 @@ interface Drain extends Addressed {
 }
 
 /** The responder does not know the session, or will not open it. */
-interface Reset extends Addressed {
+export interface Reset extends Addressed {
   readonly kind: "reset";
-  /** That of the frame that it responds to. */
+  /** Both are those of the `hello` or `request` that it rejects. */
   readonly token: number;
+  readonly sentMs: number;
 }
 
 /**

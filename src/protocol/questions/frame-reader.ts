@@ -143,7 +143,7 @@ function readControl(
     case callKinds.drain:
       return { kind: "drain", address, fromId: next() };
     case callKinds.reset:
-      return { kind: "reset", address, token: next() };
+      return { kind: "reset", address, token: next(), sentMs: next() };
     default:
       return undefined;
   }

@@ -128,7 +128,8 @@ function writeControl(writer: ByteWriter, frame: ControlFrame): void {
     case "drain":
       return write(frame.fromId);
     case "reset":
-      return write(frame.token);
+      write(frame.token);
+      return write(frame.sentMs);
     default:
       frame satisfies never;
   }

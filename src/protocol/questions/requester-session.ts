@@ -13,6 +13,7 @@ import {
   type Refusal,
   type Reply,
   type RequesterFrame,
+  type Reset,
   type ResponderFrame,
   sessionMemoryMs,
   tickMs,
@@ -110,6 +111,11 @@ export class RequesterSession<M extends CallMessage> {
     return this.#calls.size + this.#unsent.size;
   }
 
+  /** True if calls are open, and the responder has been silent since the last tick but one. */
+  get isSuspect(): boolean {
+    return this.#silentMs >= 2 * tickMs;
+  }
+
   /** Sends `hello`: to open the session, or to find out what was lost with a connection. */
   greet(nowMs: number): void {
     if (this.state === "closed" || this.state === "refused") return;
@@ -174,7 +180,7 @@ export class RequesterSession<M extends CallMessage> {
     if (frame.kind === "reply") this.#reply(frame);
     else if (frame.kind === "welcome") this.#welcome(frame, nowMs);
     else if (frame.kind === "drain") this.#drain(frame.fromId);
-    else if (frame.kind === "reset") this.#reset(frame.token, nowMs);
+    else if (frame.kind === "reset") this.#reset(frame, nowMs);
     else {
       const call = this.#calls.get(frame.id);
       if (call === undefined) return;
@@ -268,14 +274,16 @@ export class RequesterSession<M extends CallMessage> {
     }
   }
 
-  #reset(token: number, nowMs: number): void {
+  #reset({ token, sentMs }: Reset, nowMs: number): void {
     if (token !== this.#token) return;
     this.state = this.state === "opening" ? "refused" : "retired";
     this.#endUnsent();
     // A responder forgets a session only after a long silence. So it cannot have received a recent
-    // request before that, and it rejects the token afterwards.
+    // request before that, and it rejects the token afterwards. An earlier request may only seem
+    // recent: this clock stops while the machine is suspended.
     for (const call of this.#calls.values()) {
-      this.#end(call, nowMs - call.sentMs < sessionMemoryMs / 2 ? "unseen" : "lost");
+      const isUnseen = call.sentMs >= sentMs && nowMs - call.sentMs < sessionMemoryMs / 2;
+      this.#end(call, isUnseen ? "unseen" : "lost");
     }
   }
 

@@ -36,7 +36,7 @@ export interface ResponderSessionParts<M extends CallMessage> {
 const silenceMsMax = 30_000;
 /** The same while the connection is closed. It covers the longest delay before a reconnect. */
 const disconnectedMsMax = 8_000;
-/** How many ids are remembered whose requests have not arrived. Older ones count as used. */
+/** How many ids are remembered whose requests have not arrived. Further ones count as used. */
 const skippedMax = 10_000;
 /** Two clocks may differ in speed by this much. */
 const driftMax = 0.001;

@@ -56,8 +56,13 @@ export class ResponderSessions<M extends CallMessage> {
       connect(session.channel);
       session.receive(frame, nowMs);
       if (frame.kind === "bye") this.#delete(session);
-    } else if (token !== undefined) {
-      connect(undefined).send({ kind: "reset", address: reverse(address, address.topic), token });
+    } else if (frame.kind === "hello" || frame.kind === "request") {
+      const rejected = { token: frame.token, sentMs: frame.sentMs };
+      connect(undefined).send({
+        kind: "reset",
+        address: reverse(address, address.topic),
+        ...rejected,
+      });
     }
   }
 

@@ -1,0 +1,19 @@
+/** A worker that can be restarted at any time. Start as many as you like. */
+import { setTimeout } from "node:timers/promises";
+import { openGanglion, Plexus } from "plexo";
+import { Fill } from "./orders.ts";
+
+const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
+const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+
+// `close` finishes the running orders, and hands the waiting ones back to their requesters.
+for (const signal of ["SIGINT", "SIGTERM"] as const) {
+  process.once(signal, () => void plexus.close({ lingerMs: 10_000 }));
+}
+
+await plexus.answer(Fill, async ({ id }) => {
+  console.log(`filling ${id}`);
+  await setTimeout(20);
+  return { worker: process.pid };
+}).ready;
+console.log("ready");
