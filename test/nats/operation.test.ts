@@ -14,14 +14,12 @@ async function urls() {
 
 test("with SIGTERM, no request fails and none runs twice", async () => {
   const result = await rotate(await urls(), "SIGTERM");
-  console.log(result);
   expect(result.failures).toEqual({});
   expect(result).toMatchObject({ twiceCount: 0, misreportedCount: 0 });
 });
 
 test("with SIGKILL, no request runs twice", async () => {
   const result = await rotate(await urls(), "SIGKILL");
-  console.log(result);
   expect(Object.keys(result.failures)).toEqual(["gone"]);
   expect(result).toMatchObject({ twiceCount: 0, misreportedCount: 0 });
 });

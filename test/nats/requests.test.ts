@@ -3,7 +3,7 @@ import { Svcm } from "@nats-io/services";
 import { connect as connectBare } from "@nats-io/transport-node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../src/codec/json.ts";
-import { AnswerError, NoAnswerError } from "../../src/errors.ts";
+import { AnswerError } from "../../src/errors.ts";
 import { Namespace } from "../../src/namespace.ts";
 import { Neuron } from "../../src/neuron.ts";
 import { Plexus } from "../../src/plexus.ts";

@@ -14,7 +14,10 @@ const heldBytesMax = 40e6;
 const common = `
   import { setTimeout } from "node:timers/promises";
   import { bytesCodec, Namespace, Neuron, openGanglion, Plexus, Question } from "plexo";
-  const plexus = new Plexus({ ganglia: [await openGanglion(process.argv[1])] });
+  const url = process.argv[1];
+  // By default, multicast keeps 64 MiB for repairs.
+  const options = url.startsWith("multicast") ? { windowBytesMax: 8e6 } : {};
+  const plexus = new Plexus({ ganglia: [await openGanglion(url, options)] });
   const neuron = (name) => new Neuron(name, new Namespace("dev.pool"), bytesCodec);
   const Export = new Question(neuron("Export"), neuron("Rows"));
   let heldBytes = 0;
@@ -59,7 +62,6 @@ export async function expectFlatMemory(responderUrl: string, readerUrl: string):
   await fromResponder();
   const read = await start(reader, readerUrl)();
   const sent = await fromResponder();
-  console.log({ read, sent });
   expect(read.part).toBe(partCount);
   expect(read.heldBytes).toBeLessThan(heldBytesMax);
   expect(sent.heldBytes).toBeLessThan(heldBytesMax);

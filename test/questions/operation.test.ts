@@ -22,14 +22,12 @@ const transports: Record<string, () => Promise<PoolUrls>> = {
 describe.each(Object.entries(transports))("over %s", { timeout: 180_000 }, (_, urls) => {
   test("with SIGTERM, no request fails and none runs twice", async () => {
     const result = await rotate(await urls(), "SIGTERM");
-    console.log(result);
     expect(result.failures).toEqual({});
     expect(result).toMatchObject({ twiceCount: 0, misreportedCount: 0 });
   });
 
   test("with SIGKILL, no request runs twice", async () => {
     const result = await rotate(await urls(), "SIGKILL");
-    console.log(result);
     expect(Object.keys(result.failures)).toEqual(["gone"]);
     expect(result).toMatchObject({ twiceCount: 0, misreportedCount: 0 });
   });
