@@ -2,10 +2,10 @@
 import type { PeerError } from "../../errors.ts";
 import type { CloseReason } from "../../io/connection.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import type { Leftovers } from "./leftovers.ts";
+import type { LeftLink, Leftovers } from "./leftovers.ts";
 
 /** @typeParam Link The class of the links. */
-export interface LinkOwner<Link> {
+export interface LinkOwner<Link extends LeftLink> {
   /** Frames of earlier links, to be taken first; undefined if links are never held. */
   readonly leftovers?: Leftovers<Link>;
   /**
