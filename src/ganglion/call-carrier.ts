@@ -18,6 +18,8 @@ export interface OutgoingFrame {
 export interface CallCarrier {
   /** False while a frame for the peer would be dropped, because there is no connection. */
   reaches(peer: string): boolean;
+  /** True if the peer is connected, but too old for call frames. Absent if the transport cannot tell. */
+  predatesCalls?(peer: string): boolean;
   /** @throws {UsageError} if the frame is too long. */
   check(frame: OutgoingFrame): void;
   /**

@@ -35,6 +35,8 @@ export const idleBodyBytesMax: number = 16 * 1024;
 
 /** Subclasses know the frames of their messages. */
 export abstract class WireLink implements ConnectionSink, Watched {
+  /** True if the peer's version has call frames. Set by the handshake. */
+  hasCalls = false;
   readonly #connection: Connection;
   readonly #owner: WireLinkOwner;
   readonly #count = new DeliveryCount();
@@ -52,7 +54,6 @@ export abstract class WireLink implements ConnectionSink, Watched {
   /** The peer certainly accepts payloads of this length, whatever their topic. */
   #sureBytesMax = -1;
   #isEnding = false;
-  #hasCalls = false;
   #readsAhead = false;
   /** True while the peer has asked this end to hold back its messages. */
   #isPeerFull = false;
@@ -241,13 +242,13 @@ export abstract class WireLink implements ConnectionSink, Watched {
 
   /** Says something to a peer that `talks`. @returns A promise while there is no room for more. */
   say(message: Uint8Array): Wait {
-    if (this.#hasCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
+    if (this.hasCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
     return writeTalk(this.output, message);
   }
 
   /** True if the peer takes call frames. */
   get carriesCalls(): boolean {
-    return this.#hasCalls && this.talks && !this.output.closed;
+    return this.hasCalls && this.talks && !this.output.closed;
   }
 
   /** Sends a call frame to a peer that `carriesCalls`. @returns As `say`. */
@@ -428,7 +429,7 @@ export abstract class WireLink implements ConnectionSink, Watched {
   ready(peer: Peer, output: SendBuffer): void {
     this.#meet(peer);
     this.#isCompact = peer.plexo?.compactVersion !== undefined;
-    this.#hasCalls = (peer.plexo?.compactVersion ?? 0) >= callsVersion;
+    this.hasCalls = (peer.plexo?.compactVersion ?? 0) >= callsVersion;
     this.#sureBytesMax = this.messageBytesMax - headBytesMax;
     this.#output = output;
     if (this.#ownIntroduction !== undefined) this.introduce(this.#ownIntroduction);
@@ -482,7 +483,7 @@ export abstract class WireLink implements ConnectionSink, Watched {
   }
 
   held(isHeld: boolean): void {
-    this.#isPeerFull = isHeld && this.#hasCalls;
+    this.#isPeerFull = isHeld && this.hasCalls;
     if (!isHeld) this.#owner.writable();
   }
 

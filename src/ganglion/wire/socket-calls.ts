@@ -45,6 +45,11 @@ export class SocketCalls implements CallCarrier {
     return this.#linkTo(peer) !== undefined;
   }
 
+  predatesCalls(peer: string): boolean {
+    const link = this.#owner.linkTo(peer)?.link;
+    return link?.talks === true && !link.hasCalls;
+  }
+
   check(frame: OutgoingFrame): void {
     const { impulse } = frame;
     const link = this.#linkTo(frame.peer)?.link;

@@ -40,6 +40,8 @@ export class ResponderLink implements RequesterChannel<Impulse> {
   /** The session for new calls. */
   #session: RequesterSession<Impulse> | undefined;
   #probeCount = 0;
+  /** True if the first hop is a bridge that is too old for call frames. */
+  #isHopOld = false;
 
   constructor(listing: Listing, parts: LinkParts) {
     this.listing = listing;
@@ -48,7 +50,7 @@ export class ResponderLink implements RequesterChannel<Impulse> {
 
   /** True if call frames do not reach the responder, or it is too old for them. */
   get usesNotes(): boolean {
-    if (!this.listing.hasSessions) return true;
+    if (!this.listing.hasSessions || this.#isHopOld) return true;
     return this.#probeCount >= probesMax && this.#session?.state === "opening";
   }
 
@@ -86,6 +88,7 @@ export class ResponderLink implements RequesterChannel<Impulse> {
       hop.carrier.attend?.(this.listing.answer, "replies");
     }
     this.hop = hop;
+    this.#isHopOld = hop instanceof NextHop && hop.carrier.predatesCalls?.(hop.peers[0]) === true;
   }
 
   /** For calls with notes, which have no heartbeat: true once the responder counts as gone. */
