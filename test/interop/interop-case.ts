@@ -1,7 +1,7 @@
 /** InteropCase: one plot, played by two peers in one setting. */
-import { otherAct, type Setting } from "./encounter.ts";
+import { otherAct, type Setting, takesPart } from "./encounter.ts";
 import type { FormName } from "./foos.ts";
-import type { Act, Peer, Transport } from "./peer.ts";
+import { type Act, isReleased, type Peer, type Transport } from "./peer.ts";
 import { malformed, strangers, unreadable } from "./plots/disturbance.ts";
 import { early, exchange, segments } from "./plots/exchange.ts";
 import { late } from "./plots/late.ts";
@@ -40,7 +40,11 @@ const acts: readonly Act[] = ["sender", "responder"];
 
 /** Every plot with every two peers in every suitable setting. */
 export function casesOf(peers: readonly Peer[]): readonly InteropCase[] {
-  return settingsOf(peers).flatMap((setting) =>
+  // One codec is enough for the second release. The first release is also tested with text.
+  const settings = settingsOf(peers).filter(
+    (setting) => setting.form === "json" || !takesPart("released-0.2", setting),
+  );
+  return settings.flatMap((setting) =>
     plots.filter((plot) => plot.suits(setting)).map((plot) => ({ setting, plot })),
   );
 }
@@ -63,14 +67,14 @@ function settingsOf(peers: readonly Peer[]): readonly Setting[] {
 
 /**
  * Every two peers in both orders, and plexo with itself. Foreign peers are not tested with themselves,
- * nor is the released version with them.
+ * and the releases are tested only with the current code.
  */
 function couples(peers: readonly Peer[]): readonly (readonly [binding: Peer, connecting: Peer])[] {
   return peers.flatMap((one, index) =>
     peers
       .slice(index)
       .filter((two) => one !== two || one.name === "ours")
-      .filter((two) => [one, two].every(({ name }) => name !== "released") || isOurs(one, two))
+      .filter((two) => ![one, two].some(isReleased) || isOurs(one, two))
       .flatMap((two): [Peer, Peer][] =>
         one === two
           ? [[one, two]]

@@ -10,6 +10,7 @@
 import { availableParallelism } from "node:os";
 import process from "node:process";
 import { MissingPeer, peersArePromised } from "../support/set-up/missing-peer.ts";
+import { setUpNatsServer } from "../support/set-up/nats-server.ts";
 import { setUpOriginal, setUpOriginalWithEpgm } from "../support/set-up/original.ts";
 import { setUpPyzmq } from "../support/set-up/pyzmq.ts";
 import { conversationCasesOf } from "./conversation/cases.ts";
@@ -17,6 +18,7 @@ import { epgmCasesOf } from "./epgm/cases.ts";
 import { setUpEpgmTools } from "./epgm/tools.ts";
 import { casesOf, nameOf } from "./interop-case.ts";
 import { keptCasesOf } from "./kept/cases.ts";
+import { keptVersionCasesOf } from "./kept/versions.ts";
 import { multicastCasesOf } from "./multicast/cases.ts";
 import { ours } from "./ours.ts";
 import type { Peer } from "./peer.ts";
@@ -24,6 +26,7 @@ import { placeCases } from "./places/cases.ts";
 import { type Played, playAll } from "./play-all.ts";
 import { podpingCasesOf } from "./podping/cases.ts";
 import { type Result, writeReport } from "./report.ts";
+import { requestCasesOf } from "./requests/cases.ts";
 import { type InteropScene, nameOf as nameOfScene } from "./scenes/scene.ts";
 import { scenesOf } from "./scenes/scenes.ts";
 import { Stage } from "./scenes/stage.ts";
@@ -34,7 +37,8 @@ import { legendOf, tablesOf } from "./table.ts";
 
 /** Run one after the other, because they may all install system packages. */
 const setUps = {
-  released: setUpReleased,
+  released: () => setUpReleased("released"),
+  "released-0.2": () => setUpReleased("released-0.2"),
   original: async () => peerInPython("original", await setUpOriginal()),
   pyzmq: async () => peerInPython("pyzmq", await setUpPyzmq(), "envelopes packed by hand"),
   rust: setUpRust,
@@ -51,12 +55,13 @@ for (const [name, setUp] of Object.entries(setUps)) {
   const peer = await unlessMissing(name, setUp);
   if (peer !== undefined) peers.push(peer);
 }
+const natsServer = await unlessMissing("nats", setUpNatsServer);
 const epgmTools = await unlessMissing("epgm", setUpEpgmTools);
 const originalWithEpgm =
   epgmTools && (await unlessMissing("multicast", () => setUpOriginalWithEpgm(epgmTools.python)));
-for (const { name, description } of peers) console.log(`${name.padEnd(8)}  ${description}`);
-if (epgmTools !== undefined) console.log(`epgm      ${epgmTools.description}`);
-if (originalWithEpgm !== undefined) console.log(`multicast ${originalWithEpgm.description}`);
+for (const { name, description } of peers) console.log(`${name.padEnd(12)}  ${description}`);
+if (epgmTools !== undefined) console.log(`epgm          ${epgmTools.description}`);
+if (originalWithEpgm !== undefined) console.log(`multicast     ${originalWithEpgm.description}`);
 for (const { name, detail } of missing) console.log(`\nleft out: ${name}: ${detail}`);
 
 const options = ["--ours", "--set-up"];
@@ -73,6 +78,8 @@ const exampleCases = [
   ...conversationCasesOf(peers),
   ...podpingCasesOf(peers),
   ...keptCasesOf(peers),
+  ...keptVersionCasesOf(natsServer),
+  ...requestCasesOf(natsServer),
 ].filter(({ name }) => isWanted(name));
 const epgmCases = (
   epgmTools === undefined ? [] : [...epgmCasesOf(epgmTools), ...placeCases]

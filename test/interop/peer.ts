@@ -15,7 +15,7 @@ type ProgramName = Act | "plexus" | "proxy" | "foo_responder" | "podping_front" 
 type Command = readonly [file: string, ...args: string[]];
 
 export interface Peer {
-  readonly name: "ours" | "released" | "original" | "pyzmq" | "rust";
+  readonly name: "ours" | "released" | "released-0.2" | "original" | "pyzmq" | "rust";
   /** Its implementation, with versions. */
   readonly description: string;
   /** The command that starts a program. */
@@ -26,6 +26,10 @@ export interface Peer {
  * Whether a peer runs plexo, which decodes payloads and drops invalid ones. The others use bare
  * sockets.
  */
-export function isPlexo({ name }: Peer): boolean {
-  return name === "ours" || name === "released" || name === "original";
+export function isPlexo(peer: Peer): boolean {
+  return peer.name === "ours" || isReleased(peer) || peer.name === "original";
+}
+
+export function isReleased({ name }: Peer): boolean {
+  return name === "released" || name === "released-0.2";
 }

@@ -27,6 +27,7 @@ export async function playAll(
   const failed = [...waiting.entries()].filter(([index]) => ended[index]?.ok === false);
   if (failed.length > secondTriesMax) return ended;
   for (const [index, each] of failed) {
+    if (each.runsOnce === true) continue;
     const again = await playOne(each);
     if (again.ok) console.log(`passed at its second try, alone: ${each.name}`);
     ended[index] = again;

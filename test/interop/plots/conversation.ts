@@ -3,9 +3,9 @@
  * result.
  */
 import { checkSame } from "../check-same.ts";
-import { Encounter, nodeIdUsual, otherAct, type Setting, takesPart } from "../encounter.ts";
+import { Encounter, nodeIdUsual, otherAct, type Setting } from "../encounter.ts";
 import { barFor, probeOf } from "../foos.ts";
-import type { Act } from "../peer.ts";
+import { type Act, isReleased } from "../peer.ts";
 import type { Program } from "../program.ts";
 
 /** The number of messages of each type in a case. */
@@ -107,7 +107,7 @@ export function checkIncidents(
       (each) =>
         !each.startsWith("connection-") &&
         // A plexo peer that is killed has not confirmed the last messages.
-        !(takesPart("released", setting) && each === "dropped unconfirmed") &&
+        !([setting.sender, setting.responder].some(isReleased) && each === "dropped unconfirmed") &&
         !(setting.transport === "pubsub" && each === "dropped unclaimed"),
     );
     checkSame(`incidents of ours, the ${act}`, others, wanted[act] ?? []);

@@ -1,15 +1,22 @@
-/** Released: the first release of this package as a peer, with the same programs as the current one. */
+/** Released: the releases of this package as peers, with the same programs as the current one. */
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { run } from "../../support/set-up/process.ts";
 import type { Peer } from "../peer.ts";
 
-const packed = resolve("test/golden/plexo-6e1bd76.tgz");
-const folder = resolve(".cache/interop/released");
+const releases = {
+  released: { commit: "6e1bd76", description: "the first release of this package" },
+  "released-0.2": { commit: "e1bdc62a", description: "release 0.2.0 of this package" },
+} as const;
+
+type Release = keyof typeof releases;
 
 /** Unpacks it anew each time, because the programs may have changed. */
-export async function setUpReleased(): Promise<Peer> {
+export async function setUpReleased(name: Release): Promise<Peer> {
+  const { commit, description } = releases[name];
+  const packed = resolve(`test/golden/plexo-${commit}.tgz`);
+  const folder = folderOf(name);
   rmSync(folder, { recursive: true, force: true });
   const installed = `${folder}/node_modules/plexo`;
   mkdirSync(installed, { recursive: true });
@@ -23,13 +30,17 @@ export async function setUpReleased(): Promise<Peer> {
     });
   }
   return {
-    name: "released",
-    description: "the first release of this package",
-    command: (program) => [process.execPath, programOfReleased(program)],
+    name,
+    description,
+    command: (program) => [process.execPath, programOfReleased(program, name)],
   };
 }
 
 /** The file of one of its programs. */
-export function programOfReleased(program: string): string {
-  return `${folder}/peers/ours/${program}.js`;
+export function programOfReleased(program: string, name: Release = "released"): string {
+  return `${folderOf(name)}/peers/ours/${program}.js`;
+}
+
+function folderOf(name: Release): string {
+  return resolve(".cache/interop", name);
 }

@@ -1,0 +1,100 @@
+/**
+ * A requester, responder, logger or bridge: `requests.js NAME NETWORK...`, with networks as for
+ * `plexus.js`. Requests are Foos and replies are Bars. The first word of a request selects its handler.
+ * Commands run concurrently, and each ends with a line `done` that has its id and its result.
+ */
+import { once } from "node:events";
+import { setTimeout as passed } from "node:timers/promises";
+import { AnswerError, NoAnswerError, openGanglion, Plexus, Question, stringCodec } from "plexo";
+import { commandsOf, say, sayIncidents } from "./exchange.ts";
+import { stringForm } from "./forms.ts";
+
+export type RequestCommand =
+  | { readonly become: "responder" | "logger" | "bridge" }
+  /** Wait until a type has so many subscribers. */
+  | { readonly ready: "foo" | "bar"; readonly receivers: number }
+  /** Wait until a responder replies. Responders do not report these requests. */
+  | { readonly discover: true }
+  | { readonly ask: string }
+  | { readonly askAll: string }
+  /** Abort the request with this text. */
+  | { readonly cancel: string };
+
+const [name, ...networks] = process.argv.slice(2);
+const form = stringForm();
+const question = new Question(form.foo, form.bar, { failure: stringCodec });
+const aborters = new Map<string, AbortController>();
+// "as": the harness writes the URLs, and openGanglion checks them.
+const ganglia = networks.map((text) => openGanglion((JSON.parse(text) as { url: string }).url));
+await using plexus = new Plexus({ ganglia: await Promise.all(ganglia) });
+sayIncidents(plexus);
+for await (const { id, ...command } of commandsOf<RequestCommand & { readonly id: number }>()) {
+  void run(command).then((result) => say("done", { id, result }));
+}
+
+async function run(command: RequestCommand): Promise<unknown> {
+  if ("become" in command) return await become(command.become);
+  if ("ready" in command)
+    return await plexus.ready(form[command.ready], { receivers: command.receivers });
+  if ("discover" in command) return await discover();
+  if ("cancel" in command) return aborters.get(command.cancel)?.abort("cancelled");
+  if ("askAll" in command) return await askAll(command.askAll).catch((error) => [textOf(error)]);
+  const aborter = new AbortController();
+  aborters.set(command.ask, aborter);
+  // A timeout also aborts the handler. This one is so long that only the cancellation can do that.
+  const timeoutMs = command.ask.startsWith("hang") ? 60_000 : 10_000;
+  const options = { signal: aborter.signal, timeoutMs };
+  return await plexus.ask(question, command.ask, options).catch(textOf);
+}
+
+async function become(role: "responder" | "logger" | "bridge"): Promise<void> {
+  if (role === "responder") return await plexus.answer(question, handle).ready;
+  for (const type of [form.foo, form.bar]) {
+    if (role === "bridge") await plexus.adapt(type);
+    else await plexus.react(type, (text) => say("logged", { text })).ready;
+  }
+}
+
+/** Release 0.2 fails with `nobody` at once if the offer of a responder has not arrived yet. */
+async function discover(): Promise<void> {
+  while ((await plexus.ask(question, "probe").catch(textOf)) === "no reply: nobody")
+    await passed(20);
+}
+
+async function askAll(request: string): Promise<readonly string[]> {
+  const replies: string[] = [];
+  for await (const { value, error } of plexus.askAll(question, request)) {
+    replies.push(value ?? textOf(error));
+  }
+  return replies;
+}
+
+function textOf(error: unknown): string {
+  if (question.failedWith(error)) return `error: ${error.message}; data: ${error.data}`;
+  return error instanceof NoAnswerError ? `no reply: ${error.reason}` : String(error);
+}
+
+function handle(text: string, { signal }: { readonly signal: AbortSignal }) {
+  if (text !== "probe") say("executed", { text });
+  const reply = `${name}: ${text}`;
+  const [kind, number] = text.split(" ");
+  switch (kind) {
+    case "fail":
+      throw new AnswerError("refused", { data: text });
+    case "stream":
+      return stream(reply, Number(number));
+    case "slow":
+      return passed(300, reply);
+    case "hang":
+      return once(signal, "abort").then(() => {
+        say("aborted", { text });
+        throw signal.reason;
+      });
+    default:
+      return reply;
+  }
+}
+
+async function* stream(reply: string, count: number): AsyncGenerator<string> {
+  for (let part = 0; part < count; part++) yield await Promise.resolve(`${reply}, part ${part}`);
+}
