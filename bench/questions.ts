@@ -1,5 +1,5 @@
 /**
- * `npm run bench:questions`: a question and its answer, compared with a round trip by hand and with other
+ * `npm run bench:questions`: a request and its reply, compared with a round trip by hand and with other
  * libraries. Replaces the tables of this benchmark in bench/RESULTS.md; with `-- --quick` it only prints
  * them.
  */
@@ -16,14 +16,14 @@ import { type Entrant, nodeEntrant } from "./wire/entrant.ts";
 import { runEnds } from "./wire/run-ends.ts";
 
 const isQuick = process.argv.includes("--quick");
-const rounds = isQuick ? 1 : 3;
+const rounds = isQuick ? 1 : 5;
 const { file, version } = await setUpNatsServer();
 await using server = await NatsServer.start(file);
 const libraries = ["@nats-io/transport-node", "@grpc/grpc-js", "moleculer"].map(
   (name) => `${name} ${npmVersion(name)}`,
 );
 const made = `Made by \`npm run bench:questions\` on ${machine}, ${rounds === 1 ? "1 round" : `${rounds} rounds`}, ${libraries.join(", ")}, nats-server ${version}.`;
-const how = `${made} Two processes over loopback, nats.js with a server between them; each end makes, writes and reads a value in JSON. "By hand" is plexo with two neurons and a table of promises: no time-out, no error, nobody who says that he answers.`;
+const how = `${made} Two processes over loopback, nats.js with a server between them; each process encodes and decodes a JSON value. "By hand" is plexo with two neurons and a table of promises: it has no timeouts, errors or discovery.`;
 
 const entrants: readonly Entrant[] = [
   inNode("plexo ask"),
@@ -55,16 +55,16 @@ for (const open of [1, 100, 10_000]) {
     run: () => run(entrant, open),
   }));
   sections.push({
-    title: `Questions, ${open.toLocaleString("en")} open at once`,
+    title: `Requests, ${open.toLocaleString("en")} open at once`,
     how,
-    unit: "µs a question, mean of a run",
+    unit: "µs per request, mean of a run",
     higherIsBetter: false,
     figures: await processesSideBySide(rivals, rounds),
     targets: [
-      { ours: "plexo ask", rival: "plexo, by hand", ...(open === 1 && { ratio: 1.3 }) },
-      { ours: "plexo ask", rival: "nats.js request", ...(open === 1 && { ratio: 0.5 }) },
+      { ours: "plexo ask", rival: "plexo, by hand", ...(open === 1 && { ratio: 1.25 }) },
+      { ours: "plexo ask", rival: "nats.js request", ratio: open === 1 ? 0.5 : 0.6 },
       { ours: "plexo ask", rival: "gRPC-js" },
-      { ours: "plexo ask", rival: "Moleculer" },
+      { ours: "plexo ask", rival: "Moleculer", ...(open > 1 && { ratio: 0.7 }) },
     ],
   });
 }
