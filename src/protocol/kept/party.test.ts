@@ -34,3 +34,18 @@ test("who has left is not brought back by what others still say of it", () => {
   expect(party.hear({ ...follow, number: 5, hops: 2 }, long, 2)).toBe("old");
   expect(party.hear({ ...follow, number: 6, hops: 0 }, short, 3)).toBe("news");
 });
+
+test("a repeated message replaces a route whose bridge has gone", () => {
+  const known = { ...line, peers: new Set(), neighbours: new Set(["old bridge", "new bridge"]) };
+  const [before, after] = [...known.neighbours].map((peer) => ({ line: known, peer }));
+  const party = new Party(before, 0);
+  const message = { ...follow, number: 0, hops: 1 };
+  party.hear(message, before, 0);
+  party.followsUntilMs = 30_000;
+  expect(party.hear(message, after, 1)).toBe("old");
+  known.neighbours.delete("old bridge");
+  // A longer route may lead through this plexus itself.
+  expect(party.hear({ ...message, hops: 3 }, after, 2)).toBe("old");
+  expect(party.hear(message, after, 3)).toBe("again");
+  expect(party.wayToFollower).toBe(after);
+});

@@ -18,6 +18,11 @@ function isOpen({ line, peer }: Way): boolean {
   return peer === undefined || line.peers?.has(peer) !== false;
 }
 
+/** Unlike `isOpen`, also true for a pub/sub peer that only subscribes here. */
+function isConnected({ line, peer }: Way): boolean {
+  return peer === undefined || (line.neighbours ?? line.peers)?.has(peer) !== false;
+}
+
 export class Party {
   followsUntilMs: number = Number.NEGATIVE_INFINITY;
   heardMs: number;
@@ -76,7 +81,10 @@ export class Party {
     const before = kind === "follow" ? this.#follow : this.#beat;
     const isNews = before === undefined || number > before.number || this.#isBack(message, nowMs);
     const isShorter = before === undefined || hops < before.hops;
-    const isBetter = isShorter || (before.isOlder && hops === before.hops);
+    // A bridge that has restarted repeats the message by a way of the same length.
+    const isBetter =
+      isShorter ||
+      (hops === before.hops && (before.isOlder || (!isConnected(before.way) && isConnected(way))));
     if (!isNews && (number !== before.number || !isBetter)) return "old";
     // On the shorter way it may be lost or late. That way is given up if the next message takes a
     // detour, too, or if it was established long ago, by a plexus that has not followed since.
