@@ -1,5 +1,6 @@
 /** ResponderLeg: the part of a request that one responder handles, in a session or with notes. */
 import type { Impulse } from "../../impulse.ts";
+import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { costOf, type Failure, tickMs } from "../../protocol/questions/call-frame.ts";
 import {
@@ -40,6 +41,7 @@ export class ResponderLeg implements Leg, CallSink<Impulse> {
   sendIn(session: RequesterSession<Impulse>, nowMs: number): void {
     this.#session = session;
     this.#call = new OutgoingCall(this.#request.impulse, this.#request.endsMs, this);
+    if (session.state !== "open") this.#call.context = captureContext();
     session.start(this.#call, nowMs);
   }
 

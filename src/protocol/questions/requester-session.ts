@@ -55,6 +55,8 @@ export class OutgoingCall<M> {
   /** The cost of the parts that were consumed since the last `credit`, and of those that wait. */
   unreportedCost = 0;
   bufferedCost = 0;
+  /** For the owner: the async context in which to send a request that waits for the session. */
+  context: { runInAsyncScope(act: () => void): void } | undefined = undefined;
   readonly message: M;
   readonly endsMs: number;
   readonly sink: CallSink<M>;
@@ -228,7 +230,9 @@ export class RequesterSession<M extends CallMessage> {
       this.state = "open";
       this.#token = token;
       for (const call of [...this.#unsent]) {
-        if (this.#unsent.delete(call)) this.start(call, nowMs);
+        if (!this.#unsent.delete(call)) continue;
+        if (call.context === undefined) this.start(call, nowMs);
+        else call.context.runInAsyncScope(() => this.start(call, nowMs));
       }
     }
     if (token !== this.#token) return;
