@@ -6,6 +6,7 @@ import { Namespace } from "../../src/namespace.ts";
 import { Neuron } from "../../src/neuron.ts";
 import { Plexus } from "../../src/plexus.ts";
 import { Question } from "../../src/question.ts";
+import type { TraceContext } from "../../src/trace-context.ts";
 
 const brewery = new Namespace("dev.brewery");
 const Stock = new Neuron("Stock", brewery, jsonCodec<{ tank: string }>());
@@ -32,6 +33,24 @@ test("questions and answers are typed without annotations", () => {
         expectTypeOf(error.data.tank).toEqualTypeOf<string>();
       }
     }
+  });
+});
+
+test("Question.error() checks its data, and handlers get a trace and a time", () => {
+  const error = Count.error("no such tank", { data: { tank: "Z" }, status: 404 });
+  expectTypeOf(error).toEqualTypeOf<AnswerError<{ tank: string }>>();
+  // @ts-expect-error: the member is misspelt
+  Count.error("no such tank", { data: { tnak: "Z" } });
+  // @ts-expect-error: a tank is text
+  Count.error("no such tank", { data: { tank: 1 } });
+  void ((plexus: Plexus) => {
+    // @ts-expect-error: a status is a number
+    Count.error("no such tank", { status: "404" });
+    plexus.answer(Count, (_, { trace, sentAt }) => {
+      expectTypeOf(trace).toEqualTypeOf<TraceContext | undefined>();
+      expectTypeOf(sentAt).toEqualTypeOf<Date | undefined>();
+      throw error;
+    });
   });
 });
 
