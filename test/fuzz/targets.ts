@@ -8,6 +8,8 @@ const loaders: Readonly<Record<string, () => Promise<FuzzTarget>>> = {
   compact: async () => (await import("./targets/compact.ts")).compact,
   "impulse-id": async () => (await import("./targets/impulse-id.ts")).impulseId,
   "kept-message": async () => (await import("./targets/kept-message.ts")).keptMessage,
+  "call-frame": async () => (await import("./targets/call-frame.ts")).callFrame,
+  "call-mark": async () => (await import("./targets/call-mark.ts")).callMark,
   capnp: async () => (await import("./targets/capnp.ts")).capnp,
   "control-message": async () => (await import("./targets/control-message.ts")).controlMessage,
   protobuf: async () => (await import("./targets/protobuf.ts")).protobuf,
