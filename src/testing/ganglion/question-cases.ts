@@ -5,6 +5,8 @@ import { AnswerError, NoAnswerError } from "../../errors.ts";
 import { systemClock } from "../../io/clock.ts";
 import { Neuron } from "../../neuron.ts";
 import { Question } from "../../question.ts";
+import { makeGate } from "../../waiting/gate.ts";
+import { turn, until } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import { namespace } from "./fixtures.ts";
 import { plexusOf } from "./kept-cases.ts";
@@ -13,6 +15,10 @@ const Price: Question<string, string> = new Question(
   new Neuron("Price", namespace, stringCodec),
   new Neuron("Bill", namespace, stringCodec),
 );
+
+/** A request that only finds out whether a responder is known. */
+const probe = "probe";
+const patient = { timeoutMs: 25_000 };
 
 export const questionCases: readonly GanglionCase[] = [
   {
@@ -36,6 +42,87 @@ export const questionCases: readonly GanglionCase[] = [
       assert.deepEqual(parts, ["pils: 4", "pils: 5"]);
       await assert.rejects(table.ask(Price, "wine"), /no wine/);
       subscription.unsubscribe();
+    },
+  },
+  {
+    name: "a reply stream arrives in order, waits for its reader, and ends when the reader leaves",
+    needs: ["carriesTalk"],
+    async run(world) {
+      const [bar, table] = [plexusOf(await world.peer()), plexusOf(await world.peer())];
+      // Large parts, so that a few of them use up the credit of a stream.
+      const padding = " ".repeat(32 * 1024);
+      let [madeCount, hasEnded] = [0, false];
+      const pour = async function* (): AsyncGenerator<string> {
+        try {
+          for (;;) yield await Promise.resolve(`${madeCount++}${padding}`);
+        } finally {
+          hasEnded = true;
+        }
+      };
+      await bar.answer(Price, (ale) => (ale === probe ? ale : pour())).ready;
+      await askedSoon(() => table.ask(Price, probe));
+      let readCount = 0;
+      for await (const { value, error } of table.askAll(Price, "stout", patient)) {
+        assert.equal(error ?? value.trimEnd(), `${readCount++}`);
+        if (readCount === 1) await world.settle();
+        assert.ok(madeCount - readCount <= 40, `${madeCount} parts made, ${readCount} read`);
+        if (readCount === 50) break;
+      }
+      await until("the generator has ended", () => hasEnded);
+    },
+  },
+  {
+    name: "a responder that closes first replies to the requests that it has started",
+    needs: ["carriesTalk", "external"],
+    async run(world) {
+      const [bar, table] = [plexusOf(await world.peer()), plexusOf(await world.peer())];
+      const gate = makeGate();
+      let startedCount = 0;
+      await bar.answer(Price, async (ale) => {
+        if (ale === probe) return ale;
+        startedCount += 1;
+        await gate.opened;
+        return ale;
+      }).ready;
+      await askedSoon(() => table.ask(Price, probe));
+      const ales = ["stout", "pils", "porter"];
+      const replies = Promise.all(ales.map((ale) => table.ask(Price, ale, patient)));
+      await until("all handlers have started", () => startedCount === ales.length);
+      const closing = bar.close({ lingerMs: patient.timeoutMs });
+      await turn();
+      gate.open();
+      assert.deepEqual(await replies, ales);
+      await closing;
+    },
+  },
+  {
+    name: "each request starts one handler, also while another responder joins",
+    needs: ["carriesTalk", "external", "manyPeers"],
+    async run(world) {
+      const table = plexusOf(await world.peer());
+      const started: string[] = [];
+      const serve = (ale: string): string => {
+        if (ale !== probe) started.push(ale);
+        return ale;
+      };
+      const join = async (): Promise<void> => {
+        await plexusOf(await world.peer()).answer(Price, serve).ready;
+      };
+      await join();
+      await join();
+      await askedSoon(() => table.ask(Price, probe));
+      const sent: string[] = [];
+      let hasJoined = false;
+      const joining = join().finally(() => (hasJoined = true));
+      for (let left = 20; left > 0; left -= hasJoined ? 1 : 0) {
+        const ale = `ale ${sent.length}`;
+        sent.push(ale);
+        assert.equal(await table.ask(Price, ale, patient), ale);
+        await turn();
+      }
+      await joining;
+      await world.settle();
+      assert.deepEqual(started, sent);
     },
   },
   {
