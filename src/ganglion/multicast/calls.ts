@@ -2,7 +2,6 @@
  * MulticastCalls: carries call frames in the group of the control messages, where other nodes drop
  * them unread. The group of the type gets a copy only if it has further subscribers.
  */
-import { UsageError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import { callRoles, encodeCallMark } from "../../protocol/questions/call-mark.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
@@ -58,10 +57,8 @@ export class MulticastCalls implements CallCarrier {
     const isReply = role === callRoles.reply;
     // A responder subscribes to its requests. A requester does not subscribe to its replies.
     const hasOthers = control.receiverCount(synapse.topic) > (isReply ? 0 : peers.length);
-    if (control.hasLegacyPeers && !isReply) {
-      if (hasOthers) synapse.dropped("unsendable", 1, withoutMarkError(synapse.topic));
-      return;
-    }
+    // See `MulticastTraffic.framesOf`.
+    if (control.hasLegacyPeers && !isReply && !hasOthers) return;
     // Before the type has an address, its subscribers may be unknown.
     if (!hasOthers && !control.hasLegacyPeers && synapse.hasOutgoing) return;
     const targets = peers.map((peer) => ({ peer }));
@@ -71,12 +68,4 @@ export class MulticastCalls implements CallCarrier {
   received(impulse: Impulse): Wait {
     return this.#parts.host.received(impulse);
   }
-}
-
-function withoutMarkError(topic: string): UsageError {
-  return new UsageError(
-    `subscribers get no copy of a request of ${topic} while pyplexo is on this network: ` +
-      "messages then have no id, and every responder would execute the copy",
-    { details: { topic } },
-  );
 }

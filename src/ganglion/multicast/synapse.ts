@@ -30,8 +30,8 @@ export interface SynapseTraffic {
   readonly queueBytesMax: number;
   /** Joins the group at this offset to send to it, or, with `receive`, to hear it. */
   join(synapse: MulticastSynapse, address: number, receive: boolean): Promise<EpgmChannel>;
-  /** The frames of a message. */
-  framesOf(synapse: MulticastSynapse, impulse: Impulse): Uint8Array[];
+  /** The frames of a message; undefined if it was dropped. */
+  framesOf(synapse: MulticastSynapse, impulse: Impulse): Uint8Array[] | undefined;
   /** A group could not be joined. The synapse will try again. */
   joinFailed(cause: TransportError): void;
   /** Called after each change; `hears` is true if every group to listen to is joined. */
@@ -295,6 +295,7 @@ export class MulticastSynapse extends WireSynapse {
   /** Call it only while there is room, so that nothing waits in a channel. */
   #send(impulse: Impulse): void {
     const frames = this.#traffic.framesOf(this, impulse);
+    if (frames === undefined) return;
     for (const channel of this.#outgoing.values()) void channel.offer(frames);
   }
 }

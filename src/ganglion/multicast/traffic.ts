@@ -2,6 +2,7 @@
  * MulticastTraffic: how the messages of all types travel. It joins their groups, puts what is sent into
  * frames, and takes what arrives.
  */
+
 import { checkCount } from "../../checks/ranges.ts";
 import type { EpgmChannel } from "../../epgm/channel.ts";
 import type { EpgmGap, EpgmListener, SourceId } from "../../epgm/listener.ts";
@@ -9,6 +10,7 @@ import { ClosedError, PeerError, type TransportError, UsageError } from "../../e
 import type { Impulse } from "../../impulse.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
 import { impulseIdByteCount } from "../../protocol/impulse-id-frame.ts";
+import { callRoles } from "../../protocol/questions/call-mark.ts";
 import { type CompleteQueueOptions, completeQueueOptions } from "../../queue.ts";
 import type { ControlPlane } from "./control-plane.ts";
 import { compactMessageOf, framesOf } from "./frames.ts";
@@ -101,11 +103,16 @@ export class MulticastTraffic implements SynapseTraffic {
     return channel;
   }
 
-  framesOf({ topicBytes }: MulticastSynapse, impulse: Impulse): Uint8Array[] {
+  framesOf(synapse: MulticastSynapse, impulse: Impulse): Uint8Array[] | undefined {
+    const { topic, topicBytes } = synapse;
     const { isCompact, hasLegacyPeers } = this.#parts.control;
     const message = isCompact ? compactMessageOf(topicBytes, impulse) : undefined;
     // If its trace makes it too long, it is sent without one.
     if (message !== undefined && message.length <= this.messageBytesMax) return [message];
+    if (hasLegacyPeers && impulse.call?.[0] === callRoles.request) {
+      synapse.dropped("unsendable", 1, withoutMarkError(topic));
+      return undefined;
+    }
     return framesOf(topicBytes, impulse, !hasLegacyPeers);
   }
 
@@ -145,4 +152,12 @@ export class MulticastTraffic implements SynapseTraffic {
     const isOfAnotherType = this.#intakes.sendsAnotherType(synapse, gap.source);
     if (!isOfAnotherType) this.#parts.troubles.lost(synapse, gap);
   }
+}
+
+function withoutMarkError(topic: string): UsageError {
+  return new UsageError(
+    `subscribers get no copy of a request of ${topic} while pyplexo is on this network: ` +
+      "messages then have no id, and every responder would execute the copy",
+    { details: { topic } },
+  );
 }

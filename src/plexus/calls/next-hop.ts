@@ -1,5 +1,5 @@
 /** NextHop: the peer to which call frames go next, with the frames that wait for the transport. */
-import { TransportError } from "../../errors.ts";
+import { TransportError, UsageError } from "../../errors.ts";
 import {
   type CallCarrier,
   checkFrameLength,
@@ -39,6 +39,8 @@ export class NextHop implements Hop {
   /** Two queues, so that replies do not wait for requests. */
   readonly #requests: FrameQueue;
   readonly #replies: FrameQueue;
+  /** The last topic that the ganglion's filters have let pass. */
+  #passingTopic: string | undefined;
 
   /** @param unblocked Called when the waiting replies have gone to the transport. */
   constructor(line: PlexusLine, peer: string, writer: FrameWriter, unblocked: () => void) {
@@ -66,6 +68,10 @@ export class NextHop implements Hop {
   send(frame: CallFrame<Impulse>, hops?: number): Error | undefined {
     const { kind, address } = frame;
     const impulse = kind === "request" || kind === "reply" ? frame.message : undefined;
+    if (impulse !== undefined && address.topic !== this.#passingTopic) {
+      if (!this.line.takes(address.topic)) return filteredError(address.topic, this.line);
+      this.#passingTopic = address.topic;
+    }
     const outgoing: OutgoingFrame = {
       peer: this.peers[0],
       topic: permissionTopicOf(frame),
@@ -80,7 +86,8 @@ export class NextHop implements Hop {
     }
     const queue = kind === "request" || kind === "check" ? this.#requests : this.#replies;
     // The replies of this plexus are limited by `concurrency`: no handler starts while they wait.
-    if (queue.isFull && (kind !== "reply" || hops !== undefined)) return fullError(address.topic);
+    const isOwnReply = hops === undefined && (kind === "reply" || kind === "fail");
+    if (queue.isFull && !isOwnReply) return fullError(address.topic);
     queue.send(outgoing);
     return undefined;
   }
@@ -157,6 +164,12 @@ function carrierOver(talk: Talk): CallCarrier {
       talk.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer),
     received: () => undefined,
   };
+}
+
+function filteredError(topic: string, { ganglion }: PlexusLine): UsageError {
+  return new UsageError(`${ganglion?.name} does not carry ${topic}; see relevant and ignored`, {
+    details: { topic },
+  });
 }
 
 function fullError(topic: string): TransportError {

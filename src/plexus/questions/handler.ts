@@ -231,7 +231,10 @@ function failureOf({ question, crossing }: HandlerParts, cause: unknown): Failur
     crossing.reactantFailed(cause);
     return { name, message, data: noData };
   }
-  const failure = { name, message, status: cause.status, data: noData };
+  // A subclass may have a `status` of its own kind.
+  const status =
+    Number.isSafeInteger(cause.status) && Number(cause.status) > 0 ? cause.status : undefined;
+  const failure = { name, message, status, data: noData };
   if (cause.data === undefined || (isSecret && question.failure?.isSecret !== true)) return failure;
   try {
     return { ...failure, data: encodeData(question, cause.data) };

@@ -40,7 +40,7 @@ const frames = [
   { kind: "fail", address, id: 4, part: 0, failure: { ...failure, status: undefined } },
   ...refusals.map((reason) => ({ kind: "refuse", address, id: 4, reason })),
   { kind: "drain", address, fromId: 5 },
-  { kind: "reset", address, token: 2 },
+  { kind: "reset", address, token: 2, sentMs: 300 },
 ];
 
 function headOf(frame, writer = new FrameWriter()): Uint8Array {

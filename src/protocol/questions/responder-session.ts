@@ -19,17 +19,21 @@ import type { CallQueue } from "./call-queue.ts";
 import { IdTable } from "./id-table.ts";
 import { type CallSession, SessionCall } from "./session-call.ts";
 
-/** The room for the outcomes of finished calls, which all sessions of a responder share. */
-export interface OutcomeBudget {
+/** The memory that all sessions of a responder share. */
+export interface SessionBudget {
+  /** For the outcomes of finished calls. */
   freeCost: number;
+  /** For ids whose requests have not arrived. */
+  freeIdCount: number;
 }
 
 export interface ResponderSessionParts<M extends CallMessage> {
   readonly address: CallAddress;
+  readonly requestTopic: string;
   readonly channel: CallChannel<ResponderFrame<M>>;
   readonly token: number;
   readonly queue: CallQueue<M>;
-  readonly budget: OutcomeBudget;
+  readonly budget: SessionBudget;
 }
 
 /** Calls are cancelled when their requester has been silent for this long. */
@@ -46,11 +50,12 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   readonly channel: CallChannel<ResponderFrame<M>>;
   readonly token: number;
   readonly queue: CallQueue<M>;
+  readonly requestTopic: string;
   beat = 0;
   readUntilMs: number = Number.NEGATIVE_INFINITY;
   /** Counted in ticks. */
   silentMs = 0;
-  readonly #budget: OutcomeBudget;
+  readonly #budget: SessionBudget;
   /** Calls that wait or run, and finished ones whose outcome may have to be sent again. */
   readonly #calls = new IdTable<SessionCall<M>>();
   /** All ids below this one are used, except those in `#skipped`. */
@@ -62,12 +67,18 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   #offsetMs = Number.POSITIVE_INFINITY;
   #offsetAtMs = 0;
 
-  constructor({ address, channel, token, queue, budget }: ResponderSessionParts<M>) {
+  constructor(parts: ResponderSessionParts<M>) {
+    const { address, requestTopic, channel, token, queue, budget } = parts;
+    this.requestTopic = requestTopic;
     this.address = address;
     this.channel = channel;
     this.token = token;
     this.queue = queue;
     this.#budget = budget;
+  }
+
+  get skippedCount(): number {
+    return this.#skipped.size;
   }
 
   receive(frame: RequesterFrame<M>, nowMs: number): void {
@@ -159,7 +170,9 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   /** @returns True if this is the first use of the id. */
   #use(id: number): boolean {
     if (id < this.#nextId) return this.#skipped.delete(id);
-    const first = Math.max(this.#nextId, id - (skippedMax - this.#skipped.size));
+    const roomCount = Math.min(skippedMax - this.#skipped.size, this.#budget.freeIdCount);
+    const first = Math.max(this.#nextId, id - roomCount);
+    this.#budget.freeIdCount -= id - first;
     for (let skipped = first; skipped < id; skipped++) this.#skipped.add(skipped);
     this.#nextId = id + 1;
     return true;

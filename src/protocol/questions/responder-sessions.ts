@@ -10,7 +10,7 @@ import {
   sessionMemoryMs,
 } from "./call-frame.ts";
 import type { CallQueue } from "./call-queue.ts";
-import { type OutcomeBudget, ResponderSession } from "./responder-session.ts";
+import { ResponderSession, type SessionBudget } from "./responder-session.ts";
 
 /** A request type that is handled here. */
 export interface Endpoint<M> {
@@ -27,11 +27,13 @@ export type Connect<M> = (
 const sessionsMax = 16_384;
 /** Beyond this, the outcome of a finished call is not kept, and cannot be sent again. */
 const outcomesCostMax = 32 * 1024 * 1024;
+/** How many ids all sessions together remember whose requests have not arrived. */
+const skippedIdsMax = 500_000;
 
 export class ResponderSessions<M extends CallMessage> {
   readonly #endpointOf: (topic: string) => Endpoint<M> | undefined;
   readonly #sessions = new Map<PlexusId, Map<number, ResponderSession<M>>>();
-  readonly #budget: OutcomeBudget = { freeCost: outcomesCostMax };
+  readonly #budget: SessionBudget = { freeCost: outcomesCostMax, freeIdCount: skippedIdsMax };
   #count = 0;
   #lastToken = 0;
 
@@ -52,6 +54,8 @@ export class ResponderSessions<M extends CallMessage> {
     const token = "token" in frame ? frame.token : undefined;
     const isOpening = frame.kind === "hello" && token === 0;
     const session = this.#find(address) ?? (isOpening ? this.#open(address, connect) : undefined);
+    // Permissions and filters were checked for the topic of the frame.
+    if (session !== undefined && session.requestTopic !== address.topic) return;
     if (session !== undefined && (token === undefined || isOpening || token === session.token)) {
       connect(session.channel);
       session.receive(frame, nowMs);
@@ -67,8 +71,10 @@ export class ResponderSessions<M extends CallMessage> {
   }
 
   tick(): void {
+    this.#budget.freeIdCount = skippedIdsMax;
     for (const session of this.all) {
       session.tick();
+      this.#budget.freeIdCount -= session.skippedCount;
       if (session.silentMs <= sessionMemoryMs) continue;
       session.close();
       this.#delete(session);
@@ -88,6 +94,7 @@ export class ResponderSessions<M extends CallMessage> {
     if (this.#count >= sessionsMax) return undefined;
     const session = new ResponderSession({
       address: reverse(address, endpoint.replyTopic),
+      requestTopic: address.topic,
       channel: connect(undefined),
       token: ++this.#lastToken,
       queue: endpoint.queue,

@@ -121,7 +121,8 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   #send(frame: SentFrame<M>["frame"], cost: number, isLast: boolean): Error | undefined {
     const session = this.#session;
     const error = session.channel.send(frame);
-    if (error !== undefined) return error;
+    // The next `check` repairs a refusal that found no room.
+    if (error !== undefined && frame.kind !== "refuse") return error;
     this.#sent.push({ frame, cost, beat: session.beat });
     this.cost += cost;
     if (isLast) session.completed(this);

@@ -43,7 +43,7 @@ test("a frame is copied, so that its chunk can be reused", () => {
   expect([frames.shift(), [...frames.body.bytes]]).toEqual([0, [2, 3]]);
 });
 
-test("the peer holds back from 256 KiB on, and continues below 64 KiB", () => {
+test("the peer holds back from 8 MiB on, and continues below 7.75 MiB", () => {
   const changes: boolean[] = [];
   const frames = new ReadAhead((isHolding) => changes.push(isHolding));
   const push = (count: number) => {
@@ -54,8 +54,8 @@ test("the peer holds back from 256 KiB on, and continues below 64 KiB", () => {
     for (let left = count; left > 0; left--) frames.shift();
     return changes.splice(0);
   };
-  expect([push(7), push(1), push(1)]).toEqual([[], [true], []]);
-  expect([shift(7), shift(1), push(6), push(1)]).toEqual([[], [false], [], [true]]);
+  expect([push(255), push(1), push(1)]).toEqual([[], [true], []]);
+  expect([shift(9), shift(1), push(8), push(1)]).toEqual([[], [false], [], [true]]);
 });
 
 test("it is full at 32 MiB, until a frame is taken", () => {
@@ -71,6 +71,6 @@ test("empty frames count too", () => {
   let isHolding = false;
   const frames = new ReadAhead((given) => (isHolding = given));
   const empty = bodyOf(5);
-  for (let count = 0; count < 60_000; count++) frames.push(empty, 0);
+  for (let count = 0; count < 1_700_000; count++) frames.push(empty, 0);
   expect(isHolding).toBe(true);
 });

@@ -5,8 +5,12 @@
 import { Chunk } from "../chunk.ts";
 import { Span } from "../span.ts";
 
-/** From here on, the peer is asked to hold back its messages; below a quarter, to continue. */
-const holdBytes = 256 * 1024;
+/**
+ * From here on, the peer is asked to hold back its messages. The socket buffers hold as much for a
+ * session that does not read ahead; with less, a publisher would drop messages sooner.
+ */
+const holdBytes = 8 * 1024 * 1024;
+const releaseBytes = holdBytes - 256 * 1024;
 /**
  * From here on, nothing more is read. It exceeds what can be under way when the peer learns that it
  * has to hold back: its send buffer, and the socket buffers of both systems.
@@ -74,7 +78,7 @@ export class ReadAhead {
 
   #count(change: number): void {
     this.#byteCount += change;
-    const isHolding = this.#byteCount >= (this.#isHolding ? holdBytes / 4 : holdBytes);
+    const isHolding = this.#byteCount >= (this.#isHolding ? releaseBytes : holdBytes);
     if (isHolding === this.#isHolding) return;
     this.#isHolding = isHolding;
     this.#holdChanged(isHolding);

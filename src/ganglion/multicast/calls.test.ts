@@ -1,0 +1,36 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { openPair, openPlexus } from "../../../test/support/joined.ts";
+import { freeUdpPort } from "../../../test/support/multicast.ts";
+import { jsonCodec } from "../../codec/json.ts";
+import { Namespace } from "../../namespace.ts";
+import { Neuron } from "../../neuron.ts";
+import { Question } from "../../question.ts";
+import { openGanglion } from "../open.ts";
+import { ControlPlane } from "./control-plane.ts";
+
+const neuron = (name) => new Neuron(name, new Namespace("dev.shop"), jsonCodec());
+const Pay = new Question(neuron("Charge"), neuron("Receipt"));
+
+test("a bridge forwards no copy of a request while messages have no id for pyplexo's sake", async () => {
+  vi.spyOn(ControlPlane.prototype, "hasLegacyPeers", "get").mockReturnValue(true);
+  vi.spyOn(ControlPlane.prototype, "isCompact", "get").mockReturnValue(false);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const url = `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
+  const [near, far] = await openPair();
+  const requester = openPlexus({ ganglia: [near] });
+  const bridge = openPlexus({ ganglia: [far, await openGanglion(url)] });
+  const bystander = openPlexus({ ganglia: [await openGanglion(url)] });
+  const incidents = [];
+  bridge.on("incident", ({ cause }) => incidents.push(cause?.message));
+  const seen = [];
+  await bystander.react(Pay.asked, (value) => void seen.push(value)).ready;
+  await bridge.adapt(Pay.asked);
+  await requester.answer(Pay, (value) => value).ready;
+  await requester.ready(Pay.asked);
+  // The requester is its own responder, so the bridge gets an ordinary copy.
+  expect(await requester.ask(Pay, "request")).toBe("request");
+  await requester.transmit(Pay.asked, "message");
+  await vi.waitFor(() => expect(seen).toContain("message"), { timeout: 20_000 });
+  expect(seen).toEqual(["message"]);
+  expect(incidents).toContainEqual(expect.stringContaining("subscribers get no copy"));
+}, 30_000);

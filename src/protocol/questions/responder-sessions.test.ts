@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { CallQueue } from "./call-queue.ts";
+import { OutgoingCall, RequesterSession } from "./requester-session.ts";
+import { ResponderSessions } from "./responder-sessions.ts";
+
+const address = { from: "a".repeat(16), to: "b".repeat(16), topic: "a.Admin.json", session: 1 };
+const message = { bytes: new Uint8Array(1) };
+const times = { sentMs: 0, endedBelow: 0 };
+
+function openResponder(limits = { concurrency: 1, waitingMax: 10 }) {
+  const queue = new CallQueue(limits, { changed() {}, waiting() {}, ended() {} });
+  const sessions = new ResponderSessions(() => ({ replyTopic: "a.Reply.json", queue }));
+  const sent = [];
+  const channel = { error: undefined, isBlocked: false, isReachable: true };
+  channel.send = (frame) => channel.error ?? void sent.push(frame);
+  const receive = (frame) => sessions.receive({ address, ...frame }, 0, () => channel);
+  receive({ kind: "hello", token: 0, ...times });
+  return { queue, sessions, sent, channel, receive };
+}
+
+const request = { kind: "request", id: 0, token: 1, timeoutMs: 1_000, message, ...times };
+
+test("a session takes no request under another topic, whose permissions may differ", () => {
+  const { queue, receive } = openResponder();
+  receive({ ...request, address: { ...address, topic: "a.Public.json" } });
+  expect(queue.waitingCount).toBe(0);
+  receive(request);
+  expect(queue.waitingCount).toBe(1);
+});
+
+test("all sessions together remember a limited number of missing ids", () => {
+  const { sessions, receive } = openResponder();
+  for (let session = 2; session < 80; session++) {
+    receive({ kind: "hello", token: 0, ...times, address: { ...address, session } });
+    receive({ kind: "cancel", id: 10_000, address: { ...address, session } });
+    if (session % 20 === 0) sessions.tick();
+  }
+  expect(sessions.all.reduce((sum, { skippedCount }) => sum + skippedCount, 0)).toBe(500_000);
+});
+
+test("a refusal that found no room is sent after the next check", () => {
+  const { queue, sent, channel, receive } = openResponder();
+  receive(request);
+  channel.error = new Error("full");
+  queue.clear();
+  channel.error = undefined;
+  receive({ kind: "hello", token: 1, ...times });
+  const calls = [{ id: 0, received: 0, consumed: 0 }];
+  receive({ kind: "check", token: 1, beat: 2, fromId: 0, belowId: 1, calls });
+  expect(sent.at(-1)).toMatchObject({ kind: "refuse", id: 0, reason: "handed-back" });
+});
+
+test("after a suspend, a reset lets only the requests be repeated that it has rejected", () => {
+  const channel = { send() {}, isBlocked: false, isReachable: true, silenceMsMax: Infinity };
+  const session = new RequesterSession(address, channel, 0);
+  session.receive({ kind: "welcome", address, token: 1, beat: 1 }, 0);
+  const ends = [];
+  const sink = { unanswered: (end) => ends.push(end) };
+  session.start(new OutgoingCall(message, 10_000, sink), 10);
+  // The machine sleeps for minutes here, and its clock does not advance.
+  session.start(new OutgoingCall(message, 10_000, sink), 20);
+  session.receive({ kind: "reset", address, token: 1, sentMs: 20 }, 21);
+  expect(ends).toEqual(["lost", "unseen"]);
+});
