@@ -121,13 +121,16 @@ async function printReplies(
     return true;
   }
   let isAnswered = false;
-  for await (const { sender = "", value, error } of plexus.askAll(question, payload, askOptions)) {
+  const replies = plexus.askAll(question, payload, askOptions);
+  const stop = (): Promise<unknown> => replies.return();
+  void output.readerGone.then(stop, stop);
+  for await (const { sender = "", value, error } of replies) {
     isAnswered ||= value !== undefined;
     const members =
       value === undefined
         ? `"error":${onOneLine(JSON.stringify(error.message))}${dataOf(error)}`
         : printPayload(codecName, value, decode);
-    void output.write(`{"sender":"${sender}",${members}}`);
+    await output.write(`{"sender":"${sender}",${members}}`);
   }
   return isAnswered;
 }

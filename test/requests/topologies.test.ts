@@ -77,6 +77,7 @@ describe("through bridges", () => {
     ["pair + custom", 0, ["long"]],
     ["pair + pub/sub + pair", 0, ["long"]],
     ["pair + pub/sub + pair", 1, ["long"]],
+    ["pub/sub + custom + pair", 1, ["long"]],
   ])("over %s, when bridge %i restarts", (chain, index, tags) => {
     test("a running request gets its reply", { tags }, async () => {
       const { requester, responder, bridges, startBridge } = await openChain(chain);

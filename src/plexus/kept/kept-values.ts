@@ -112,6 +112,11 @@ export class KeptValues implements KeeperWatcher, Leaving {
     this.#about(topic).act((talk, nowMs) => talk.tellNews(topic, after, nowMs));
   }
 
+  /** Renews the subscription to a topic now. */
+  renew(topic: string): void {
+    this.#about(topic).act((talk) => talk.renew(topic));
+  }
+
   /** Whether a plexus asks questions, and so marks the messages that are questions by notes. */
   isAsker(id: PlexusId): boolean {
     return this.#values.talk.isFollowedBy(answersTopic, id, this.#clock.nowMs());

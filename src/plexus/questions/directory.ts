@@ -87,6 +87,11 @@ export class Directory {
     return entry.isStale ? "stale" : "fresh";
   }
 
+  /** Looks for new routes to responders that have fallen silent: a bridge may have restarted. */
+  renew(): void {
+    this.#kept.renew(answersTopic);
+  }
+
   lossOf(topic: string): Loss | undefined {
     return this.#losses.get(topic);
   }
@@ -121,6 +126,8 @@ export class Directory {
       if (now.has(listing.id)) continue;
       const isSilent = this.stateOf(listing.id, topic) === "stale";
       this.#losses.set(topic, { ...listing, atMs: systemClock.nowMs(), isSilent });
+      // Not while the kept values are reporting a change.
+      if (isSilent) queueMicrotask(() => this.renew());
     }
     this.#change();
   }

@@ -167,10 +167,13 @@ export class Requester {
   }
 
   #tick(nowMs: number): void {
+    let isAnySuspect = false;
     for (const [number, { session }] of [...this.#sessions]) {
       session.tick(nowMs);
+      isAnySuspect ||= session.isSuspect;
       if (session.state === "closed") this.#sessions.delete(number);
     }
+    if (isAnySuspect) this.#parts.directory.renew();
     this.#parts.notes.tick(nowMs);
     this.#requests.trim();
     const isIdle = this.#sessions.size === 0 && this.#requests.size === 0;

@@ -27,8 +27,6 @@ export interface LinkParts {
 
 /** As for kept values: three heartbeats and a half. */
 const silenceMsDefault = 3_500;
-/** Once the offer is stale, the responder has been silent for long enough already. */
-const staleSilenceMs = 1_000;
 /** How often a probe may overtake the `welcome` before the responder is asked with notes. */
 const probesMax = 3;
 
@@ -124,6 +122,6 @@ export class ResponderLink implements RequesterChannel<Impulse> {
     const { id, topic, silenceMsMax } = this.listing;
     const state = this.#parts.directory.stateOf(id, topic);
     if (state === "fresh") return Number.POSITIVE_INFINITY;
-    return silenceMsMax ?? (state === "stale" ? staleSilenceMs : silenceMsDefault);
+    return silenceMsMax ?? silenceMsDefault;
   }
 }

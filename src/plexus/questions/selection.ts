@@ -19,6 +19,7 @@ const graceMs = 50;
 const introductionMs = 250;
 /** A request waits this long for a lost responder to return, or for its successor. */
 const returnMs = 1_500;
+const recentMs = 5_000;
 
 export class Selection {
   /** True if the NATS server does not let this plexus receive replies of services. */
@@ -105,15 +106,18 @@ export class Selection {
       const isMatched = request.options.match !== undefined;
       if (other !== undefined && !isMatched)
         throw otherReplyTypeError(this.#question, other.answer);
-      if (!this.#mayReturn(nowMs) && (isMatched || host.disconnected() === undefined)) break;
+      if (!this.#mayReturn(request, nowMs) && (isMatched || host.disconnected() === undefined)) break;
     }
     return [];
   }
 
-  #mayReturn(nowMs: number): boolean {
+  #mayReturn({ startedMs }: PendingRequest, nowMs: number): boolean {
     const loss = this.#parts.directory.lossOf(this.#question.asked.name);
     if (loss === undefined) return false;
-    return nowMs < loss.atMs + Math.max(returnMs, (loss.isSilent && loss.silenceMsMax) || 0);
+    if (!loss.isSilent) return nowMs < loss.atMs + returnMs;
+    // A responder that was blocked may have replied before it could renew its offer.
+    const fromMs = startedMs < loss.atMs + recentMs ? Math.max(startedMs, loss.atMs) : loss.atMs;
+    return nowMs < Math.max(fromMs + returnMs, loss.atMs + (loss.silenceMsMax ?? 0));
   }
 
   /**

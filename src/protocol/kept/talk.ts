@@ -171,6 +171,11 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
     this.#topics.get(topic)?.tellNews(after, nowMs);
   }
 
+  /** See `TopicTalk.renew`. */
+  renew(topic: string): void {
+    this.#topics.get(topic)?.renew();
+  }
+
   /** Sends a letter to a plexus that was heard about a topic. @returns False if it was not. */
   write(topic: string, to: PlexusId, content: Uint8Array): boolean {
     return this.#topics.get(topic)?.write(to, content) ?? false;

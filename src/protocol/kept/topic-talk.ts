@@ -160,6 +160,11 @@ export class TopicTalk<T> {
     this.#askAgainAtMs = nowMs + askAgainMs;
   }
 
+  /** Renews the lease early, so that a bridge that has just started learns of this follower. */
+  renew(): void {
+    if (this.#following !== undefined) this.#sayFollow();
+  }
+
   unfollow(): void {
     this.#following = undefined;
     this.#followAtMs = Number.POSITIVE_INFINITY;
