@@ -3,7 +3,7 @@
 import { checkFunction } from "../checks/given.ts";
 import { checkOptions } from "../checks/options.ts";
 import { checkCount, checkMilliseconds } from "../checks/ranges.ts";
-import { AnswerError, NoAnswerError, UsageError } from "../errors.ts";
+import { UsageError } from "../errors.ts";
 import { Impulse } from "../impulse.ts";
 import { systemClock, timerMsMax } from "../io/clock.ts";
 import {
@@ -114,23 +114,22 @@ export abstract class PlexusQuestions extends PlexusBase {
    * @throws {NoAnswerError} (rejects) if there is no responder, or no reply in time.
    * @throws {CodecError | ClosedError} (rejects) as `transmit` does.
    */
-  async ask<Asked, Answered>(
+  ask<Asked, Answered>(
     question: Question<Asked, Answered>,
     value: NoInfer<Asked>,
     options: AskOptions<NoInfer<Asked>, NoInfer<Answered>> = {},
   ): Promise<Answered> {
-    checkAsk("ask", question, options);
-    const service = this.#service ?? (await this.#load());
-    options.signal?.throwIfAborted();
-    this.checkOpen();
+    // Not an async function: its frame would be the largest part of an open request.
     try {
+      checkAsk("ask", question, options);
+      if (this.#service === undefined)
+        return this.#load().then(() => this.ask(question, value, options));
+      this.checkOpen();
       // "as": messages of the reply topic have its type.
-      return (await service.ask(question, value, options as AskOptions)) as Answered;
+      return this.#service.ask(question, value, options as AskOptions) as Promise<Answered>;
     } catch (cause) {
-      // The error was created where the reply arrived. From here, its stack leads to the caller.
-      const isOwn = cause instanceof AnswerError || cause instanceof NoAnswerError;
-      if (isOwn) Error.captureStackTrace?.(cause);
-      throw cause;
+      // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- a signal's reason may be anything
+      return Promise.reject(cause);
     }
   }
 

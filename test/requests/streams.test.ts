@@ -180,3 +180,16 @@ test.for([
   expect(statsOf(requester).open).toBe(0);
   await expectCleanup(generator, responder);
 });
+
+test("return() ends a loop that waits for its next part, without an error", async () => {
+  const [store, till] = await openPlexuses("pair");
+  store.answer(Pay, async function* (_, { signal }) {
+    yield "first";
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+  });
+  const replies = till.askAll(Pay, null, patient);
+  expect((await replies.next()).value).toMatchObject({ value: "first" });
+  const waiting = replies.next();
+  await replies.return();
+  expect(await waiting).toEqual({ done: true, value: undefined });
+});

@@ -1,5 +1,5 @@
 /** Collectors: pass the replies to a request to its caller: the last one for `ask`, all for `askAll`. */
-import { type AnswerError, NoAnswerError } from "../../errors.ts";
+import { AnswerError, NoAnswerError } from "../../errors.ts";
 import type { Answer } from "../../question.ts";
 
 export interface Collector {
@@ -21,15 +21,14 @@ export class LastReply implements Collector {
   readonly reply: Promise<unknown>;
   readonly #topic: string;
   #resolve!: (value: unknown) => void;
-  #reject!: (cause: unknown) => void;
+  #isSettled = false;
   #hasValue = false;
   #value: unknown;
 
   constructor(topic: string) {
     this.#topic = topic;
-    this.reply = new Promise((resolve, reject) => {
+    this.reply = new Promise((resolve) => {
       this.#resolve = resolve;
-      this.#reject = reject;
     });
   }
 
@@ -44,18 +43,30 @@ export class LastReply implements Collector {
   }
 
   over(): void {
-    if (this.#hasValue) this.#resolve(this.#value);
-    else {
+    if (this.#isSettled) return;
+    if (this.#hasValue) {
+      this.#isSettled = true;
+      this.#resolve(this.#value);
+    } else {
       const text = `the responder has ended its stream without a reply to ${this.#topic}`;
-      this.#reject(new NoAnswerError("gone", text, { details: { topic: this.#topic } }));
+      this.abort(new NoAnswerError("gone", text, { details: { topic: this.#topic } }));
     }
   }
 
   abort(cause: unknown): void {
-    // Spares `over` the creation of an error.
-    this.#hasValue = true;
-    this.#reject(cause);
+    if (this.#isSettled) return;
+    this.#isSettled = true;
+    this.#resolve(rejectLater(cause));
   }
+}
+
+/** The error was created where the reply arrived. After an `await`, its stack leads to the caller. */
+async function rejectLater(cause: unknown): Promise<never> {
+  await Promise.resolve();
+  await Promise.resolve();
+  if (cause instanceof AnswerError || cause instanceof NoAnswerError)
+    Error.captureStackTrace?.(cause);
+  throw cause;
 }
 
 /** How many replies without flow control may wait for the caller. */
@@ -89,7 +100,7 @@ export class AllReplies implements Collector {
   }
 
   abort(cause: unknown): void {
-    this.#abort ??= { cause };
+    if (!this.#isOver) this.#abort = { cause };
     this.over();
   }
 

@@ -33,6 +33,7 @@ export interface RequestOwner {
 }
 
 const timeoutMsDefault = 10_000;
+const noLegs: readonly Leg[] = [];
 
 export class PendingRequest {
   readonly question: Question;
@@ -52,7 +53,7 @@ export class PendingRequest {
   /** When a responder last handed it back. */
   handedBackMs: number = Number.NEGATIVE_INFINITY;
   readonly #owner: RequestOwner;
-  #legs: Leg[] = [];
+  #legs: readonly Leg[] = noLegs;
   #hasResult = false;
   #outcome: keyof RequestStats["asked"] = "ok";
   readonly #forgetSignal: (() => void) | undefined;
@@ -79,7 +80,8 @@ export class PendingRequest {
 
   add(leg: Leg): void {
     if (this.isOver) leg.cancel();
-    else this.#legs.push(leg);
+    // A literal has no spare capacity, and nearly all requests have one leg.
+    else this.#legs = this.#legs.length === 0 ? [leg] : [...this.#legs, leg];
   }
 
   /** Removes a leg that another one will replace. */
@@ -127,7 +129,7 @@ export class PendingRequest {
   /** Nothing more comes on a leg. */
   complete(leg: Leg): void {
     if (this.isOver) return;
-    if (this.#legs.length === 1 && this.#legs[0] === leg) this.#legs.pop();
+    if (this.#legs.length === 1 && this.#legs[0] === leg) this.#legs = noLegs;
     else this.remove(leg);
     if (this.#legs.length > 0 && this.collector.isForAll) return;
     this.#end();

@@ -106,7 +106,8 @@ export class Selection {
       const isMatched = request.options.match !== undefined;
       if (other !== undefined && !isMatched)
         throw otherReplyTypeError(this.#question, other.answer);
-      if (!this.#mayReturn(request, nowMs) && (isMatched || host.disconnected() === undefined)) break;
+      if (!this.#mayReturn(request, nowMs) && (isMatched || host.disconnected() === undefined))
+        break;
     }
     return [];
   }

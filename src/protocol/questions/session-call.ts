@@ -46,7 +46,7 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   reservedCost = 0;
   readonly #session: CallSession<M>;
   /** Sent and not consumed, from the part `#consumed` on. */
-  readonly #sent: SentFrame<M>[] = [];
+  #sent: SentFrame<M>[] = [];
   #consumed = 0;
 
   constructor(session: CallSession<M>, id: number, message: M, startByMs: number, endsMs: number) {
@@ -123,7 +123,10 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
     const error = session.channel.send(frame);
     // The next `check` repairs a refusal that found no room.
     if (error !== undefined && frame.kind !== "refuse") return error;
-    this.#sent.push({ frame, cost, beat: session.beat });
+    const sent = { frame, cost, beat: session.beat };
+    // A literal has no spare capacity, and most calls send one frame.
+    if (this.#sent.length === 0) this.#sent = [sent];
+    else this.#sent.push(sent);
     this.cost += cost;
     if (isLast) session.completed(this);
     return undefined;
