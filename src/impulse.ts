@@ -10,7 +10,6 @@ import { CodecError } from "./errors.ts";
 import type { Ganglion } from "./ganglion/ganglion.ts";
 import type { ImpulseId, Label } from "./identity.ts";
 import type { Neuron } from "./neuron.ts";
-import { callRoles } from "./protocol/questions/call-mark.ts";
 import { because } from "./text/cause.ts";
 import { inspectAs } from "./text/inspect-as.ts";
 import type { TraceContext } from "./trace-context.ts";
@@ -131,12 +130,6 @@ export class Impulse<T = unknown> {
   /** @internal The same in milliseconds since 1970. */
   get sentAtMs(): number | undefined {
     return this.marks?.sentAtMs;
-  }
-
-  /** @internal True for the copy of a request or a reply, to which nobody has to subscribe. */
-  get isCopy(): boolean {
-    const role = this.call?.[0];
-    return role === callRoles.request || role === callRoles.reply;
   }
 
   /** @internal The call mark of a request or a reply. */

@@ -21,6 +21,7 @@ import { systemClock } from "./io/clock.ts";
 import { type Neuron, topicOf } from "./neuron.ts";
 import { Admission } from "./plexus/admission.ts";
 import { type PlexusBaseOptions, plexusBaseOptionTable } from "./plexus/base.ts";
+import { isCopy } from "./plexus/calls/copies.ts";
 import { Crossing } from "./plexus/crossing.ts";
 import type { Joint } from "./plexus/joint.ts";
 import { JointCounts } from "./plexus/joint-counts.ts";
@@ -166,7 +167,7 @@ export class Plexus extends PlexusQuestions {
     const there = this.#route(crossing, impulse, from, patience, round);
     const here = crossing.transduce(impulse, patience);
     if (there !== "nobody") return both(here, there);
-    if (!impulse.isClaimed && !impulse.isCopy) {
+    if (!impulse.isClaimed && !isCopy(impulse.call)) {
       if (from === undefined) {
         this.#reach.checkCapable(crossing.topic);
         checkSpelling(crossing.topic, this.synapses.wanted());

@@ -4,7 +4,7 @@ import { ClosedError, PeerError } from "../errors.ts";
 import { type Label, Origin } from "../identity.ts";
 import { type ArrivalNotes, Impulse } from "../impulse.ts";
 import type { Neuron } from "../neuron.ts";
-import { headsFor, roleOnly } from "../protocol/questions/call-mark.ts";
+import { headsFor, isCopy, roleOnly } from "../protocol/questions/call-mark.ts";
 import type { Patience } from "../queue.ts";
 import { Synapse } from "../synapse.ts";
 import { Utf8Writer } from "../text/utf8-writer.ts";
@@ -194,7 +194,7 @@ export abstract class TransportGanglion<
 
   #deliver(synapse: S, impulse: Impulse): Wait {
     if (!synapse.hasReceptors) {
-      if (impulse.isCopy) return undefined;
+      if (isCopy(impulse.call)) return undefined;
       synapse.dropped("unclaimed");
       impulse.receipt?.failed(new ClosedError(`nobody reacts to ${synapse.topic} any more`));
       return undefined;

@@ -128,7 +128,6 @@ export abstract class PlexusQuestions extends PlexusBase {
       // "as": messages of the reply topic have its type.
       return this.#service.ask(question, value, options as AskOptions) as Promise<Answered>;
     } catch (cause) {
-      // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- a signal's reason may be anything
       return Promise.reject(cause);
     }
   }

@@ -54,7 +54,8 @@ function start(script: string, url: string) {
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
   onTestFinished(() => void child.kill("SIGKILL"));
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  return async () => JSON.parse((await lines.next()).value);
+  return async () =>
+    JSON.parse(String((await lines.next()).value)) as { heldBytes: number; part?: number };
 }
 
 export async function expectFlatMemory(responderUrl: string, readerUrl: string): Promise<void> {

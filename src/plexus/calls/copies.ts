@@ -6,6 +6,8 @@ import type { PlexusLine } from "../kept/plexus-line.ts";
 import type { CallHost } from "./host.ts";
 import type { NextHop } from "./next-hop.ts";
 
+export { isCopy } from "../../protocol/questions/call-mark.ts";
+
 /**
  * No request and no reply waits for a copy: the queue that has no room for it counts the drop.
  * @param hops The peers that get the message as a call frame, and pass it on themselves.

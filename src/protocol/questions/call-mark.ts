@@ -108,3 +108,8 @@ export function isPlainRequest(mark: Uint8Array | undefined, isKnownRequester: b
 export function wholeMsOf(timeMs: number): number {
   return Math.min(Math.max(0, Math.ceil(timeMs)), 2 ** 42);
 }
+
+/** True for the mark of a request's or a reply's copy, to which nobody has to subscribe. */
+export function isCopy(mark: Uint8Array | undefined): boolean {
+  return mark?.[0] === callRoles.request || mark?.[0] === callRoles.reply;
+}
