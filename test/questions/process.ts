@@ -27,6 +27,7 @@ export abstract class Process {
   isRunning = true;
   protected readonly world: World;
   readonly #clockOffsetMs: number;
+  readonly #microtasks: (() => void)[] = [];
   /** What has become due during a pause; undefined while the process runs. */
   #backlog: { readonly timers: (() => void)[]; readonly input: (() => void)[] } | undefined;
 
@@ -52,6 +53,11 @@ export abstract class Process {
     this.world.after(delayMs, () => this.#run(action, "timers"));
   }
 
+  /** As a microtask: runs when the current timer or input has been handled. */
+  soon(action: () => void): void {
+    this.#microtasks.push(action);
+  }
+
   /** Something has arrived from the network. */
   input(action: () => void): void {
     this.#run(action, "input");
@@ -71,7 +77,10 @@ export abstract class Process {
 
   #run(action: () => void, kind: "timers" | "input"): void {
     if (this.#backlog !== undefined) this.#backlog[kind].push(action);
-    else if (this.isRunning) action();
+    else if (this.isRunning) {
+      action();
+      while (this.isRunning && this.#microtasks.length > 0) this.#microtasks.shift()?.();
+    }
   }
 
   #tickLater(): void {

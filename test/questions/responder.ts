@@ -59,7 +59,7 @@ export class Responder extends Process {
   #schedule(): void {
     if (this.#isDue) return;
     this.#isDue = true;
-    this.after(0, () => this.#startCalls());
+    this.soon(() => this.#startCalls());
   }
 
   #startCalls(): void {
