@@ -89,7 +89,8 @@ export class Synapse extends Dendrite {
   }
 
   /** True unless the id of a request or a reply was seen before. It may arrive as a frame and as a copy. */
-  isNew({ label }: Impulse, self: Origin): boolean {
+  isNew(impulse: Impulse, self: Origin): boolean {
+    const { label } = impulse;
     return label !== undefined && !self.made(label) && this.#accept(label) !== "duplicate";
   }
 
