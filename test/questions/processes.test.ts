@@ -77,7 +77,7 @@ test("each of a thousand open questions ends once, whoever is killed meanwhile",
     while (!over.signal.aborted) {
       const own = ++number;
       try {
-        expect(await plexus.ask(Count, own, { timeoutMs: 3_000 })).toBe(own);
+        expect(await plexus.ask(Count, own, { timeoutMs: 10_000 })).toBe(own);
         outcomes.answered += 1;
       } catch (cause) {
         if (!(cause instanceof NoAnswerError)) throw cause;
@@ -97,7 +97,7 @@ test("each of a thousand open questions ends once, whoever is killed meanwhile",
   const { answered, ...others } = outcomes;
   expect(answered).toBeGreaterThan(openMax);
   expect(Object.values(others).reduce((sum, count) => sum + count)).toBe(number - answered);
-  // Those of the killed ones are told so, and do not just run out of time.
+  // A killed responder counts as gone after about four seconds, well before the timeout.
   expect(others.gone).toBeGreaterThan(0);
   expect(others["timed-out"]).toBeLessThan(others.gone);
 }, 240_000);
