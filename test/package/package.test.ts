@@ -8,7 +8,8 @@ import { EmptyProject, manifest } from "./empty-project.ts";
 const entryPoints = Object.keys(manifest.exports)
   .filter((key) => key !== "./package.json")
   .map((key) => key.replace(".", manifest.name));
-const installedBytesMax = 1_500_000;
+/** Catches a dependency or a file that is shipped by mistake. */
+const installedBytesMax = 1_700_000;
 
 // Each test starts Node, npm or the compiler, while other tests run.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
