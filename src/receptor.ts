@@ -15,6 +15,7 @@ import {
 } from "./queue.ts";
 import type { ReactOptions } from "./reactant.ts";
 import { type Counters, countBy } from "./stats.ts";
+import { checkStackRoom } from "./waiting/stack-room.ts";
 import { isThenable } from "./waiting/thenable.ts";
 import type { Wait } from "./waiting/wait.ts";
 
@@ -105,6 +106,8 @@ export class Receptor {
   }
 
   private callFailed(cause: unknown, impulse: Impulse, ledger: Ledger): void {
+    // A caller with more stack reports an overflow: V8 aborts if it has none to compile a RegExp.
+    if (cause instanceof RangeError) checkStackRoom();
     // Busy during the report, so that what its listeners transmit does not overtake waiting messages.
     this.room -= 1;
     try {

@@ -1,16 +1,21 @@
+import { checkStackRoom } from "./stack-room.ts";
+
 /** Refusal: a rejected promise that may be ignored, and knows whether it was. */
 export class Refusal extends Promise<never> {
   readonly cause: unknown;
   #isHeard = false;
 
+  /** @throws {RangeError} if the call stack is almost full, as in a long chain of reactants. */
   constructor(cause: unknown) {
+    // An overflow inside the executor would reject the promise before it has a handler, and that ends
+    // the process. So the overflow has to happen before the promise exists.
+    checkStackRoom();
     let reject: (cause: unknown) => void = () => {};
     super((_, rejectIt) => {
       reject = rejectIt;
     });
     this.cause = cause;
-    // Otherwise the process would end if nobody awaits it. This comes first, because there may be no
-    // stack left for the rest.
+    // Otherwise the process would end if nobody awaits it.
     super.then(undefined, () => {});
     reject(cause);
   }
