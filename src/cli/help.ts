@@ -35,14 +35,16 @@ Examples:
 
 export const echoHelp: string = `
 Each message is printed as one line, a JSON object with these members in order:
-  time    when it arrived: ISO 8601, UTC, with milliseconds
-  topic   the message's topic
-  id      the sender's id (16 hex digits) and the message's number there, as in
-          9f86d081884c7d65-12; the same on every path, absent if the sender
-          gives none
-  value   the value, with all digits of its numbers, or the text
-  error   why the payload does not fit its codec; hex follows
-  hex     the payload, if its value cannot be shown
+  time      when it arrived: ISO 8601, UTC, with milliseconds
+  topic     the message's topic
+  id        the sender's id (16 hex digits) and the message's number there, as
+            in 9f86d081884c7d65-12; the same on every path, absent if the
+            sender gives none
+  sentAt    when it was sent, if the sender adds timestamps
+  storedAt  when it was stored, if it comes from a NATS stream
+  value     the value, with all digits of its numbers, or the text
+  error     why the payload does not fit its codec; hex follows
+  hex       the payload, if its value cannot be shown
 
 The value is there for the codecs json and string_UTF-8; for msgpack and cbor
 if their library is installed; and for protobuf, avro and capnp if the sender

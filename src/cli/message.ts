@@ -4,22 +4,32 @@ import { onOneLine } from "../text/one-line.ts";
 import type { Decoder } from "./decoder.ts";
 import { codecNameOf, printPayload } from "./payload.ts";
 
+/** What is printed of an impulse besides its payload. */
+export type MessageFacts = Pick<Impulse, "topic" | "id"> &
+  Partial<Pick<Impulse, "sentAt" | "delivery">>;
+
 /**
  * Returns `{"time":…,"topic":…,"id":…,"value":…}`. `time` is the time of arrival, in UTC to the
  * millisecond. `id` is the origin in hexadecimal and the message's number; it is missing if the
- * sender gives none. `printPayload` describes what replaces `value` if there is none to show.
+ * sender gives none. `sentAt` and `storedAt` follow it if the sender or a stream gave these times.
+ * `printPayload` describes what replaces `value` if there is none to show.
  */
 export function printMessage(
   bytes: Uint8Array,
-  impulse: Pick<Impulse, "topic" | "id">,
+  impulse: MessageFacts,
   arrival: Date,
   decode?: Decoder,
 ): string {
-  const { topic, id } = impulse;
+  const { topic, id, sentAt, delivery } = impulse;
   const idMember =
     id === undefined ? "" : `"id":"${id.origin.toString(16).padStart(16, "0")}-${id.sequence}",`;
+  const timeMembers = timeMember("sentAt", sentAt) + timeMember("storedAt", delivery?.storedAt);
   // The sender may have put any text into a topic that a pattern matched.
   const topicText = onOneLine(JSON.stringify(topic));
   const payloadMembers = printPayload(codecNameOf(topic), bytes, decode);
-  return `{"time":"${arrival.toISOString()}","topic":${topicText},${idMember}${payloadMembers}}`;
+  return `{"time":"${arrival.toISOString()}","topic":${topicText},${idMember}${timeMembers}${payloadMembers}}`;
+}
+
+function timeMember(name: string, time: Date | undefined): string {
+  return time === undefined ? "" : `"${name}":${JSON.stringify(time)},`;
 }

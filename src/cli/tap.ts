@@ -1,6 +1,6 @@
 /** Tap: the subscriptions to some topics, which print their messages in the order in which they come. */
 import { ClosedError, type Impulse, type Neuron, type Plexus, type Subscription } from "plexo";
-import { printMessage } from "./message.ts";
+import { type MessageFacts, printMessage } from "./message.ts";
 import type { LineOutput } from "./output.ts";
 import type { Reading, Readings } from "./readings.ts";
 
@@ -17,7 +17,7 @@ const heldBytesEach = 500;
 
 interface Message {
   readonly bytes: Uint8Array;
-  readonly impulse: Pick<Impulse, "topic" | "id">;
+  readonly impulse: MessageFacts;
   readonly arrival: Date;
   readonly reading: Reading;
 }
@@ -115,9 +115,10 @@ export class Tap {
     if (this.#caughtUp === undefined && reading.ready === undefined) {
       return this.#print({ bytes, impulse, arrival, reading });
     }
-    const { topic, id } = impulse;
+    const { topic, id, sentAt, delivery } = impulse;
+    const facts = { topic, id, sentAt, delivery };
     // The transport uses its buffer again.
-    this.#held.add({ bytes: Uint8Array.from(bytes), impulse: { topic, id }, arrival, reading });
+    this.#held.add({ bytes: Uint8Array.from(bytes), impulse: facts, arrival, reading });
     this.#heldBytes += bytes.length + heldBytesEach;
     this.#caughtUp ??= this.#catchUp();
     // Not before, since the schema that is awaited comes by the same transports.

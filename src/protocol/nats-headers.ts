@@ -5,34 +5,62 @@
  * ```
  * NATS/1.0
  * Plexo-Id: 8899aabbccddeeff000000000000000507
+ * Plexo-Topic-Hash: 0badcafe
  * ```
+ *
+ * An id is unique only within its topic. Other clients copy the headers of a message to one of
+ * another topic, to keep a trace; the hash lets a receiver notice that. plexo 0.2 sends no hash.
  *
  * Nearly always that is the whole block, which then has a fixed length: it is written and read
  * without making a string of it. Source: NATS ADR-4, "NATS Message Headers": a line for the version,
  * lines of name, colon and value, an empty line.
  */
 import { PeerError } from "../errors.ts";
+import { fnv1a } from "./hash.ts";
 import { impulseIdByteCount } from "./impulse-id-frame.ts";
 import { checkId, isId, type Label, sequenceOf } from "./label.ts";
 import { encodeUtf8 } from "./utf8.ts";
 
 export const idHeaderName = "Plexo-Id";
+export const topicHashHeaderName = "Plexo-Topic-Hash";
 
 const digitCount = 2 * impulseIdByteCount;
-const template = encodeUtf8(`NATS/1.0\r\n${idHeaderName}: ${"0".repeat(digitCount)}\r\n\r\n`);
-const digitsAt = template.length - digitCount - 4;
-/** The length of a block with only an id. */
+const hashDigitCount = 8;
+const idLines = `NATS/1.0\r\n${idHeaderName}: ${"0".repeat(digitCount)}\r\n`;
+const bareTemplate = encodeUtf8(`${idLines}\r\n`);
+const template = encodeUtf8(`${idLines}${topicHashHeaderName}: ${topicHashTextOf(0)}\r\n\r\n`);
+const digitsAt = idLines.length - digitCount - 2;
+const hashAt = template.length - hashDigitCount - 4;
+/** The length of a block with an id and the hash of its topic. */
 export const idBlockByteCount: number = template.length;
+/** The length of a block with only an id. */
+export const bareIdBlockByteCount: number = bareTemplate.length;
 
 const highUnit = 2 ** 32;
 const zero = 0x30;
 const lowerA = 0x61;
 
+/** FNV-1a of the topic's UTF-8 bytes, as a signed number of 32 bits. */
+export function topicHashOf(topic: string): number {
+  return fnv1a(encodeUtf8(topic)) | 0;
+}
+
+/** The value of the header. */
+export function topicHashTextOf(topicHash: number): string {
+  return (topicHash >>> 0).toString(16).padStart(hashDigitCount, "0");
+}
+
 /**
- * Writes a block with only an id at `offset`. The caller makes sure that there is room.
+ * Writes a block with an id and the hash of its topic at `offset`. The caller makes sure that there
+ * is room.
  * @throws {UsageError} if a part of the id is out of its range.
  */
-export function writeIdBlock(target: Uint8Array, offset: number, id: Label): void {
+export function writeIdBlock(
+  target: Uint8Array,
+  offset: number,
+  id: Label,
+  topicHash: number,
+): void {
   checkId(id);
   const { originHigh, originLow, sequence, hops } = id;
   const at = offset + digitsAt;
@@ -42,24 +70,38 @@ export function writeIdBlock(target: Uint8Array, offset: number, id: Label): voi
   writeDigits(target, at + 16, 8, sequence / highUnit);
   writeDigits(target, at + 24, 8, sequence);
   writeDigits(target, at + 32, 2, hops);
+  writeDigits(target, offset + hashAt, hashDigitCount, topicHash);
+}
+
+/** An id as it arrived. */
+export interface BoundId extends Label {
+  /** Undefined if the block has only the id. */
+  readonly topicHash: number | undefined;
 }
 
 /**
- * Reads the id from the block at `offset`, which may be outside `source`.
- * @returns undefined if the block contains anything else, or a part of the id is out of its range.
+ * Reads the block of `byteCount` bytes at `offset`, which may be outside `source`.
+ * @returns undefined if the block contains anything but an id, with or without the hash of its
+ *   topic, or a part of the id is out of its range.
  */
-export function readIdBlock(source: Uint8Array, offset: number): Label | undefined {
-  if (offset < 0 || offset + idBlockByteCount > source.length) return undefined;
-  for (let index = 0; index < digitsAt; index++) {
-    if (source[offset + index] !== template[index]) return undefined;
-  }
+export function readIdBlock(
+  source: Uint8Array,
+  offset: number,
+  byteCount: number,
+): BoundId | undefined {
+  const isBare = byteCount === bareIdBlockByteCount;
+  if (!isBare && byteCount !== idBlockByteCount) return undefined;
+  if (offset < 0 || offset + byteCount > source.length) return undefined;
+  const expected = isBare ? bareTemplate : template;
+  const idEnd = digitsAt + digitCount;
+  const fits =
+    hasBytes(source, offset, expected, 0, digitsAt) &&
+    hasDigits(source, offset + digitsAt, digitCount) &&
+    hasBytes(source, offset, expected, idEnd, isBare ? idEnd : hashAt) &&
+    (isBare || hasDigits(source, offset + hashAt, hashDigitCount)) &&
+    hasBytes(source, offset, expected, byteCount - 4, byteCount);
+  if (!fits) return undefined;
   const at = offset + digitsAt;
-  for (let index = digitsAt + digitCount; index < idBlockByteCount; index++) {
-    if (source[offset + index] !== template[index]) return undefined;
-  }
-  for (let index = 0; index < digitCount; index++) {
-    if (valueOf(source[at + index]) < 0) return undefined;
-  }
   const sequenceHigh = readDigits(source, at + 16, 8) >>> 0;
   const sequenceLow = readDigits(source, at + 24, 8) >>> 0;
   const id = {
@@ -67,25 +109,51 @@ export function readIdBlock(source: Uint8Array, offset: number): Label | undefin
     originLow: readDigits(source, at + 8, 8),
     sequence: sequenceOf(sequenceHigh, sequenceLow),
     hops: readDigits(source, at + 32, 2),
+    topicHash: isBare ? undefined : readDigits(source, offset + hashAt, hashDigitCount),
   };
   return isId(id) ? id : undefined;
+}
+
+/** Whether the block at `offset` equals `expected` from `start` to `end`. */
+function hasBytes(
+  source: Uint8Array,
+  offset: number,
+  expected: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  for (let index = start; index < end; index++) {
+    if (source[offset + index] !== expected[index]) return false;
+  }
+  return true;
+}
+
+function hasDigits(source: Uint8Array, offset: number, count: number): boolean {
+  for (let index = 0; index < count; index++) {
+    if (valueOf(source[offset + index]) < 0) return false;
+  }
+  return true;
 }
 
 /** The value of the header, for a block with other headers. */
 export function idTextOf(id: Label): string {
   const block = new Uint8Array(idBlockByteCount);
-  writeIdBlock(block, 0, id);
+  writeIdBlock(block, 0, id, 0);
   return String.fromCharCode(...block.subarray(digitsAt, digitsAt + digitCount));
 }
 
 /** @throws {PeerError} if the value is not an id. */
 export function idFromText(text: string): Label {
-  const block = template.slice();
+  const block = bareTemplate.slice();
   for (let index = 0; index < digitCount; index++) {
     block[digitsAt + index] = text.charCodeAt(index) & 0xff;
   }
-  const id = /^[0-9a-f]*$/.test(text) && text.length === digitCount && readIdBlock(block, 0);
-  if (id) return id;
+  const isWhole = /^[0-9a-f]*$/.test(text) && text.length === digitCount;
+  const id = isWhole ? readIdBlock(block, 0, block.length) : undefined;
+  if (id !== undefined) {
+    const { originHigh, originLow, sequence, hops } = id;
+    return { originHigh, originLow, sequence, hops };
+  }
   throw new PeerError(
     `${idHeaderName} of ${text.length} characters that are no impulse id: it has ${digitCount} digits, ` +
       "an origin that is not 0, and a sequence of at most 2^53-1",

@@ -37,3 +37,23 @@ test("plexo send without the permission to publish reports that, and ends with 1
   expect(stderr).toMatch(/^plexo: messages that were not sent: 2 \(2 refused\)/);
   expect(exitCode).toBe(1);
 });
+
+test("plexo echo shows when a stream stored a message", async () => {
+  const server = await startServer({ jetstream: true });
+  const via = `nats://${server.address}?stream=HISTORY`;
+  const beforeMs = Date.now();
+  expect((await new TestShell().run("send", topic, "1", "--via", via)).exitCode).toBe(0);
+  const afterMs = Date.now();
+  const { stdout } = await new TestShell().run(
+    "echo",
+    topic,
+    "-n",
+    "1",
+    "--via",
+    `${via}&from=all`,
+  );
+  const storedMs = Date.parse(JSON.parse(stdout).storedAt);
+  // The server's time has more digits, which may be rounded.
+  expect(storedMs).toBeGreaterThanOrEqual(beforeMs - 1);
+  expect(storedMs).toBeLessThanOrEqual(afterMs + 1);
+});

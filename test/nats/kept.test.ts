@@ -167,6 +167,10 @@ describe("the last message in a stream", () => {
     const got = [];
     panel.react(Mode, (value) => void got.push(value), { kept: true });
     await expect.poll(() => got).toEqual(["night"]);
+    const stored = await new Promise((resolve) => {
+      panel.react(Mode, (_, { delivery }) => resolve(delivery), { kept: true });
+    });
+    expect(stored).toMatchObject({ sequence: 2, storedAt: expect.any(Date) });
     const { plexus: next } = await join(server, { stream });
     await next.transmit(Mode, "day");
     await expect

@@ -182,3 +182,23 @@ test("a message that waits for its next attempt is processed although the consum
   await until("it has come again", () => got.length === 4);
   expect(got).toEqual([0, 2, 3, 1]);
 });
+
+test("a subscription that a subject transform leaves empty is refused", async ({ skip }) => {
+  const server = await startServer({ jetstream: true });
+  const subject_transform = { src: "dev.>", dest: "archive.dev.>" };
+  const { streams } = await manage(server.address);
+  const stream = await streams
+    .add({ name, subjects: ["dev.>"], subject_transform })
+    .catch(() => {});
+  skip(stream?.config.subject_transform === undefined, "needs nats-server 2.10 or later");
+  const { ganglion } = await join(server, { from: "all" });
+  await sendCounts(ganglion, 2);
+  await ganglion.flush();
+  await expect(ganglion.react(countNeuron, () => {}).ready).rejects.toThrow(
+    "has a subject transform from dev.> to archive.dev.>",
+  );
+  const reader = await join(server, { from: "all" });
+  const topics = [];
+  reader.ganglion.reactRaw("archive.>", (_, impulse) => void topics.push(impulse.topic));
+  await expect.poll(() => topics).toEqual([`archive.${topic}`, `archive.${topic}`]);
+});

@@ -27,7 +27,7 @@ test("a client without plexo gets the unchanged payload, and is heard", async ()
   bare.publish(`plant7.${topic}`, "2");
   await until("the ganglion has it", () => got.length === 2);
   expect(got).toEqual([
-    [`plant7.${topic}`, "1", ["Plexo-Id"]],
+    [`plant7.${topic}`, "1", ["Plexo-Id", "Plexo-Topic-Hash"]],
     [2, undefined],
   ]);
 });

@@ -6,6 +6,7 @@
 
 import { PeerError } from "../../errors.ts";
 import type { ArrivalNotes, Impulse } from "../../impulse.ts";
+import { topicHashOf } from "../../protocol/nats-headers.ts";
 import { callKinds, isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
 import {
   type CallTarget,
@@ -113,13 +114,14 @@ export class NatsCalls implements CallCarrier {
   /** Requests bypass a group and a stream's consumer, which share, delay or replay messages. */
   #subscribe(topic: string): void {
     this.#attended.add(topic);
+    const topicHash = topicHashOf(topic);
     this.#parts.link.subscribe({
       subject: this.#parts.subjects.of(topic),
       queue: undefined,
       callback: (error, message) => {
         if (error !== null) return;
         try {
-          const { bytes, notes } = arrivalOf(message);
+          const { bytes, notes } = arrivalOf(message, topicHash);
           if (notes !== undefined) this.take(topic, bytes, notes);
         } catch (cause) {
           // The consumer gets the same message, and reports it.
@@ -164,7 +166,12 @@ export class NatsCalls implements CallCarrier {
     this.#pending = undefined;
     const { host, link, outbox, replies } = this.#parts;
     const call = encodeCallMark(callRoles.request, targets);
-    const headers = this.#writer.write(impulse.label, { ...marks, call });
+    const { topicHash } = host.synapseOf(impulse);
+    const headers = this.#writer.write({
+      label: impulse.label,
+      topicHash,
+      marks: { ...marks, call },
+    });
     const options = publishOptionsOf(headers, replies.subjectFor(impulse.topic, impulse.label));
     const publish = (): void => {
       // A trace may not fit, or another server may have a lower limit.

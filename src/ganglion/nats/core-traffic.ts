@@ -3,11 +3,18 @@ import type { NatsConnection } from "@nats-io/transport-node";
 import { PeerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import type { DropReason } from "../../incident.ts";
-import { idBlockByteCount } from "../../protocol/nats-headers.ts";
+import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
 import { isPattern, type TopicPattern } from "../../topic.ts";
 import { Copies } from "./copies.ts";
 import { Coverage } from "./coverage.ts";
-import { arrivalOf, HeaderWriter, type Marks, publishOptionsOf, type Received } from "./headers.ts";
+import {
+  arrivalOf,
+  HeaderWriter,
+  type Marks,
+  marksByteCount,
+  publishOptionsOf,
+  type Received,
+} from "./headers.ts";
 import { readBefore } from "./library-internals.ts";
 import type { NatsLink, Standing } from "./link.ts";
 import { ShortArrivals } from "./short-arrivals.ts";
@@ -66,18 +73,25 @@ export class CoreTraffic implements Traffic {
   }
 
   headerByteCount(): number {
-    return idBlockByteCount;
+    return bareIdBlockByteCount;
   }
 
   publish(
-    { subject, head }: NatsSynapse,
+    synapse: NatsSynapse,
     { bytes, label }: Impulse,
     marks: Marks | undefined,
     reply: string | undefined,
   ): void {
+    const hasRoom =
+      bytes.length + idBlockByteCount + marksByteCount(marks) <= this.#link.messageBytesMax;
     const isPlain = label !== undefined && marks === undefined && reply === undefined;
-    if (isPlain && this.#link.publishShort(head, label, bytes)) return;
-    const headers = this.#writer.write(label, marks);
+    if (isPlain && hasRoom && this.#link.publishShort(synapse, label, bytes)) return;
+    const { subject, topicHash } = synapse;
+    const headers = this.#writer.write({
+      label,
+      topicHash: hasRoom ? topicHash : undefined,
+      marks,
+    });
     const byteCount = frameBytes + subject.length + headers.length + bytes.length;
     this.#link.publish(subject, bytes, publishOptionsOf(headers, reply), byteCount);
   }
@@ -161,7 +175,7 @@ export class CoreTraffic implements Traffic {
   #receive(synapse: NatsSynapse, standing: Standing, message: Received): void {
     if (!this.#isTaken(synapse, standing)) return;
     try {
-      const arrival = arrivalOf(message, Boolean(message.reply));
+      const arrival = arrivalOf(message, synapse.topicHash, Boolean(message.reply));
       if (this.#copies.noteArrival(synapse.topic, arrival.label, standing)) return;
       const { bytes, notes } = arrival;
       if (notes?.call !== undefined) this.#owner.called?.(synapse.topic, bytes, notes);

@@ -12,6 +12,18 @@ export function covers(pattern: TopicPattern, other: TopicPattern): boolean {
   return matches(pattern, other);
 }
 
+/** True if some topic matches both patterns. */
+export function overlaps(first: TopicPattern, second: TopicPattern): boolean {
+  const [firsts, seconds] = [first.split("."), second.split(".")];
+  for (const [index, part] of firsts.entries()) {
+    const other = seconds[index];
+    if (other === undefined) return false;
+    if (part === ">" || other === ">") return true;
+    if (part !== other && part !== "*" && other !== "*") return false;
+  }
+  return firsts.length === seconds.length;
+}
+
 /** A topic, with the subscription from which its messages are taken. */
 export interface Course {
   readonly topic: string;

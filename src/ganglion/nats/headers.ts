@@ -1,14 +1,18 @@
 /** Writes and reads the headers of a message on NATS: its id, its trace and the time of sending. */
-import type { JsMsg } from "@nats-io/jetstream";
+import type { DeliveryInfo } from "@nats-io/jetstream";
 import type { Match, MsgHdrs, PublishOptions } from "@nats-io/transport-node";
 import type { Delivery } from "../../delivery.ts";
 import { arrivedLabel, type Label } from "../../identity.ts";
 import type { ArrivalNotes } from "../../impulse.ts";
 import {
+  type BoundId,
+  bareIdBlockByteCount,
   idBlockByteCount,
   idFromText,
   idHeaderName,
   idTextOf,
+  topicHashHeaderName,
+  topicHashTextOf,
   writeIdBlock,
 } from "../../protocol/nats-headers.ts";
 import { traceContextOf } from "../../trace-context.ts";
@@ -35,33 +39,38 @@ export class HeaderWriter {
   #at = 0;
 
   /** Returns the whole block, which is never overwritten; empty if there is nothing to write. */
-  write(label: Label | undefined, marks: Marks | undefined, messageId?: string): Uint8Array {
-    if (marks !== undefined || messageId !== undefined) {
-      return utf8.encode(textOf({ label, marks, messageId }));
-    }
+  write(headers: Headers): Uint8Array {
+    const { label, topicHash, marks, messageId } = headers;
+    if (marks !== undefined || messageId !== undefined) return utf8.encode(textOf(headers));
     if (label === undefined) return new Uint8Array(0);
+    if (topicHash === undefined) return utf8.encode(textOf(headers));
     if (this.#at === slabBytes) {
       this.#slab = new Uint8Array(slabBytes);
       this.#at = 0;
     }
     const start = this.#at;
     this.#at += idBlockByteCount;
-    writeIdBlock(this.#slab, start, label);
+    writeIdBlock(this.#slab, start, label, topicHash);
     return this.#slab.subarray(start, this.#at);
   }
 }
 
 interface Headers {
-  readonly label: Label | undefined;
+  readonly label?: Label | undefined;
+  /** Undefined if the message has no room for it. */
+  readonly topicHash?: number | undefined;
   readonly marks: Marks | undefined;
-  readonly messageId: string | undefined;
+  readonly messageId?: string | undefined;
 }
 
-function textOf({ label, marks, messageId }: Headers): string {
+function textOf({ label, topicHash, marks, messageId }: Headers): string {
   const lines = ["NATS/1.0"];
   if (messageId !== undefined) lines.push(`Nats-Msg-Id: ${messageId}`);
   if (marks !== undefined) lines.push(...linesOf(marks));
   if (label !== undefined) lines.push(`${idHeaderName}: ${idTextOf(label)}`);
+  if (label !== undefined && topicHash !== undefined) {
+    lines.push(`${topicHashHeaderName}: ${topicHashTextOf(topicHash)}`);
+  }
   return `${lines.join("\r\n")}\r\n\r\n`;
 }
 
@@ -83,7 +92,7 @@ function hexOf(bytes: Uint8Array): string {
 }
 
 /** Undefined if there is no such header, or it is not hexadecimal. */
-function callIn(headers: MsgHdrs): Uint8Array | undefined {
+function callIn(headers: MsgHdrs | undefined): Uint8Array | undefined {
   const text = headerIn(headers, callHeaderName);
   if (text.length % 2 !== 0 || !/^[0-9a-f]+$/.test(text)) return undefined;
   const digitAt = (index: number): number => {
@@ -109,17 +118,26 @@ export function messageIdOf(topic: string, label: Label): string {
 /** The bytes for the two ids of a message: that for a plexus, and that for a stream. */
 export function idHeadersByteCount(topic: string): number {
   // A character of a topic may take several bytes.
-  return idBlockByteCount + utf8.encode(topic).length + messageIdLineByteCount;
+  return bareIdBlockByteCount + utf8.encode(topic).length + messageIdLineByteCount;
 }
 
 /** Describes the delivery of a message from a stream to its reactants. */
-export function deliveryOf({ info, headers }: Pick<JsMsg, "info" | "headers">): Delivery {
+export function deliveryOf(
+  headers: MsgHdrs | undefined,
+  info: Pick<DeliveryInfo, "stream" | "streamSequence" | "deliveryCount">,
+  storedAt: Date,
+  topicHash: number,
+): Delivery {
   const id = headers?.get("Nats-Msg-Id") ?? "";
-  const cause = headerIn(headers, "Plexo-Cause");
+  const isCopy = isCopied(headers, topicHash);
+  // The client that copied the headers may have set an id of its own.
+  const hasOwnId = id !== "" && !(isCopy && /^(?:[0-9a-f]{32}|dead-letter)\./.test(id));
+  const cause = isCopy ? "" : headerIn(headers, "Plexo-Cause");
   return {
-    messageId: id === "" ? `${info.stream}.${info.streamSequence}` : id,
+    messageId: hasOwnId ? id : `${info.stream}.${info.streamSequence}`,
     attempt: info.deliveryCount,
     sequence: info.streamSequence,
+    storedAt,
     cause: cause === "" ? undefined : cause,
   };
 }
@@ -146,7 +164,7 @@ export interface Received extends Headed {
   /** The subject on which the sender expects an answer. */
   readonly reply?: string;
   /** Set by `ShortArrivals`, in which case there are no headers. */
-  readonly id?: Label;
+  readonly id?: BoundId;
 }
 
 /** What the client library calls `Match.IgnoreCase`. */
@@ -165,19 +183,35 @@ export function traceStateIn(headers: MsgHdrs | undefined): string {
   return headers?.values("tracestate", anyCase).join(",") ?? "";
 }
 
+/** Whether plexo's headers were made for a message of another topic, and copied to this one. */
+export function isCopied(headers: MsgHdrs | undefined, topicHash: number): boolean {
+  const text = headerIn(headers, topicHashHeaderName);
+  return text !== "" && text !== topicHashTextOf(topicHash);
+}
+
 /**
- * Reads a message.
- * @param isRequest True if its sender wants an answer. @throws {PeerError} if its id is invalid.
+ * Reads a message. Of copied headers, only the trace counts.
+ * @param topicHash That of the topic on which it arrived.
+ * @param isRequest True if its sender wants a reply.
+ * @throws {PeerError} if its id is invalid.
  */
-export function arrivalOf({ data: bytes, id, headers }: Received, isRequest = false): NatsArrival {
-  if (id !== undefined) return { bytes, label: arrivedLabel(id), notes: undefined };
+export function arrivalOf(
+  { data: bytes, id, headers }: Received,
+  topicHash: number,
+  isRequest = false,
+): NatsArrival {
+  if (id !== undefined) {
+    const isOfTopic = id.topicHash === undefined || id.topicHash === topicHash;
+    return { bytes, label: isOfTopic ? arrivedLabel(id) : undefined, notes: undefined };
+  }
   if (headers === undefined) {
     return { bytes, label: undefined, notes: isRequest ? { isRequest } : undefined };
   }
-  const text = headerIn(headers, idHeaderName);
+  const own = isCopied(headers, topicHash) ? undefined : headers;
+  const text = headerIn(own, idHeaderName);
   const trace = traceContextOf(headerIn(headers, "traceparent"), traceStateIn(headers));
-  const sentAtMs = sentAtFrom(headerIn(headers, sentAtHeaderName));
-  const call = callIn(headers);
+  const sentAtMs = sentAtFrom(headerIn(own, sentAtHeaderName));
+  const call = callIn(own);
   return {
     bytes,
     label: text === "" ? undefined : arrivedLabel(idFromText(text)),

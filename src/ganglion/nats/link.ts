@@ -23,7 +23,7 @@ import { discardSocket, holdProcess, senderOf } from "./library-internals.ts";
 import { refusalIn } from "./refusal.ts";
 import { SendWindow } from "./send-window.ts";
 import { explain, isRefusal } from "./server-errors.ts";
-import { ShortMessages, shortByteCountMax } from "./short-messages.ts";
+import { ShortMessages, type ShortTopic, shortByteCountMax } from "./short-messages.ts";
 import { isAboutServices, isTalkOfPlexuses } from "./subjects.ts";
 
 export interface NatsLinkOptions {
@@ -306,9 +306,9 @@ export class NatsLink {
    * Sends a message with an id and no other header; only while `isWritable`.
    * @returns False if it is too long for this, and was not sent.
    */
-  publishShort(head: Uint8Array, label: Label, payload: Uint8Array): boolean {
+  publishShort(topic: ShortTopic, label: Label, payload: Uint8Array): boolean {
     if (this.#short === undefined || payload.length > shortByteCountMax) return false;
-    this.#window.add(this.#short.write(head, label, payload));
+    this.#window.add(this.#short.write(topic, label, payload));
     return true;
   }
 

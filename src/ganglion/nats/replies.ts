@@ -71,7 +71,7 @@ export class NatsReplies {
   /** See `Requests.request`. */
   request(subject: string, payload: Uint8Array, marks: Marks, taker: ReplyTaker): () => void {
     const isMarked = marks.trace !== undefined || marks.sentAtMs !== undefined;
-    const headers = new HeaderWriter().write(undefined, isMarked ? marks : undefined);
+    const headers = new HeaderWriter().write({ marks: isMarked ? marks : undefined });
     const byteCount = headers.length + payload.length;
     const bytesMax = this.#link.messageBytesMax;
     if (byteCount > bytesMax) {

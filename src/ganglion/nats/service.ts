@@ -5,6 +5,7 @@
 
 import { PeerError } from "../../errors.ts";
 import { Origin } from "../../identity.ts";
+import { topicHashOf } from "../../protocol/nats-headers.ts";
 import {
   describeService,
   type Endpoint,
@@ -50,8 +51,9 @@ export class NatsService {
 
   take(topic: string, endpoint: ServiceEndpoint): () => Promise<void> {
     const subject = this.#subjects.of(topic);
+    const topicHash = topicHashOf(topic);
     const standing = this.#subscribe(subject, serviceQueueGroup, (message, respond) => {
-      const request = requestOf(message, respond);
+      const request = requestOf(message, topicHash, respond);
       if (request !== undefined) endpoint.take(request);
     });
     if (this.#served.size === 0) this.#descriptions = this.#describe();
@@ -115,9 +117,9 @@ export class NatsService {
 }
 
 /** Undefined for the request of a plexus that has chosen its responder, and for a malformed one. */
-function requestOf(message: Received, respond: Respond): Request | undefined {
+function requestOf(message: Received, topicHash: number, respond: Respond): Request | undefined {
   try {
-    const { bytes: payload, label, notes } = arrivalOf(message);
+    const { bytes: payload, label, notes } = arrivalOf(message, topicHash);
     if (label !== undefined && notes?.call?.[0] !== callRoles.open) return undefined;
     return {
       payload,

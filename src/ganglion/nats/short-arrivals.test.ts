@@ -28,7 +28,7 @@ function read(pieces: readonly string[], isBefore = true): Read {
   const got: unknown[] = [];
   const byLibrary: string[] = [];
   const callback = (_: unknown, message: Received): void => {
-    const arrival = arrivalOf(message);
+    const arrival = arrivalOf(message, 42);
     got.push([message.subject, Buffer.from(arrival.bytes).toString(), arrival.label]);
   };
   const parser = new Parser({
@@ -52,6 +52,19 @@ function read(pieces: readonly string[], isBefore = true): Read {
   for (const piece of pieces) parser.parse(Buffer.from(piece));
   return { got, byLibrary };
 }
+
+test.each([true, false])("an id with the hash of another topic is ignored (%s)", (isBefore) => {
+  const hashed = (hash: string) => `${id.slice(0, -2)}Plexo-Topic-Hash: ${hash}\r\n\r\n`;
+  const { got, byLibrary } = read(
+    [framed(hashed("0000002a"), "own") + framed(hashed("0000002b"), "copied")],
+    isBefore,
+  );
+  expect(got).toEqual([
+    ["a.B.json", "own", label],
+    ["a.B.json", "copied", undefined],
+  ]);
+  expect(byLibrary).toEqual([]);
+});
 
 test("whole messages with an id are read without the library", () => {
   const { got, byLibrary } = read([framed(id, "one") + framed(id, ""), framed(id, "three")]);

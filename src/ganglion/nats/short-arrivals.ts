@@ -3,12 +3,11 @@
  *
  * For each message the library makes a view of every word in its first line, and more of the rest.
  * For a short message that costs more than everything else. This class reads messages that arrived
- * whole and have an id and no other header, and leaves the rest to the library. Source: NATS client
+ * whole and have no header but their id, and leaves the rest to the library. Source: NATS client
  * protocol, "HMSG": subject, number of the subscription, length of the headers, length of headers
  * and payload, end of the line; then headers and payload, and another end of the line.
  */
-import type { Label } from "../../identity.ts";
-import { idBlockByteCount, readIdBlock } from "../../protocol/nats-headers.ts";
+import { type BoundId, readIdBlock } from "../../protocol/nats-headers.ts";
 import type { Received } from "./headers.ts";
 import type { LibraryReader } from "./library-internals.ts";
 
@@ -74,15 +73,16 @@ export class ShortArrivals {
     while (this.#at < chunk.length && chunk[this.#at] !== space) this.#at++;
     this.#at += 1;
     const subscription = this.#readNumber(space);
+    const headersByteCount = this.#readNumber(space);
     // A reply subject would stand here, and is not a number.
-    if (this.#readNumber(space) !== idBlockByteCount) return start;
+    if (headersByteCount < 0) return start;
     const byteCount = this.#readNumber(carriageReturn);
     const headersAt = this.#at + 1;
-    const payloadAt = headersAt + idBlockByteCount;
+    const payloadAt = headersAt + headersByteCount;
     const payloadEnd = headersAt + byteCount;
     const end = payloadEnd + 2;
     if (payloadEnd < payloadAt || end > chunk.length) return start;
-    const id = readIdBlock(chunk, headersAt);
+    const id = readIdBlock(chunk, headersAt, headersByteCount);
     const callback = this.#library.callbackOf(subscription);
     if (id === undefined || callback === undefined) return start;
     const { buffer, byteOffset } = chunk;
@@ -111,11 +111,11 @@ export class ShortArrivals {
 
 class ShortArrival implements Received {
   readonly data: Uint8Array;
-  readonly id: Label;
+  readonly id: BoundId;
   readonly #chunk: Uint8Array;
   readonly #subjectAt: number;
 
-  constructor(data: Uint8Array, id: Label, chunk: Uint8Array, subjectAt: number) {
+  constructor(data: Uint8Array, id: BoundId, chunk: Uint8Array, subjectAt: number) {
     this.data = data;
     this.id = id;
     this.#chunk = chunk;

@@ -18,7 +18,14 @@ const zero = 0x30;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
 
-/** The beginning of each message of a subject, if it has an id and no other header. */
+/** What all short messages of a topic have in common. */
+export interface ShortTopic {
+  /** See `headOf`. */
+  readonly head: Uint8Array;
+  readonly topicHash: number;
+}
+
+/** The beginning of each message of a subject, if it has no header but its id. */
 export function headOf(subject: string): Uint8Array {
   return utf8.encode(`HPUB ${subject} ${idBlockByteCount} `);
 }
@@ -45,7 +52,7 @@ export class ShortMessages {
   }
 
   /** Writes a message. @returns How many bytes it takes. */
-  write(head: Uint8Array, label: Label, payload: Uint8Array): number {
+  write({ head, topicHash }: ShortTopic, label: Label, payload: Uint8Array): number {
     const length = idBlockByteCount + payload.length;
     const digitCount = length < 100 ? 2 : length < 1_000 ? 3 : 4;
     const byteCount = head.length + digitCount + 2 + length + 2;
@@ -58,7 +65,7 @@ export class ShortMessages {
     }
     chunk[at++] = carriageReturn;
     chunk[at++] = lineFeed;
-    writeIdBlock(chunk, at, label);
+    writeIdBlock(chunk, at, label, topicHash);
     at += idBlockByteCount;
     chunk.set(payload, at);
     at += payload.length;

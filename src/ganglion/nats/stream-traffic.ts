@@ -4,6 +4,7 @@
  * A sent message is safe when the stream has confirmed it. A received message is confirmed when all
  * its reactants are done.
  */
+
 import type { JsMsg } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
 import { noPlaceError } from "../../delivery.ts";
@@ -12,6 +13,7 @@ import { forgetOldest } from "../../forget-oldest.ts";
 import { type Label, Origin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
 import { BackOff } from "../../io/back-off.ts";
+import { topicHashOf } from "../../protocol/nats-headers.ts";
 import { matches, type TopicPattern } from "../../topic.ts";
 import { Coverage } from "./coverage.ts";
 import {
@@ -68,6 +70,7 @@ const requestsBytesMax = 8 * 1024 * 1024;
 const subjectsByteCountMax = 2_048;
 /** The longest wait before another attempt to begin a consumer. */
 const beginMsMax = 1_000;
+const nsPerMs = 1_000_000;
 
 export class StreamTraffic implements Traffic, ConsumerOwner {
   readonly #options: CompleteStreamOptions;
@@ -125,8 +128,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
       keeper: this.#keeper,
       publisher: this.#publisher,
       id: this.#id,
-      messageBytesMax: (subject) =>
-        Math.min(link.messageBytesMax, this.#keeper.capacity.for(subject)),
+      messageBytesMax: (subject) => this.#messageBytesMax(subject),
       gaveUp: (topic, cause) => {
         const synapse = owner.synapseFor(topic);
         if (typeof synapse === "object") synapse.dropped("dead-letter", 1, cause);
@@ -193,11 +195,14 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
       this.#remember(id);
     }
     if (!this.#hasLookedForServices) void this.#lookForServices();
-    const { subject } = synapse;
-    let headers = this.#writer.write(label, marks, id);
-    // Marks that do not fit are left out, so that the message can go.
-    if (marks && !this.#keeper.capacity.fits(subject, headers.length + bytes.length)) {
-      headers = this.#writer.write(label, marks.call && { call: marks.call }, id);
+    const { subject, topicHash } = synapse;
+    const roomBytes = this.#messageBytesMax(subject) - bytes.length;
+    let headers = this.#writer.write({ label, topicHash, marks, messageId: id });
+    // Optional headers that do not fit are left out, so that the message can go.
+    if (headers.length > roomBytes) headers = this.#writer.write({ label, marks, messageId: id });
+    if (headers.length > roomBytes) {
+      const call = marks?.call;
+      headers = this.#writer.write({ label, marks: call && { call }, messageId: id });
     }
     this.#publisher.send({
       subject,
@@ -207,6 +212,10 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
         if (cause !== undefined) synapse.dropped("refused", 1, cause);
       },
     });
+  }
+
+  #messageBytesMax(subject: string): number {
+    return Math.min(this.#link.messageBytesMax, this.#keeper.capacity.for(subject));
   }
 
   /** A stream that keeps only what services wait for confirms everything, and forgets the rest. */
@@ -241,9 +250,12 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     const { streams } = this.#jetStream?.manager ?? {};
     const message = (await streams?.getMessage(this.#options.name, query)) ?? undefined;
     if (message === undefined) return undefined;
-    const { subject, data, header: headers } = message;
-    const { bytes, label, notes } = arrivalOf({ subject, data, headers });
-    return Impulse.ofBytes(topic, bytes, undefined, label, notes);
+    const { subject, data, header: headers, seq: streamSequence, time } = message;
+    const topicHash = topicHashOf(topic);
+    const { bytes, label, notes } = arrivalOf({ subject, data, headers }, topicHash);
+    const place = { stream: this.#options.name, streamSequence, deliveryCount: 1 };
+    const delivery = deliveryOf(headers, place, time, topicHash);
+    return Impulse.ofBytes(topic, bytes, undefined, label, { ...notes, delivery });
   }
 
   want(target: TopicPattern): void {
@@ -317,9 +329,11 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
    * The subject to filter by. If it begins with a wildcard, and the stream does not take every
    * subject that matches it, nats-server 2.9 refuses it. Then everything in the stream is
    * delivered, and `arrived` checks the topics.
+   * @throws {UsageError} (rejects) if the stream stores these messages under other subjects.
    */
   async #filterOf(subject: string): Promise<string> {
     const isTaken = await this.#keeper.cover(subject);
+    this.#keeper.checkStoredAs(subject);
     return isTaken || this.#subjects.familyOf(subject) !== undefined ? subject : ">";
   }
 
@@ -393,8 +407,10 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
 
   /** @throws {PeerError} if the id is invalid. */
   #bring(synapse: NatsSynapse, message: JsMsg, isReplayed: boolean): void {
-    const { bytes, label, notes } = arrivalOf(message);
-    const { messageId, ...delivery } = deliveryOf(message);
+    const { bytes, label, notes } = arrivalOf(message, synapse.topicHash);
+    const { headers, info } = message;
+    const storedAt = new Date(info.timestampNanos / nsPerMs);
+    const { messageId, ...delivery } = deliveryOf(headers, info, storedAt, synapse.topicHash);
     const isOwn = label !== undefined && this.#ownOrigins.has(originOf(label));
     // A stream also returns the messages sent from here. With a service, this ganglion may be the
     // one that has to process them.

@@ -1,7 +1,9 @@
 /** NatsSynapse: a neuron on a NATS server. */
+
 import { ClosedError } from "../../errors.ts";
 import type { DropReason } from "../../incident.ts";
 import type { Neuron } from "../../neuron.ts";
+import { topicHashOf } from "../../protocol/nats-headers.ts";
 import type { SynapseOwner } from "../../synapse.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import { WireSynapse } from "../transport.ts";
@@ -24,6 +26,7 @@ export class NatsSynapse extends WireSynapse implements Course {
   readonly subject: string;
   /** See `headOf`. */
   readonly head: Uint8Array;
+  readonly topicHash: number;
   /** The subscription to take its messages from, if there are several. Valid for `viaVersion`. */
   via: unknown;
   viaVersion = -1;
@@ -34,6 +37,7 @@ export class NatsSynapse extends WireSynapse implements Course {
     super(topic, neuron, home);
     this.subject = subject;
     this.head = headOf(subject);
+    this.topicHash = topicHashOf(topic);
     this.#home = home;
   }
 

@@ -17,9 +17,9 @@ export const natsId: FuzzTarget = messageTarget<Label>({
   decode(bytes) {
     const id = idFromText(Buffer.from(bytes).toString("latin1"));
     const block = new Uint8Array(idBlockByteCount);
-    writeIdBlock(block, 0, id);
-    const fromBlock = readIdBlock(block, 0);
-    if (isDeepStrictEqual(fromBlock, id)) return id;
+    writeIdBlock(block, 0, id, -1);
+    const fromBlock = readIdBlock(block, 0, block.length);
+    if (isDeepStrictEqual(fromBlock, { ...id, topicHash: -1 })) return id;
     throw new Finding("readers agree", `${JSON.stringify(fromBlock)} in a block`);
   },
   encode: (id) => Uint8Array.from(idTextOf(id), (digit) => digit.charCodeAt(0)),

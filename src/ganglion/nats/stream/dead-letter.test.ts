@@ -2,7 +2,13 @@ import { headers } from "@nats-io/transport-node";
 import { expect, test } from "vitest";
 import { deadLetterHeaders } from "./dead-letter.ts";
 
-const notes = { cause: "no\r\nstöck", attempts: 5, id: "dead-letter.S.7.billing" };
+const notes = {
+  topic: "a",
+  letterTopic: "foobar",
+  cause: "no\r\nstöck",
+  attempts: 5,
+  id: "dead-letter.S.7.billing",
+};
 
 function written(bytesMax: number): string {
   const message = { headers: headers() };
@@ -17,7 +23,7 @@ test("a dead letter says why and how often it failed, and keeps the trace and th
   expect(written(1_000)).toBe(
     "NATS/1.0\r\nNats-Msg-Id: dead-letter.S.7.billing\r\nPlexo-Attempts: 5\r\n" +
       "Plexo-Cause: no\\u000d\\u000astöck\r\nPlexo-Sent-At: 2023-11-14T22:13:20Z\r\n" +
-      "traceparent: 00-1-2-01\r\n\r\n",
+      "traceparent: 00-1-2-01\r\nPlexo-Topic-Hash: bf9cf968\r\n\r\n",
   );
 });
 

@@ -3,9 +3,14 @@
  * headers as far as there is room for them: the message itself may be as long as the server allows.
  */
 import type { JsMsg } from "@nats-io/jetstream";
-import { idHeaderName } from "../../../protocol/nats-headers.ts";
+import {
+  idHeaderName,
+  topicHashHeaderName,
+  topicHashOf,
+  topicHashTextOf,
+} from "../../../protocol/nats-headers.ts";
 import { onOneLine } from "../../../text/one-line.ts";
-import { headerIn, traceStateIn } from "../headers.ts";
+import { headerIn, isCopied, traceStateIn } from "../headers.ts";
 import { sentAtHeaderName } from "../sent-at.ts";
 
 const causeBytesMax = 1_024;
@@ -14,6 +19,9 @@ const end = "\r\n";
 const utf8 = new TextEncoder();
 
 export interface DeadLetterNotes {
+  /** The topic of the message, and that of its dead letter. */
+  readonly topic: string;
+  readonly letterTopic: string;
   readonly cause: string;
   readonly attempts: number;
   /** Lets the stream recognise a copy of the letter. */
@@ -23,7 +31,7 @@ export interface DeadLetterNotes {
 /** Returns the whole block of headers, at most `bytesMax` long; empty if there is room for none. */
 export function deadLetterHeaders(
   { headers }: Pick<JsMsg, "headers">,
-  { cause, attempts, id }: DeadLetterNotes,
+  { topic, letterTopic, cause, attempts, id }: DeadLetterNotes,
   bytesMax: number,
 ): Uint8Array {
   let room = bytesMax - begin.length - end.length;
@@ -35,16 +43,18 @@ export function deadLetterHeaders(
     room -= byteCount;
     lines += line;
   };
+  const own = isCopied(headers, topicHashOf(topic)) ? undefined : headers;
   // The most important first.
   add("Nats-Msg-Id", id);
   add("Plexo-Attempts", `${attempts}`);
-  add(idHeaderName, headerIn(headers, idHeaderName));
+  add(idHeaderName, headerIn(own, idHeaderName));
   const causeRoom = room - "Plexo-Cause: \r\n".length;
   // On one line, because a line feed would begin another header.
   add("Plexo-Cause", cut(onOneLine(cause), Math.min(causeBytesMax, causeRoom)));
-  add(sentAtHeaderName, headerIn(headers, sentAtHeaderName));
+  add(sentAtHeaderName, headerIn(own, sentAtHeaderName));
   add("traceparent", headerIn(headers, "traceparent"));
   add("tracestate", traceStateIn(headers));
+  add(topicHashHeaderName, topicHashTextOf(topicHashOf(letterTopic)));
   return utf8.encode(lines === "" ? "" : `${begin}${lines}${end}`);
 }
 

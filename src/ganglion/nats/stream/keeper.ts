@@ -5,6 +5,7 @@
  * topics are used, one namespace at a time. Streams of others are never changed. If a server has
  * lost its store, a stream made by plexo is created again.
  */
+
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
 import { TransportError, UsageError } from "../../../errors.ts";
 import { BackOff } from "../../../io/back-off.ts";
@@ -22,6 +23,7 @@ import {
   subjectsOf,
 } from "./found.ts";
 import type { CompleteStreamOptions } from "./options.ts";
+import { findDivertingTransform, type SubjectRules } from "./transforms.ts";
 
 const bytesMaxDefault = 1024 ** 3;
 const ageMsMaxDefault = 7 * 24 * 3_600_000;
@@ -42,6 +44,7 @@ export class StreamKeeper {
   #manager: JetStreamManager | undefined;
   #taken: readonly string[] = [];
   #state: StreamState = { created: "", retention: "limits", isForOnePrefix: false };
+  #rules: SubjectRules = {};
   #domain: string | undefined;
   #capacity = new Capacity();
   #mayRefuse = false;
@@ -112,6 +115,19 @@ export class StreamKeeper {
       `a message of ${byteCount} bytes with its headers to ${subject}, and the stream ${name} can keep ` +
         `${bytesMax} at most; raise its limit (max_bytes or max_msg_size), or send it in parts`,
       { details: { stream: name, subject, byteCount, bytesMax } },
+    );
+  }
+
+  /** @throws {UsageError} if the stream stores all messages of the subject under other subjects. */
+  checkStoredAs(subject: string): void {
+    const transform = findDivertingTransform(this.#rules, subject);
+    if (transform === undefined) return;
+    const { name } = this.#options;
+    const { src, dest } = transform;
+    throw new UsageError(
+      `the stream ${name} has a subject transform from ${src || ">"} to ${dest}, so it stores nothing ` +
+        `under ${subject}; remove the transform, or subscribe to the new subject`,
+      { details: { stream: name, subject, transform } },
     );
   }
 
@@ -207,6 +223,7 @@ export class StreamKeeper {
 
   #note({ config, created, cluster, domain }: StreamInfo & Partial<StreamIdentity>): StreamConfig {
     this.#taken = subjectsOf(config);
+    this.#rules = config;
     const { all } = this.#subjects;
     const isForOnePrefix = all !== undefined && this.#taken.every((each) => covers(all, each));
     this.#state = { created, retention: config.retention, isForOnePrefix };

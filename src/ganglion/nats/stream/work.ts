@@ -217,8 +217,11 @@ export class StreamWork {
     // After `close`, another program gets the message.
     if (!this.#underWay.has(keyOf(message))) return;
     const { name, service = id } = options;
-    const subject = subjects.of(`${deadLetterPart}.${name}.${topic}`);
+    const letterTopic = `${deadLetterPart}.${name}.${topic}`;
+    const subject = subjects.of(letterTopic);
     const notes = {
+      topic,
+      letterTopic,
       cause: reasonOf(cause),
       attempts: attempt,
       id: `${deadLetterPart}.${name}.${message.seq}.${service}`,
