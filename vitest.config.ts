@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
+import { BriefReporter } from "./scripts/brief-reporter.js";
 import { caseReporter } from "./scripts/case-reporter.js";
 import { leftOut } from "./scripts/left-out.js";
-import { secondTries } from "./scripts/second-tries.js";
 
 // A test imports "plexo" as users do and gets src: of what the package exports, what it is built from.
 const manifest = JSON.parse(readFileSync("package.json", "utf8")) as {
@@ -24,7 +24,7 @@ export default defineConfig({
   test: {
     include: ["src/**/*.test.ts", "test/**/*.test.ts", "scripts/**/*.test.ts"],
     exclude: ["test/interop/**", "test/nats/**"],
-    setupFiles: ["test/support/fixed-chance.ts"],
+    setupFiles: ["test/support/fixed-chance.ts", "test/support/warnings.ts"],
     tags: [
       {
         name: "long",
@@ -52,9 +52,7 @@ export default defineConfig({
     // What a module is transformed into is kept, by its content, for the next run: a tenth of its time.
     experimental: { fsModuleCache: true, fsModuleCachePath: ".cache/vitest" },
     restoreMocks: true,
-    // Sockets, timers and programs are real here. On a processor that others take away for seconds one
-    // may come too late; it is run again then, and told at the end. In CI only: here you shall see it.
-    retry: process.env["CI"] ? 1 : 0,
-    reporters: ["default", secondTries, leftOut, caseReporter],
+    silent: "passed-only",
+    reporters: [new BriefReporter(), leftOut, caseReporter],
   },
 });

@@ -1,7 +1,7 @@
 /** The tests that need a nats-server, which is found or got before they begin: `npm run test:nats`. */
 import { defineConfig } from "vitest/config";
+import { BriefReporter } from "./scripts/brief-reporter.js";
 import { caseReporter } from "./scripts/case-reporter.js";
-import { secondTries } from "./scripts/second-tries.js";
 import base from "./vitest.config.ts";
 
 export default defineConfig({
@@ -11,6 +11,6 @@ export default defineConfig({
     include: ["test/nats/**/*.test.ts"],
     exclude: ["test/nats/faults/**"],
     globalSetup: ["test/nats/set-up.ts"],
-    reporters: ["default", secondTries, caseReporter],
+    reporters: [new BriefReporter(), caseReporter],
   },
 });

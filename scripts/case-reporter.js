@@ -29,7 +29,6 @@ function casesOfModule(module) {
   const tests = [...module.children.allTests()].flatMap((test) => {
     const { state, errors } = test.result();
     if (state === "skipped") return [];
-    // A test that passed at its second try still has the errors of its first.
     const detail = state === "pending" ? "has not ended" : firstLine(errors?.[0]);
     return { name: `${name}: ${test.fullName}`, ok: state === "passed", detail };
   });

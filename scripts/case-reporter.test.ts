@@ -11,12 +11,10 @@ const reporter = pathToFileURL(resolve("scripts/case-reporter.js")).href;
 const files = {
   "vitest.config.js": `
     import { caseReporter } from "${reporter}";
-    export default { test: { globals: true, retry: 1, reporters: [caseReporter] } };`,
+    export default { test: { globals: true, reporters: [caseReporter] } };`,
   "tests.test.js": `
     test("it works", () => {});
     test("it does not", () => { throw new Error("1 is not 2\\nfar from it"); });
-    let tries = 0;
-    test("it works now", () => { if (++tries === 1) throw new Error("too late"); });
     test.skip("it is not asked", () => {});
     test.todo("it may come");`,
   "broken.test.js": `throw new Error("no module b");`,
@@ -41,7 +39,6 @@ test("each test that ran is a case, and so is each failure outside the tests", (
       new Set([
         ["tests.test.js: it works", true, ""],
         ["tests.test.js: it does not", false, "1 is not 2"],
-        ["tests.test.js: it works now", true, "too late"],
         ["careless.test.js: it leaves a promise to reject", true, ""],
         ["broken.test.js", false, "no module b"],
         ["outside the tests", false, "nobody awaits this"],

@@ -39,8 +39,8 @@ import {
  * @property {number} minutesMax The time limit: far more than the step takes on two idle processors.
  * @property {{ path: string, read: (path: string) => import("./reports.js").Case[] }} [report]
  * @property {true} [isPlayed] The step runs several programs in real time, more than there are
- *   processors. If it fails, it is run once more, alone, and the first failure is shown. The same holds where a
- *   process that runs tests may die for reasons of its own.
+ *   processors. If it fails, it is run once more, alone, and the first failure is shown. Unit tests get no second
+ *   try: one that fails by chance is a bug.
  * @property {true} [isToldOnly] Failures are shown at the end, but not counted.
  */
 
@@ -69,7 +69,6 @@ const steps = [
     command: `CASE_REPORT=${vitestReportPath} npm run test:long`,
     minutesMax: 20,
     report: { path: vitestReportPath, read: readReport },
-    isPlayed: true,
   },
   {
     name: "test:nodes",
@@ -77,7 +76,6 @@ const steps = [
     command: "npm run test:nodes",
     minutesMax: 30,
     report: { path: nodesReportPath, read: readReport },
-    isPlayed: true,
   },
   [
     {
@@ -101,7 +99,6 @@ const steps = [
       // The server may have to be installed first.
       minutesMax: 8,
       report: { path: natsReportPath, read: readReport },
-      isPlayed: true,
     },
   ],
   [

@@ -1,6 +1,8 @@
 /** Waiting for something to happen, without knowing how long it takes. */
+
 import assert from "node:assert/strict";
 import { systemClock } from "../io/clock.ts";
+import { nextTurn } from "../io/turn.ts";
 
 // Much longer than anything here takes, so that only a real failure reaches it.
 const patienceMs = 25_000;
@@ -18,8 +20,11 @@ export async function until(what: string, condition: () => boolean): Promise<voi
 }
 
 /** Waits for one turn of the event loop, in which due sockets and timers are handled. */
-export function turn(): Promise<void> {
-  return new Promise((resolve) => {
+export async function turn(): Promise<void> {
+  // A timer may fire before or after the immediates that were scheduled with it.
+  const immediates = nextTurn();
+  await new Promise<void>((resolve) => {
     systemClock.startTimer(0, resolve);
   });
+  await immediates;
 }

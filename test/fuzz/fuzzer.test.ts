@@ -1,8 +1,10 @@
 /** The fuzzer finds one planted defect of each kind that it can detect. */
 // @module-tag long
+import process from "node:process";
 import { expect, test } from "vitest";
 import { PeerError } from "../../src/errors.ts";
 import { Random } from "../../src/testing/random.ts";
+import { usedBytes } from "../support/memory.ts";
 import { Coverage } from "./coverage.ts";
 import { examine } from "./examine.ts";
 import { Fuzzer } from "./fuzzer.ts";
@@ -131,10 +133,14 @@ const unsound: readonly (readonly [Law, FuzzTarget])[] = [
   ["memory follows the size of the input", message({ decode: allocateList })],
 ];
 
-function takeLong(bytes: Uint8Array): string {
-  let sum = 0;
-  for (const one of bytes) for (const other of bytes) sum += one * other;
-  return `${sum}`;
+/** Uses CPU time by the clock, since any fixed work is quick enough on some machine. */
+function takeLong(): string {
+  const before = process.cpuUsage();
+  for (let usedUs = 0; usedUs < 25_000; ) {
+    const { user, system } = process.cpuUsage(before);
+    usedUs = user + system;
+  }
+  return "";
 }
 
 /** The last allocation of a decoder. It is kept, because released memory would not be noticed. */
@@ -153,9 +159,10 @@ function allocateList(bytes: Uint8Array): string {
   throw new PeerError(`${claimed.length} elements claimed`);
 }
 
-// Retried, because other tests in the same process affect time and memory, so that the wrong law may be
-// reported.
-test.each(unsound)("a decoder is refused that breaks: %s", { retry: 4 }, (law, target) => {
+test.each(unsound)("a decoder is refused that breaks: %s", async (law, target) => {
+  // Otherwise a collection of other tests' garbage could hide what the decoder allocates.
+  held.claimed = [];
+  if (law.startsWith("memory")) await usedBytes();
   const input = bytesOf("100 % WORDS ".repeat(150));
   expect(examine(target, input)?.law).toBe(law);
 });
