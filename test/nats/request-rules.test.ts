@@ -1,8 +1,10 @@
 /** Request/reply between plexuses over NATS: streams, loggers, permissions, and closing. */
+
 import { connect as connectBare } from "@nats-io/transport-node";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Directory } from "../../src/plexus/questions/directory.ts";
 import { until } from "../../src/testing/until.ts";
 import { makeGate } from "../../src/waiting/gate.ts";
 import {
@@ -198,6 +200,18 @@ test.each(["requester", "responder"])("a %s works from behind a bridge", async (
   expect(await Promise.all(replies)).toEqual(range(20));
   await discover(requester);
   expect(runs).toEqual(range(20));
+});
+
+test("a request that finds no responder looks for bridges that started later", async () => {
+  const [server, pair] = [await startServer(), await createNetwork("pair")];
+  const requester = await join(server);
+  await expect(requester.ask(Pay, 1, patient)).rejects.toMatchObject({ reason: "nobody" });
+  await quietPlexus([await pair(1), (await connect(server)).ganglion]).adapt("dev.shop.>");
+  await quietPlexus([await pair(0)]).answer(Pay, (request) => request).ready;
+  const renew = vi.spyOn(Directory.prototype, "renew");
+  await discover(requester);
+  // Without a renewal, the responder is found only when the subscription is due after 10 s.
+  expect(renew).toHaveBeenCalled();
 });
 
 test("a user without an inbox can ask plexuses, and learns why it cannot ask services", async () => {

@@ -152,11 +152,14 @@ export async function openChain(names: string): Promise<Chain> {
 /** Sends `"probe"` requests until `count` responders reply. Handlers must reply to these at once. */
 export async function discover(requester: Plexus, count = 1, question = Pay): Promise<void> {
   const endsMs = Date.now() + patient.timeoutMs;
-  for (;;) {
-    const replies = await collect(requester.askAll(question, "probe", patient)).catch((error) => {
-      if (error instanceof NoAnswerError) return [];
-      throw error;
-    });
+  // A probe that is sent before its responder is known may get no reply.
+  for (let timeoutMs = 1_000; ; timeoutMs += 100) {
+    const replies = await collect(requester.askAll(question, "probe", { timeoutMs })).catch(
+      (error) => {
+        if (error instanceof NoAnswerError) return [];
+        throw error;
+      },
+    );
     const senders = new Set(replies.flatMap(({ sender, error }) => (error ? [] : sender)));
     if (senders.size === count) return;
     if (Date.now() > endsMs) throw new Error(`${senders.size} of ${count} responders have replied`);

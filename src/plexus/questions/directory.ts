@@ -18,6 +18,9 @@ export interface Loss extends Listing {
   readonly isSilent: boolean;
 }
 
+/** The least time between renewals for missing responders: at the start, and afterwards. */
+const startIntervalMs = 150;
+const searchIntervalMs = 1_000;
 const offersMax = 10_000;
 const noFields = new Uint8Array(0);
 
@@ -36,6 +39,7 @@ export class Directory {
     new ShelfSpace({ keysMax: offersMax, bytesMax: Number.POSITIVE_INFINITY }),
   );
   #sequence = 0;
+  #searchedMs = Number.NEGATIVE_INFINITY;
   /** The offers of this plexus, including those that it has not announced yet. */
   readonly #own = new Map<string, Listing>();
   /** The offers of others; subscribed to from the first request on. */
@@ -92,6 +96,16 @@ export class Directory {
     this.#kept.renew(answersTopic);
   }
 
+  /**
+   * A request has found no responder. On a transport that does not know its peers, a bridge that
+   * started later has missed the subscription to the offers, and would learn of it only after 10 s.
+   */
+  missed(nowMs: number): void {
+    if (nowMs < this.#searchedMs + (this.isComplete ? searchIntervalMs : startIntervalMs)) return;
+    this.#searchedMs = nowMs;
+    this.renew();
+  }
+
   lossOf(topic: string): Loss | undefined {
     return this.#losses.get(topic);
   }
@@ -108,6 +122,7 @@ export class Directory {
     if (this.#source !== undefined) return this.#source;
     const source = this.#kept.sourceOf(offersNeuron);
     this.#source = source;
+    this.#searchedMs = systemClock.nowMs();
     source.watch((topic) => this.#update(topic));
     const complete = (): void => {
       this.isComplete = true;

@@ -101,6 +101,7 @@ export class Selection {
         const found = links.filter((_, index) => states[index] !== "refused");
         if (found.length > 0) return found;
       }
+      if (links.length === 0) directory.missed(nowMs);
       if (links.length > 0 || !directory.isComplete) continue;
       const [other] = directory.respondersOf(topic);
       const isMatched = request.options.match !== undefined;
