@@ -18,9 +18,9 @@ export interface Loss extends Listing {
   readonly isSilent: boolean;
 }
 
-/** The least time between renewals for missing responders: at the start, and afterwards. */
-const startIntervalMs = 150;
-const searchIntervalMs = 1_000;
+/** When the first renewal for a missing responder is due, and the least time between later ones. */
+const firstRenewalMs = 150;
+const renewalIntervalMs = 1_000;
 const offersMax = 10_000;
 const noFields = new Uint8Array(0);
 
@@ -39,7 +39,7 @@ export class Directory {
     new ShelfSpace({ keysMax: offersMax, bytesMax: Number.POSITIVE_INFINITY }),
   );
   #sequence = 0;
-  #searchedMs = Number.NEGATIVE_INFINITY;
+  #renewableMs = Number.POSITIVE_INFINITY;
   /** The offers of this plexus, including those that it has not announced yet. */
   readonly #own = new Map<string, Listing>();
   /** The offers of others; subscribed to from the first request on. */
@@ -101,8 +101,9 @@ export class Directory {
    * started later has missed the subscription to the offers, and would learn of it only after 10 s.
    */
   missed(nowMs: number): void {
-    if (nowMs < this.#searchedMs + (this.isComplete ? searchIntervalMs : startIntervalMs)) return;
-    this.#searchedMs = nowMs;
+    if (nowMs < this.#renewableMs) return;
+    // The replies to a renewal postpone `isComplete`, so there is only one before that.
+    this.#renewableMs = this.isComplete ? nowMs + renewalIntervalMs : Number.POSITIVE_INFINITY;
     this.renew();
   }
 
@@ -122,10 +123,11 @@ export class Directory {
     if (this.#source !== undefined) return this.#source;
     const source = this.#kept.sourceOf(offersNeuron);
     this.#source = source;
-    this.#searchedMs = systemClock.nowMs();
+    this.#renewableMs = systemClock.nowMs() + firstRenewalMs;
     source.watch((topic) => this.#update(topic));
     const complete = (): void => {
       this.isComplete = true;
+      this.#renewableMs = systemClock.nowMs() + firstRenewalMs;
       this.#changed();
     };
     // It rejects if the plexus closes first.
