@@ -107,6 +107,7 @@ export interface OtherIncident extends IncidentBase {
     | "disagreement"
     | "forwarding-paused"
     | "nobody-listens"
+    | "loopback-only"
     | "name-shortened";
   readonly reason?: undefined;
 }

@@ -115,7 +115,8 @@ async function join(
 function findingOf({ kind, reason, message, ganglion }: Incident): Finding | [] {
   // Of what is dropped, only what could not be read concerns others: it may have another key.
   const isOwn = kind === "dropped" && reason !== "malformed";
-  if (kind === "nobody-listens" || isOwn) return [];
+  // examineMachine reports the interface.
+  if (kind === "nobody-listens" || kind === "loopback-only" || isOwn) return [];
   const isFull = kind === "connection-failed" && message.includes("has a peer already");
   return {
     cause: "connection",
