@@ -86,6 +86,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#uplink = new Uplink(epgmOptionsOf(options, network, port), {
       rejoin: () => this.#rejoin(),
       interfaceChanged: (cause) => this.#troubles.interfaceChanged(cause),
+      loopbackOnly: (others) => this.#troubles.loopbackOnly(others),
       failed: (cause) => this.#troubles.failed(cause),
     });
     this.#traffic = new MulticastTraffic(options, {
@@ -175,6 +176,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     }
     this.#isOpen = true;
     this.#nameInterface(node);
+    this.#uplink.checkReach();
     this.#loopbackCheck.begin();
     for (const pattern of this.#patterns) this.#control.listenToAll(pattern, true);
     for (const synapse of this.synapses.values()) this.#update(synapse);

@@ -62,6 +62,14 @@ export function isPresent(via: MulticastInterface): boolean {
   return interfacesOf(via.family).some((each) => isSameInterface(each, via));
 }
 
+/**
+ * The interfaces that reach other hosts.
+ * @throws {TransportError} if the system cannot list them.
+ */
+export function externalInterfaces(family: "IPv4" | "IPv6"): readonly MulticastInterface[] {
+  return interfacesOf(family).filter(({ internal }) => !internal);
+}
+
 /** Whether interface and address are the same. */
 export function isSameInterface(left: MulticastInterface, right: MulticastInterface): boolean {
   return deviceOf(left.name) === deviceOf(right.name) && left.address === right.address;

@@ -99,6 +99,21 @@ export class Troubles {
     });
   }
 
+  /** No route leads to the groups, so the node uses loopback and none of the `others`. */
+  loopbackOnly(others: readonly MulticastInterface[]): void {
+    const choices = others.map(({ name, address }) => {
+      return /^[\w.-]+$/.test(name) ? `?interface=${name}` : `?interface=${address} (${name})`;
+    });
+    this.#ration.take({
+      kind: "loopback-only",
+      message:
+        "multicast stays on this machine, because no route leads to its groups; to reach other " +
+        `machines, add ${[...new Set(choices)].join(" or ")} to the URL; to stay here without this warning, ` +
+        `add ?interface=${others[0]?.family === "IPv6" ? "::1" : "127.0.0.1"}`,
+      ganglion: this.#ganglion.name,
+    });
+  }
+
   /** Nothing sent to the groups has come back to this host, as it does if multicast works. */
   deaf({ name, address }: MulticastInterface, port: number, network: string): void {
     this.#hindered(

@@ -14,6 +14,7 @@ async function change(
     {
       rejoin: () => rejoin(uplink),
       interfaceChanged: () => {},
+      loopbackOnly: () => {},
       failed: (cause) => failures.push(cause),
     },
   );

@@ -2,8 +2,10 @@
 import { EpgmNode, sampleGroups } from "../../epgm/node.ts";
 import type { EpgmOptions } from "../../epgm/options.ts";
 import { ClosedError, TransportError, UsageError } from "../../errors.ts";
+import { systemClock } from "../../io/clock.ts";
 import { InterfaceWatch } from "../../io/interface-watch.ts";
 import {
+  externalInterfaces,
   findMulticastInterface,
   isPresent,
   isSameInterface,
@@ -18,6 +20,8 @@ export interface UplinkOwner {
   /** The interface has changed, or gone. */
   interfaceChanged(cause: TransportError): void;
   failed(cause: TransportError): void;
+  /** The node uses loopback for lack of a route, although there are `others`. Called at most once. */
+  loopbackOnly(others: readonly MulticastInterface[]): void;
 }
 
 export class Uplink {
@@ -27,6 +31,7 @@ export class Uplink {
   #watch: InterfaceWatch | undefined;
   #isReferenced = true;
   #isClosed = false;
+  #hasWarned = false;
 
   constructor(options: EpgmOptions, owner: UplinkOwner) {
     this.#options = options;
@@ -43,11 +48,35 @@ export class Uplink {
     const node = await this.#open();
     const { interface: given, family = "IPv4" } = this.#options;
     this.#watch = new InterfaceWatch(node.interface, {
-      find: (home) => findMulticastInterface(given, sampleGroups[family], home),
+      find: async (home) => {
+        const via = await findMulticastInterface(given, sampleGroups[family], home);
+        // An interface may get its address after the program has started.
+        this.#warnOfLoopback(via);
+        return via;
+      },
       changed: (via) => this.change(via),
       gone: (cause) => this.#owner.interfaceChanged(goneError(this.#node?.interface, cause)),
     });
     return node;
+  }
+
+  /** Warns if other hosts are out of reach: soon, so that the caller of `open` can listen first. */
+  checkReach(): void {
+    const via = this.#node?.interface;
+    if (via?.internal) systemClock.startTimer(0, () => this.#warnOfLoopback(via)).unref();
+  }
+
+  #warnOfLoopback({ internal, family }: MulticastInterface): void {
+    if (!internal || this.#options.interface || this.#hasWarned || this.#isClosed) return;
+    let others: readonly MulticastInterface[] = [];
+    try {
+      others = externalInterfaces(family);
+    } catch (error) {
+      // The watch tries again.
+      if (!(error instanceof TransportError)) throw error;
+    }
+    this.#hasWarned = others.length > 0;
+    if (this.#hasWarned) this.#owner.loopbackOnly(others);
   }
 
   /**
