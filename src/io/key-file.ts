@@ -2,6 +2,9 @@
 import { UsageError } from "../errors.ts";
 import { readSecretFile } from "./secret-file.ts";
 
+/** Works in every shell. Windows has no openssl, and `>` of its PowerShell writes UTF-16. */
+const keyCommand = `node -e "fs.writeFileSync(process.argv[1], crypto.randomBytes(32).toString('hex'), { mode: 0o600 })"`;
+
 /**
  * Reads a key in hexadecimal digits, as `openssl rand -hex 32 > FILE` writes it. No error shows it.
  * @throws {UsageError} if other users can read or change the file, or it does not contain such a key.
@@ -11,7 +14,7 @@ export async function readKeyFile(path: string): Promise<Uint8Array> {
   const digits = (await readSecretFile(path)).trim();
   if (/^(?:[0-9a-f]{2})+$/i.test(digits)) return new Uint8Array(Buffer.from(digits, "hex"));
   throw new UsageError(
-    `the key file ${path} holds no key of hexadecimal digits; make one: openssl rand -hex 32 > ${path}`,
+    `the key file ${path} holds no key of hexadecimal digits; make one: ${keyCommand} FILE`,
     { details: { path } },
   );
 }

@@ -33,10 +33,28 @@ test.each([
   ["write", "ENOSPC", "the disk is full", "here", "passing"],
   ["read", "ENOENT", "there is no such file", "here", "final"],
 ] as const)("%s: %s", (act: Act, code, text, blame, lasts) => {
-  const judgement = judge(act, systemError(code));
+  const judgement = judge(act, systemError(code), "linux");
   expect(judgement).toMatchObject({ codes: code, blame, isFinal: lasts === "final" });
   if (typeof text === "string") expect(judgement.text).toBe(`${text} (${code})`);
   else expect(judgement.text).toMatch(text);
+});
+
+test.each([
+  ["darwin", "connect", "EHOSTUNREACH", /Privacy & Security > Local Network/],
+  ["darwin", "send", "EHOSTUNREACH", /Privacy & Security > Local Network/],
+  ["win32", "listen", "EACCES", /excludedportrange protocol=tcp/],
+  ["win32", "join", "EACCES", /excludedportrange protocol=udp/],
+  ["linux", "join", "ENOBUFS", /net\.core\.optmem_max/],
+] as const)("only %s gets its hint for %s: %s", (platform, act, code, hint) => {
+  const hinted = ["linux", "darwin", "win32", "freebsd"].filter((each) =>
+    hint.test(judge(act, systemError(code), each).text),
+  );
+  expect(hinted).toEqual([platform]);
+});
+
+test("macOS does not blame the network for what may be its own refusal, and Windows has no ulimit", () => {
+  expect(judge("connect", systemError("EHOSTUNREACH"), "darwin").blame).toBeUndefined();
+  expect(judge("listen", systemError("EMFILE"), "win32").text).not.toContain("ulimit");
 });
 
 test("errors of several addresses are judged together", () => {

@@ -3,8 +3,8 @@
  * writes or reads a file.
  *
  * Sources: the pages connect(2), bind(2), accept(2), send(2), open(2), ip(7), unix(7) and getaddrinfo(3) of
- * Linux, whose codes other systems share; for ENOTFOUND Node's page "Errors". Codes that are not here are
- * shown as they are, and count as passing.
+ * Linux, whose codes other systems share; for ENOTFOUND Node's page "Errors". For macOS, Apple's TN3179.
+ * Codes that are not here are shown as they are, and count as passing.
  */
 
 /**
@@ -16,7 +16,8 @@ type Blame = "here" | "peer" | "network";
 interface Meaning {
   /** For a sentence. It says what to do where that is not obvious. */
   readonly text: string;
-  readonly blame: Blame;
+  /** Undefined if the code has several causes. */
+  readonly blame: Blame | undefined;
   /** True if it lasts until somebody changes something, so that trying again soon is of no use. */
   readonly isFinal?: true;
 }
@@ -78,12 +79,12 @@ const toJoin: Meanings = {
   ...whateverOneDoes,
   EACCES: noPrivilege,
   EADDRNOTAVAIL: {
-    text: "the system does not know this address; on Windows a group cannot be bound",
+    text: "the system does not know this address",
     blame: "here",
     isFinal: true,
   },
   ENOBUFS: {
-    text: "the system has no memory for another group; on Linux, raise net.core.optmem_max, and see that net.ipv4.igmp_max_memberships is not 0",
+    text: "the system has no memory for another group",
     blame: "here",
   },
   ENODEV: { text: "this interface cannot join groups; name another one", blame: "here" },
@@ -99,7 +100,7 @@ const toSend: Meanings = {
   },
   ENETDOWN: { text: "the interface is down", blame: "here" },
   ENETUNREACH: {
-    text: "no route leads there; name another interface (on Linux the loopback interface has none for groups of IPv6)",
+    text: "no route leads there; name another interface",
     blame: "here",
   },
   ENODEV: { text: "the interface has gone", blame: "here" },
@@ -142,6 +143,51 @@ const meaningsOf: Readonly<Record<Act, Meanings>> = {
   read: toRead,
 };
 
+const localNetwork =
+  "macOS denies this program the local network; allow the app that started it, such as your terminal " +
+  "or editor, in System Settings > Privacy & Security > Local Network";
+
+/** Windows has no privileged ports. Hyper-V and WSL reserve ranges of ports at each boot. */
+const reservedPort = (protocol: "tcp" | "udp"): Meaning => ({
+  text:
+    "Windows has reserved this port, or a program has exclusive use of it; choose another one, " +
+    `and see netsh interface ipv4 show excludedportrange protocol=${protocol}`,
+  blame: "here",
+  isFinal: true,
+});
+
+/** What takes precedence on one system, by `process.platform`. */
+const meaningsOn: Readonly<Record<string, Partial<Record<Act | "any", Meanings>>>> = {
+  linux: {
+    join: {
+      ENOBUFS: {
+        text: "the system has no memory for another group; raise net.core.optmem_max, and see that net.ipv4.igmp_max_memberships is not 0",
+        blame: "here",
+      },
+    },
+    send: {
+      ENETUNREACH: {
+        text: "no route leads there; name another interface (the loopback interface has none for groups of IPv6)",
+        blame: "here",
+      },
+    },
+  },
+  darwin: {
+    connect: {
+      EHOSTUNREACH: {
+        text: `that machine cannot be reached, or ${localNetwork}`,
+        blame: undefined,
+      },
+    },
+    send: { EHOSTUNREACH: { text: `no route leads there, or ${localNetwork}`, blame: "here" } },
+  },
+  win32: {
+    any: { EMFILE: { text: "this process has too many files open", blame: "here" } },
+    listen: { EACCES: reservedPort("tcp") },
+    join: { EACCES: reservedPort("udp") },
+  },
+};
+
 export interface Judgement {
   /** `ECONNREFUSED`. For a name with several addresses, all different ones: `ETIMEDOUT, ENETUNREACH`. */
   readonly codes: string;
@@ -153,8 +199,9 @@ export interface Judgement {
 }
 
 /** Judges what the system answered. */
-export function judge(act: Act, error: unknown): Judgement {
-  const known = meaningsOf[act];
+export function judge(act: Act, error: unknown, platform: string = process.platform): Judgement {
+  const own = meaningsOn[platform];
+  const known = { ...meaningsOf[act], ...own?.any, ...own?.[act] };
   const codes = codesOf(error);
   const meanings = codes.map((code) => (Object.hasOwn(known, code) ? known[code] : undefined));
   const texts = codes.map((code, index) => {
