@@ -58,7 +58,8 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
     await plexus.adapt(topic);
     for (const ganglion of await joinAll(plexus, via, transport)) sender.attend(ganglion);
     if (!isTyped && shell.stdin.isTTY === true && !options.quiet) {
-      tell(shell, `each line is sent as one message of ${topic}; Ctrl-D ends the input`);
+      const keys = process.platform === "win32" ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
+      tell(shell, `each line is sent as one message of ${topic}; ${keys} the input`);
     }
     for await (const { place, payload } of input) {
       shell.interruption.throwIfAborted();
