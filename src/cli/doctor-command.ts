@@ -1,4 +1,5 @@
 /** The command line of `plexo doctor`. */
+import process from "node:process";
 import { type Command, InvalidArgumentError } from "commander";
 import { jsonOption } from "./options.ts";
 
@@ -47,6 +48,11 @@ function addPort(text: string, before: readonly number[] = []): readonly number[
   return [...before, parsePort(text)];
 }
 
+const interfaceExample =
+  process.platform === "linux"
+    ? "sudo npx plexo doctor --interface eth0"
+    : `npx plexo doctor --interface ${process.platform === "win32" ? "Ethernet" : "en0"}`;
+
 const help = `
 Each finding has a state:
   wrong    keeps plexo from working here
@@ -61,10 +67,10 @@ it sends a message to a group of its own: on the loopback interface, or on the
 one given by --interface.
 
 On a terminal it prints text. With --json, or in a pipe, each finding is a line
-of JSON with check, state, text and, where there are any, evidence, remedy and
-details.
+of JSON with check, state, text and, where there are any, evidence, remedy, the
+commands of the remedy, and details.
 
 Examples:
   npx plexo doctor
-  sudo npx plexo doctor --interface eth0
-  npx plexo doctor --port 5580 --json | jq 'select(.state == "wrong")'`;
+  ${interfaceExample}
+  npx plexo doctor --port 5580 --json`;

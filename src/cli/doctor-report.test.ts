@@ -37,3 +37,9 @@ test("a report shows control characters, and sends none to the terminal", () => 
   expect(report).not.toContain("\u001B");
   expect(report).toMatch(/^ {8}\S+node\S+ \(process 812\)$/m);
 });
+
+test("a report never breaks a command", () => {
+  const command = "ufw allow in proto igmp to 224.0.0.0/4";
+  const finding: Finding = { ...taken, remedy: `as root: ${command}`, commands: [command] };
+  expect(reportOf([finding], { columns: 32, hasColor: false })).toContain(`\n        ${command}\n`);
+});

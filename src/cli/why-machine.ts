@@ -17,15 +17,17 @@ export async function examineMachine(
 ): Promise<readonly Finding[]> {
   const isNamed = urls.some((url) => /[?&]interface=/.test(url));
   const places = ganglia.flatMap(({ name }) => {
-    const [, port, via] = /^multicast:\/\/.*:(\d+)\?interface=([^&]+)$/.exec(name) ?? [];
-    return via === undefined ? [] : { interface: via, port: Number(port) };
+    // The checks are those of IPv4, and prove nothing about a network of IPv6.
+    const [, network = "", port, via] =
+      /^multicast:\/\/([\d./]+):(\d+)\?interface=([^&]+)$/.exec(name) ?? [];
+    return via === undefined ? [] : { network, interface: via, port: Number(port) };
   });
   const found = await Promise.all(
-    places.map(async (place) => {
+    places.map(async ({ network, ...place }) => {
       const home = await findHome(place);
       if (home === undefined) return [];
       const tcp: readonly [] = [];
-      const firewall = examineFirewall({ home, port: place.port, tcp });
+      const firewall = examineFirewall({ home, port: place.port, network, tcp });
       const own = examineInterface(home, isNamed);
       return [...own, await examineLoop(place), ...(await firewall)];
     }),
@@ -77,9 +79,12 @@ async function findOwn(
   }
 }
 
-function findingOf({ check, state, text, evidence, remedy }: MachineFinding): Finding | [] {
-  if (state !== "wrong") return [];
+function findingOf(finding: MachineFinding): Finding | [] {
+  const { check, state, text, evidence, remedy, details } = finding;
+  // Whether the switch needs IGMP cannot be seen from here.
+  const isIgmp = details?.["protocol"] === "igmp";
+  if (state !== "wrong" && !isIgmp) return [];
   // Without a network the programs of this machine still hear each other.
-  const isCertain = check !== "interface";
+  const isCertain = check !== "interface" && !isIgmp;
   return { cause: "machine", state: isCertain ? "wrong" : "unseen", text, evidence, remedy };
 }

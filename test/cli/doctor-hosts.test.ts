@@ -4,12 +4,15 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { join } from "node:path";
 import process from "node:process";
+import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { Finding } from "../../src/cli/doctor/finding.ts";
 import { type Host, Lan } from "../interop/epgm/lan.ts";
 import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
 import { MissingPeer, peersArePromised } from "../support/set-up/missing-peer.ts";
+import { run } from "../support/set-up/process.ts";
 import { BuiltCommand } from "./command.ts";
 
 let command: BuiltCommand | undefined;
@@ -94,6 +97,7 @@ describe("plexo doctor", () => {
     await host.nft("add chain inet f input { type filter hook input priority 0; policy drop; }");
     await host.nft("add rule inet f input ct state vmap { established : accept, invalid : drop }");
     await host.nft("add rule inet f input iifname lo accept");
+    await host.nft("add rule inet f input ip protocol igmp accept");
     await host.nft("add rule inet f input udp dport { 53, 5000-6000 } accept");
     await host.nft("add rule inet f input tcp dport { 5570, 5580 } counter accept");
     expect(await examine(["--interface", "eth0"])).toMatchObject(healthy);
@@ -107,6 +111,31 @@ describe("plexo doctor", () => {
     const remedy = all.find(({ state }) => state === "wrong")?.remedy ?? "";
     await host.ip(...(/ip (route add \S+ dev \S+);/.exec(remedy)?.[1]?.split(" ") ?? []));
     expect(await examine()).toMatchObject(healthy);
+  });
+
+  test("a program without a route warns once, also if its interface gets an address later", async () => {
+    await host.ip("address", "flush", "eth0");
+    const script = `
+      import { execSync } from "node:child_process";
+      import { openGanglion } from "${pathToFileURL(join(command?.main ?? "", "../../index.js")).href}";
+      const warning = async (name, url) => {
+        const ganglion = await openGanglion(url);
+        return { told: new Promise((resolve) => ganglion.on("incident", ({ kind, message }) => {
+          resolve(console.log(name, kind, message));
+        })) };
+      };
+      const early = await warning("early", "multicast://");
+      await warning("named", "multicast://?interface=lo");
+      execSync("ip address add ${host.address}/24 dev eth0");
+      const late = await warning("late", "multicast://");
+      await Promise.all([early.told, late.told]);
+      // A further check of the interfaces.
+      setTimeout(() => process.exit(), 2_500);`;
+    const [file, ...args] = host.command([process.execPath, "--input-type=module", "-e", script]);
+    expect((await run(file, args)).trimEnd().split("\n").toSorted()).toEqual([
+      expect.stringMatching(/^early loopback-only .*add \?interface=eth0 to the URL/),
+      expect.stringMatching(/^late loopback-only .*add \?interface=eth0 to the URL/),
+    ]);
   });
 
   test("finds that the interface is down", async () => {
@@ -147,16 +176,16 @@ describe("plexo doctor", () => {
       await host.nft("add table inet f");
       await host.nft(`add chain inet f c { type filter hook ${hook} priority 0; policy drop; }`);
       await host.nft("add rule inet f c ct state established,related accept");
+      await host.nft("add rule inet f c ip protocol igmp accept");
       await host.nft("add rule inet f c tcp dport 5000-6000 accept");
       const { exitCode, findings, all } = await examine(["--interface", "eth0"]);
       expect(exitCode).toBe(1);
       expect(findings.toSorted()).toEqual(
         [loop, `wrong: The firewall drops ${way} UDP to port 5560 on eth0`].toSorted(),
       );
-      const remedy = all.find(
-        ({ check, state }) => check === "firewall" && state === "wrong",
-      )?.remedy;
-      await host.nft(remedy?.replace(/^as root: nft /, "") ?? "");
+      const [remedy = ""] =
+        all.find(({ check, state }) => check === "firewall" && state === "wrong")?.commands ?? [];
+      await host.nft(remedy.replace(/^nft /, ""));
       expect(await examine(["--interface", "eth0"])).toMatchObject(healthy);
     },
   );
@@ -165,6 +194,8 @@ describe("plexo doctor", () => {
     await host.nft("add table inet f");
     await host.nft("add chain inet f c { type filter hook input priority 0; policy drop; }");
     await host.nft("add rule inet f c iifname lo accept");
+    await host.nft("add rule inet f c ct state established accept");
+    await host.nft("add rule inet f c ip protocol igmp accept");
     await host.nft("add rule inet f c tcp dport 5000-6000 accept");
     await host.nft("add rule inet f c ip saddr 10.0.0.0/8 accept");
     expect(await examine()).toMatchObject({
@@ -228,7 +259,14 @@ describe("plexo doctor", () => {
   });
 
   test("finds that too few files may be open", async () => {
-    const { exitCode, findings } = await examine([], ["sh", "-c", 'ulimit -n 28; exec "$@"', "sh"]);
+    // Node opens many modules at once, so the limit falls only when doctor begins, and asks for the time zones.
+    const script = `
+      import { execFileSync } from "node:child_process";
+      const { tz } = process.versions;
+      const get = () => (execFileSync("prlimit", ["--nofile=28", "--pid", String(process.pid)]), tz);
+      Object.defineProperty(process.versions, "tz", { get, enumerable: false });`;
+    const planted = `NODE_OPTIONS=--import=data:text/javascript,${encodeURIComponent(script)}`;
+    const { exitCode, findings } = await examine([], ["env", planted]);
     expect(exitCode).toBe(1);
     expect(findings).toEqual(["wrong: Only 28 files may be open, too few for multicast"]);
   });

@@ -19,6 +19,8 @@ export interface Finding {
   /** How that is known. */
   readonly evidence?: string;
   readonly remedy?: string;
+  /** The commands that `remedy` contains, in order. */
+  readonly commands?: readonly string[];
   /** The parts of the text, for programs. */
   readonly details?: Readonly<Record<string, unknown>>;
 }

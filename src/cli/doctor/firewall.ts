@@ -1,134 +1,143 @@
-/** Firewall: whether the rules of this machine let plexo's packets pass, where they can be read. */
-import { readFileSync } from "node:fs";
+/**
+ * Firewall: whether the rules of this machine let plexo's packets pass. One rule proves that a packet is
+ * dropped; only all rules prove that it passes.
+ */
 import process from "node:process";
-import type { MulticastInterface } from "plexo/epgm";
 import type { Finding } from "./finding.ts";
-import { entriesOfIptables } from "./iptables.ts";
-import { outputOf } from "./output-of.ts";
+import { isUfw, remedyOf, remedyOn } from "./firewall-remedy.ts";
+import { type Flow, flowsOf, type Needs } from "./flows.ts";
+import { readLink } from "./link.ts";
 import type { Packet } from "./packet.ts";
-import type { Port } from "./ports.ts";
-import { type Barrier, type Entry, Ruleset } from "./ruleset.ts";
+import { type Gap, readRules } from "./read-rules.ts";
+import { type Barrier, barriersOf } from "./ruleset.ts";
 
-/** The first control group, where nodes find each other. */
-const group = "239.255.0.1";
+const check = "firewall";
+const unread = "Whether a firewall of this machine is in the way";
 
-export interface Passages {
-  readonly home: MulticastInterface;
-  /** The UDP port of multicast. */
-  readonly port: number;
-  readonly tcp: readonly Port[];
+interface Obstacle {
+  readonly packet: Packet;
+  readonly barrier: Barrier;
 }
 
-export async function examineFirewall(passages: Passages): Promise<readonly Finding[]> {
-  if (process.platform !== "linux") {
-    return [unseen("its rules are read on Linux only", "check the settings of the system")];
+export async function examineFirewall(
+  needs: Needs,
+  platform: string = process.platform,
+): Promise<readonly Finding[]> {
+  const { home, port, tcp } = needs;
+  if (platform !== "linux") {
+    const wanted = tcp.flatMap(({ number, isWanted }) => (isWanted ? number : []));
+    const evidence = "its rules are read on Linux only";
+    return [
+      { check, state: "unseen", text: unread, evidence, ...remedyOn(platform, port, wanted) },
+    ];
   }
-  const isLegacy = hasLegacyTables();
-  const [nft, iptables] = await Promise.all([
-    outputOf("nft", ["-j", "list", "ruleset"]),
-    outputOf(isLegacy ? "iptables-legacy-save" : "iptables-save", []),
-  ]);
-  if (iptables.text === undefined && (isLegacy || nft.text === undefined)) {
-    const why = [isLegacy ? undefined : nft.why, iptables.why].filter((each) => each !== undefined);
-    const remedy =
-      "run plexo doctor as root, with nftables (and iptables, if it is in use) installed";
-    return [unseen(why.join("; "), remedy)];
-  }
-  return judgeRules(new Ruleset(entriesOf(nft.text, iptables.text, isLegacy)), passages);
+  const flows = flowsOf(needs);
+  const link = await readLink(flows[0]?.packets[0]?.interface ?? home.name);
+  const { tables, gaps } = await readRules(link.isBridge);
+  const obstacles = new Map(
+    flows.map((flow) => [
+      flow,
+      flow.packets.flatMap((packet) =>
+        barriersOf(packet, tables, link).map((barrier) => ({ packet, barrier })),
+      ),
+    ]),
+  );
+  return judge(obstacles, [...gaps, ...link.gaps], home.name);
 }
 
-function unseen(evidence: string, remedy: string): Finding {
-  const text = "Whether a firewall of this machine is in the way";
-  return { check: "firewall", state: "unseen", text, evidence, remedy };
-}
-
-/** Whether there are rules that nft does not show. */
-function hasLegacyTables(): boolean {
-  try {
-    return readFileSync("/proc/net/ip_tables_names", "latin1") !== "";
-  } catch {
-    return false;
-  }
-}
-
-function entriesOf(nft = '{"nftables":[]}', iptables = "", isLegacy: boolean): readonly Entry[] {
-  // "as": so the manual says.
-  const { nftables } = JSON.parse(nft) as { readonly nftables: readonly Entry[] };
-  const saved = entriesOfIptables(iptables);
-  const savedTables = new Set(saved.map(({ chain }) => chain?.table));
-  // Of rules that iptables has put into nftables, nft shows only a part.
-  const isTwice = ({ chain, rule }: Entry): boolean => {
-    const { family, table } = chain ?? rule ?? {};
-    return !isLegacy && family === "ip" && savedTables.has(table);
-  };
-  return [...nftables.filter((each) => !isTwice(each)), ...saved];
-}
-
-function judgeRules(rules: Ruleset, { home, port, tcp }: Passages): readonly Finding[] {
-  const multicast = { interface: home.name, protocol: "udp", port, group } as const;
-  const asked: readonly (readonly [Packet, isNeeded: boolean])[] = [
-    [{ ...multicast, way: "in" }, true],
-    [{ ...multicast, way: "out" }, true],
-    ...tcp.map(({ number, isWanted }) => {
-      const packet = { way: "in", interface: home.name, protocol: "tcp", port: number } as const;
-      return [packet, isWanted] as const;
-    }),
-  ];
-  const open: string[] = [];
-  const passing: string[] = [];
+function judge(
+  obstacles: ReadonlyMap<Flow, readonly Obstacle[]>,
+  gaps: readonly Gap[],
+  via: string,
+): readonly Finding[] {
   const findings: Finding[] = [];
-  for (const [packet, isNeeded] of asked) {
-    const fate = rules.judge(packet);
-    if (fate === "open") open.push(nameOf(packet));
-    else if (fate === "passes") passing.push(nameOf(packet));
-    else findings.push(barred(packet, fate, isNeeded));
+  const dropped = new Set<Flow | undefined>();
+  const doubtful = new Map<Flow, readonly Obstacle[]>();
+  const passing: Flow[] = [];
+  for (const [flow, all] of obstacles) {
+    const certain = all.filter(({ barrier }) => barrier.isCertain);
+    if (all.length === 0) passing.push(flow);
+    else if (dropped.has(flow.partOf)) continue;
+    else if (certain.length > 0) {
+      dropped.add(flow);
+      findings.push(droppedFinding(flow, certain, via));
+    } else doubtful.set(flow, all);
   }
-  const check = "firewall";
-  if (open.length > 0) {
-    findings.push({
-      check,
-      state: "unseen",
-      text: `Whether the firewall allows ${open.join(", ")}`,
-      evidence: "its rules depend on the sender, a rate, or something else that is not known",
-      remedy: "nft list ruleset shows them",
-    });
-  }
-  if (passing.length > 0) {
-    const all = passing.join(", ");
-    const isAll = passing.length === asked.length;
-    const text = isAll ? `The firewall allows plexo on ${home.name}` : `The firewall allows ${all}`;
-    findings.push({ check, state: "ok", text, evidence: all });
+  if (doubtful.size > 0) findings.push(doubtfulFinding(doubtful, via));
+  if (gaps.length > 0) {
+    const evidence = joined(gaps.map(({ why }) => why));
+    const remedy = joined(gaps.map((gap) => gap.remedy));
+    findings.push({ check, state: "unseen", text: unread, evidence, remedy });
+  } else if (passing.length > 0) {
+    const all = `${namesOf(passing)} on ${via}`;
+    const what = passing.length === obstacles.size ? `plexo on ${via}` : all;
+    const evidence = `by the rules of nftables and iptables for IPv4: ${all}`;
+    findings.push({ check, state: "ok", text: `The firewall allows ${what}`, evidence });
   }
   return findings;
 }
 
-function barred(packet: Packet, barrier: Barrier, isNeeded: boolean): Finding {
-  const { family, table, chain, isPolicy } = barrier;
-  const owner = family === "iptables" ? family : `table ${family} ${table}`;
-  const place = `chain ${chain} of ${owner}`;
+function droppedFinding(flow: Flow, obstacles: readonly Obstacle[], via: string): Finding {
+  // For each chain the first packet, whose remedy also helps the later ones.
+  const distinct = obstacles.filter(
+    ({ barrier }, index) =>
+      index ===
+      obstacles.findIndex(
+        (other) => other.barrier.table === barrier.table && other.barrier.chain === barrier.chain,
+      ),
+  );
+  const remedies = distinct.map(({ packet, barrier }) => remedyOf(packet, barrier));
+  const commands = [...new Set(remedies.flatMap((each) => each.commands ?? []))];
   return {
-    check: "firewall",
-    state: isNeeded ? "wrong" : "note",
-    text: `The firewall drops ${nameOf(packet)}`,
-    evidence: isPolicy ? `the policy of ${place}; no rule allows it` : `a rule in ${place}`,
-    remedy: `as root: ${remedyOf(packet, barrier)}`,
-    details: { ...packet, ...barrier },
+    check,
+    state: flow.isNeeded ? "wrong" : "note",
+    text: `The firewall drops ${flow.name} on ${via}${flow.effect ? `: ${flow.effect}` : ""}`,
+    evidence: joined(distinct.map(evidenceOf)),
+    remedy: joined(remedies.map(({ remedy }) => remedy)),
+    ...(commands.length > 0 && { commands }),
+    ...(distinct[0] && { details: detailsOf(distinct[0]) }),
   };
 }
 
-/** A command for the program that manages the rules: other changes are soon lost. */
-function remedyOf(
-  { way, protocol, port }: Packet,
-  { family, table, chain, isUfw }: Barrier,
-): string {
-  if (table === "firewalld") return `firewall-cmd --add-port=${port}/${protocol}`;
-  if (isUfw) return `ufw allow ${way} ${port}/${protocol}`;
-  return family === "iptables"
-    ? `iptables -t ${table} -I ${chain} -p ${protocol} --dport ${port} -j ACCEPT`
-    : `nft insert rule ${family} ${table} ${chain} ${protocol} dport ${port} accept`;
+function doubtfulFinding(flows: ReadonlyMap<Flow, readonly Obstacle[]>, via: string): Finding {
+  const barriers = [...flows.values()].flat().map(({ barrier }) => barrier);
+  const named = [...flows.keys()].filter(({ partOf }) => !(partOf && flows.has(partOf)));
+  const places = [...new Set(barriers.map(placeOf))].join(" and ");
+  const lists = barriers.map(({ table: { tool } }) =>
+    tool === "nft" ? "see nft list ruleset" : `see ${tool}-save`,
+  );
+  return {
+    check,
+    state: "unseen",
+    text: `Whether the firewall allows ${namesOf(named)} on ${via}`,
+    evidence: `the outcome in ${places} depends on the sender, the group, a rate, or something that doctor does not evaluate`,
+    remedy: joined(lists),
+  };
 }
 
-function nameOf({ way, protocol, port, interface: name }: Packet): string {
-  const direction = way === "in" ? "incoming" : "outgoing";
-  return `${direction} ${protocol.toUpperCase()} to port ${port} on ${name}`;
+function evidenceOf({ packet, barrier }: Obstacle): string {
+  const replies = packet.stage === "reply" ? "for the replies, " : "";
+  const place = placeOf(barrier);
+  if (barrier.isPolicy) return `${replies}the policy of ${place}; no rule allows it`;
+  const last = [...barrier.droppers].at(-1);
+  return `${replies}a rule in ${last === barrier.chain ? "" : `chain ${last}, called from `}${place}`;
+}
+
+function placeOf({ table: { tool, family, name }, chain }: Barrier): string {
+  if (tool === "nft") return `chain ${chain} of table ${family} ${name}`;
+  return `chain ${chain} of ${tool}${name === "filter" ? "" : ` (table ${name})`}`;
+}
+
+function detailsOf({ packet, barrier }: Obstacle): NonNullable<Finding["details"]> {
+  const { table, chain, isPolicy } = barrier;
+  const family = table.tool === "nft" ? table.family : "iptables";
+  return { ...packet, family, table: table.name, chain, isPolicy, isUfw: isUfw(barrier) };
+}
+
+function namesOf(flows: readonly Flow[]): string {
+  return flows.map(({ name }) => name).join(", ");
+}
+
+function joined(texts: readonly string[]): string {
+  return [...new Set(texts)].join("; ");
 }

@@ -3,7 +3,7 @@
  *
  * Source: iptables(8), iptables-extensions(8). What is not known here may match or not.
  */
-import type { Entry, Statement } from "./ruleset.ts";
+import type { Chain, Rule, Statement, Table } from "./tables.ts";
 
 const hookOf: ReadonlyMap<string, string> = new Map([
   ["PREROUTING", "prerouting"],
@@ -12,94 +12,137 @@ const hookOf: ReadonlyMap<string, string> = new Map([
   ["POSTROUTING", "postrouting"],
 ]);
 
-/** Targets after which the next rule follows. */
+/** Source: nft(8), "Standard priority names". After routing, nat has 100. */
+const priorityOf: ReadonlyMap<string, number> = new Map([
+  ["raw", -300],
+  ["mangle", -150],
+  ["nat", -100],
+  ["security", 50],
+]);
+
+/** Targets after which the next rule follows, and that change nothing that is compared here. */
 const idleTargets: ReadonlySet<string> = new Set(
-  "CHECKSUM CONNMARK CT DSCP LOG MARK NFLOG NOTRACK SET TCPMSS TOS TRACE TTL".split(" "),
+  "AUDIT CHECKSUM CLASSIFY CONNMARK DSCP LOG MARK NFLOG SET TCPMSS TOS TRACE".split(" "),
 );
+
+const statementOfTarget: ReadonlyMap<string, string> = new Map([
+  ..."ACCEPT DROP MASQUERADE NOTRACK REJECT RETURN SNAT"
+    .split(" ")
+    .map((target) => [target, target.toLowerCase()] as const),
+  ["CT", "notrack"],
+  ["NFQUEUE", "queue"],
+]);
 
 /** Modules whose options are all that they match. */
 const plainModules: ReadonlySet<string> = new Set(
-  "addrtype comment conntrack multiport state tcp udp".split(" "),
+  "addrtype comment conntrack multiport pkttype state tcp udp".split(" "),
 );
 
 const unknown: Statement = { xt: { type: "match" } };
 
-export function entriesOfIptables(text: string): readonly Entry[] {
-  const entries: Entry[] = [];
-  const family = "iptables";
+/** Leaves out the tables of which iptables says that it cannot show all. */
+export function tablesOfIptables(text: string, tool: Table["tool"]): readonly Table[] {
+  const tables: Table[] = [];
+  let chains = new Map<string, Chain & { readonly rules: Rule[] }>();
   let table = "";
   for (const line of text.split("\n")) {
-    if (line.startsWith("*")) table = line.slice(1);
-    if (line.startsWith(":")) {
+    if (line.startsWith("*")) {
+      table = line.slice(1);
+      chains = new Map();
+    } else if (line.startsWith(":")) {
       const [name = "", policy = ""] = line.slice(1).split(" ");
-      const hook = hookOf.get(name);
-      entries.push({ chain: { family, table, name, hook, policy: policy.toLowerCase() } });
-    }
-    if (line.startsWith("-A ")) {
+      chains.set(name, { ...placeOf(table, name), name, policy: policy.toLowerCase(), rules: [] });
+    } else if (line.startsWith("-A ")) {
       const [, chain = "", ...words] = (line.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? []).values();
-      entries.push({ rule: { family, table, chain, expr: statementsOf(words) } });
+      chains.get(chain)?.rules.push(statementsOf(words));
+    } else if (line === "COMMIT" && !text.includes(`# Table \`${table}' `)) {
+      tables.push({ family: "ip", name: table, tool, chains });
     }
   }
-  return entries;
+  return tables;
 }
 
-function statementsOf(words: readonly string[]): readonly Statement[] {
+function placeOf(table: string, chain: string): Pick<Chain, "hook" | "type" | "priority"> {
+  const hook = hookOf.get(chain);
+  const isLate = table === "nat" && (hook === "input" || hook === "postrouting");
+  const priority = isLate ? 100 : (priorityOf.get(table) ?? 0);
+  return { hook, type: table === "nat" ? "nat" : "filter", priority };
+}
+
+function statementsOf(words: readonly string[]): Rule {
   const statements: Statement[] = [];
   for (let index = 0; index < words.length; index += 1) {
     const isNegated = words[index] === "!";
     if (isNegated) index += 1;
-    const option = words[index] ?? "";
-    const value = words[index + 1] ?? "";
+    const [option = "", ...values] = words.slice(index, index + 3);
     // What follows belongs to the target.
-    if (option === "-j" || option === "-g") return [...statements, ...verdictOf(option, value)];
-    // A value that was not read.
-    if (!option.startsWith("-")) continue;
-    const statement = statementOf(option, value, isNegated ? "!=" : "==");
-    if (statement !== undefined) statements.push(statement);
+    if (option === "-j" || option === "-g") return [...statements, ...verdictOf(option, values)];
+    // A comment without spaces has no quotes, and may look like an option.
+    if (option === "--comment") index += 1;
+    else if (option === "-m" && plainModules.has(values[0] ?? "")) index += 1;
+    else if (option.startsWith("-")) {
+      const [left, right] = comparisonOf(option, values) ?? [];
+      const op = isNegated ? "!=" : "==";
+      statements.push(left === undefined ? unknown : { match: { op, left, right } });
+    }
   }
   return statements;
 }
 
-function verdictOf(option: string, target: string): readonly Statement[] {
+function verdictOf(option: string, [target = ""]: readonly string[]): Rule {
   if (option === "-g") return [{ goto: { target } }];
   if (idleTargets.has(target)) return [];
-  const isOwn = ["ACCEPT", "DROP", "REJECT", "RETURN", "MASQUERADE", "SNAT"].includes(target);
-  return [isOwn ? { [target.toLowerCase()]: null } : { jump: { target } }];
+  const kind = statementOfTarget.get(target);
+  return [kind === undefined ? { jump: { target } } : { [kind]: null }];
 }
 
-function statementOf(option: string, value: string, op: string): Statement | undefined {
-  const match = (left: Statement, right: unknown): Statement => ({ match: { op, left, right } });
-  const list = value.split(",");
+function comparisonOf(
+  option: string,
+  [value = "", second = ""]: readonly string[],
+): readonly [left: Statement, right: unknown] | undefined {
+  const list = value.toLowerCase().split(",");
   switch (option) {
     case "-p":
-      return match({ meta: { key: "l4proto" } }, value);
+      return [{ meta: { key: "l4proto" } }, value];
     case "-i":
-      return match({ meta: { key: "iifname" } }, value.replace(/\+$/, "*"));
     case "-o":
-      return match({ meta: { key: "oifname" } }, value.replace(/\+$/, "*"));
+      return [{ meta: { key: `${option.slice(1)}ifname` } }, value.replace(/\+$/, "*")];
+    case "-s":
     case "-d": {
-      const [addr = "", length = "32"] = value.split("/");
-      const prefix = { addr, len: Number(length) };
-      return match({ payload: { protocol: "ip", field: "daddr" } }, { prefix });
+      const [addr, len = "32"] = value.split("/");
+      const field = `${option.slice(1)}addr`;
+      return [{ payload: { protocol: "ip", field } }, { prefix: { addr, len: Number(len) } }];
     }
+    case "--sport":
+    case "--sports":
     case "--dport":
     case "--dports":
-      return match({ payload: { protocol: "th", field: "dport" } }, list.map(portsOf));
+      return [
+        { payload: { protocol: "th", field: option.slice(2, 7) } },
+        { set: list.map(portsOf) },
+      ];
+    case "--tcp-flags": {
+      const flags = { payload: { protocol: "tcp", field: "flags" } };
+      return [{ "&": [flags, flagsOf(value)] }, flagsOf(second)];
+    }
     case "--state":
     case "--ctstate":
-      return match({ ct: { key: "state" } }, value.toLowerCase().split(","));
+      // DNAT and SNAT are no states. They hold only after a rule that translates the packet.
+      return [{ ct: { key: "state" } }, { set: list.filter((each) => !each.endsWith("nat")) }];
     case "--dst-type":
-      return match({ fib: { result: "type", flags: "daddr" } }, value.toLowerCase().split(","));
-    case "--comment":
-      return undefined;
-    case "-m":
-      return plainModules.has(value) ? undefined : unknown;
+      return [{ fib: { result: "type", flags: "daddr" } }, { set: list }];
+    case "--pkt-type":
+      return [{ meta: { key: "pkttype" } }, value === "unicast" ? "host" : value];
     default:
-      return unknown;
+      return undefined;
   }
 }
 
 function portsOf(text: string): unknown {
-  const [first = 0, last = first] = text.split(":").map(Number);
+  const [first, last = first] = text.split(":");
   return { range: [first, last] };
+}
+
+function flagsOf(text: string): unknown {
+  return { "|": text === "NONE" ? [] : text.toLowerCase().split(",") };
 }

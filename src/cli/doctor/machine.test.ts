@@ -41,7 +41,7 @@ test("a small receive buffer is noted, with the setting of the system that limit
   expect(judgeBuffer(4 * 2 ** 20).state).toBe("ok");
   expect(judgeBuffer(212_992, "linux")).toMatchObject({
     state: "note",
-    remedy: "as root: sysctl -w net.core.rmem_max=4194304",
+    remedy: expect.stringMatching(/^as root: sysctl -w net.core.rmem_max=4194304; .*sysctl\.d/),
   });
   expect(judgeBuffer(212_992, "darwin").remedy).toContain("kern.ipc.maxsockbuf");
 });

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import process from "node:process";
 import type { Finding } from "./finding.ts";
 import { outputOf } from "./output-of.ts";
+import { asRoot, type Remedy } from "./remedy.ts";
 
 /** @param version Such as `20.19.0`. */
 export function examineNode(version: string): Finding {
@@ -28,7 +29,11 @@ const yearsMax = 20;
  * A clock can be wrong by more than this shows: only what cannot be is named.
  * @param zones The version of the time zones in this Node, such as `2025c`: it was not built before.
  */
-export function examineClock(nowMs: number, zones: string | undefined): Finding {
+export function examineClock(
+  nowMs: number,
+  zones: string | undefined,
+  platform: string = process.platform,
+): Finding {
   const now = new Date(nowMs).toISOString();
   const builtYear = Number.parseInt(zones ?? "", 10);
   const year = new Date(nowMs).getUTCFullYear();
@@ -45,9 +50,18 @@ export function examineClock(nowMs: number, zones: string | undefined): Finding 
     state: "wrong",
     text: `The clock is wrong: it says ${now}`,
     evidence: `this Node was built in ${builtYear} or soon after`,
-    remedy: "set it, or let the network do so (Linux: timedatectl set-ntp true)",
+    ...clockRemedyOn(platform),
     details,
   };
+}
+
+function clockRemedyOn(platform: string): Remedy {
+  if (platform === "linux") return asRoot("timedatectl set-ntp true");
+  if (platform === "darwin") {
+    return { remedy: "set the time automatically: System Settings > General > Date & Time" };
+  }
+  const where = platform === "win32" ? ": Settings > Time & language > Date & time" : "";
+  return { remedy: `set the time automatically${where}` };
 }
 
 /** What a multicast node opens before its first type: sockets for control groups, kept values and sending. */
@@ -75,7 +89,16 @@ async function readLimit(): Promise<string> {
   return /^Max open files +(\S+)/m.exec(limits)?.[1] ?? "";
 }
 
-export function judgeFiles({ limit, count }: OpenFiles): Finding {
+/** Where the limit is set permanently. */
+const limitSettings: Readonly<Record<string, string>> = {
+  linux: "nofile in /etc/security/limits.conf, or LimitNOFILE= for a service of systemd",
+  darwin: "ulimit -n in the shell's profile, or NumberOfFiles for a job of launchd",
+};
+
+export function judgeFiles(
+  { limit, count }: OpenFiles,
+  platform: string = process.platform,
+): Finding {
   const typesMax = limit - count - nodeFiles;
   const details = { limit, open: count, typesMax };
   const needs = `Node has ${count} open, a multicast node needs ${nodeFiles} and one for each type`;
@@ -91,7 +114,7 @@ export function judgeFiles({ limit, count }: OpenFiles): Finding {
     state: "wrong",
     text: `Only ${limit} files may be open, too few for multicast`,
     evidence: needs,
-    remedy: "raise the limit: ulimit -Hn 1024 as root, LimitNOFILE= in systemd",
+    remedy: `raise the limit to 1024 or more: ${limitSettings[platform] ?? "ulimit -n in the shell's profile"}`,
     details,
   };
 }
@@ -115,7 +138,12 @@ export async function examineBuffer(): Promise<Finding> {
       socket.once("error", reject);
       socket.bind(0, "127.0.0.1", resolve);
     });
-    socket.setRecvBufferSize(bufferBytes);
+    try {
+      socket.setRecvBufferSize(bufferBytes);
+    } catch (error) {
+      // macOS and BSD refuse what is too large, where Linux gives less.
+      if ((error as NodeJS.ErrnoException).code !== "ERR_SOCKET_BUFFER_SIZE") throw error;
+    }
     // Linux doubles the size, for its own book-keeping.
     return judgeBuffer(socket.getRecvBufferSize() / (process.platform === "linux" ? 2 : 1));
   } catch (cause) {
@@ -132,15 +160,27 @@ export function judgeBuffer(bytes: number, platform: string = process.platform):
   if (bytes >= bufferBytes) {
     return { check: "buffer", state: "ok", text: `The system gives ${has}`, details };
   }
-  const name = platform === "linux" ? "net.core.rmem_max" : "kern.ipc.maxsockbuf";
   return {
     check: "buffer",
     state: "note",
     text: `Fast multicast may lose datagrams and repeat them: the system gives only ${has}`,
     evidence: `plexo asked for ${inKib(bufferBytes)}`,
-    remedy: `as root: sysctl -w ${name}=${platform === "linux" ? bufferBytes : 2 * bufferBytes}`,
+    ...bufferRemedyOn(platform),
     details,
   };
+}
+
+function bufferRemedyOn(platform: string): Remedy {
+  const [setting, file] =
+    platform === "linux"
+      ? [`net.core.rmem_max=${bufferBytes}`, "/etc/sysctl.d/90-plexo.conf"]
+      : [`kern.ipc.maxsockbuf=${2 * bufferBytes}`, "/etc/sysctl.conf"];
+  if (!["linux", "darwin", "freebsd"].includes(platform)) {
+    return { remedy: "if datagrams are lost, lower bitsPerSecond at the senders" };
+  }
+  const lasting =
+    platform === "darwin" ? "run that at boot, by a job of launchd" : `put ${setting} into ${file}`;
+  return asRoot(`sysctl -w ${setting}`, `to make it permanent, ${lasting}`);
 }
 
 function inKib(bytes: number): string {

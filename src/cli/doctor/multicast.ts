@@ -1,10 +1,12 @@
 /** Multicast: which interface it uses, and whether what is sent to groups there comes back. */
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import process from "node:process";
 import { PlexoError, TransportError, UsageError } from "plexo";
 import { type MulticastInterface, openEpgm } from "plexo/epgm";
 import type { Finding } from "./finding.ts";
 import { describeHolders, holdersOf } from "./holders.ts";
+import { asRoot, isPlain, type Remedy } from "./remedy.ts";
 
 const groups = "239.255.0.0/16";
 
@@ -37,6 +39,7 @@ export async function findHome(place: MulticastPlace): Promise<MulticastInterfac
 export function examineInterface(
   home: MulticastInterface | undefined,
   isNamed: boolean,
+  platform: string = process.platform,
 ): readonly Finding[] {
   const others = usable().filter(({ name }) => name !== home?.name);
   const check = "interface";
@@ -46,8 +49,8 @@ export function examineInterface(
         check,
         state: "wrong",
         text: "No network interface is up, not even the loopback interface",
-        evidence: `down, or without an address: ${listed(idle())}`,
-        remedy: "as root: ip link set lo up",
+        evidence: `down, or without an address: ${idle()}`,
+        ...loopbackRemedyOn(platform),
       },
     ];
   }
@@ -61,7 +64,7 @@ export function examineInterface(
   const [unnumbered] = usable("IPv6").filter(({ name }) => name !== home.name);
   const text = `Multicast stays on this machine: it uses ${nameOf(home)}`;
   if (first === undefined) {
-    const evidence = `no other interface has an IPv4 address; down, or without any: ${listed(idle())}`;
+    const evidence = `no other interface has an IPv4 address; down, or without any: ${idle()}`;
     const remedy =
       unnumbered === undefined
         ? "connect this machine to a network"
@@ -74,10 +77,35 @@ export function examineInterface(
       state: "wrong",
       text,
       evidence: `no route leads to ${groups}, though there are ${listed(others.map(nameOf))}`,
-      remedy: `as root: ip route add ${groups} dev ${first.name}; or use multicast://?interface=${first.name}`,
+      ...routeRemedyOn(platform, first),
       details,
     },
   ];
+}
+
+function loopbackRemedyOn(platform: string): Remedy {
+  if (platform === "win32")
+    return { remedy: "restart Windows, which restores its loopback interface" };
+  return asRoot(platform === "linux" ? "ip link set lo up" : "ifconfig lo0 up");
+}
+
+/** The URL comes first: it needs no privilege, and survives a reboot. */
+function routeRemedyOn(platform: string, via: Named): Remedy {
+  const url = `use multicast://?interface=${argumentOf(via)}`;
+  const commandOn: Readonly<Record<string, string>> = {
+    linux: `ip route add ${groups} dev ${via.name}`,
+    darwin: `route add -net ${groups} -interface ${via.name}`,
+  };
+  const command = commandOn[platform];
+  if (command === undefined || !isPlain(via.name)) return { remedy: url };
+  const lasting = "to make the route permanent, add it to the network configuration";
+  const { remedy } = asRoot(command, lasting);
+  return { remedy: `${url}; or ${remedy}`, commands: [command] };
+}
+
+/** Names an interface in a command or URL. On Windows most names contain spaces. */
+function argumentOf({ name, address }: Named): string {
+  return isPlain(name) ? name : address;
 }
 
 /** Sends one message to a group of its own. By default only on the loopback interface. */
@@ -116,11 +144,11 @@ export async function examineLoop({ interface: given, port }: MulticastPlace): P
 }
 
 /** Empty if the message of the error says all that is known. */
-function remedyOf(error: PlexoError, port: number): Pick<Finding, "remedy"> {
-  if (error instanceof UsageError) {
-    return { remedy: "bring the loopback interface up; on Linux, as root: ip link set lo up" };
-  }
-  const isBarred = ["EPERM", "EACCES"].includes(String(error.details["code"]));
+function remedyOf(error: PlexoError, port: number): Partial<Remedy> {
+  if (error instanceof UsageError) return loopbackRemedyOn(process.platform);
+  // On Windows EACCES is a reserved port, as the message says.
+  const codes = process.platform === "win32" ? ["EPERM"] : ["EPERM", "EACCES"];
+  const isBarred = codes.includes(String(error.details["code"]));
   return isBarred ? { remedy: `allow UDP to ${groups}, port ${port}, in the firewall` } : {};
 }
 
@@ -133,7 +161,7 @@ export function tellUntried(home: MulticastInterface, isNamed: boolean): Finding
       check,
       state,
       text: `Whether multicast works on ${home.name}: nothing was sent there`,
-      remedy: `npx plexo doctor --interface ${home.name} sends a message to a group`,
+      remedy: `npx plexo doctor --interface ${argumentOf(home)} sends a message to a group`,
     };
   }
   return {
@@ -201,16 +229,17 @@ function usable(wanted: "IPv4" | "IPv6" = "IPv4"): readonly Named[] {
 }
 
 /** The interfaces that are down or have no address, which only Linux tells. */
-function idle(): readonly string[] {
+function idle(): string {
   try {
     // Not /sys/class/net, which may show those of another network namespace.
     const table = readFileSync("/proc/net/dev", "latin1");
     const present = networkInterfaces();
-    return [...table.matchAll(/^ *(\S+?):/gm)].flatMap(([, name = ""]) =>
+    const names = [...table.matchAll(/^ *(\S+?):/gm)].flatMap(([, name = ""]) =>
       Object.hasOwn(present, name) ? [] : [name],
     );
+    return listed(names);
   } catch {
-    return [];
+    return "not known on this system";
   }
 }
 

@@ -1,114 +1,177 @@
 /**
- * Packet: what is known of a packet that may come or go, and whether it has what a rule of nftables asks for.
+ * Packet: what is known of a packet that plexo sends or receives, as the values of nftables expressions.
  *
- * Source: libnftables-json(5), expressions.
+ * Source: libnftables-json(5), expressions; nft(8), data types.
  */
-import { BlockList, isIPv4 } from "node:net";
+import { isIPv4 } from "node:net";
 
 export interface Packet {
   readonly way: "in" | "out";
   readonly interface: string;
-  readonly protocol: "tcp" | "udp";
-  readonly port: number;
-  /** The group it goes to; otherwise it is for this machine alone. */
+  /** The IPv4 address of the interface. */
+  readonly address: string;
+  readonly protocol: "tcp" | "udp" | "igmp";
+  /** The port of the side that listens. */
+  readonly port?: number;
+  /** The group that it goes to, or a network of groups; otherwise it is unicast. */
   readonly group?: string;
+  /** For TCP after the first packet: the listener's reply, or what the other side sends then. */
+  readonly stage?: "reply" | "established";
 }
 
-/** Undefined if it is not known. */
-export type Answer = boolean | undefined;
-
-export interface Match {
-  readonly op: string;
-  readonly left: unknown;
-  readonly right: unknown;
+/** A packet as one chain sees it. */
+export interface View {
+  readonly packet: Packet | "arp";
+  /** `unknown` before connection tracking; `optional` after a rule that may have turned it off. */
+  readonly tracking: "on" | "optional" | "unknown";
+  /** Whether the chain may see another device than the interface, such as a port of a bridge. */
+  readonly isBelow: boolean;
 }
 
-type Fact = string | number | typeof absent | undefined;
-
-/** The packet has no such field, so that no comparison holds. */
-const absent = Symbol("absent");
-
-export function matches({ op, left, right }: Match, packet: Packet): Answer {
-  const fact = factOf(left, packet);
-  if (fact === absent) return false;
-  if (fact === undefined || !["==", "in", "!="].includes(op)) return undefined;
-  const isIn = contains(right, fact);
-  return op === "!=" && isIn !== undefined ? !isIn : isIn;
+/** Any number from `first` to `last`. */
+export interface Span {
+  readonly first: number;
+  readonly last: number;
+  /** The numbers that nft prints as names. */
+  readonly names?: Readonly<Record<string, number>>;
+  /** `flags` are bits. Of a `protocol`, all names that are not listed stand for other numbers. */
+  readonly kind?: "flags" | "protocol";
 }
+
+/** The values that an expression may have: none if the packet lacks the field, undefined if any. */
+export type Values = readonly (Span | string)[] | undefined;
+
+const protocols = { igmp: 2, tcp: 6, udp: 17 } as const;
+const states = { invalid: 1, established: 2, related: 4, new: 8, untracked: 64 } as const;
+const translations = { snat: 16, dnat: 32 } as const;
+const tcpFlags = { fin: 1, syn: 2, rst: 4, psh: 8, ack: 16, urg: 32, ecn: 64, cwr: 128 } as const;
+
+/** Headers that exclude each other, and those of other network protocols than IPv4. */
+const headers: ReadonlySet<string> = new Set(
+  "ah arp comp dccp esp gre icmp icmpv6 igmp ip6 sctp tcp udp udplite".split(" "),
+);
+
+/** Unicast addresses, without 0.0.0.0/8 and 127.0.0.0/8. */
+const otherHosts: readonly Span[] = [
+  { first: 2 ** 24, last: 127 * 2 ** 24 - 1 },
+  { first: 128 * 2 ** 24, last: 224 * 2 ** 24 - 1 },
+];
+
+/** The ports that a system may choose for a socket. */
+const chosenPorts: Span = { first: 1024, last: 65_535 };
 
 interface Expression {
-  readonly payload?: { readonly protocol?: string; readonly field?: string };
+  readonly payload?: {
+    readonly protocol?: string;
+    readonly field?: string;
+    readonly tunnel?: string;
+  };
   readonly meta?: { readonly key: string };
   readonly ct?: { readonly key: string };
   readonly fib?: { readonly result: string; readonly flags?: unknown };
 }
 
-function factOf(left: unknown, packet: Packet): Fact {
-  const { payload, meta, ct, fib } = left as Expression;
-  if (payload?.protocol !== undefined) return fieldOf(payload.protocol, payload.field, packet);
-  if (meta !== undefined) return metaOf(meta.key, packet);
-  // A sender that is heard for the first time, at the intended address.
-  if (ct?.key === "state") return "new";
-  if (ct?.key === "status") return "none";
-  const isOfTarget = fib?.result === "type" && [fib.flags].flat().join() === "daddr";
-  if (!isOfTarget || packet.way === "out") return undefined;
-  return packet.group === undefined ? "local" : "multicast";
-}
-
-function fieldOf(protocol: string, field: string | undefined, packet: Packet): Fact {
-  if (protocol === packet.protocol || protocol === "th") {
-    return field === "dport" ? packet.port : undefined;
+export function valuesOf(expression: unknown, { packet, tracking, isBelow }: View): Values {
+  // "as": so the manual says. Other expressions have none of these members.
+  const { payload, meta, ct, fib } = (expression ?? {}) as Expression;
+  if (packet === "arp") return arpValuesOf(payload?.protocol, meta?.key);
+  if (payload?.protocol !== undefined && payload.tunnel === undefined) {
+    return fieldOf(payload.protocol, payload.field, packet);
   }
-  if (protocol === "ether") return undefined;
-  if (protocol !== "ip") return absent;
-  return field === "daddr" ? packet.group : field === "protocol" ? packet.protocol : undefined;
+  if (meta !== undefined) return metaOf(meta.key, packet, isBelow);
+  if (ct !== undefined && tracking !== "unknown") return trackingOf(ct.key, packet, tracking);
+  const flags = [fib?.flags].flat().join();
+  const isOfTarget = flags === "daddr" || (flags === "daddr,iif" && packet.way === "in");
+  if (fib?.result !== "type" || !isOfTarget || isBelow) return undefined;
+  if (packet.group !== undefined) return ["multicast"];
+  return [packet.way === "in" || isLoopback(packet) ? "local" : "unicast"];
 }
 
-function metaOf(key: string, { way, interface: name, protocol }: Packet): Fact {
+/** The addresses of `10.0.0.1` or `10.0.0.0/8`; undefined for any other text. */
+export function spanOf(network: string): Span | undefined {
+  const [address = "", length = "32"] = network.split("/");
+  if (!isIPv4(address) || !/^\d+$/.test(length)) return undefined;
+  const count = 2 ** (32 - Number(length));
+  const number = address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
+  const first = number - (number % count);
+  return { first, last: first + count - 1 };
+}
+
+function arpValuesOf(header = "", key = ""): Values {
+  if (key === "protocol") return ["arp"];
+  const isOfIp = header === "ip" || (header !== "arp" && headers.has(header));
+  return isOfIp || key === "l4proto" ? [] : undefined;
+}
+
+function fieldOf(header: string, field: string | undefined, packet: Packet): Values {
+  if (header === "ip") return ipFieldOf(field, packet);
+  if (header !== packet.protocol && header !== "th") return headers.has(header) ? [] : undefined;
+  const { port, stage } = packet;
+  if (port === undefined) return undefined;
+  if (field === "dport" || field === "sport") {
+    return [(field === "sport") === (stage === "reply") ? exactly(port) : chosenPorts];
+  }
+  if (header !== "tcp" || field !== "flags") return undefined;
+  const { syn, ack } = tcpFlags;
+  const flags = stage === undefined ? syn : stage === "reply" ? syn | ack : ack;
+  return [{ ...exactly(flags), names: tcpFlags, kind: "flags" }];
+}
+
+function ipFieldOf(field: string | undefined, packet: Packet): Values {
+  const { way, address, protocol, group } = packet;
+  if (field === "protocol") return protocolOf(packet);
+  if (field !== "saddr" && field !== "daddr") return undefined;
+  const isOwn = (field === "daddr") === (way === "in") || isLoopback(packet);
+  const known = (field === "daddr" ? group : undefined) ?? (isOwn ? address : undefined);
+  // A switch without an address sends its queries from 0.0.0.0.
+  if (known === undefined) return protocol === "igmp" ? [exactly(0), ...otherHosts] : otherHosts;
+  const span = spanOf(known);
+  return span && [span];
+}
+
+function metaOf(key: string, packet: Packet, isBelow: boolean): Values {
+  const { way, interface: name, group } = packet;
   switch (key) {
     case "l4proto":
-      return protocol;
+      return protocolOf(packet);
     case "nfproto":
-      return "ipv4";
+      return isBelow ? undefined : ["ipv4"];
+    case "protocol":
+      return isBelow ? undefined : ["ip"];
+    case "pkttype":
+      if (way === "out" || isLoopback(packet)) return undefined;
+      return [group === undefined ? "host" : "multicast"];
     case "iif":
     case "iifname":
-      return way === "in" ? name : undefined;
+      return way === "in" && !isBelow ? [name] : undefined;
     case "oif":
     case "oifname":
-      return way === "out" ? name : undefined;
+      return way === "out" && !isBelow ? [name] : undefined;
     default:
       return undefined;
   }
 }
 
-interface Several {
-  readonly set?: unknown;
-  readonly elem?: { readonly val: unknown };
-  readonly range?: readonly [unknown, unknown];
-  readonly prefix?: { readonly addr: string; readonly len: number };
+/** Nobody replies to plexo's datagrams or to IGMP from the same address and port, so they stay new. */
+function trackingOf(key: string, { stage }: Packet, tracking: View["tracking"]): Values {
+  if (key === "status") return [{ ...exactly(0), names: translations, kind: "flags" }];
+  if (key !== "state") return undefined;
+  const state = stage === undefined ? states.new : states.established;
+  return (tracking === "on" ? [state] : [state, states.untracked]).map((each) => ({
+    ...exactly(each),
+    names: states,
+    kind: "flags",
+  }));
 }
 
-function contains(right: unknown, fact: string | number): Answer {
-  if (Array.isArray(right)) {
-    const answers = right.map((each) => contains(each, fact));
-    return answers.includes(true) || (answers.includes(undefined) ? undefined : false);
-  }
-  if (typeof right === "number") return typeof fact === "number" ? right === fact : undefined;
-  if (typeof right === "string") {
-    // The elements of a set with a name are elsewhere.
-    if (right.startsWith("@")) return undefined;
-    return right.endsWith("*") ? String(fact).startsWith(right.slice(0, -1)) : right === fact;
-  }
-  const { set, elem, range, prefix } = right as Several;
-  if (set !== undefined) return contains(set, fact);
-  if (elem !== undefined) return contains(elem.val, fact);
-  if (range !== undefined && typeof fact === "number") {
-    const [first, last] = range;
-    if (typeof first !== "number" || typeof last !== "number") return undefined;
-    return first <= fact && fact <= last;
-  }
-  if (prefix === undefined || typeof fact !== "string" || !isIPv4(prefix.addr)) return undefined;
-  const network = new BlockList();
-  network.addSubnet(prefix.addr, prefix.len);
-  return network.check(fact);
+function protocolOf({ protocol }: Packet): Values {
+  return [{ ...exactly(protocols[protocol]), names: protocols, kind: "protocol" }];
+}
+
+function isLoopback({ address }: Packet): boolean {
+  return address.startsWith("127.");
+}
+
+function exactly(number: number): Span {
+  return { first: number, last: number };
 }

@@ -1,5 +1,6 @@
 /** Ports: whether a TCP port is free to listen at. */
 import { createServer } from "node:net";
+import process from "node:process";
 import type { Finding } from "./finding.ts";
 import { describeHolders, holdersOf } from "./holders.ts";
 
@@ -22,10 +23,14 @@ export async function examinePort({ number, isWanted }: Port): Promise<Finding> 
     evidence: who ?? "the system refuses it (EADDRINUSE)",
     remedy:
       who === undefined
-        ? `see who has it (lsof -i :${number}) and stop it, or use another port`
+        ? `see who has it (${holderCommand(number)}) and stop it, or use another port`
         : "stop it, or use another port",
     details,
   };
+}
+
+export function holderCommand(port: number, platform: string = process.platform): string {
+  return platform === "win32" ? `netstat -ano | findstr :${port}` : `lsof -i :${port}`;
 }
 
 /**

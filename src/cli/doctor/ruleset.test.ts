@@ -1,11 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { entriesOfIptables } from "./iptables.ts";
+import { tablesOfIptables } from "./iptables.ts";
 import type { Packet } from "./packet.ts";
-import { Ruleset } from "./ruleset.ts";
+import { barriersOf } from "./ruleset.ts";
 
 const multicast: Packet = {
   way: "in",
   interface: "eth0",
+  address: "10.77.0.1",
   protocol: "udp",
   port: 5560,
   group: "239.255.0.1",
@@ -15,8 +16,9 @@ const multicast: Packet = {
 function fateOf(rules: readonly string[], packet: Packet = multicast, policy = "DROP") {
   const chains = [`:INPUT ${policy} [0:0]`, ":OUTPUT ACCEPT [0:0]", ":own - [0:0]"];
   const text = ["*filter", ...chains, ...rules.map((rule) => `-A ${rule}`), "COMMIT", ""];
-  const fate = new Ruleset(entriesOfIptables(text.join("\n"))).judge(packet);
-  return typeof fate === "string" ? fate : "dropped";
+  const tables = tablesOfIptables(text.join("\n"), "iptables");
+  const [barrier] = barriersOf(packet, tables, { isBridge: false, lower: [] });
+  return barrier === undefined ? "passes" : barrier.isCertain ? "dropped" : "open";
 }
 
 describe("a firewall that drops what no rule accepts", () => {
@@ -38,6 +40,11 @@ describe("a firewall that drops what no rule accepts", () => {
     ["INPUT -m limit --limit 3/min -j ACCEPT", "open"],
     ['INPUT -m limit --limit 3/min -j LOG --log-prefix "no -j ACCEPT "', "dropped"],
     ['INPUT -p udp -m comment --comment "for \\"all\\" -s x" -j ACCEPT', "passes"],
+    ["INPUT -m comment --comment -j -j ACCEPT", "passes"],
+    ["INPUT -d 239.0.0.1/255.0.0.255 -j ACCEPT", "open"],
+    ["INPUT -p 17 -j ACCEPT", "passes"],
+    ["INPUT -p udp -m udp --sport 53 -j ACCEPT", "dropped"],
+    ["INPUT -p udp -m udp --sport 40000 -j ACCEPT", "open"],
     ["INPUT -p udp -m strange -j ACCEPT", "open"],
     ["INPUT -p udp -j STRANGE", "open"],
   ])("and has the rule %s: %s", (rule, fate) => {

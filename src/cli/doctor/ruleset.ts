@@ -1,152 +1,115 @@
 /**
- * Ruleset: what the firewall does with a packet of which not everything is known.
+ * Ruleset: what all tables together do with a packet. It must pass every base chain on its way.
  *
- * A rule may depend on the sender, on a rate or on something that is not read here. Then both ways are
- * followed, so that "dropped" is certain. Source: libnftables-json(5).
+ * Source: nft(8), "Address families" and "Chains".
  */
-import { type Answer, type Match, matches, type Packet } from "./packet.ts";
+import type { Link } from "./link.ts";
+import type { Packet, View } from "./packet.ts";
+import type { Chain, Table } from "./tables.ts";
+import { type Outcome, Walk } from "./walk.ts";
 
-/** The chain where a packet surely ends. */
-export interface Barrier {
-  readonly family: string;
-  readonly table: string;
+/** A base chain that drops a packet, or may. */
+export interface Barrier extends Pick<Outcome, "droppers" | "path"> {
+  readonly table: Table;
   readonly chain: string;
-  /** Whether the policy of the chain drops it, and not a rule. */
+  /** Whether the policy of the chain drops it, and not only rules. */
   readonly isPolicy: boolean;
-  /** Whether ufw manages the table. */
-  readonly isUfw: boolean;
+  readonly isCertain: boolean;
 }
 
-export type Statement = Readonly<Record<string, unknown>>;
+const hooks = {
+  in: ["ingress", "prerouting", "input"],
+  out: ["output", "postrouting", "egress"],
+} as const;
 
-/** A part of the list that nft prints as JSON. */
-export interface Entry {
-  readonly chain?: {
-    readonly family: string;
-    readonly table: string;
-    readonly name: string;
-    readonly hook?: string | undefined;
-    readonly policy?: string | undefined;
+/** Where connection tracking sees a packet, at the hooks prerouting and output. */
+const trackingPriority = -200;
+
+interface Station {
+  readonly table: Table;
+  readonly chain: Chain;
+  /** Undefined if it is not known whether the packet comes here. */
+  readonly isReached: true | undefined;
+  /** Whether it is about ARP, which unicast needs unless the address is cached. */
+  readonly isArp: boolean;
+}
+
+/** The chains that drop the packet or may; none if it passes. */
+export function barriersOf(
+  packet: Packet,
+  tables: readonly Table[],
+  link: Pick<Link, "isBridge" | "lower">,
+): readonly Barrier[] {
+  const barriers: Barrier[] = [];
+  let mayBeRewritten = false;
+  let mayBeUntracked = false;
+  for (const station of stationsOf(packet, tables, link)) {
+    const { table, chain, isReached } = station;
+    const walk = new Walk(table, viewOf(packet, station, mayBeUntracked));
+    const { fates, droppers, path } = walk.through(chain);
+    mayBeRewritten ||= walk.mayBeRewritten;
+    mayBeUntracked ||= walk.mayBeUntracked;
+    const isPolicy = fates.has("return") && chain.policy === "drop";
+    if (!isPolicy && !fates.has("drop")) continue;
+    const mayPass = fates.has("accept") || (fates.has("return") && !isPolicy);
+    const isCertain = !mayPass && isReached === true && !mayBeRewritten;
+    barriers.push({ table, chain: chain.name, isPolicy, isCertain, droppers, path });
+  }
+  return barriers;
+}
+
+/** The base chains on the way of the packet, in order. */
+function stationsOf(
+  packet: Packet,
+  tables: readonly Table[],
+  link: Pick<Link, "isBridge" | "lower">,
+): readonly Station[] {
+  const stations = tables.flatMap((table) =>
+    [...table.chains.values()].flatMap((chain): readonly Station[] => {
+      const isReached = reaches(packet, table, chain, link);
+      if (isReached === false) return [];
+      const own = table.family === "arp" ? [] : [{ table, chain, isReached, isArp: false }];
+      const seesArp = ["arp", "bridge", "netdev"].includes(table.family);
+      if (!seesArp || packet.group !== undefined) return own;
+      return [...own, { table, chain, isReached: undefined, isArp: true }];
+    }),
+  );
+  const indexOf = ({ chain }: Station): number =>
+    hooks[packet.way].findIndex((hook) => hook === chain.hook);
+  return stations.sort(
+    (a, b) => indexOf(a) - indexOf(b) || (a.chain.priority ?? 0) - (b.chain.priority ?? 0),
+  );
+}
+
+function reaches(
+  packet: Packet,
+  { family }: Table,
+  { hook, type, devices }: Chain,
+  { isBridge, lower }: Pick<Link, "isBridge" | "lower">,
+): boolean | undefined {
+  if (family === "ip6" || !hooks[packet.way].some((each) => each === hook)) return false;
+  if (family === "bridge") return isBridge ? undefined : false;
+  if (hook === "ingress" || hook === "egress") {
+    const has = (name: string): boolean | undefined =>
+      devices?.some((each) =>
+        each.endsWith("*") ? name.startsWith(each.slice(0, -1)) : each === name,
+      );
+    return has(packet.interface) || (lower.some(has) ? undefined : has(packet.interface));
+  }
+  // Only the first packet of a tracked connection comes there.
+  if (type === "nat") return packet.stage === undefined ? undefined : false;
+  return family === "ip" || family === "inet" || undefined;
+}
+
+function viewOf(packet: Packet, station: Station, mayBeUntracked: boolean): View {
+  const { table, chain, isReached, isArp } = station;
+  const { hook, priority = 0 } = chain;
+  const isAtDevice = hook === "ingress" || hook === "egress";
+  const isBelow = table.family === "bridge" || (isAtDevice && isReached === undefined);
+  const isEarly = (hook === "prerouting" || hook === "output") && priority <= trackingPriority;
+  return {
+    packet: isArp ? "arp" : packet,
+    tracking: isBelow || isAtDevice || isEarly ? "unknown" : mayBeUntracked ? "optional" : "on",
+    isBelow,
   };
-  readonly rule?: {
-    readonly family: string;
-    readonly table: string;
-    readonly chain: string;
-    readonly expr: readonly Statement[];
-  };
-}
-
-type Chain = NonNullable<Entry["chain"]> & { readonly rules: (readonly Statement[])[] };
-
-/** `next` is the next rule, `on` what follows the chain. */
-type Fate = "accept" | "drop" | "on" | "next";
-
-const fateOf: ReadonlyMap<string, readonly Fate[]> = new Map([
-  ["accept", ["accept"]],
-  ["masquerade", ["accept"]],
-  ["snat", ["accept"]],
-  ["drop", ["drop"]],
-  ["reject", ["drop"]],
-  ["return", ["on"]],
-]);
-
-const anything: readonly Fate[] = ["accept", "drop", "on", "next"];
-
-/** Statements that neither match nor decide. */
-const idle: ReadonlySet<string> = new Set(["counter", "log", "mangle"]);
-
-const families: ReadonlySet<string> = new Set(["ip", "inet", "iptables"]);
-
-const hooks = { in: ["prerouting", "input"], out: ["output", "postrouting"] } as const;
-
-export class Ruleset {
-  readonly #chains = new Map<string, Chain>();
-
-  constructor(entries: readonly Entry[]) {
-    for (const { chain, rule } of entries) {
-      if (chain !== undefined) this.#chains.set(keyOf(chain, chain.name), { ...chain, rules: [] });
-      if (rule !== undefined) this.#chains.get(keyOf(rule, rule.chain))?.rules.push(rule.expr);
-    }
-  }
-
-  /** Where the packet is dropped; "passes" if it surely is not, "open" if that depends. */
-  judge(packet: Packet): Barrier | "passes" | "open" {
-    let isOpen = false;
-    for (const chain of this.#chains.values()) {
-      const isAsked = hooks[packet.way].some((hook) => hook === chain.hook);
-      if (!isAsked || !families.has(chain.family)) continue;
-      const fates = this.#fatesIn(chain, packet);
-      const hasPolicy = fates.delete("on");
-      if (hasPolicy) fates.add(chain.policy === "drop" ? "drop" : "accept");
-      if (!fates.has("accept")) {
-        const { family, table, name } = chain;
-        const isUfw = this.#chains.has(keyOf(chain, "ufw-user-input"));
-        return { family, table, chain: name, isPolicy: hasPolicy, isUfw };
-      }
-      isOpen ||= fates.has("drop");
-    }
-    return isOpen ? "open" : "passes";
-  }
-
-  #fatesIn(chain: Chain, packet: Packet): Set<Fate> {
-    const fates = new Set<Fate>();
-    for (const rule of chain.rules) {
-      const [applies, verdicts] = this.#follow(rule, packet, chain);
-      if (applies === false) continue;
-      for (const verdict of verdicts) if (verdict !== "next") fates.add(verdict);
-      if (applies === true && !verdicts.includes("next")) return fates;
-    }
-    return fates.add("on");
-  }
-
-  #follow(rule: readonly Statement[], packet: Packet, chain: Chain): [Answer, readonly Fate[]] {
-    let applies: Answer = true;
-    for (const statement of rule) {
-      const answer = answerOf(statement, packet);
-      if (answer === "decides") return [applies, this.#decide(statement, packet, chain)];
-      if (answer === false) return [false, []];
-      applies = answer && applies;
-    }
-    return [applies, ["next"]];
-  }
-
-  #decide(statement: Statement, packet: Packet, chain: Chain): readonly Fate[] {
-    const [[kind, value] = ["", undefined]] = Object.entries(statement);
-    if (kind === "vmap") return this.#look(value as VerdictMap, packet, chain);
-    if (kind !== "jump" && kind !== "goto") return fateOf.get(kind) ?? anything;
-    const target = this.#chains.get(keyOf(chain, (value as { readonly target: string }).target));
-    if (target === undefined) return anything;
-    const fates = [...this.#fatesIn(target, packet)];
-    return kind === "goto" ? fates : fates.map((each) => (each === "on" ? "next" : each));
-  }
-
-  /** The first element that has the packet decides. */
-  #look({ key, data }: VerdictMap, packet: Packet, chain: Chain): readonly Fate[] {
-    if (typeof data === "string") return anything;
-    for (const [right, verdict] of data.set) {
-      const answer = matches({ op: "==", left: key, right }, packet);
-      if (answer === undefined) return anything;
-      if (answer) return this.#decide(verdict, packet, chain);
-    }
-    return ["next"];
-  }
-}
-
-interface VerdictMap {
-  readonly key: unknown;
-  /** Or the name of a map. */
-  readonly data: string | { readonly set: readonly (readonly [unknown, Statement])[] };
-}
-
-function answerOf(statement: Statement, packet: Packet): Answer | "decides" {
-  const [[kind, value] = ["", undefined]] = Object.entries(statement);
-  if (kind === "match") return matches(value as Match, packet);
-  if (idle.has(kind)) return true;
-  // An extension of iptables.
-  const isMatch = kind === "xt" && (value as { readonly type?: string }).type === "match";
-  return kind === "limit" || isMatch ? undefined : "decides";
-}
-
-function keyOf({ family, table }: { family: string; table: string }, chain: string): string {
-  return JSON.stringify([family, table, chain]);
 }

@@ -1,0 +1,162 @@
+/**
+ * Walk: follows a packet, of which not everything is known, through a chain and those that it calls.
+ *
+ * A rule may depend on the sender, on a rate or on something that is not understood here. Then both
+ * outcomes are followed, so the result contains all that can happen. Source: libnftables-json(5).
+ */
+import { type Answer, type Match, matches } from "./match.ts";
+import type { View } from "./packet.ts";
+import type { Chain, Rule, Statement, Table } from "./tables.ts";
+
+/** `next` is the next rule, `return` what follows the chain. */
+type Fate = "accept" | "drop" | "return" | "next";
+
+export interface Outcome {
+  readonly fates: ReadonlySet<Fate>;
+  /** The chains with a rule that may drop the packet. */
+  readonly droppers: ReadonlySet<string>;
+  /** The chains that the packet enters unless its fate is decided before, in order. */
+  readonly path: ReadonlySet<string>;
+}
+
+const fateOf: ReadonlyMap<string, Fate> = new Map([
+  ["accept", "accept"],
+  ["masquerade", "accept"],
+  ["snat", "accept"],
+  ["drop", "drop"],
+  ["reject", "drop"],
+  ["return", "return"],
+  ["continue", "next"],
+]);
+
+const anyFate: readonly Fate[] = ["accept", "drop", "return", "next"];
+
+/** Statements that neither match nor decide. */
+const idle: ReadonlySet<string> = new Set(["counter", "log", "last", "ct helper", "flow"]);
+
+/** Statements that match by what other packets did. */
+const stateful: ReadonlySet<string> = new Set([
+  "limit",
+  "quota",
+  "ct count",
+  "meter",
+  "set",
+  "map",
+]);
+
+/** What `mangle` may set without an effect on what is compared here. */
+const harmless = /"key":"(?:mark|priority|nftrace|secmark|label)"|"field":"dscp"|"maxseg"/;
+
+interface VerdictMap {
+  readonly key: unknown;
+  /** Or the name of a map that can change. */
+  readonly data: string | { readonly set: readonly (readonly [unknown, Statement])[] };
+}
+
+export class Walk {
+  /** Whether a rule may have changed or redirected the packet, so that other rules see another one. */
+  mayBeRewritten = false;
+  /** Whether a rule may have exempted the packet from connection tracking. */
+  mayBeUntracked = false;
+  readonly #table: Table;
+  readonly #view: View;
+  /** Many rules may call one chain. */
+  readonly #outcomes = new Map<Chain, Outcome>();
+
+  constructor(table: Table, view: View) {
+    this.#table = table;
+    this.#view = view;
+  }
+
+  through(chain: Chain): Outcome {
+    const known = this.#outcomes.get(chain);
+    if (known !== undefined) return known;
+    const fates = new Set<Fate>(["next"]);
+    const outcome = { fates, droppers: new Set<string>(), path: new Set([chain.name]) };
+    for (const rule of chain.rules) {
+      const [applies, verdict] = this.#read(rule);
+      if (verdict === undefined) continue;
+      const result = this.#decide(verdict, chain);
+      if (applies) fates.delete("next");
+      for (const fate of result.fates) fates.add(fate);
+      for (const name of result.droppers) outcome.droppers.add(name);
+      if (applies) for (const name of result.path) outcome.path.add(name);
+      if (!fates.has("next")) break;
+    }
+    if (fates.delete("next")) fates.add("return");
+    this.#outcomes.set(chain, outcome);
+    return outcome;
+  }
+
+  /** Whether the rule applies, and its verdict if it may apply and has one. */
+  #read(rule: Rule): readonly [Answer, Statement?] {
+    let applies: Answer = true;
+    for (const statement of rule) {
+      const answer = this.#answerOf(statement);
+      if (answer === "decides") return [applies, statement];
+      if (answer === false) return [false];
+      applies = answer && applies;
+    }
+    return [applies];
+  }
+
+  #answerOf(statement: Statement): Answer | "decides" {
+    const [kind, value] = kindOf(statement);
+    // "as": so the manual says.
+    const { type, key } = (value ?? {}) as { readonly type?: string; readonly key?: unknown };
+    if (kind === "match") return matches(value as Match, this.#view);
+    if (kind === "notrack") this.mayBeUntracked = true;
+    if (idle.has(kind) || kind === "notrack") return true;
+    if (kind === "mangle" && harmless.test(JSON.stringify(key))) return true;
+    // nft does not list that this applies only to IPv6.
+    if (kind === "reject" && type === "icmpv6") return false;
+    return stateful.has(kind) || (kind === "xt" && type === "match") ? undefined : "decides";
+  }
+
+  #decide(statement: Statement, chain: Chain): Outcome {
+    const [kind, value] = kindOf(statement);
+    const fate = fateOf.get(kind);
+    if (fate !== undefined) return outcomeOf([fate], chain);
+    // "as": so the manual says.
+    if (kind === "vmap") return this.#lookUp(value as VerdictMap, chain);
+    const isCall = kind === "jump" || kind === "goto";
+    const target = isCall && this.#table.chains.get((value as { readonly target: string }).target);
+    if (!target) {
+      if (kind !== "queue") this.mayBeRewritten = true;
+      return outcomeOf(anyFate, chain);
+    }
+    const outcome = this.through(target);
+    if (kind === "goto") return outcome;
+    const fates = [...outcome.fates].map((each) => (each === "return" ? "next" : each));
+    return { ...outcome, fates: new Set(fates) };
+  }
+
+  #lookUp({ key, data }: VerdictMap, chain: Chain): Outcome {
+    if (typeof data === "string") return this.#decide({}, chain);
+    // The element "*" applies only if no other does.
+    const elements = data.set.toSorted(([a], [b]) => Number(a === "*") - Number(b === "*"));
+    const rules = elements.map(([element, verdict]) => ({
+      applies: matches({ op: "==", left: key, right: { set: [element] } }, this.#view),
+      verdict,
+    }));
+    const fates = new Set<Fate>();
+    const droppers = new Set<string>();
+    for (const { applies, verdict } of rules) {
+      if (applies === false) continue;
+      const result = this.#decide(verdict, chain);
+      for (const fate of result.fates) fates.add(fate);
+      for (const name of result.droppers) droppers.add(name);
+      if (applies) return { fates, droppers, path: result.path };
+    }
+    return { fates: fates.add("next"), droppers, path: new Set() };
+  }
+}
+
+function outcomeOf(fates: readonly Fate[], { name }: Chain): Outcome {
+  const droppers = new Set(fates.includes("drop") ? [name] : []);
+  return { fates: new Set(fates), droppers, path: new Set() };
+}
+
+function kindOf(statement: Statement): readonly [kind: string, value: unknown] {
+  return Object.entries(statement)[0] ?? ["", undefined];
+}
