@@ -3,12 +3,14 @@
  * Compares what `plexo doctor` says about a firewall with what happens to packets from a second host, before
  * and after its remedy. Needs Linux and root; all rules and settings stay in the test's own namespaces.
  */
+
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, type TestContext, test, vi } from "vitest";
 import type { Finding } from "../../src/cli/doctor/finding.ts";
 import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
+import { installFromDebian, mayInstallFromDebian } from "../support/set-up/debian.ts";
 import { MissingPeer, peersArePromised } from "../support/set-up/missing-peer.ts";
 import { runs } from "../support/set-up/process.ts";
 import { BuiltCommand } from "./command.ts";
@@ -20,12 +22,17 @@ let missing = "";
 beforeAll(async () => {
   try {
     await setUpNamespaces();
+    // Not ufw and firewalld, which would start at each boot.
+    const hasTools = await runs("sh", ["-c", "command -v iptables && command -v ipset"]);
+    if (!hasTools && peersArePromised() && (await mayInstallFromDebian())) {
+      await installFromDebian(["iptables", "ipset"]);
+    }
     command = new BuiltCommand();
   } catch (error) {
     if (!(error instanceof MissingPeer) || peersArePromised()) throw error;
     missing = error.message;
   }
-});
+}, 300_000);
 
 afterAll(() => command?.remove());
 
