@@ -19,7 +19,7 @@ import {
   jsonSchemaOptionTable,
   makeJsonCodec,
 } from "./json/json-text-codec.ts";
-import { jsonSchemaDocument } from "./json-schema/document.ts";
+import { jsonSchemaDocument, lenientDocument } from "./json-schema/document.ts";
 
 export type { AjvInstance, AjvVerdict, JsonSchemaOptions };
 
@@ -32,6 +32,9 @@ export interface AjvOptions extends JsonSchemaOptions {
    */
   readonly ajv?: AjvInstance | undefined;
 }
+
+/** The options with which Ajv changes values. */
+const changingOptions = ["coerceTypes", "removeAdditional", "useDefaults"] as const;
 
 const ajvOptionTable: OptionTable<AjvOptions> = { ...jsonSchemaOptionTable, ajv: "an object" };
 
@@ -87,12 +90,13 @@ export function jsonSchemaCodec(schema: object, options: AjvOptions = {}): Codec
   const { ajv } = options;
   if (ajv !== undefined) checkOnlyJudges(ajv, validate);
   const verdict = ajv === undefined ? compileAlone(schema) : compileIn(ajv, schema);
+  const isLenient = validate === "none" || changingOptions.some((option) => ajv?.opts[option]);
   return makeJsonCodec<unknown>(
     {
       toWire: asItIs,
       checkWire: validate === "both" ? (wire) => judged(verdict, wire, "value") : undefined,
       fromWire: validate === "none" ? asItIs : (wire) => judged(verdict, wire, "payload"),
-      schema: () => jsonSchemaDocument(schema),
+      schema: () => (isLenient ? lenientDocument(schema) : jsonSchemaDocument(schema)),
     },
     options,
   );
@@ -101,7 +105,7 @@ export function jsonSchemaCodec(schema: object, options: AjvOptions = {}): Codec
 /** Refuses options that change values: on encode the value belongs to the sender. */
 function checkOnlyJudges(ajv: AjvInstance, validate: Validate): void {
   if (validate !== "both") return;
-  for (const option of ["coerceTypes", "removeAdditional", "useDefaults"] as const) {
+  for (const option of changingOptions) {
     if (!ajv.opts[option]) continue;
     throw new UsageError(
       `this Ajv has ${option}, so it would change the values you send; ` +

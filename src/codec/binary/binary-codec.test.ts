@@ -37,9 +37,10 @@ describe.each([
     expect(trusting.decode(trusting.encode(misfit))).toEqual(misfit);
   });
 
-  test("shows its schema, unless that contains a value that JSON lacks", () => {
+  test("shows its schema, with the class of a value that JSON lacks", () => {
     expect(makeCodec(reading).schema?.notation).toBe("json-schema");
-    expect(makeCodec(z.object({ at: z.date() })).schema).toBeUndefined();
+    const { properties } = JSON.parse(makeCodec(z.object({ at: z.date() })).schema.text);
+    expect(properties).toEqual({ at: { type: "object", instanceOf: "Date" } });
   });
 
   test("a schema that transforms works with toWire", () => {

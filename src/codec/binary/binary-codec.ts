@@ -61,7 +61,7 @@ export function makeBinaryCodec(
     },
 
     get schema() {
-      return schema?.();
+      return schema?.({ int64 });
     },
   };
 }

@@ -6,6 +6,7 @@ import type { Schema as KnownSchema } from "../../schema.ts";
 import { reasonOf } from "../../text/cause.ts";
 import type { Validate } from "../codec.ts";
 import { documentOf } from "../json-schema/document.ts";
+import type { BinaryValues } from "../json-schema/library.ts";
 import { misfitError } from "./misfit.ts";
 import { judge } from "./standard-schema.ts";
 
@@ -18,7 +19,7 @@ export interface CodecSteps<T> {
   /** The value for what was read. */
   readonly fromWire: (wire: unknown) => T;
   /** The schema of what is sent, if it is known; called only when somebody wants to see it. */
-  readonly schema?: (() => KnownSchema | undefined) | undefined;
+  readonly schema?: ((binary?: BinaryValues) => KnownSchema | undefined) | undefined;
 }
 
 /** Options of a codec with a schema. */
@@ -116,7 +117,7 @@ export function stepsWith(
     toWire: toWire === undefined ? asItIs : guarded(toWire),
     checkWire: validate === "both" ? (wire) => judge(schema, wire, "value", advice) : undefined,
     fromWire: validate === "none" ? asItIs : (wire) => judge(schema, wire, "payload"),
-    schema: () => documentOf(schema),
+    schema: (binary) => documentOf(schema, { binary, isLenient: validate === "none" }),
   };
 }
 

@@ -2,6 +2,9 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
 import type { Obstacle, Schema } from "../../schema.ts";
 import { Comparison } from "./comparison.ts";
+import { addHint } from "./hints.ts";
+import { libraries } from "./libraries.ts";
+import type { BinaryValues } from "./library.ts";
 import type { Part } from "./part.ts";
 
 const notation = "json-schema";
@@ -20,16 +23,41 @@ export function jsonSchemaDocument(definition: object): Schema {
   };
 }
 
+/** The same for a program that accepts values which `definition` refuses. */
+export function lenientDocument(definition: object): Schema {
+  const copy = { ...definition };
+  addHint(copy, "lenient");
+  return jsonSchemaDocument(copy);
+}
+
+interface DocumentOptions {
+  readonly binary: BinaryValues | undefined;
+  /** True if the program does not validate what it receives. */
+  readonly isLenient: boolean;
+}
+
 /**
- * The JSON Schema for the input of `schema`, which is what messages contain.
+ * The JSON Schema for the input of `schema`, which is what messages contain. A part that JSON Schema
+ * cannot describe allows anything.
  * @returns undefined if there is none: valibot's schemas need `toStandardJsonSchema` of
- *   `@valibot/to-json-schema`, and a Date or a transformed value has no JSON Schema.
+ *   `@valibot/to-json-schema`.
  */
-export function documentOf(schema: StandardSchemaV1): Schema | undefined {
-  const { jsonSchema } = schema["~standard"] as Partial<StandardJSONSchemaV1.Props>;
+export function documentOf(
+  schema: StandardSchemaV1,
+  { binary, isLenient }: DocumentOptions,
+): Schema | undefined {
+  const { jsonSchema, vendor } = schema["~standard"] as Partial<StandardJSONSchemaV1.Props>;
   if (typeof jsonSchema?.input !== "function") return undefined;
   try {
-    return jsonSchemaDocument(jsonSchema.input({ target: "draft-2020-12" }));
+    const conversion = { binary, hasFlags: false };
+    const libraryOptions = libraries.get(vendor ?? "")?.(schema, conversion);
+    const target = "draft-2020-12";
+    const definition = {
+      ...jsonSchema.input({ target, ...(libraryOptions && { libraryOptions }) }),
+    };
+    const hasPatterns = /"pattern(Properties)?":/.test(JSON.stringify(definition));
+    if (libraryOptions && hasPatterns && !conversion.hasFlags) addHint(definition, "noFlags");
+    return isLenient ? lenientDocument(definition) : jsonSchemaDocument(definition);
   } catch {
     // The specification requires it to throw if there is no JSON Schema.
     return undefined;

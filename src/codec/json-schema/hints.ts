@@ -1,0 +1,26 @@
+/**
+ * Hints: what a program does beyond its JSON Schema. They are sentences in `$comment`, so validators
+ * and older versions of plexo ignore them. Other programs read these texts: never change one.
+ */
+
+export const hints = {
+  /** A fallback or a coercion replaces other values, or nothing is validated. */
+  lenient: "The program accepts other values too.",
+  /** It trims the text first, for example. */
+  ownLimits: "The program checks the limits of this value in its own way.",
+  /** In the outermost schema. JSON Schema cannot show the flags of a regular expression. */
+  noFlags: "No pattern in this schema has flags.",
+  /** The codec has `int64: "bigint"`. */
+  bigints: "Every 64-bit integer is a bigint.",
+} as const;
+
+export type Hint = keyof typeof hints;
+
+/** A schema that a library is writing. */
+export type Draft = Record<string, unknown>;
+
+export function addHint(schema: Draft, hint: Hint): void {
+  const { $comment } = schema;
+  if (typeof $comment !== "string") schema["$comment"] = hints[hint];
+  else if (!$comment.includes(hints[hint])) schema["$comment"] = `${$comment} ${hints[hint]}`;
+}

@@ -1,0 +1,39 @@
+/** Library: what plexo needs to get a true JSON Schema from zod, arktype or valibot. */
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { addHint, type Draft } from "./hints.ts";
+
+/** What a format carries besides the values of JSON: dates, bytes and bigints. */
+export interface BinaryValues {
+  readonly int64: "auto" | "bigint";
+}
+
+/** The state of one conversion. */
+export interface Conversion {
+  /** Undefined for JSON. */
+  readonly binary: BinaryValues | undefined;
+  /** Whether the schema has a regular expression with flags that change what it matches. */
+  hasFlags: boolean;
+}
+
+/**
+ * Returns the `libraryOptions` with which a library writes what it can, rather than throw, and reports
+ * what it leaves out. A version that does not know an option ignores it.
+ */
+export type Library = (schema: StandardSchemaV1, conversion: Conversion) => Draft;
+
+export function noteFlags(conversion: Conversion, flags: string | undefined): void {
+  // Validators use `u` themselves.
+  conversion.hasFlags ||= /[imsv]/.test(flags ?? "");
+}
+
+/**
+ * The schema for a class, as shapes write it. It allows anything if the format cannot carry the class.
+ * @param name `BigInt` for a bigint.
+ */
+export function instanceOf(name: string | undefined, { binary }: Conversion): Draft {
+  const carried = name === "Buffer" ? "Uint8Array" : name;
+  if (binary === undefined || !/^(BigInt|Date|Uint8Array)$/.test(carried ?? "")) return {};
+  const schema = { type: "object", instanceOf: carried };
+  if (name === "BigInt" && binary.int64 === "bigint") addHint(schema, "bigints");
+  return schema;
+}
