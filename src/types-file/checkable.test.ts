@@ -53,6 +53,23 @@ test("what is left of any JSON Schema compiles", () => {
   );
 });
 
+test.each([
+  [{ a: { $ref: "#/$defs/a" } }],
+  [{ a: { $ref: "#/$defs/b" }, b: { $ref: "#/$defs/a" } }],
+  [{ a: { anyOf: [{ $ref: "#/$defs/b" }] }, b: { allOf: [{ $ref: "#/$defs/a/anyOf/0" }] } }],
+  [{ a: { $ref: "#/$defs/b/allOf/0" }, b: { allOf: [{ anyOf: [{ $ref: "#/$defs/b" }] }] } }],
+])("references in a loop fill no stack, and the rest is checked: %j", ($defs) => {
+  const given = { properties: { a: { $ref: "#/$defs/a" } }, required: ["a"], $defs };
+  const { schema, unchecked } = checkablePartOf(JSON.stringify(given));
+  const codec = jsonSchemaCodec({
+    $schema: "https://json-schema.org/draft/2020-12/schema",
+    ...schema,
+  });
+  expect(codec.decode(codec.encode({ a: 1 }))).toEqual({ a: 1 });
+  expect(() => codec.encode({})).toThrow("required");
+  expect(unchecked).toEqual(["$ref"]);
+});
+
 test("what is left of any schema of Avro makes a codec", () => {
   const names = fc.constantFrom("A", "B", "x.A", "int", "null", "string", "a-b", "", "union");
   const { part } = fc.letrec((tie) => ({

@@ -21,6 +21,8 @@ export interface Members {
   readonly members: readonly Member[];
   /** What properties with other names hold; undefined if there are none. */
   readonly others?: Choices | undefined;
+  /** What properties hold whose names begin with a prefix, which has no special characters. */
+  readonly prefixed?: ReadonlyMap<string, Choices>;
   /** The type that it extends. */
   readonly base?: string | undefined;
 }
@@ -31,8 +33,6 @@ export class Declarations {
   /** For types that are declared where another refers to them. */
   readonly depth: Depth = new Depth();
   readonly #texts = new Map<string, string>();
-  /** The names of objects. */
-  readonly #objects = new Set<string>();
 
   constructor(names: Names) {
     this.names = names;
@@ -61,12 +61,18 @@ export class Declarations {
   }
 
   /** Declares an object under a name from `name`. */
-  object(name: string, { members, others, base }: Members, comments: readonly string[]): void {
-    this.#objects.add(name);
+  object(
+    name: string,
+    { members, others, prefixed, base }: Members,
+    comments: readonly string[],
+  ): void {
     const lines = members.flatMap((member) => [
       ...commentOf(member.comment === undefined ? [] : [member.comment], "  "),
       `  ${keyOf(member.name)}${member.isOptional ? "?" : ""}: ${this.#typeOf(name, member)};`,
     ]);
+    for (const [prefix, type] of prefixed ?? []) {
+      lines.push(`  [name: \`${prefix}\${string}\`]: ${unionOf(type)};`);
+    }
     if (others !== undefined) lines.push(`  [name: string]: ${unionOf(others)};`);
     const body = lines.length === 0 ? "{}" : `{\n${lines.join("\n")}\n}`;
     const heritage = base === undefined ? "" : `extends ${base} `;
@@ -90,16 +96,6 @@ export class Declarations {
     const name = this.name(wanted);
     this.alias(name, type, []);
     return [name];
-  }
-
-  /** What fits all of the types: objects have the members of all, of others the last is taken. */
-  all(types: readonly Choices[]): Choices {
-    const [last = anything, ...others] = types.toReversed();
-    const areObjects = types.every((type) => type.every((each) => this.#objects.has(each)));
-    // The compiler combines each with each, up to 100,000.
-    const count = types.reduce((product, type) => product * type.length, 1);
-    if (others.length === 0 || !areObjects || count > 1_000) return last;
-    return [types.map(enclosed).join(" & ")];
   }
 
   #typeOf(owner: string, { name, type, isOptional }: Member): string {

@@ -51,6 +51,21 @@ test.each([
   expect(file).toContain("export type Other = string;");
 });
 
+test("schemas that combine in millions of ways give a file of limited size", () => {
+  const to = (at) => ({ $ref: `#/$defs/a${at}` });
+  const $defs = Object.fromEntries(
+    Array.from({ length: 26 }, (_, at) => {
+      const properties =
+        at === 0 ? { a: { allOf: [to(0), to(1)] }, b: to(0) } : { a: to(at + 1), b: to(at + 1) };
+      return [`a${at}`, { type: "object", properties }];
+    }),
+  );
+  const text = JSON.stringify({ ...to(0), $defs });
+  const file = typesFile([{ topic: "dev.Many.json", notation: "json-schema", text }]);
+  expect(file).toContain("export interface Many {");
+  expect(file.length).toBeLessThan(5_000_000);
+});
+
 test("a schema that is almost too deep makes a codec", () => {
   const texts = [
     nested(depthMax - 1, '{"type":"array","items":', '{"type":"string"}', "}"),

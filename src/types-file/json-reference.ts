@@ -1,30 +1,65 @@
 /** JSON references: how the schemas in a JSON Schema lead to each other. */
-import { depthMax } from "./depth.ts";
-import type { JsonSchema } from "./json-schema.ts";
 
-const maps = new Set(["properties", "patternProperties", "$defs", "definitions"]);
-const lists = new Set(["anyOf", "allOf", "prefixItems"]);
-const singles = new Set(["items", "additionalProperties", "propertyNames"]);
+export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** The schema in `root` that a reference names; undefined if there is none. */
-export function targetOf(
-  root: JsonSchema | boolean,
-  reference: string,
-): JsonSchema | boolean | undefined {
-  const steps = stepsOf(reference);
-  return steps && partAt(root, steps);
+/** The URL against which the references of a schema are resolved. */
+export type Scope = string;
+
+interface Found {
+  readonly schema: unknown;
+  readonly scope: Scope;
 }
 
-function partAt(schema: unknown, steps: readonly string[]): JsonSchema | boolean | undefined {
-  const [keyword, name = ""] = steps;
-  // The value of these keywords is a schema. A reference may have more steps than the stack has room for.
-  if (keyword === undefined || schema === undefined)
-    return schema as JsonSchema | boolean | undefined;
-  const inner = memberOf(schema, keyword);
-  if (singles.has(keyword)) return partAt(inner, steps.slice(1));
-  return maps.has(keyword) || lists.has(keyword)
-    ? partAt(memberOf(inner, name), steps.slice(2))
-    : undefined;
+/** Finds schemas by JSON pointer, `$id` and `$anchor`. It never loads another document. */
+export class References {
+  readonly outermost: Scope = "plexo://schema/root";
+  readonly #byUrl = new Map<string, Found>();
+  readonly #idKeyword: string;
+
+  constructor(root: unknown, idKeyword: string) {
+    this.#idKeyword = idKeyword;
+    this.#byUrl.set(this.outermost, { schema: root, scope: this.outermost });
+  }
+
+  /** Registers the names of a schema, and returns the scope inside it. */
+  enter(schema: JsonObject, outer: Scope): Scope {
+    const [id, $anchor] = [schema[this.#idKeyword], schema["$anchor"]];
+    const [scope = outer, fragment] = typeof id === "string" ? split(id, outer) : [];
+    const anchors = [fragment, $anchor].filter((each) => typeof each === "string" && each !== "");
+    for (const url of [scope, ...anchors.map((each) => `${scope}#${String(each)}`)]) {
+      if (!this.#byUrl.has(url)) this.#byUrl.set(url, { schema, scope: outer });
+    }
+    return scope;
+  }
+
+  /** @returns undefined if the document has no such schema. */
+  find(reference: string, from: Scope): Found | undefined {
+    const [scope, fragment = ""] = split(reference, from);
+    if (scope === undefined) return undefined;
+    if (fragment === "") return this.#byUrl.get(scope);
+    if (!fragment.startsWith("/")) return this.#byUrl.get(`${scope}#${fragment}`);
+    let schema = this.#byUrl.get(scope)?.schema;
+    for (const step of fragment.split("/").slice(1)) {
+      schema = memberOf(schema, decoded(step).replaceAll("~1", "/").replaceAll("~0", "~"));
+    }
+    return isObject(schema) || typeof schema === "boolean" ? { schema, scope } : undefined;
+  }
+}
+
+/** The document that a reference names, and the text after `#`. */
+function split(reference: string, base: Scope): readonly [scope?: Scope, fragment?: string] {
+  const [path = "", ...rest] = reference.split("#");
+  if (path === "") return [base, rest.join("#")];
+  return URL.canParse(path, base) ? [new URL(path, base).href, rest.join("#")] : [];
+}
+
+/** Zod writes ids into references as they are, such as `50%`. */
+function decoded(step: string): string {
+  try {
+    return decodeURIComponent(step);
+  } catch {
+    return step;
+  }
 }
 
 function memberOf(value: unknown, name: string): unknown {
@@ -32,48 +67,6 @@ function memberOf(value: unknown, name: string): unknown {
   return isThere ? Reflect.get(value, name) : undefined;
 }
 
-/** The steps of a JSON pointer; undefined for a reference to another document. */
-function stepsOf(reference: string): readonly string[] | undefined {
-  if (!/^#(\/|$)/.test(reference)) return undefined;
-  try {
-    const steps = decodeURIComponent(reference.slice(1)).split("/").slice(1);
-    return steps.map((step) => step.replaceAll("~1", "/").replaceAll("~0", "~"));
-  } catch {
-    return undefined;
-  }
-}
-
-/**
- * Whether there are more than `depthMax` schemas from `root` inwards, with those that references name:
- * for a validator, these are inside, too.
- */
-export function isTooDeep(root: JsonSchema | boolean): boolean {
-  const depths = new Map<unknown, number>();
-  const depthOf = (schema: unknown, outerCount: number): number => {
-    if (typeof schema !== "object" || schema === null) return 0;
-    const known = depths.get(schema);
-    if (known !== undefined) return known;
-    if (outerCount === depthMax) return Number.POSITIVE_INFINITY;
-    // One that contains itself is not compiled again there.
-    depths.set(schema, 0);
-    let depth = 0;
-    for (const inner of partsOf(schema, root)) {
-      depth = Math.max(depth, depthOf(inner, outerCount + 1));
-    }
-    depths.set(schema, depth + 1);
-    return depth + 1;
-  };
-  return depthOf(root, 0) > depthMax;
-}
-
-/** The schemas that a validator needs for this one. */
-function partsOf(schema: JsonSchema, root: JsonSchema | boolean): readonly unknown[] {
-  return Object.entries(schema).flatMap(([keyword, value]: [string, unknown]) => {
-    if (keyword === "$ref") return [targetOf(root, String(value))];
-    if (singles.has(keyword)) return [value];
-    // Definitions only count where a reference names them.
-    const areInside = lists.has(keyword) || /^(p|patternP)roperties$/.test(keyword);
-    const parts: readonly unknown[] = areInside ? Object.values(value ?? {}) : [];
-    return parts;
-  });
+export function isObject(value: unknown): value is JsonObject {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,30 +1,16 @@
 /**
  * JSON Schema: the part of a foreign schema that any validator accepts, and that refuses nothing
- * which the whole schema accepts. A file with a schema that does not compile would fail when it is
+ * which its program accepts. A file with a schema that does not compile would fail when it is
  * imported.
  */
-import { jsonOf } from "./depth.ts";
-import { isTooDeep, targetOf } from "./json-reference.ts";
+import { hints } from "../codec/json-schema/hints.ts";
+import { depthMax, jsonOf } from "./depth.ts";
+import { checkedKeywordsOf, isLenient } from "./json-checks.ts";
+import { isObject } from "./json-reference.ts";
+import { type JsonRules, type Part, type Rules, rulesOf } from "./json-rules.ts";
 
-/** A schema of draft 2020-12, with no other keywords than these. */
-export interface JsonSchema {
-  $ref?: string;
-  type?: string | readonly string[];
-  enum?: readonly unknown[];
-  const?: unknown;
-  properties?: Readonly<Record<string, JsonSchema | boolean>>;
-  patternProperties?: Readonly<Record<string, JsonSchema | boolean>>;
-  additionalProperties?: JsonSchema | boolean;
-  required?: readonly string[];
-  items?: JsonSchema | boolean;
-  prefixItems?: readonly (JsonSchema | boolean)[];
-  minItems?: number;
-  maxItems?: number;
-  anyOf?: readonly (JsonSchema | boolean)[];
-  allOf?: readonly (JsonSchema | boolean)[];
-  $defs?: Readonly<Record<string, JsonSchema | boolean>>;
-  definitions?: Readonly<Record<string, JsonSchema | boolean>>;
-}
+/** A schema of draft 2020-12. */
+type JsonSchema = Record<string, unknown>;
 
 export interface Checkable {
   readonly schema: JsonSchema | boolean;
@@ -32,171 +18,136 @@ export interface Checkable {
   readonly descriptions: ReadonlyMap<JsonSchema, string>;
   /** The keywords that were left out, in alphabetical order. */
   readonly unchecked: readonly string[];
+  /** The whole schema, for types. */
+  readonly rules: JsonRules;
 }
 
-type Part = Readonly<Record<string, unknown>>;
-type Copy = (value: unknown) => unknown;
-
-const typeNames = new Set<unknown>("array boolean integer null number object string".split(" "));
-/** They say nothing about values. */
-const remarks = new Set(
-  (
-    "$schema $id $anchor $comment $vocabulary id title description default deprecated examples example " +
-    "readOnly writeOnly"
-  ).split(" "),
-);
+const maps = new Set(["properties", "patternProperties", "$defs", "definitions"]);
+const lists = new Set(["anyOf", "allOf", "prefixItems"]);
+const singles = new Set(["items", "additionalProperties", "propertyNames"]);
 
 /** @returns undefined if the text is not JSON, or is too deep. */
 export function checkablePartOf(text: string): Checkable | undefined {
-  const given = jsonOf(text);
-  if (given === undefined) return undefined;
-  const checkable = new Selection(given).result(given);
-  return isTooDeep(checkable.schema) ? undefined : checkable;
+  const rules = rulesOf(text);
+  return rules && new Selection(rules).result();
+}
+
+/**
+ * Leaves out the schemas that come from an earlier file: its neurons announce only the checkable part
+ * of another one, which would give poorer types.
+ */
+export function originalsAmong<Known extends { readonly text?: string | undefined }>(
+  schemas: readonly Known[],
+): readonly Known[] {
+  if (schemas.length < 2) return schemas;
+  const textOf = (schema: unknown): string =>
+    JSON.stringify(isObject(schema) ? { ...schema, $schema: undefined } : schema);
+  const own = schemas.map(({ text = "" }) => textOf(jsonOf(text)));
+  const derived = schemas.map(({ text = "" }) => textOf(checkablePartOf(text)?.schema));
+  const copies = new Set(derived.filter((text, at) => text !== undefined && text !== own[at]));
+  const originals = schemas.filter((_, at) => !copies.has(own[at] ?? ""));
+  return originals.length > 0 ? originals : schemas;
 }
 
 class Selection {
-  readonly #descriptions = new Map<JsonSchema, string>();
+  readonly #rules: JsonRules;
   readonly #unchecked = new Set<string>();
-  readonly #references: JsonSchema[] = [];
-  /** In drafts up to 07, a reference replaces the keywords beside it. */
-  readonly #isOld: boolean;
+  /** Where each schema was written; undefined if no reference can name that place. */
+  readonly #pointers = new Map<Part, string | undefined>();
+  readonly #references: [JsonSchema, Part][] = [];
+  /** The schemas that a validator compiles with each. */
+  readonly #inner = new Map<Part, Part[]>();
 
-  constructor(given: unknown) {
-    const draft = isPart(given) ? given["$schema"] : undefined;
-    this.#isOld = typeof draft !== "string" || draft.includes("draft-0");
+  constructor(rules: JsonRules) {
+    this.#rules = rules;
   }
 
-  result(given: unknown): Checkable {
-    const schema = this.#schema(given);
-    for (const each of this.#references) {
-      if (targetOf(schema, each.$ref ?? "") !== undefined) continue;
-      delete each.$ref;
-      this.#unchecked.add("$ref");
+  result(): Checkable | undefined {
+    const rules = this.#rules;
+    const { root } = rules;
+    const schema = this.#schema(root, "#");
+    const descriptions = new Map<JsonSchema, string>();
+    if (typeof schema === "object" && typeof root === "object") {
+      this.#link(schema);
+      descriptions.set(schema, root.description ?? "");
     }
-    return { schema, descriptions: this.#descriptions, unchecked: [...this.#unchecked].sort() };
+    if (this.#isTooDeep()) return undefined;
+    return { schema, descriptions, unchecked: [...this.#unchecked].sort(), rules };
   }
 
-  #schema(given: unknown): JsonSchema | boolean {
-    if (typeof given === "boolean") return given;
-    if (!isPart(given)) return true;
-    // Its members are what the table below makes of them.
-    const schema: JsonSchema & Record<string, unknown> = {};
-    for (const [name, value] of Object.entries(this.#translated(given))) {
-      const copy = Object.hasOwn(this.#copies, name) ? this.#copies[name]?.(value) : undefined;
-      if (copy !== undefined) schema[name] = copy;
-      else if (!remarks.has(name)) this.#unchecked.add(name);
+  #schema(part: Part, pointer: string | undefined): JsonSchema | boolean {
+    if (typeof part === "boolean") return part;
+    this.#pointers.set(part, this.#pointers.get(part) ?? pointer);
+    const keywords = checkedKeywordsOf(part, this.#rules, this.#unchecked);
+    const inner: Part[] = [];
+    this.#inner.set(part, inner);
+    const schema: JsonSchema = isLenient(part) ? { $comment: hints.lenient } : {};
+    for (const [name, value] of Object.entries(keywords)) {
+      const write = (each: unknown, ...steps: string[]): unknown => {
+        // "as": these keywords hold schemas.
+        const held = each as Part;
+        // Definitions only count where a reference names them.
+        if (name !== "$defs" && name !== "definitions") inner.push(held);
+        return this.#schema(held, pointerTo(pointer, [name, ...steps]));
+      };
+      const entries = (): [string, unknown][] =>
+        Object.entries(value ?? {}).map(([key, each]) => [key, write(each, key)]);
+      if (singles.has(name)) schema[name] = write(value);
+      else if (lists.has(name)) schema[name] = entries().map(([, each]) => each);
+      else schema[name] = maps.has(name) ? Object.fromEntries(entries()) : value;
     }
-    this.#settleNames(schema);
-    if (schema.$ref !== undefined) this.#references.push(schema);
-    const { description } = given;
-    if (typeof description === "string") this.#descriptions.set(schema, description);
+    if (keywords.$ref !== undefined && part.target !== undefined) {
+      inner.push(part.target);
+      this.#references.push([schema, part.target]);
+    }
     return schema;
   }
 
-  /** In the words of draft 2020-12, what others say in their own. */
-  #translated(given: Part): Part {
-    const { $ref, $defs, definitions } = given;
-    if (this.#isOld && typeof $ref === "string") {
-      return { $ref, ...(isPart($defs) && { $defs }), ...(isPart(definitions) && { definitions }) };
+  /** Makes each reference a JSON pointer. A target that was left out becomes a definition. */
+  #link(root: JsonSchema): void {
+    // "as": it was written above.
+    const definitions = (root["$defs"] ?? {}) as JsonSchema;
+    let count = 0;
+    // The list grows here.
+    for (const [schema, target] of this.#references) {
+      if (this.#pointers.get(target) === undefined) {
+        do count += 1;
+        while (Object.hasOwn(definitions, `part${count}`));
+        const pointer = `#/$defs/part${count}`;
+        this.#pointers.set(target, pointer);
+        definitions[`part${count}`] = this.#schema(target, pointer);
+        root["$defs"] = definitions;
+      }
+      schema["$ref"] = this.#pointers.get(target);
     }
-    const { additionalItems, nullable, oneOf, ...rest } = given;
-    const part: Record<string, unknown> = rest;
-    if (Array.isArray(part["items"])) {
-      part["prefixItems"] = part["items"];
-      part["items"] = additionalItems ?? true;
-    }
-    if (nullable === true && part["type"] !== undefined)
-      part["type"] = [part["type"], "null"].flat();
-    // As less is checked than the schema says, a value may fit several.
-    if (oneOf !== undefined && part["anyOf"] === undefined) part["anyOf"] = oneOf;
-    else if (oneOf !== undefined) part["allOf"] = [part["allOf"] ?? [], { anyOf: oneOf }].flat();
-    return part;
   }
 
   /**
-   * Validators refuse a schema that names a property which also fits one of its patterns. Whether one does
-   * is not tried: a pattern can take for ever.
+   * Whether there are more than `depthMax` schemas from the root inwards, with those that references
+   * name: for a validator, these are inside, too.
    */
-  #settleNames(schema: JsonSchema): void {
-    const { properties = {}, patternProperties = {} } = schema;
-    const patterns = Object.keys(patternProperties);
-    if (patterns.length === 0) return;
-    if (Object.keys(properties).length === 0 && patterns.every(isPattern)) return;
-    for (const keyword of ["patternProperties", "additionalProperties"] as const) {
-      if (schema[keyword] === undefined) continue;
-      delete schema[keyword];
-      this.#unchecked.add(keyword);
-    }
-  }
-
-  /** What is kept of each keyword; undefined for what no validator takes. */
-  readonly #copies: Readonly<Record<string, Copy>> = {
-    $ref: (value) => (typeof value === "string" ? value : undefined),
-    type: (value) => {
-      const types = [...new Set([value].flat())];
-      const isKnown = types.length > 0 && types.every((each) => typeNames.has(each));
-      return isKnown ? (types.length === 1 ? types[0] : types) : undefined;
-    },
-    enum: (value) => (Array.isArray(value) && value.length > 0 ? value : undefined),
-    const: (value) => value,
-    minimum: finite,
-    maximum: finite,
-    exclusiveMinimum: finite,
-    exclusiveMaximum: finite,
-    multipleOf: (value) => (Number(value) > 0 ? finite(value) : undefined),
-    minLength: whole,
-    maxLength: whole,
-    minItems: whole,
-    maxItems: whole,
-    minProperties: whole,
-    maxProperties: whole,
-    uniqueItems: (value) => (typeof value === "boolean" ? value : undefined),
-    pattern: (value) => (isPattern(value) ? value : undefined),
-    required: (value) =>
-      Array.isArray(value) && value.every((each) => typeof each === "string")
-        ? [...new Set(value)]
-        : undefined,
-    items: (value) => this.#schema(value),
-    additionalProperties: (value) => this.#schema(value),
-    propertyNames: (value) => this.#schema(value),
-    prefixItems: (value) => this.#list(value),
-    allOf: (value) => this.#list(value),
-    anyOf: (value) => this.#list(value),
-    properties: (value) => this.#named(value),
-    patternProperties: (value) => this.#named(value),
-    $defs: (value) => this.#named(value),
-    definitions: (value) => this.#named(value),
-  };
-
-  #list(value: unknown): unknown {
-    if (!Array.isArray(value) || value.length === 0) return undefined;
-    return value.map((each) => this.#schema(each));
-  }
-
-  #named(value: unknown): unknown {
-    if (!isPart(value)) return undefined;
-    return Object.fromEntries(
-      Object.entries(value).map(([name, each]) => [name, this.#schema(each)]),
-    );
+  #isTooDeep(): boolean {
+    const depths = new Map<Rules, number>();
+    const depthOf = (part: Part, outerCount: number): number => {
+      if (typeof part === "boolean") return 0;
+      const known = depths.get(part);
+      if (known !== undefined) return known;
+      if (outerCount === depthMax) return Number.POSITIVE_INFINITY;
+      // One that contains itself is not compiled again there.
+      depths.set(part, 0);
+      let depth = 0;
+      for (const inner of this.#inner.get(part) ?? []) {
+        depth = Math.max(depth, depthOf(inner, outerCount + 1));
+      }
+      depths.set(part, depth + 1);
+      return depth + 1;
+    };
+    return depthOf(this.#rules.root, 0) > depthMax;
   }
 }
 
-function isPart(value: unknown): value is Part {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
-function finite(value: unknown): unknown {
-  return typeof value === "number" && Number.isFinite(value) ? value : undefined;
-}
-
-function whole(value: unknown): unknown {
-  return Number.isSafeInteger(value) && Number(value) >= 0 ? value : undefined;
-}
-
-function isPattern(value: unknown): value is string {
-  try {
-    return typeof value === "string" && new RegExp(value, "u") instanceof RegExp;
-  } catch {
-    return false;
-  }
+/** @returns undefined unless every step is the same in a URL and in a JSON pointer. */
+function pointerTo(outer: string | undefined, steps: readonly string[]): string | undefined {
+  const arePlain = steps.every((step) => /^[\w$.-]+$/.test(step) && step !== "__proto__");
+  return outer !== undefined && arePlain ? [outer, ...steps].join("/") : undefined;
 }

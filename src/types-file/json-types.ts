@@ -10,12 +10,13 @@ import {
   mapOf,
   unionOf,
 } from "./declarations.ts";
-import { targetOf } from "./json-reference.ts";
-import type { Checkable, JsonSchema } from "./json-schema.ts";
+import { depthMax } from "./depth.ts";
+import { type JsonMembers, membersOf } from "./json-members.ts";
+import type { JsonRules, Part, Rules } from "./json-rules.ts";
+import type { Checkable } from "./json-schema.ts";
+import { hasShape, stepsMax, typesOf, type Variant, Variants, valuesOf } from "./json-variants.ts";
 import { capital, joined } from "./names.ts";
 import { quoted } from "./text.ts";
-
-type Part = JsonSchema | boolean;
 
 /** Where a schema stands. */
 interface Place {
@@ -25,25 +26,39 @@ interface Place {
   readonly path: string;
 }
 
-const scalars: Readonly<Record<string, string>> = {
-  string: "string",
-  number: "number",
-  integer: "number",
-  boolean: "boolean",
-  null: "null",
-};
+/** The type of some schemas together. It has no type yet while it is being made. */
+interface Entry {
+  type?: Choices;
+  /** The name under which it must be declared. */
+  name?: string;
+  readonly comments?: () => readonly string[];
+}
+
+/** The values of `instanceOf` that MessagePack and CBOR carry. */
+const classes = new Map<unknown, string>([
+  ["BigInt", "bigint"],
+  ["Date", "Date"],
+  ["Uint8Array", "Uint8Array"],
+]);
+/** A longer type gets a name, because it may be repeated in others. */
+const charactersMax = 2_000;
+/** Schemas that refer to each other can be combined in very many ways. Further ones are `unknown`. */
+const combinationsMax = 4_000;
 
 export class JsonTypes {
   readonly #declarations: Declarations;
-  readonly #checkable: Checkable;
-  readonly #names = new Map<JsonSchema, string>();
-  /** Schemas whose choices are being collected: one that is a choice of itself adds nothing. */
-  #pending = new Set<JsonSchema>();
+  readonly #document: JsonRules;
+  readonly #variants = new Variants();
+  readonly #entries = new Map<string, Entry>();
+  readonly #ids = new Map<Rules, number>();
   readonly #open = new Set<string>();
+  #rootName = "";
+  #depth = 0;
+  #combinationCount = 0;
 
-  constructor(declarations: Declarations, checkable: Checkable) {
+  constructor(declarations: Declarations, { rules }: Checkable) {
     this.#declarations = declarations;
-    this.#checkable = checkable;
+    this.#document = rules;
   }
 
   /** The places where the schema allows anything. */
@@ -58,79 +73,163 @@ export class JsonTypes {
    */
   declare(name: string, comments: () => readonly string[]): void {
     this.#declarations.reserve(name);
-    const { schema } = this.#checkable;
-    if (typeof schema === "boolean") {
-      this.#declarations.alias(name, this.#typeOf(schema, { name, path: "" }), comments());
-      return;
-    }
+    this.#rootName = name;
+    const parts = relevant([this.#document.root]);
     // Many libraries give a type its definition, to which the whole only refers.
-    const [keyword, ...others] = Object.keys(schema).filter(
-      (each) => !/^(\$defs|definitions)$/.test(each),
-    );
-    const isReference = keyword === "$ref" && others.length === 0;
-    const target = isReference ? targetOf(schema, schema.$ref ?? "") : undefined;
-    if (typeof target === "object") this.#names.set(schema, name);
-    this.#declareAs(typeof target === "object" ? target : schema, { name, path: "" }, comments);
+    const target = referenceIn(parts)?.target;
+    const entry = { name, comments };
+    this.#entries.set(this.#keyOf(parts), entry);
+    this.#make(target === undefined ? parts : relevant([target]), { name, path: "" }, entry);
   }
 
-  #declareAs(schema: JsonSchema, place: Place, comments: () => readonly string[]): void {
-    this.#names.set(schema, place.name);
-    if (isRecord(schema)) this.#declareRecord(schema, place, comments);
-    else {
-      this.#pending.add(schema);
-      const type = this.#choicesOf(schema, place);
-      this.#pending.delete(schema);
-      this.#declarations.alias(place.name, type, comments());
+  /** The type of values that follow all of the schemas. */
+  #typeOf(given: readonly Part[], place: Place): Choices {
+    const parts = relevant(given);
+    if (parts.includes(false)) return [];
+    if (parts.length === 0) return this.#anythingAt(place);
+    const known = this.#entries.get(this.#keyOf(parts));
+    if (known?.type !== undefined) return known.type;
+    if (known !== undefined) {
+      // It contains itself.
+      known.name ??= this.#declarations.name(place.name);
+      return [known.name];
     }
+    if (parts.length > 1) this.#combinationCount += 1;
+    const isSpent = this.#combinationCount > combinationsMax || this.#variants.stepCount > stepsMax;
+    if (this.#depth > 2 * depthMax || (isSpent && parts.length > 1)) return this.#anythingAt(place);
+    return this.#make(parts, place, {});
   }
 
-  #declareRecord(schema: JsonSchema, place: Place, comments: () => readonly string[]): void {
-    const { properties = {}, required = [], additionalProperties } = schema;
-    const others =
-      additionalProperties === undefined || additionalProperties === false
-        ? undefined
-        : this.#partOf(additionalProperties, place, "*");
-    const named = Object.entries(properties).map(([name, part]): Member => {
-      const comment = typeof part === "object" ? this.#checkable.descriptions.get(part) : undefined;
-      return {
-        name,
-        type: this.#partOf(part, place, name),
-        isOptional: !required.includes(name),
-        comment,
-      };
+  #make(parts: readonly Part[], place: Place, entry: Entry): Choices {
+    this.#entries.set(this.#keyOf(parts), entry);
+    this.#depth += 1;
+    const type = this.#choicesOf(parts, place, entry);
+    this.#depth -= 1;
+    if (entry.type !== undefined) return entry.type;
+    if (unionOf(type).length > charactersMax) entry.name ??= this.#declarations.name(place.name);
+    const { name, comments } = entry;
+    if (name !== undefined) this.#declarations.alias(name, type, comments?.() ?? []);
+    entry.type = name === undefined ? type : [name];
+    return entry.type;
+  }
+
+  #choicesOf(parts: readonly Part[], place: Place, entry: Entry): Choices {
+    const reference = referenceIn(parts);
+    if (reference !== undefined) return this.#referenceTo(reference, place);
+    const branches = branchesIn(parts);
+    if (branches !== undefined) {
+      return anyOf(branches.map((each) => this.#typeOf([each], choiceAt(place, [each]))));
+    }
+    const variants = this.#variants.of(parts);
+    const [only, ...others] = variants;
+    if (only !== undefined && others.length === 0) return this.#variantOf(only, place, entry);
+    return anyOf(variants.map((each) => this.#variantOf(each, choiceAt(place, each.all))));
+  }
+
+  #referenceTo({ keywords: { $ref = "" }, target = true }: Rules, place: Place): Choices {
+    const parts = relevant([target]);
+    const isKnown = this.#entries.has(this.#keyOf(parts));
+    if (isKnown || typeof target === "boolean") return this.#typeOf(parts, place);
+    const wanted = $ref.slice($ref.lastIndexOf("/") + 1);
+    const name = this.#declarations.name(capital(joined([this.#rootName, wanted])));
+    const comments = (): readonly string[] => [target.description ?? ""];
+    return this.#make(parts, { name, path: place.path }, { name, comments });
+  }
+
+  /** @param entry Given if the variant is the only one: an interface can then take its name. */
+  #variantOf(variant: Variant, place: Place, entry?: Entry): Choices {
+    const { all } = variant;
+    const instance = all.map((each) => classes.get(each.instanceOf)).find(Boolean);
+    if (instance !== undefined) return [instance];
+    const values = valuesOf(all);
+    if (values !== undefined) return anyOf(values.map((each) => [literalTypeOf(each)]));
+    const types = typesOf(all) ?? likelyTypesOf(all);
+    if (types === undefined) return this.#anythingAt(place);
+    return anyOf(
+      types.map((type) => {
+        if (type === "array") return this.#listOf(all, place);
+        if (type !== "object") return [type];
+        return this.#objectOf(variant, place, types.length === 1 ? entry : undefined);
+      }),
+    );
+  }
+
+  #listOf(all: readonly Rules[], place: Place): Choices {
+    const lists = all.map(({ keywords }) => keywords);
+    const most = (counts: number[]): number => counts.reduce((a, b) => Math.max(a, b), 0);
+    const placedCount = most(lists.map(({ prefixItems = [] }) => prefixItems.length));
+    const minItems = most(lists.map((each) => each.minItems ?? 0));
+    const typeAt = (at: number, step: string): Choices => {
+      const parts = lists.map((each) => each.prefixItems?.[at] ?? each.items ?? true);
+      return this.#partOf(parts, place, step);
+    };
+    const isWhole =
+      placedCount > 0 && lists.some(({ maxItems = Infinity }) => maxItems <= placedCount);
+    const items = isWhole ? [] : typeAt(placedCount, "*");
+    const rest = items.length === 0 ? [] : arrayOf(items);
+    if (placedCount === 0) return rest.length === 0 ? ["[]"] : rest;
+    const placed = Array.from({ length: placedCount }, (_, at) => {
+      const type = typeAt(at, `${at}`);
+      return at < minItems ? unionOf(type) : `${enclosed(type)}?`;
     });
-    const unnamed = required
-      .filter((name) => !Object.hasOwn(properties, name))
-      .map((name): Member => ({ name, type: others ?? anything, isOptional: false }));
+    return [`[${[...placed, ...rest.map((each) => `...${each}`)].join(", ")}]`];
+  }
+
+  #objectOf(variant: Variant, place: Place, entry: Entry = {}): Choices {
+    const members = membersOf(variant, this.#document, this.#variants);
+    if (members.named.length + members.prefixed.length === 0) {
+      return mapOf(anyOf(members.others.map((parts) => this.#partOf(parts, place, "*"))));
+    }
+    const name = entry.name ?? this.#declarations.name(place.name);
+    entry.type = [name];
+    this.#declareRecord(members, { ...place, name }, entry);
+    return entry.type;
+  }
+
+  #declareRecord({ named, prefixed, others }: JsonMembers, place: Place, entry: Entry): void {
+    const members = named.map(({ name, parts, isOptional }): Member => {
+      const comment = parts.map((each) => each !== true && each !== false && each.description);
+      const type = this.#partOf(parts, place, name);
+      return { name, type, isOptional, comment: comment.find(Boolean) || undefined };
+    });
+    // The compiler requires that an index signature allows the members that it covers.
+    const signature = (prefix: string, choices: readonly (readonly Part[])[]): Choices => {
+      if (choices.some((parts) => relevant(parts).length === 0)) return anything;
+      const covered = members.filter(({ name }) => name.startsWith(prefix));
+      return anyOf([
+        ...choices.map((parts) => this.#partOf(parts, place, "*")),
+        ...covered.map(({ type }) => type),
+        covered.some(({ isOptional }) => isOptional) ? ["undefined"] : [],
+      ]);
+    };
+    const prefixes = prefixed
+      .map(({ prefix }) => prefix)
+      .filter((own, _, all) => !all.some((other) => other !== own && own.startsWith(other)));
+    const signatureOf = (own: string): [string, Choices] => {
+      const choices = prefixed.filter(({ prefix }) => prefix.startsWith(own));
+      return [
+        own,
+        signature(
+          own,
+          choices.map(({ parts }) => parts),
+        ),
+      ];
+    };
     this.#declarations.object(
       place.name,
       {
-        members: [...named, ...unnamed],
-        // Beside members of other types, it could be any of them.
-        others: named.length === 0 ? others : others && anything,
+        members,
+        prefixed: new Map(prefixes.map(signatureOf)),
+        others: others.length === 0 ? undefined : signature("", others),
       },
-      comments(),
+      entry.comments?.() ?? [],
     );
   }
 
   /** The type of what is in an object or an array. */
-  #partOf(part: Part, { name, path }: Place, step: string): Choices {
-    const pending = this.#pending;
-    this.#pending = new Set();
+  #partOf(parts: readonly Part[], { name, path }: Place, step: string): Choices {
     const inner = step === "*" ? "item" : step;
-    const place = { name: capital(joined([name, inner])), path: `${path}/${step}` };
-    const type = this.#typeOf(part, place);
-    this.#pending = pending;
-    return type;
-  }
-
-  #typeOf(part: Part, place: Place): Choices {
-    if (part === false) return [];
-    if (part === true) return this.#anythingAt(place);
-    if (!isRecord(part)) return this.#choicesOf(part, place);
-    const name = this.#declarations.name(place.name);
-    this.#declareAs(part, { ...place, name }, () => []);
-    return [name];
+    return this.#typeOf(parts, { name: capital(joined([name, inner])), path: `${path}/${step}` });
   }
 
   #anythingAt({ path }: Place): Choices {
@@ -138,138 +237,72 @@ export class JsonTypes {
     return anything;
   }
 
-  /** The type of a schema that is not, or not only, an object with named members. */
-  #choicesOf(schema: JsonSchema, place: Place): Choices {
-    const { $ref, anyOf: choices, allOf = [] } = schema;
-    const all: Choices[] = [];
-    if ($ref !== undefined) all.push(this.#referenceTo($ref, place));
-    // An object of which no more is said adds nothing to what else is said.
-    const isMore = $ref !== undefined || choices !== undefined || allOf.length > 0;
-    const own = isMore && isAnyObject(schema) ? undefined : this.#ownTypeOf(schema, place);
-    if (own !== undefined) all.push(own);
-    // Schemas often say in these what must be there, and not what it is.
-    const saying = (part: Part): boolean => typeof part === "boolean" || says(part);
-    if (choices?.every(saying)) {
-      all.push(anyOf(choices.map((each) => this.#typeOf(each, choiceAt(place, each)))));
-    }
-    all.push(...allOf.filter(saying).map((each) => this.#typeOf(each, place)));
-    const telling = all.filter((each) => !each.includes("unknown"));
-    if (telling.length === 0) return this.#anythingAt(place);
-    return this.#declarations.all(telling);
-  }
-
-  #referenceTo(reference: string, place: Place): Choices {
-    const target = targetOf(this.#checkable.schema, reference) ?? true;
-    if (typeof target === "boolean") return this.#typeOf(target, place);
-    if (this.#pending.has(target)) return [];
-    const known = this.#names.get(target);
-    if (known !== undefined) return [known];
-    const wanted = reference.slice(reference.lastIndexOf("/") + 1);
-    const name = this.#declarations.name(capital(joined([this.#rootName, wanted])));
-    const description = this.#checkable.descriptions.get(target);
-    this.#declareAs(target, { name, path: place.path }, () =>
-      description === undefined ? [] : [description],
-    );
-    return [name];
-  }
-
-  get #rootName(): string {
-    const { schema } = this.#checkable;
-    return (typeof schema === "object" && this.#names.get(schema)) || "";
-  }
-
-  /** What the schema says by its type; undefined if it does not. */
-  #ownTypeOf(schema: JsonSchema, place: Place): Choices | undefined {
-    const values = "const" in schema ? [schema.const] : schema.enum;
-    if (values !== undefined) return anyOf(values.map((each) => [literalTypeOf(each)]));
-    const types = typesOf(schema);
-    if (types.length === 0) return undefined;
-    return anyOf(
-      types.map((type) => {
-        if (type === "array") return this.#listOf(schema, place);
-        if (type === "object") return this.#objectOf(schema, place);
-        return [scalars[type] ?? "unknown"];
-      }),
-    );
-  }
-
-  #listOf(schema: JsonSchema, place: Place): Choices {
-    const { prefixItems, minItems = 0, maxItems = Number.POSITIVE_INFINITY } = schema;
-    const isWhole = prefixItems !== undefined && maxItems <= prefixItems.length;
-    const items = isWhole ? false : schema.items;
-    const rest = items === false ? undefined : arrayOf(this.#partOf(items ?? true, place, "*"));
-    if (prefixItems === undefined) return rest ?? ["[]"];
-    const parts = prefixItems.map((each, at) => {
-      const type = this.#partOf(each, place, `${at}`);
-      return at < minItems ? unionOf(type) : `${enclosed(type)}?`;
+  #keyOf(parts: readonly Part[]): string {
+    const ids = parts.map((part) => {
+      if (typeof part === "boolean") return -1;
+      if (!this.#ids.has(part)) this.#ids.set(part, this.#ids.size);
+      return this.#ids.get(part) ?? -1;
     });
-    return [`[${[...parts, ...(rest ?? []).map((each) => `...${each}`)].join(", ")}]`];
-  }
-
-  #objectOf(schema: JsonSchema, place: Place): Choices {
-    if (hasNames(schema)) {
-      const name = this.#declarations.name(place.name);
-      this.#declareRecord(schema, { ...place, name }, () => []);
-      return [name];
-    }
-    const { patternProperties = {}, additionalProperties = true } = schema;
-    const patterns = Object.values(patternProperties).map((each) => this.#partOf(each, place, "*"));
-    const others =
-      patterns.length > 0 && schema.additionalProperties === undefined
-        ? false
-        : additionalProperties;
-    return mapOf(anyOf([...patterns, this.#partOf(others, place, "*")]));
+    return ids.sort((one, other) => one - other).join();
   }
 }
 
-/** Whether it is no more than an object with named members. */
-function isRecord(schema: JsonSchema): boolean {
-  const { $ref, anyOf: choices, allOf, enum: values } = schema;
-  const isMore = [$ref, choices, allOf, values].some((each) => each !== undefined);
-  const [type, ...others] = typesOf(schema);
-  return (
-    !isMore && !("const" in schema) && type === "object" && others.length === 0 && hasNames(schema)
-  );
+/** The schemas that affect a type, each once, with the parts of a mere `allOf` in its place. */
+function relevant(parts: readonly Part[]): readonly Part[] {
+  const flat = parts.flatMap((part): readonly Part[] => {
+    if (typeof part === "boolean") return part ? [] : [part];
+    const { allOf, required, minItems } = part.keywords;
+    if (allOf !== undefined && hasOnly(part, "allOf")) return relevant(allOf);
+    return hasShape(part) || required !== undefined || minItems !== undefined ? [part] : [];
+  });
+  return [...new Set(flat)];
+}
+
+/** Whether nothing but this keyword affects the type. */
+function hasOnly(rules: Rules, keyword: "$ref" | "allOf" | "anyOf"): boolean {
+  const { [keyword]: _, ...keywords } = rules.keywords;
+  return !hasShape({ ...rules, keywords }) && keywords["required"] === undefined;
+}
+
+/** The only schema, if that is no more than a reference. Its target then keeps its name. */
+function referenceIn([only, ...others]: readonly Part[]): Rules | undefined {
+  const isSingle = typeof only === "object" && others.length === 0;
+  return isSingle && only.target !== undefined && hasOnly(only, "$ref") ? only : undefined;
+}
+
+/** The branches of the only schema, if that is no more than a union. */
+function branchesIn([only, ...others]: readonly Part[]): readonly Part[] | undefined {
+  if (typeof only !== "object" || others.length > 0) return undefined;
+  const { type, ...keywords } = only.keywords;
+  if (!keywords.anyOf?.every(hasShape) || (type !== undefined && type !== "object"))
+    return undefined;
+  return hasOnly({ ...only, keywords }, "anyOf") ? keywords.anyOf : undefined;
 }
 
 /** A choice is named after the text that distinguishes it from the others, if it has one. */
-function choiceAt(place: Place, part: Part): Place {
-  const properties = typeof part === "object" ? Object.values(part.properties ?? {}) : [];
-  for (const each of properties) {
-    const word = typeof each === "object" ? (each.const ?? each.enum?.[0]) : undefined;
-    if (typeof word === "string") return { ...place, name: joined([place.name, word]) };
-  }
-  return place;
+function choiceAt(place: Place, parts: readonly Part[]): Place {
+  const members = parts
+    .flatMap((part) =>
+      typeof part === "object" ? Object.values(part.keywords.properties ?? {}) : [],
+    )
+    .flatMap((member) => (typeof member === "object" ? [member.keywords] : []));
+  const words = members.map((each) => {
+    const isTag = parts.length === 1 || each.enum?.length === 1;
+    return each.const ?? (isTag ? each.enum?.[0] : undefined);
+  });
+  const word = words.find((each) => typeof each === "string");
+  return word === undefined ? place : { ...place, name: joined([place.name, word]) };
 }
 
-function isAnyObject(schema: JsonSchema): boolean {
-  const { type, additionalProperties, patternProperties } = schema;
-  const isLoose = additionalProperties === undefined && patternProperties === undefined;
-  return type === "object" && isLoose && !hasNames(schema);
-}
-
-function hasNames({ properties = {}, required = [] }: JsonSchema): boolean {
-  return Object.keys(properties).length + required.length > 0;
-}
-
-/** The names of its types; what they are most likely if it only has keywords for values of one. */
-function typesOf({
-  type,
-  properties,
-  additionalProperties,
-  items,
-  prefixItems,
-}: JsonSchema): readonly string[] {
-  if (type !== undefined) return [type].flat();
-  if (properties !== undefined || additionalProperties !== undefined) return ["object"];
-  return items !== undefined || prefixItems !== undefined ? ["array"] : [];
-}
-
-/** Whether a type follows from it. */
-function says(schema: JsonSchema): boolean {
-  const { $ref, anyOf: choices, allOf, enum: values } = schema;
-  const isTold = [$ref, choices, allOf, values].some((each) => each !== undefined);
-  return isTold || "const" in schema || typesOf(schema).length > 0;
+/** The types that schemas most likely mean if they only have keywords for objects or arrays. */
+function likelyTypesOf(all: readonly Rules[]): readonly string[] | undefined {
+  const has = (...names: string[]): boolean =>
+    all.some(({ keywords }) => names.some((name) => (keywords[name] ?? true) !== true));
+  const types = [
+    ...(has("properties", "additionalProperties") ? ["object"] : []),
+    ...(has("items", "prefixItems") ? ["array"] : []),
+  ];
+  return types.length === 0 ? undefined : types;
 }
 
 function literalTypeOf(value: unknown): string {

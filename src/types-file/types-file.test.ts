@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { checkablePartOf } from "./json-schema.ts";
 import { typesFile } from "./types-file.ts";
 
 function told(topic, schema) {
@@ -48,15 +49,11 @@ test("a file says what the schemas leave open", () => {
      *
      * Nothing checks its values on arrival.
      */
-    export type Door = Door_2 & Door_3;
-
-    export interface Door_2 {
+    export interface Door {
       open: boolean;
       note?: unknown;
-    }
-
-    export interface Door_3 {
       at?: string | undefined;
+      [name: string]: unknown;
     }
 
     export const Door: Neuron<Door> = new Neuron(
@@ -77,6 +74,7 @@ test("a file says what the schemas leave open", () => {
     /** \`dev.hall.Person.json\` */
     export interface Person {
       boss?: Person | undefined;
+      [name: string]: unknown;
     }
 
     const schemaOfPerson: object = {
@@ -111,6 +109,16 @@ test("a file says what the schemas leave open", () => {
     export const Size: Neuron<Size> = new Neuron("Size", devHall, jsonSchemaCodec<Size>(schemaOfSize));
     "
   `);
+});
+
+test("the schema that an earlier file announces does not replace its original", () => {
+  const schema = { type: "object", properties: { id: { type: "string", format: "uuid" } } };
+  const original = told("dev.hall.Door.json", schema);
+  const copy = told("dev.hall.Door.json", {
+    $schema: "https://json-schema.org/draft/2020-12/schema",
+    ...checkablePartOf(original.text).schema,
+  });
+  expect(typesFile([copy, original])).toBe(typesFile([original]));
 });
 
 test("a file without types is one, too", () => {

@@ -4,6 +4,7 @@
  */
 import type { DescMessage } from "@bufbuild/protobuf";
 import { Declarations } from "./declarations.ts";
+import { originalsAmong } from "./json-schema.ts";
 import { capital, joined, Names } from "./names.ts";
 import { type Plan, planOf } from "./plan.ts";
 import { columnsMax, commentOf, quoted } from "./text.ts";
@@ -87,10 +88,11 @@ class TypesFile {
   #sectionOf(topic: Topic, name: string): string {
     const declarations = new Declarations(this.#names);
     const notes = [`\`${topic.name}\``];
-    const [schema] = topic.schemas;
-    if (topic.schemas.length > 1) {
+    const schemas = topic.codec.startsWith("json") ? originalsAmong(topic.schemas) : topic.schemas;
+    const [schema] = schemas;
+    if (schemas.length > 1) {
       notes.push(
-        `Its programs have ${topic.schemas.length} different schemas. This is the first by their text.`,
+        `Its programs have ${schemas.length} different schemas. This is the first by their text.`,
       );
     }
     const plan = planOf(topic.codec, schema ?? { topic: topic.name }, {

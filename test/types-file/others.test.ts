@@ -61,6 +61,12 @@ test("types that contain themselves, and combinations of many, compile with each
     { anyOf: [{ type: "null" }, { type: "object", additionalProperties: self }] },
     { type: "object", properties: { next: { type: "array", prefixItems: [self, one] } } },
     { allOf: choices },
+    { properties: { a: { $ref: "#/$defs/a" } }, $defs: { a: { $ref: "#/$defs/a" } } },
+    { $ref: "#/$defs/a", $defs: { a: { $ref: "#/$defs/b" }, b: { $ref: "#/$defs/a" } } },
+    {
+      anyOf: [{ type: "array", items: { $ref: "#/$defs/a" } }, { $ref: "#/$defs/a" }],
+      $defs: { a: { anyOf: [self, one] } },
+    },
   ];
   const types = schemas.flatMap((schema, at) =>
     ["json", "msgpack", "cbor", "cbor_gzip"].map((codec) => ({
@@ -142,7 +148,7 @@ test("names and text of others stay names and text", async () => {
     text: schema.map((each) => JSON.stringify(each)),
   });
   // One file with many of them, as the compiler reads all of plexo for each.
-  const seed = randomInt(2 ** 31);
+  const seed = fc.readConfigureGlobal().seed ?? randomInt(2 ** 31);
   const types = fc.sample(known, { numRuns: tries(200), seed });
   const { text: file, faults } = await writeTypes(types);
   expect(faults, `seed ${seed}`).toBe("");
