@@ -14,8 +14,7 @@ type JsonSchema = Record<string, unknown>;
 
 export interface Checkable {
   readonly schema: JsonSchema | boolean;
-  /** By the schemas in it. */
-  readonly descriptions: ReadonlyMap<JsonSchema, string>;
+  readonly description: string | undefined;
   /** The keywords that were left out, in alphabetical order. */
   readonly unchecked: readonly string[];
   /** The whole schema, for types. */
@@ -66,13 +65,10 @@ class Selection {
     const rules = this.#rules;
     const { root } = rules;
     const schema = this.#schema(root, "#");
-    const descriptions = new Map<JsonSchema, string>();
-    if (typeof schema === "object" && typeof root === "object") {
-      this.#link(schema);
-      descriptions.set(schema, root.description ?? "");
-    }
+    if (typeof schema === "object") this.#link(schema);
+    const description = typeof root === "object" ? root.description : undefined;
     if (this.#isTooDeep()) return undefined;
-    return { schema, descriptions, unchecked: [...this.#unchecked].sort(), rules };
+    return { schema, description, unchecked: [...this.#unchecked].sort(), rules };
   }
 
   #schema(part: Part, pointer: string | undefined): JsonSchema | boolean {

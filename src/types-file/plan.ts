@@ -133,7 +133,7 @@ function planOfAvro({ notation, text }: KnownType, target: Target): Plan | undef
 }
 
 function planOfJson(schema: KnownType, target: Target): Plan {
-  const value = declareJson(schema, target);
+  const { value } = declareJson(schema, target);
   const { name } = target;
   if (value === undefined) {
     return { codec: `jsonCodec<${name}>()`, imports: { "plexo/json": ["jsonCodec"] } };
@@ -153,12 +153,13 @@ function planOfBinary(
   format: "msgpack" | "cbor",
   library: string,
 ): Plan {
-  declareJson(schema, target, "Nothing checks its values on arrival.");
+  const { hasBigints } = declareJson(schema, target, "Nothing checks its values on arrival.");
+  const options = hasBigints === true ? 'undefined, { int64: "bigint" }' : "";
   const maker = `${format}Codec`;
   return {
     // For each type, the codec has the compiler find out whether the format can carry it. That never ends
     // for tuples that contain themselves, and fails for members that exclude each other.
-    codec: `${maker}<unknown>() as Codec<${target.name}>`,
+    codec: `${maker}<unknown>(${options}) as Codec<${target.name}>`,
     imports: { [`plexo/${format}`]: [maker], plexo: ["type Codec"] },
     packages: [library],
   };
@@ -177,30 +178,30 @@ function declareAs(type: string, { declarations, name, notes }: Target, ...more:
 
 /**
  * Declares the types of a JSON Schema.
- * @returns The schema that can check them; undefined if there is none.
+ * @returns As `value`, the schema that can check them, if there is one.
  */
 function declareJson(
   { notation, text }: KnownType,
   target: Target,
   ...remarks: readonly string[]
-): object | undefined {
+): { readonly value?: object; readonly hasBigints?: boolean } {
   const { name, notes, declarations } = target;
   const checkable =
     notation === "json-schema" && text !== undefined ? checkablePartOf(text) : undefined;
   if (checkable === undefined) {
     declareAs("unknown", target, "Its programs give no schema that can be read.");
-    return undefined;
+    return {};
   }
-  const { schema, descriptions, unchecked } = checkable;
+  const { schema, description, unchecked } = checkable;
   const types = new JsonTypes(declarations, checkable);
   types.declare(name, () => {
-    const description = typeof schema === "object" ? descriptions.get(schema) : undefined;
     const open = types.open.length > 0 ? `The schema leaves open: ${some(types.open)}.` : "";
     const rules = unchecked.length > 0 ? `Not checked here: ${some(unchecked)}.` : "";
     return [...notes, description ?? "", open, ...(remarks.length > 0 ? remarks : [rules])];
   });
-  if (typeof schema === "boolean" || Object.keys(schema).length === 0) return undefined;
-  return { $schema: "https://json-schema.org/draft/2020-12/schema", ...schema };
+  if (typeof schema === "boolean" || Object.keys(schema).length === 0) return {};
+  const value = { $schema: "https://json-schema.org/draft/2020-12/schema", ...schema };
+  return { value, hasBigints: checkable.rules.hasBigints };
 }
 
 const namedMax = 12;
