@@ -101,7 +101,8 @@ function asLibrariesCheck(given: Keywords, unchecked: Set<string>): Keywords {
 function mayBeAbsent(part: Part | undefined): boolean {
   if (typeof part !== "object") return false;
   const isOpen = (each: Part | undefined): boolean =>
-    typeof each === "object" && (isLenient(each) || Object.keys(each.keywords).length === 0);
+    typeof each === "object" &&
+    (isLenient(each) || (Object.keys(each.keywords).length === 0 && each.instanceOf === undefined));
   const choices = [part, part.target, ...(part.keywords.anyOf ?? [])];
   return part.hasDefault === true || choices.some(isOpen);
 }

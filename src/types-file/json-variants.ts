@@ -139,8 +139,8 @@ export function hasShape(part: Part): boolean {
 const shaping =
   /^(type|enum|const|(p|patternP|additionalP)roperties|propertyNames|items|prefixItems)$/;
 
-function hasOwnShape({ keywords, excluded, unevaluatedProperties }: Rules): boolean {
-  if (excluded !== undefined || unevaluatedProperties !== undefined) return true;
+function hasOwnShape({ keywords, excluded, unevaluatedProperties, instanceOf }: Rules): boolean {
+  if ([excluded, unevaluatedProperties, instanceOf].some((each) => each !== undefined)) return true;
   return Object.keys(keywords).some((name) => shaping.test(name));
 }
 

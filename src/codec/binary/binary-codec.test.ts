@@ -40,7 +40,7 @@ describe.each([
   test("shows its schema, with the class of a value that JSON lacks", () => {
     expect(makeCodec(reading).schema?.notation).toBe("json-schema");
     const { properties } = JSON.parse(makeCodec(z.object({ at: z.date() })).schema.text);
-    expect(properties).toEqual({ at: { type: "object", instanceOf: "Date" } });
+    expect(properties).toEqual({ at: { instanceOf: "Date" } });
   });
 
   test("a schema that transforms works with toWire", () => {

@@ -27,13 +27,14 @@ export function noteFlags(conversion: Conversion, flags: string | undefined): vo
 }
 
 /**
- * The schema for a class, as shapes write it. It allows anything if the format cannot carry the class.
+ * The schema for a class. It has no `type`, which older tools would take for that of a plain object.
+ * It allows anything if the format cannot carry the class.
  * @param name `BigInt` for a bigint.
  */
 export function instanceOf(name: string | undefined, { binary }: Conversion): Draft {
   const carried = name === "Buffer" ? "Uint8Array" : name;
   if (binary === undefined || !/^(BigInt|Date|Uint8Array)$/.test(carried ?? "")) return {};
-  const schema = { type: "object", instanceOf: carried };
+  const schema = { instanceOf: carried };
   if (name === "BigInt" && binary.int64 === "bigint") addHint(schema, "bigints");
   return schema;
 }
