@@ -193,15 +193,16 @@ function declareJson(
     return {};
   }
   const { schema, description, unchecked } = checkable;
+  const { hasBigints } = checkable.rules;
   const types = new JsonTypes(declarations, checkable);
   types.declare(name, () => {
     const open = types.open.length > 0 ? `The schema leaves open: ${some(types.open)}.` : "";
     const rules = unchecked.length > 0 ? `Not checked here: ${some(unchecked)}.` : "";
     return [...notes, description ?? "", open, ...(remarks.length > 0 ? remarks : [rules])];
   });
-  if (typeof schema === "boolean" || Object.keys(schema).length === 0) return {};
+  if (typeof schema === "boolean" || Object.keys(schema).length === 0) return { hasBigints };
   const value = { $schema: "https://json-schema.org/draft/2020-12/schema", ...schema };
-  return { value, hasBigints: checkable.rules.hasBigints };
+  return { value, hasBigints };
 }
 
 const namedMax = 12;

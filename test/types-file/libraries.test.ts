@@ -77,6 +77,7 @@ test("a written neuron accepts what its source accepts, and keeps the types stri
     Moment: member(z.date().nullable(), { valid: [at, null], mistyped: ["a", {}] }, msgpackCodec),
     Bytes: member(z.instanceof(Uint8Array), { valid: [bytes], mistyped: [[1]] }, cborCodec),
     Big: member(z.bigint().default(1n), { valid: [5n], mistyped: [5] }, withBigints(msgpackCodec)),
+    OnlyBig: { codec: withBigints(cborCodec)(z.bigint()), valid: [5n], mistyped: [5] },
     BigLiteral: member(z.literal(5n), { valid: [5n], mistyped: [5] }, withBigints(cborCodec)),
     NumberOrBig: member(z.number().or(z.bigint()), { valid: [2 ** 40, 2n ** 60n] }, cborCodec),
     NotCarried: member(
