@@ -6,6 +6,13 @@ export interface Schema {
   readonly notation: string;
   /** The complete schema, readable by people and by the usual tools for its notation. */
   readonly text: string;
+  /** For `protobuf`: the full name of the message. */
+  readonly typeName?: string | undefined;
+  /**
+   * For `protobuf`: an encoded `google.protobuf.FileDescriptorSet` with the message and every type
+   * that it uses. Each file follows its imports.
+   */
+  readonly descriptorSet?: Uint8Array | undefined;
   /**
    * Lists what prevents a reader with this schema from reading everything a writer with the other
    * schema may write. Empty if nothing does.

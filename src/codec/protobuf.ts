@@ -15,11 +15,13 @@ import type { Codec } from "./codec.ts";
 import { depthMaxOf } from "./data/depth.ts";
 import { misfitError } from "./data/misfit.ts";
 import { Place } from "./data/place.ts";
-import { definitionOf } from "./protobuf/definition.ts";
-import { definitionSchema } from "./protobuf/definition-schema.ts";
+import { schemaOfMessage } from "./protobuf/definition-schema.ts";
 import { protobuf } from "./protobuf/library.ts";
+import { type MessageDescriptors, messageInSet } from "./protobuf/linking.ts";
 import { messageDescriptor } from "./protobuf/message-schema.ts";
 import { ValueCheck } from "./protobuf/value-check.ts";
+
+export type { MessageDescriptors };
 
 /** Options of `protobufCodec`. */
 export interface ProtobufOptions {
@@ -87,18 +89,24 @@ export function protobufCodec<const Type extends DescMessage>(
     },
 
     get schema() {
-      return definitionSchema(definitionOf(type));
+      return schemaOfMessage(type);
     },
   };
 }
 
 /**
- * The schema of a message without generated code: from its definition, such as `Schema.text` of a
- * `protobufCodec`. `T` is your type argument.
+ * The schema of a message without generated code. `T` is your type argument.
  *
- * @throws {UsageError} if it is not such a definition, or the package is not installed.
+ * @param definition A `FileDescriptorSet` with the name of the message, or `Schema.text` of a
+ *   `protobufCodec`. The text lacks options such as `json_name` and `packed`.
+ * @throws {UsageError} if it is neither, or the package is not installed.
  */
-export function messageSchema<T extends Message = Message>(definition: string): GenMessage<T> {
+export function messageSchema<T extends Message = Message>(
+  definition: string | MessageDescriptors,
+): GenMessage<T> {
+  const isSet = typeof definition === "object" && (definition as unknown) !== null;
   // "as": the definition determines the message, and the caller its TypeScript type.
-  return messageDescriptor(definition) as GenMessage<T>;
+  return (
+    isSet ? messageInSet(definition) : messageDescriptor(definition as string)
+  ) as GenMessage<T>;
 }

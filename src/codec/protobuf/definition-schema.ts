@@ -1,7 +1,18 @@
 /** Definition schema: a definition of Protocol Buffers as the schema of a codec. */
+import type { DescMessage } from "@bufbuild/protobuf";
 import type { Schema } from "../../schema.ts";
 import { Comparison } from "./comparison.ts";
+import { definitionOf } from "./definition.ts";
 import { readDefinition } from "./definition-reader.ts";
+import { descriptorSetOf } from "./descriptor-set.ts";
+
+export function schemaOfMessage(type: DescMessage): Schema {
+  return {
+    ...definitionSchema(definitionOf(type)),
+    typeName: type.typeName,
+    descriptorSet: descriptorSetOf(type),
+  };
+}
 
 /** @param text As `definitionOf` writes it. */
 export function definitionSchema(text: string): Schema {

@@ -10,6 +10,7 @@ import { wrongArgument } from "../../checks/given.ts";
 import { UsageError } from "../../errors.ts";
 import { reasonOf } from "../../text/cause.ts";
 import { protobuf } from "./library.ts";
+import { commonFiles, linkedMessage } from "./linking.ts";
 
 interface FieldParts {
   readonly name: string;
@@ -52,6 +53,7 @@ interface Scope {
 
 const fieldLine =
   /^(?:(optional|required|repeated) )?(?:map<(\w+), ([\w.]+)>|([\w.]+)) (\w+) = (\d+)(?: \[(.*?)(?:, )?(?:default = (.*))?\])?;$/;
+const scalarName = /^(?:[su]?int(?:32|64)|s?fixed(?:32|64)|double|float|bool|string|bytes)$/;
 const groupLine = /^(?:(optional|required|repeated) )?group (\w+) = (\d+) \{$/;
 
 /**
@@ -60,16 +62,12 @@ const groupLine = /^(?:(optional|required|repeated) )?group (\w+) = (\d+) \{$/;
  */
 export function messageDescriptor(text: string): DescMessage {
   if (typeof text !== "string") throw wrongArgument("a definition", text, "a string");
-  const library = protobuf();
   const root = /^\/\/ (\S+)\n/.exec(text)?.[1] ?? "";
+  // Before the `try`, so that a missing library is reported as such.
+  const files = new DefinitionFiles(`${root}.proto`);
   let type: DescMessage | undefined;
   try {
-    const files = new DefinitionFiles(`${root}.proto`).read(text);
-    const [first, ...others] = files;
-    const common = commonFiles();
-    const resolve = (name: string): FileDescriptorProto | DescFile | undefined =>
-      others.find((file) => file.name === name) ?? common.get(name);
-    if (first !== undefined) type = library.createFileRegistry(first, resolve).getMessage(root);
+    type = linkedMessage(files.read(text), root);
   } catch (cause) {
     throw new UsageError(`this is not a definition of a message: ${reasonOf(cause)}`, { cause });
   }
@@ -80,19 +78,12 @@ export function messageDescriptor(text: string): DescMessage {
   );
 }
 
-/** Those of Google's common types, which definitions only import. */
-function commonFiles(): ReadonlyMap<string, DescFile> {
-  const files = Object.entries(protobuf()).filter(([name]) => name.startsWith("file_google_"));
-  // Their names say what they are.
-  return new Map(files.map(([, file]) => [`${(file as DescFile).name}.proto`, file as DescFile]));
-}
-
 class DefinitionFiles {
   readonly #files: FileParts[] = [];
   readonly #scopes: Scope[] = [];
   /** The fields whose type is a name, of a message or of an enum. */
   readonly #named: FieldParts[] = [];
-  readonly #enums = new Set([".google.protobuf.NullValue"]);
+  readonly #enums = new Set(commonFiles().flatMap(enumsIn));
 
   constructor(name: string) {
     this.#open(name);
@@ -222,7 +213,7 @@ class DefinitionFiles {
   #typeOf(name: string): Pick<FieldParts, "type" | "typeName"> {
     const { FieldDescriptorProto_Type: Type } = protobuf();
     const scalar = Type[name.toUpperCase() as keyof typeof Type];
-    return scalar === undefined || name.includes(".") ? { typeName: `.${name}` } : { type: scalar };
+    return scalarName.test(name) ? { type: scalar } : { typeName: `.${name}` };
   }
 
   #noted<Field extends FieldParts>(field: Field): Field {
@@ -243,7 +234,6 @@ class DefinitionFiles {
     message.field.push(
       this.#noted({
         ...field,
-        jsonName: jsonNameOf(field.name),
         label: labels[(label ?? "optional") as keyof typeof labels],
         ...(isMarked && { proto3Optional: true }),
         ...(scope.isOneof === true && { oneofIndex: message.oneofDecl.length - 1 }),
@@ -263,9 +253,13 @@ function lineOfEnum(line: string, { value, options }: NonNullable<Scope["enumera
   else throw new Error(`this line is not a value of an enum: ${line}`);
 }
 
-/** As protoc makes it: `wide_count` becomes `wideCount`. */
-function jsonNameOf(name: string): string {
-  return name.replace(/_+(.?)/g, (_, next: string) => next.toUpperCase());
+/** The full names of the enums in a file or message, with a dot in front. */
+function enumsIn(scope: DescFile | DescMessage): readonly string[] {
+  const [enums, messages] =
+    scope.kind === "file"
+      ? [scope.enums, scope.messages]
+      : [scope.nestedEnums, scope.nestedMessages];
+  return [...enums.map(({ typeName }) => `.${typeName}`), ...messages.flatMap(enumsIn)];
 }
 
 function featuresOf(text: string): object {

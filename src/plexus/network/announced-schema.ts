@@ -1,0 +1,42 @@
+/** Announced schema: the schema of a codec in the form in which a plexus sends it. */
+import type { Neuron } from "../../neuron.ts";
+import type { Schema } from "../../schema.ts";
+import type { SchemaText } from "./description.ts";
+
+/** A longer text is not sent. */
+const textLengthMax = 64 * 1024;
+/** A larger descriptor set is not sent. */
+const descriptorBytesMax = 192 * 1024;
+
+/** Undefined if there is none, if it is too large, or if the codec is encrypted. */
+export function announcedSchemaOf(codec: Neuron["codec"] | undefined): SchemaText | undefined {
+  if (codec === undefined || codec.isSecret === true) return undefined;
+  try {
+    const schema: Partial<Schema> = codec.schema ?? {};
+    const { notation, text } = schema;
+    // A codec of the program may have anything there.
+    if (typeof notation !== "string" || typeof text !== "string") return undefined;
+    const descriptors = descriptorsOf(schema);
+    if (text.length <= textLengthMax) return { notation, text, ...descriptors };
+    // plexo 0.2 requires the member `text`.
+    return descriptors && { notation, text: "", ...descriptors };
+  } catch {
+    // Some schemas can check values, but not be written down.
+    return undefined;
+  }
+}
+
+/** In characters. */
+export function lengthOf({ text, descriptorSet = "" }: SchemaText): number {
+  return text.length + descriptorSet.length;
+}
+
+function descriptorsOf({
+  typeName,
+  descriptorSet: bytes,
+}: Partial<Schema>): Pick<SchemaText, "typeName" | "descriptorSet"> | undefined {
+  if (typeof typeName !== "string" || !ArrayBuffer.isView(bytes)) return undefined;
+  if (bytes.length > descriptorBytesMax) return undefined;
+  const descriptorSet = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  return { typeName, descriptorSet };
+}
