@@ -255,7 +255,9 @@ export class Network implements Disposable {
     const schemas = new Map<string, SchemaText>();
     for (const { value, sender } of this.#living(keyOf.schema(topic))) {
       if (value.kind !== "schema") continue;
-      schemas.set(sender, { notation: value.notation, text: value.text });
+      const { notation, text, typeName, descriptorSet } = value;
+      const descriptors = descriptorSet === undefined ? {} : { typeName, descriptorSet };
+      schemas.set(sender, { notation, text, ...descriptors });
     }
     return schemas;
   }

@@ -96,7 +96,12 @@ interface SchemaDescription extends SchemaText {
 export interface SchemaText {
   /** The language of `text`: `json-schema`, `avro`, `protobuf` or `capnp`. */
   readonly notation: string;
+  /** Empty if it is too long to send, and `descriptorSet` is not. */
   readonly text: string;
+  /** For `protobuf`: the full name of the message. */
+  readonly typeName?: string | undefined;
+  /** For `protobuf`, from plexo 0.3 on: a `FileDescriptorSet`, in base64. */
+  readonly descriptorSet?: string | undefined;
 }
 
 type Check = (value: unknown) => boolean;
@@ -144,6 +149,8 @@ const schemaChecks: Checks<SchemaDescription> = {
   topic: isText,
   notation: isText,
   text: isText,
+  typeName: mayLack(isText),
+  descriptorSet: mayLack(isText),
 };
 
 const typeChecks: Checks<TypeDescription> = {

@@ -2,15 +2,9 @@
  * Portrait: what this plexus says about itself and its types. It updates this from time to time while
  * somebody looks, so that messages cost nothing more.
  */
-import type { Neuron } from "../../neuron.ts";
 import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
-import {
-  type Description,
-  keyOf,
-  type NodeDescription,
-  networkNeuron,
-  type SchemaText,
-} from "./description.ts";
+import { announcedSchemaOf, lengthOf } from "./announced-schema.ts";
+import { type Description, keyOf, type NodeDescription, networkNeuron } from "./description.ts";
 import { SchemaRoom } from "./schema-room.ts";
 import { networkTopic } from "./topic.ts";
 import { isAboutValue, type Trouble, type Troubles } from "./troubles.ts";
@@ -30,8 +24,6 @@ export interface Sitter {
 
 /** The most types that are described; `typeCount` shows whether there are more. */
 const typesMax = 10_000;
-/** Longer schemas are not sent. */
-const schemaLengthMax = 64 * 1024;
 /** How many of the latest troubles of each topic are sent. */
 const troublesMax = 8;
 /** How often it looks at its transports, which seldom change. */
@@ -132,9 +124,9 @@ export class Portrait {
 
   #tellSchema({ topic, codec }: Sight): void {
     this.shelf.withdraw(keyOf.schema(topic), this.#sequence++);
-    const schema = this.#sitter.tellsSchemas ? schemaOf(codec) : undefined;
+    const schema = this.#sitter.tellsSchemas ? announcedSchemaOf(codec) : undefined;
     if (schema === undefined) this.#schemaRoom.free(topic);
-    else if (this.#schemaRoom.take(topic, schema.text.length)) {
+    else if (this.#schemaRoom.take(topic, lengthOf(schema))) {
       this.#keep({ kind: "schema", topic, ...schema });
     }
   }
@@ -170,19 +162,5 @@ export class Portrait {
     const key = networkNeuron.keyOf(description);
     const payload = networkNeuron.codec.encode(description);
     this.shelf.keep(key, { sequence: this.#sequence++, payload, fields: noFields });
-  }
-}
-
-/** Undefined if there is none, or if only those may know it who have a key. */
-function schemaOf(codec: Neuron["codec"] | undefined): SchemaText | undefined {
-  if (codec === undefined || codec.isSecret === true) return undefined;
-  try {
-    const { notation, text } = codec.schema ?? {};
-    // A codec of the program may have anything there.
-    if (typeof notation !== "string" || typeof text !== "string") return undefined;
-    return text.length > schemaLengthMax ? undefined : { notation, text };
-  } catch {
-    // Some schemas can check values, but not be written down.
-    return undefined;
   }
 }
