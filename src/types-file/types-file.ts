@@ -18,6 +18,10 @@ export interface KnownType {
   readonly notation?: string | undefined;
   /** That of `Schema`. */
   readonly text?: string | undefined;
+  /** That of `Schema`. */
+  readonly typeName?: string | undefined;
+  /** That of `Schema`, in base64. */
+  readonly descriptorSet?: string | undefined;
 }
 
 export interface TypesFileOptions {
@@ -25,7 +29,9 @@ export interface TypesFileOptions {
    * `messageSchema` of plexo/protobuf, which reads the schemas of Protocol Buffers. Without it, their
    * neurons are functions that need the codec.
    */
-  readonly messageSchema?: ((definition: string) => DescMessage) | undefined;
+  readonly messageSchema?: ((definition: string | KnownType) => DescMessage) | undefined;
+  /** Called for each topic whose schema cannot be read. Its values are not typed in the file. */
+  readonly onUnreadable?: ((topic: string, reason: string) => void) | undefined;
 }
 
 /** A topic, and the different schemas that programs have of it. */
@@ -173,7 +179,11 @@ function topicsOf(types: readonly KnownType[]): readonly Topic[] {
 /** Each once, in the order of their text. */
 function schemasOf(types: readonly KnownType[]): readonly KnownType[] {
   const told = types.filter(({ text }) => text !== undefined);
-  const byText = new Map(told.map((each) => [`${each.text}\n${each.notation}`, each]));
+  // Of those with one text, the last is kept: one with descriptors, if there is any.
+  told.sort((one, other) => ((one.descriptorSet ?? "") < (other.descriptorSet ?? "") ? -1 : 1));
+  const keyOf = ({ text, descriptorSet, notation }: KnownType): string =>
+    `${text || descriptorSet}\n${notation}`;
+  const byText = new Map(told.map((each) => [keyOf(each), each]));
   return [...byText].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, each]) => each);
 }
 
