@@ -1,6 +1,6 @@
 /** `plexo answer`: answers questions with the output of a command. */
 import { AnswerError, Plexus } from "plexo";
-import { makeDecoder, needsSchema } from "./decoder.ts";
+import { makeDecoder } from "./decoder.ts";
 import { placesOf } from "./hearing.ts";
 import { tellIncidents } from "./incidents.ts";
 import { codecNameOf, lineOfPayload, payloadReaderOf } from "./payload.ts";
@@ -32,7 +32,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
   await payloadReaderOf(topic);
   const question = rawQuestion(topic, answerTopic);
   const codecName = codecNameOf(topic);
-  const decode = needsSchema(codecName) ? undefined : await makeDecoder(codecName, "");
+  const decode = await makeDecoder(codecName);
   const readPayload = await payloadReaderOf(answerTopic);
   const plexus = new Plexus({ name: `plexo answer ${command[0] ?? ""}` });
   const tellNoMore = tellIncidents(plexus, shell, options);
