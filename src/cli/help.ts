@@ -28,9 +28,9 @@ PLEXO_DEBUG=1 adds a stack trace to errors.
 
 Examples:
   npx plexo echo dev.brewery.Temperature.json
-  npx plexo send dev.brewery.Temperature.json '{"celsius":11.4}'
+  npx plexo send dev.brewery.Temperature.json '{"tank":"A","celsius":11.4}'
   npx plexo echo dev.brewery.Temperature.json --via 'pair://127.0.0.1:5580?bind'
-  npx plexo send dev.brewery.Temperature.json '{"celsius":11.4}' \\
+  npx plexo send dev.brewery.Temperature.json '{"tank":"A","celsius":11.4}' \\
     --via pair://127.0.0.1:5580`;
 
 export const echoHelp: string = `
@@ -166,6 +166,9 @@ The topic's codec, its last part, determines what a message looks like:
   string_UTF-8   text; an empty line sends an empty text
   bytes          hex digits, two per byte; an empty line sends no bytes
   msgpack, cbor  as for json; needs the library of the codec
+  protobuf, avro, capnp
+                 JSON as echo prints it, encoded by the schema of a subscriber;
+                 protobuf and avro need their library
 Put an argument in single quotes, and one that begins with - after --. All are
 checked first: if one is invalid, send ends with 2 and sends nothing.
 
@@ -180,6 +183,11 @@ receiver is a subscriber that asked for the topic. NATS does not tell who
 receives, so nothing waits there. Later messages wait as long, but at least 10s,
 if the receiver is slow or away; so does the end of send, for messages still on
 their way. If messages were lost, send reports how many and ends with 1.
+
+send checks each message against the schemas that subscribers announce. If they
+all refuse one, send names the field, goes on, and ends with 1. If only some do,
+it warns. The message is sent anyway, and counts as refused only when the
+subscriber confirms that.
 
 With --wait 0 it does not wait for a receiver. If none appears before the end,
 send reports that and ends with 1.

@@ -99,10 +99,7 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     .command("send")
     .summary("send messages")
     .description("Send each argument, or else each line of standard input, as one message.")
-    .argument(
-      "<topic>",
-      "namespace.Type.codec; the codec is json, string_UTF-8, bytes, msgpack or cbor",
-    )
+    .argument("<topic>", "namespace.Type.codec; the codecs are listed below")
     .argument("[message...]", "what to send; without any, standard input is read")
     .addOption(viaOption())
     .addOption(
@@ -110,11 +107,12 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
         .default(10_000, "10s")
         .argParser(durationOf),
     )
+    .option("--no-check", "do not check messages against the schemas of subscribers")
     .addOption(quietOption())
     .addHelpText("after", sendHelp)
     .action(async (topic: string, messages: readonly string[], options: SendFlags) => {
-      const { via = [], wait: waitMs, quiet = false } = options;
-      finish(await send(topic, { messages, via, waitMs, quiet }, shell));
+      const { via = [], wait: waitMs, check, quiet = false } = options;
+      finish(await send(topic, { messages, via, waitMs, check, quiet }, shell));
     });
   addQuestions(program, shell, finish);
   addLooks(program, shell, finish);
@@ -222,6 +220,7 @@ interface HzFlags {
 }
 
 interface SendFlags {
+  readonly check: boolean;
   readonly via?: readonly string[];
   readonly wait: number;
   readonly quiet?: boolean;

@@ -40,7 +40,7 @@ describe("plexo, called wrongly,", () => {
     ],
     [["send", "a.*.json", "--via", "pair://h:1"], /a\.\*\.json is a pattern/],
     [["send", "a. .json", "--via", "pair://h:1"], /part " " of topic "a\. \.json" has " " in it/],
-    [["send", "a.B.capnp", "--via", "pair://h:1"], /codec capnp, which cannot be typed in/],
+    [["send", "a.B.pickle", "--via", "pair://h:1"], /codec pickle, which cannot be typed in/],
   ])("%j, ends with 2 and says so on one line", async (args, message) => {
     const { exitCode, stdout, stderr } = await new TestShell().run(...args);
     expect(stderr).toMatch(/^plexo: .*\n$/);
