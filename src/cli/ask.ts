@@ -2,7 +2,7 @@
 import { AnswerError, NoAnswerError, Plexus, stringCodec, UsageError } from "plexo";
 import { Network } from "plexo/network";
 import { onOneLine } from "../text/one-line.ts";
-import { makeDecoder, needsSchema } from "./decoder.ts";
+import { makeDecoder } from "./decoder.ts";
 import { leave } from "./hearing.ts";
 import { tellIncidents } from "./incidents.ts";
 import { inputOfArguments } from "./input.ts";
@@ -113,7 +113,7 @@ async function printReplies(
   output: LineOutput,
 ): Promise<boolean> {
   const codecName = codecNameOf(answerTopic);
-  const decode = needsSchema(codecName) ? undefined : await makeDecoder(codecName, "");
+  const decode = await makeDecoder(codecName);
   const question = rawQuestion(topic, answerTopic);
   if (!isForAll) {
     const reply = await plexus.ask(question, payload, askOptions).catch(withData);

@@ -1,6 +1,7 @@
 /** Decoders: turn the payloads of binary codecs into JSON. Each loads its library when it is made. */
-import { type Codec, CodecError } from "plexo";
-import { reasonOf } from "../text/cause.ts";
+import type { Codec } from "plexo";
+import type { SchemaText } from "plexo/network";
+import { protobufJson } from "./protobuf-json.ts";
 import { jsonOfValue } from "./value-text.ts";
 
 /** Returns JSON text. @throws {CodecError} if the payload does not fit. */
@@ -21,17 +22,20 @@ export async function selfDescribingCodec(name: string): Promise<Codec<unknown> 
 }
 
 /** By the codec's name, which is the notation of its schemas, too. */
-const makers: ReadonlyMap<string, (schema: string) => Promise<Decoder>> = new Map([
+const makers: ReadonlyMap<string, (schema: SchemaText) => Promise<Decoder>> = new Map([
   [
     "avro",
-    async (schema) => {
+    async ({ text }) => {
       const { avroCodec } = await import("plexo/avro");
-      return decoderOf(avroCodec(JSON.parse(schema) as object, { int64: "bigint" }));
+      return decoderOf(avroCodec(JSON.parse(text) as object, { int64: "bigint" }));
     },
   ],
-  ["capnp", async (schema) => decoderOf((await import("plexo/capnp")).capnpCodec(schema))],
-  ["protobuf", makeProtobufDecoder],
+  ["capnp", async ({ text }) => decoderOf((await import("plexo/capnp")).capnpCodec(text))],
+  ["protobuf", async (schema) => (await protobufJson(schema)).print],
 ]);
+
+/** The codecs whose payloads can be read and written only with a schema. */
+export const schemaCodecNames: readonly string[] = [...makers.keys()];
 
 /** Whether payloads of this codec can be decoded here. */
 export function isDecodable(codecName: string): boolean {
@@ -43,31 +47,19 @@ export function needsSchema(codecName: string): boolean {
 }
 
 /**
- * @param schema As a sender provides it; "" for a codec that needs none.
+ * @param schema As a sender provides it, if the codec needs one.
  * @throws {UsageError} (rejects) if the library is not installed. @throws {Error} if it is not a
  *   schema.
  */
-export async function makeDecoder(codecName: string, schema: string): Promise<Decoder | undefined> {
+export async function makeDecoder(
+  codecName: string,
+  schema?: SchemaText,
+): Promise<Decoder | undefined> {
   const codec = await selfDescribingCodec(codecName);
-  return codec === undefined ? await makers.get(codecName)?.(schema) : decoderOf(codec);
+  if (codec !== undefined) return decoderOf(codec);
+  return schema && (await makers.get(codecName)?.(schema));
 }
 
 function decoderOf(codec: Codec<unknown>): Decoder {
   return (bytes) => jsonOfValue(codec.decode(bytes));
-}
-
-/** Protocol Buffers define how their messages look in JSON: enums by name, times as text. */
-async function makeProtobufDecoder(schema: string): Promise<Decoder> {
-  const { messageSchema, protobufCodec } = await import("plexo/protobuf");
-  const type = messageSchema(schema);
-  const codec = protobufCodec(type);
-  const { toJson } = await import("@bufbuild/protobuf");
-  return (bytes) => {
-    const message = codec.decode(bytes);
-    try {
-      return JSON.stringify(toJson(type, message, { alwaysEmitImplicit: true }));
-    } catch (cause) {
-      throw new CodecError(`no JSON can show it: ${reasonOf(cause)}`, { cause });
-    }
-  };
 }

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { bytesCodec, type Codec, CodecError, stringCodec, UsageError } from "plexo";
 import { onOneLine } from "../text/one-line.ts";
 import { type Decoder, selfDescribingCodec } from "./decoder.ts";
+import { exactJsonOf } from "./exact-json.ts";
 import { faultOfJsonLine } from "./json-line.ts";
 
 /** The codec's name in a topic. */
@@ -131,14 +132,19 @@ const readers: ReadonlyMap<string, PayloadReader> = new Map([
 /**
  * Returns the reader for the payloads of `topic`: JSON lines for `json`, `msgpack` and `cbor`, text lines
  * for `string_UTF-8`, hex lines for `bytes`. It throws a {CodecError} if a line does not fit.
+ * @param others Codecs whose lines are read as JSON, which the caller encodes.
  * @throws {UsageError} (rejects) for any other codec, or if the library of one is not installed.
  */
-export async function payloadReaderOf(topic: string): Promise<PayloadReader> {
+export async function payloadReaderOf(
+  topic: string,
+  others: readonly string[] = [],
+): Promise<PayloadReader> {
   const codecName = codecNameOf(topic);
+  if (others.includes(codecName)) return readJsonLine;
   const codec = await selfDescribingCodec(codecName);
   const reader = codec === undefined ? readers.get(codecName) : readerFor(codec);
   if (reader !== undefined) return reader;
-  const known = [...readers.keys(), "msgpack", "cbor"].join(", ");
+  const known = [...readers.keys(), "msgpack", "cbor", ...others].join(", ");
   const own = ownTopicOf(topic);
   const proposal = readers.has(codecNameOf(own)) ? own : `${own}.json`;
   const fault = isKnownCodec(codecName)
@@ -164,20 +170,8 @@ function readerFor(codec: Codec<unknown>): PayloadReader {
   return (line) => {
     const json = readJsonLine(line);
     if (json === undefined) return undefined;
-    const text = stringCodec.decode(json);
-    checkWholeNumbers(text);
-    return codec.encode(JSON.parse(text));
+    return codec.encode(exactJsonOf(json));
   };
-}
-
-/** @throws {CodecError} if the parser would round a whole number. */
-function checkWholeNumbers(json: string): void {
-  // Digits in texts are no numbers.
-  for (const [token] of json.matchAll(/"(?:\\.|[^"\\])*"|[-+.\deE]+/g)) {
-    const number = /^-?\d{16,}$/.test(token) ? Number(token) : 0;
-    if (number === 0 || (Number.isFinite(number) && BigInt(number) === BigInt(token))) continue;
-    throw new CodecError(`${token} would be rounded, because no JavaScript number holds it`);
-  }
 }
 
 function readHexLine(line: string): Uint8Array {

@@ -1,6 +1,6 @@
 /** Readings: how the messages of each sender are read, if their codec needs its schema or a library. */
 import { ClosedError, type Impulse, type Plexus } from "plexo";
-import type { Network, NetworkType } from "plexo/network";
+import type { Network, NetworkType, SchemaText } from "plexo/network";
 import { reasonOf } from "../text/cause.ts";
 import { News } from "../text/news.ts";
 import { type Decoder, isDecodable, makeDecoder, needsSchema } from "./decoder.ts";
@@ -45,7 +45,7 @@ export class Readings {
     if (reading === undefined) {
       reading = new LearnedReading(codecName, (why) => this.#tellOnce(topic, why));
       this.#add(key, reading);
-      if (sender === "") reading.learn("");
+      if (sender === "") reading.learn();
       else if (sender === undefined) reading.giveUp();
       else void this.#look(topic, reading);
     }
@@ -83,7 +83,7 @@ export class Readings {
     for (const { node, schema } of type?.senders ?? []) {
       const reading = this.#learning.get(keyOf(topic, node));
       // Another notation is that of a codec with the same name, which is not known here.
-      if (schema?.notation === codecNameOf(topic)) reading?.learn(schema.text);
+      if (schema?.notation === codecNameOf(topic)) reading?.learn(schema);
       else reading?.forget();
     }
   }
@@ -118,7 +118,7 @@ class LearnedReading implements Reading {
   }
 
   /** Takes the schema, even after it was given up, because a slow network may bring it later. */
-  learn(schema: string): void {
+  learn(schema?: SchemaText): void {
     // A sender provides the same one as long as it runs, or stops providing any.
     if (this.#hasLearned) return;
     this.#hasLearned = true;

@@ -1,11 +1,15 @@
 /** `plexo send`: transmits its arguments, or each line of standard input, as messages of one topic. */
 import { ClosedError, type Ganglion, Plexus, TransportError, UsageError } from "plexo";
 import { Attendance } from "./attendance.ts";
+import { Audience } from "./audience.ts";
+import { needsSchema, schemaCodecNames } from "./decoder.ts";
 import { tellIncidents } from "./incidents.ts";
-import { inputOfArguments, inputOfLines } from "./input.ts";
+import { inputOfArguments, inputOfLines, type Message } from "./input.ts";
 import { describeLoss } from "./loss.ts";
-import { payloadReaderOf } from "./payload.ts";
+import { codecNameOf, payloadReaderOf } from "./payload.ts";
 import { reasonHint } from "./reason-hint.ts";
+import { Refusals } from "./refusals.ts";
+import { isCheckable } from "./schema-reader.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
 import { chooseVia, joinAll } from "./via.ts";
 
@@ -16,11 +20,15 @@ export interface SendOptions {
   readonly via: readonly string[];
   /** How long to wait for a receiver; 0 for no wait. */
   readonly waitMs: number;
+  /** Whether to check messages against the schemas of subscribers. */
+  readonly check: boolean;
   readonly quiet: boolean;
 }
 
 /** How long a connection to an existing receiver may take. */
 const connectGraceMs = 1_000;
+/** Over multicast it takes more than a second to learn that a receiver does not describe itself. */
+const multicastLookMs = 400;
 /**
  * A receiver that was there may be slow, so it gets at least this much time, even if `--wait` is
  * shorter.
@@ -29,20 +37,20 @@ const patienceMsMin = 10_000;
 
 /**
  * Sends until the input ends, then waits for messages under way.
- * @returns The exit code; not 0 if messages were lost, which is reported.
+ * @returns The exit code; not 0 if messages were lost, or every subscriber refused one. Both are
+ *   reported.
  * @throws {UsageError} if the topic, a URL or an argument is malformed, a URL accepts no messages, or
  *   messages of the topic's codec cannot be typed in. Nothing is sent then.
- * @throws {CodecError} if a line does not fit. Earlier lines are sent.
+ * @throws {CodecError} if a line cannot be encoded. Earlier lines are sent. Also if no announced
+ *   schema can encode an argument. Nothing is sent then.
  * @throws {TransportError} if a transport cannot be opened, there is no receiver in time, or it accepts
  *   no more messages. @throws {Interruption}
  */
 export async function send(topic: string, options: SendOptions, shell: Shell): Promise<number> {
   checkNoPattern(topic);
-  const readPayload = await payloadReaderOf(topic);
+  const readPayload = await payloadReaderOf(topic, schemaCodecNames);
   const isTyped = options.messages.length > 0;
-  const input = isTyped
-    ? inputOfArguments(options.messages, readPayload)
-    : inputOfLines(shell.stdin, readPayload, shell.interruption);
+  const given = inputOfArguments(options.messages, readPayload);
   const via = chooseVia(options.via, shell.env);
   for (const url of via) checkSends(url);
   const patienceMs = Math.max(options.waitMs, patienceMsMin);
@@ -61,18 +69,21 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
       const keys = process.platform === "win32" ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
       tell(shell, `each line is sent as one message of ${topic}; ${keys} the input`);
     }
-    for await (const { place, payload } of input) {
-      shell.interruption.throwIfAborted();
-      await sender.send(place, payload);
+    if (isTyped) await sender.send(given);
+    else {
+      for await (const line of inputOfLines(shell.stdin, readPayload, shell.interruption)) {
+        await sender.send([line]);
+      }
     }
   } finally {
+    sender.endChecks();
     await sender.leaveUnattended();
     await plexus.close();
     tellNoMore();
     loss = sender.loss;
     if (loss !== undefined) tell(shell, loss);
   }
-  return loss === undefined ? exitCodes.done : exitCodes.failed;
+  return loss === undefined && !sender.wasRefused ? exitCodes.done : exitCodes.failed;
 }
 
 function checkNoPattern(topic: string): void {
@@ -99,6 +110,10 @@ class Sender {
   readonly #options: SendOptions;
   readonly #interruption: AbortSignal;
   readonly #attendances: Attendance[] = [];
+  readonly #audience: Audience;
+  /** Whether messages are given as JSON, and encoded by an announced schema. */
+  readonly #isBySchema: boolean;
+  readonly #refusals: Refusals | undefined;
   /**
    * A receiver was there, or that cannot be known. The transports may notice it later than the
    * plexus.
@@ -111,6 +126,11 @@ class Sender {
     this.#topic = topic;
     this.#options = options;
     this.#interruption = shell.interruption;
+    this.#audience = new Audience(plexus, topic, shell.interruption);
+    const codecName = codecNameOf(topic);
+    this.#isBySchema = needsSchema(codecName);
+    const isChecked = options.check && isCheckable(codecName);
+    this.#refusals = isChecked ? new Refusals(this.#audience, shell, options) : undefined;
   }
 
   /** Looks for receivers on `ganglion`, too. */
@@ -122,10 +142,51 @@ class Sender {
     return this.#hasReceiver || this.#attendances.some((each) => each.isAttended);
   }
 
-  /** @throws {TransportError} if there is no receiver in time, or no room in a queue. */
-  async send(place: string, payload: Uint8Array): Promise<void> {
-    // Before each message, because a publisher stores nothing for an absent subscriber.
-    if (this.#options.waitMs > 0) await this.#awaitReceiver(place);
+  /** True if every subscriber has refused one of the messages. */
+  get wasRefused(): boolean {
+    return this.#refusals?.hasFailed === true;
+  }
+
+  /**
+   * Encodes all messages, and then sends them.
+   * @throws {CodecError} if one needs a schema, and fits none. @throws {UsageError} if there is none.
+   * @throws {TransportError} if there is no receiver in time, or no room in a queue.
+   */
+  async send(messages: readonly Message[]): Promise<void> {
+    const audience = this.#audience;
+    const isBySchema = this.#isBySchema;
+    const refusals = this.#refusals;
+    let payloads: readonly Uint8Array[] | undefined;
+    for (const [index, message] of messages.entries()) {
+      const { place } = message;
+      this.#interruption.throwIfAborted();
+      // Before each message, because a publisher stores nothing for an absent subscriber.
+      if (this.#options.waitMs > 0) await this.#awaitReceiver(place);
+      // After the wait, so that the receiver is among the programs that are asked.
+      const needsLook = this.#sent === 0 && (isBySchema || refusals !== undefined);
+      if (needsLook) await audience.look(this.#lookMs);
+      if (isBySchema) payloads ??= await audience.encode(messages);
+      const payload = payloads?.[index] ?? message.payload;
+      const transmit = (): Promise<void> => this.#transmit(place, payload);
+      await (refusals?.watch({ place, payload }, transmit) ?? transmit());
+    }
+  }
+
+  /** How long the first message waits for receivers to describe themselves; undefined for the default. */
+  get #lookMs(): number | undefined {
+    const hasMulticast = this.#attendances.some(({ ganglion }) =>
+      ganglion.name.startsWith("multicast:"),
+    );
+    if (hasMulticast) return multicastLookMs;
+    return this.#options.waitMs > 0 ? undefined : connectGraceMs;
+  }
+
+  endChecks(): void {
+    this.#refusals?.end();
+    this.#audience.close();
+  }
+
+  async #transmit(place: string, payload: Uint8Array): Promise<void> {
     this.#sent += 1;
     const signal = this.#interruption;
     // Without a receiver, no place in a queue will become free.

@@ -1,7 +1,7 @@
 /** `plexo types`: writes TypeScript for the types on the network. */
-import { type TypesFileOptions, typesFile } from "../types-file/types-file.ts";
+import { typesFile } from "../types-file/types-file.ts";
 import { LineOutput } from "./output.ts";
-import { exitCodes, type Shell } from "./shell.ts";
+import { exitCodes, type Shell, tell } from "./shell.ts";
 import { lookAtNetwork, tellNothing, type ViewOptions } from "./view.ts";
 
 /**
@@ -21,20 +21,12 @@ export async function types(pattern: string, options: ViewOptions, shell: Shell)
     const known = found.flatMap(({ topic, senders, listeners }) =>
       [...senders, ...listeners].map(({ schema }) => ({ topic, ...schema })),
     );
-    const isProtobufThere = known.some(({ notation }) => notation === "protobuf");
-    const fileOptions = isProtobufThere ? await protobufOptions() : {};
-    void output.write(typesFile(known, fileOptions).trimEnd());
+    // It loads its library only for the first schema.
+    const { messageSchema } = await import("plexo/protobuf");
+    const onUnreadable = (topic: string, reason: string): void =>
+      tell(shell, `${topic} is not typed, because its schema cannot be read: ${reason}`);
+    void output.write(typesFile(known, { messageSchema, onUnreadable }).trimEnd());
     await output.finish();
     return exitCodes.done;
   });
-}
-
-/** Without the optional package for Protocol Buffers, the file leaves their codecs to the program. */
-async function protobufOptions(): Promise<TypesFileOptions> {
-  try {
-    const { messageSchema } = await import("plexo/protobuf");
-    return { messageSchema };
-  } catch {
-    return {};
-  }
 }

@@ -1,5 +1,6 @@
 /** Plan: what a file can have of a type, by the codec in its topic. */
 import { readLayout } from "../codec/capnp/layout-reader.ts";
+import { reasonOf } from "../text/cause.ts";
 import { declareAvro } from "./avro-types.ts";
 import { CapnpTypes } from "./capnp-types.ts";
 import type { Declarations } from "./declarations.ts";
@@ -7,7 +8,7 @@ import { checkablePartOf } from "./json-schema.ts";
 import { JsonTypes } from "./json-types.ts";
 import { literalOf } from "./literal.ts";
 import { ProtobufTypes } from "./protobuf-types.ts";
-import { templateOf } from "./text.ts";
+import { quoted, templateOf } from "./text.ts";
 import type { KnownType, TypesFileOptions } from "./types-file.ts";
 
 /** How to make the codec of a neuron. */
@@ -37,9 +38,10 @@ export interface Target extends TypesFileOptions {
 export function planOf(codec: string, schema: KnownType, target: Target): Plan {
   try {
     return planWith(codec, schema, target);
-  } catch {
+  } catch (cause) {
     // Whatever is wrong with the schema: it comes from others, and the file has more types than this.
     target.declarations.clear();
+    target.onUnreadable?.(schema.topic, reasonOf(cause));
     return planWith(codec, { topic: schema.topic }, target);
   }
 }
@@ -95,20 +97,26 @@ function planOfCapnp({ notation, text }: KnownType, target: Target): Plan | unde
   };
 }
 
-function planOfProtobuf({ notation, text }: KnownType, target: Target): Plan | undefined {
+function planOfProtobuf(schema: KnownType, target: Target): Plan | undefined {
+  const { notation, text, typeName = "", descriptorSet } = schema;
   const { name, notes, declarations, messageSchema } = target;
   if (notation !== "protobuf" || text === undefined || messageSchema === undefined)
     return undefined;
-  new ProtobufTypes(declarations, name).declare(messageSchema(text), notes);
+  const types = new ProtobufTypes(declarations, name);
+  types.declare(messageSchema(descriptorSet === undefined ? text : schema), notes);
+  const definition =
+    descriptorSet === undefined
+      ? templateOf(text)
+      : `{\n  typeName: ${quoted(typeName)},\n  descriptorSet:\n    ${quoted(descriptorSet)},\n}`;
   const constant = declarations.names.take(`${name}Schema`);
   return {
     // Users create messages with it.
-    schema: `export const ${constant}: GenMessage<${name}> = messageSchema(${templateOf(text)});`,
+    schema: `export const ${constant}: GenMessage<${name}> = messageSchema(${definition});`,
     codec: `protobufCodec(${constant})`,
     imports: {
       "@bufbuild/protobuf": ["type * as protobuf"],
       "@bufbuild/protobuf/codegenv2": ["type GenMessage"],
-      ...(text.includes("google.protobuf.") && {
+      ...(types.usesCommon && {
         "@bufbuild/protobuf/wkt": ["type * as common"],
       }),
       "plexo/protobuf": ["messageSchema", "protobufCodec"],
@@ -121,7 +129,7 @@ function planOfAvro({ notation, text }: KnownType, target: Target): Plan | undef
   const { name, notes, declarations } = target;
   if (notation !== "avro" || text === undefined) return undefined;
   const value = declareAvro(declarations, name, text, notes);
-  if (value === undefined) return undefined;
+  if (value === undefined) throw new Error("it is not a valid Avro schema");
   const constant = declarations.names.take(`schemaOf${name}`);
   return {
     schema: declarationOf(constant, value),
@@ -181,7 +189,7 @@ function declareAs(type: string, { declarations, name, notes }: Target, ...more:
  * @returns As `value`, the schema that can check them, if there is one.
  */
 function declareJson(
-  { notation, text }: KnownType,
+  { topic, notation, text }: KnownType,
   target: Target,
   ...remarks: readonly string[]
 ): { readonly value?: object; readonly hasBigints?: boolean } {
@@ -189,6 +197,7 @@ function declareJson(
   const checkable =
     notation === "json-schema" && text !== undefined ? checkablePartOf(text) : undefined;
   if (checkable === undefined) {
+    if (notation === "json-schema") target.onUnreadable?.(topic, "it is not JSON, or is too deep");
     declareAs("unknown", target, "Its programs give no schema that can be read.");
     return {};
   }

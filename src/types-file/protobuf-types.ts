@@ -16,8 +16,13 @@ const scalars: Readonly<Record<number, string>> = { 8: "boolean", 9: "string", 1
 const wideIntegers = new Set([3, 4, 6, 16, 18]);
 /** The presence of a field that may be absent, of `FeatureSet_FieldPresence`. */
 const explicit = 1;
+/** The well-known types that are imported from the library. Others are declared like any message. */
+const commonName =
+  /^google\.protobuf\.(Any|Duration|Empty|FieldMask|ListValue|Struct|Timestamp|(Bool|Bytes|Double|Float|U?Int32|U?Int64|String)?Value)$/;
 
 export class ProtobufTypes {
+  /** True once a declaration refers to the module of well-known types, as `common`. */
+  usesCommon = false;
   readonly #declarations: Declarations;
   readonly #root: string;
   /** By full name. */
@@ -67,7 +72,7 @@ export class ProtobufTypes {
   #typeOf(field: DescField): Choices {
     switch (field.fieldKind) {
       case "scalar":
-        return scalarOf(field.scalar);
+        return scalarOf(field.scalar, field.longAsString);
       case "enum":
         return ["number"];
       case "message":
@@ -82,22 +87,24 @@ export class ProtobufTypes {
   /** What is in a list or a map. */
   #partOf(field: DescField): Choices {
     if (field.message !== undefined) return this.#messageIn(field, field.message, false);
-    return field.scalar === undefined ? ["number"] : scalarOf(field.scalar);
+    if (field.scalar === undefined) return ["number"];
+    return scalarOf(field.scalar, "longAsString" in field && field.longAsString);
   }
 
   /** @param isAlone Whether the library gives the value of a wrapper, such as `Int32Value`. */
   #messageIn({ parent }: DescField, type: DescMessage, isAlone: boolean): Choices {
     const { typeName } = type;
-    const known = this.#known.get(typeName);
-    if (known !== undefined) return [known];
     if (typeName === "google.protobuf.Struct" && parent.typeName !== "google.protobuf.Value") {
       return ["protobuf.JsonObject"];
     }
-    if (typeName.startsWith("google.protobuf.")) {
-      const [value] = type.fields;
-      const isWrapper = /^google\.protobuf\.(\w+)Value$/.test(typeName) && value?.name === "value";
-      if (isWrapper && isAlone && value.scalar !== undefined) return scalarOf(value.scalar);
-      return [`common.${typeName.slice("google.protobuf.".length).replaceAll(".", "_")}`];
+    const known = this.#known.get(typeName);
+    if (known !== undefined) return [known];
+    const [, common, wrapped] = commonName.exec(typeName) ?? [];
+    if (common !== undefined) {
+      const scalar = type.fields[0]?.scalar;
+      if (wrapped !== undefined && isAlone && scalar !== undefined) return scalarOf(scalar);
+      this.usesCommon = true;
+      return [`common.${common}`];
     }
     const name = this.#declarations.name(capital(joined([this.#root, type.name])));
     this.#declarations.depth.inner(() => this.#declareAs(name, type, []));
@@ -105,7 +112,9 @@ export class ProtobufTypes {
   }
 }
 
-function scalarOf(type: number): Choices {
+/** @param isLongText Whether the field has the option `jstype = JS_STRING`. */
+function scalarOf(type: number, isLongText = false): Choices {
+  if (isLongText && wideIntegers.has(type)) return ["string"];
   return [scalars[type] ?? (wideIntegers.has(type) ? "bigint" : "number")];
 }
 

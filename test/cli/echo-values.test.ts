@@ -11,6 +11,7 @@ import { protobufCodec } from "plexo/protobuf";
 import { PubSubGanglion } from "plexo/pubsub";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import { Place } from "../capnp/specimen.capnp.ts";
+import { readingSchema } from "../protobuf/shared-imports.ts";
 import { Colour, SpecimenSchema } from "../protobuf/specimen_pb.ts";
 import { linesOf, TestShell } from "./shell.ts";
 
@@ -62,6 +63,19 @@ test.each([
     }),
     expect.stringMatching(/"text":"A".*"wideCount":"4611686018427387904".*"colour":"COLOUR_AMBER"/),
   ],
+  // The second has too long a text to announce.
+  ...[readingSchema(), readingSchema(5_000)].map((type) => [
+    protobufCodec(type),
+    create(type, {
+      cellar: { tank: { name: "A" } },
+      id: "7",
+      detail: { typeUrl: "example.org/c.Unknown", value: Uint8Array.of(1, 2, 3) },
+    }),
+    expect.stringContaining(
+      '"value":{"cellar":{"tank":{"name":"A"}},"ID":"7","marks":[],' +
+        '"detail":{"value":"AQID","@type":"example.org/c.Unknown"}}',
+    ),
+  ]),
   [
     capnpCodec(Place),
     { name: "hall", at: { x: 1, y: -2 }, visits: 3 },
@@ -88,6 +102,35 @@ test.each([
   const { stdout, stderr } = await ended;
   expect(stderr).toBe("");
   expect(stdout.trimEnd().split("\n")).toEqual([line, line]);
+});
+
+test("echo reads the text of a schema, which is all that plexo 0.2 announces", async () => {
+  const { sender, peer } = await openSender();
+  const codec = protobufCodec(readingSchema());
+  const schema = { ...codec.schema, typeName: undefined, descriptorSet: undefined };
+  const ended = new TestShell().run("echo", "dev.>", "--via", `pubsub://?peers=${peer}`, "-n", "1");
+  const value = create(readingSchema(), { tank: { name: "A" } });
+  await transmit(sender, new Neuron("Reading", brewery, { ...codec, schema }), value);
+  expect(linesOf((await ended).stdout)).toMatchObject([{ value: { tank: { name: "A" } } }]);
+});
+
+test("types uses descriptors, and says why it cannot read a schema", async () => {
+  const { sender, peer } = await openSender();
+  const codec = protobufCodec(readingSchema());
+  const schema = { ...codec.schema, typeName: "b.Other" };
+  sender.react(new Neuron("Reading", brewery, codec), () => {});
+  sender.react(new Neuron("Broken", brewery, { ...codec, schema }), () => {});
+  const { exitCode, stdout, stderr } = await new TestShell().run(
+    "types",
+    "--via",
+    `pubsub://${peer}`,
+  );
+  expect(stdout).toMatch(/id\?: string .*detail\?: common\.Any .*typeName: "b\.Reading"/s);
+  expect(stderr).toBe(
+    "plexo: dev.brewery.Broken.protobuf is not typed, because its schema cannot be read: " +
+      "the FileDescriptorSet has no message b.Other\n",
+  );
+  expect(exitCode).toBe(0);
 });
 
 test("messages behind one whose schema is looked up keep their order", async () => {

@@ -1,0 +1,233 @@
+/** Audience: the subscribers of a topic and their schemas, as they announce them. */
+import { setImmediate as nextTick } from "node:timers/promises";
+import { CodecError, type Plexus, UsageError } from "plexo";
+import type { Network, NetworkType, SchemaText, TypeListener } from "plexo/network";
+import { reasonOf } from "../text/cause.ts";
+import { keyOfSchema } from "./announced.ts";
+import type { Message } from "./input.ts";
+import { codecNameOf } from "./payload.ts";
+import { readSchema, type SchemaReader } from "./schema-reader.ts";
+
+/** How long a look may take, however large the network is. */
+const lookMsMax = 3_000;
+/** If a transport cannot count its receivers: how long to wait for more after the first has replied. */
+const stragglerMs = 60;
+/** Beyond it, schemas are read again when they are needed. */
+const readersMax = 100;
+const nobody: readonly TypeListener[] = [];
+
+export class Audience {
+  readonly #plexus: Plexus;
+  readonly #topic: string;
+  readonly #signal: AbortSignal;
+  /** By `keyOfSchema`. A string says why the schema cannot be read. */
+  readonly #readers = new Map<string, Promise<SchemaReader | string>>();
+  #network: Network | undefined;
+  #type: NetworkType | undefined;
+  #lookEndsMs = 0;
+  /** How many programs have not replied; undefined while replies are expected. */
+  #missingCount: number | undefined;
+  #wake = (): void => {};
+
+  constructor(plexus: Plexus, topic: string, signal: AbortSignal) {
+    this.#plexus = plexus;
+    this.#topic = topic;
+    this.#signal = signal;
+  }
+
+  /** The same array until something changes. */
+  get listeners(): readonly TypeListener[] {
+    return this.#type?.listeners ?? nobody;
+  }
+
+  nameOf(node: string): string {
+    return this.#network?.nodes.find(({ id }) => id === node)?.name ?? node;
+  }
+
+  /** How many messages of the topic, from any sender, a node has reported as undecodable. */
+  refusedCountOf(node: string): number {
+    const troubles = this.#network?.troubles(this.#topic) ?? [];
+    return troubles
+      .filter((each) => each.node === node && each.what === "undecodable")
+      .reduce((sum, { count }) => sum + count, 0);
+  }
+
+  /**
+   * Call it once. It asks the network, and resolves as soon as the subscribers are probably known. They
+   * are followed until `close`.
+   * @param timeoutMs How long to wait for receivers that have not described themselves.
+   * @throws {Interruption}
+   */
+  async look(timeoutMs: number = lookMsMax): Promise<void> {
+    const { Network } = await import("plexo/network");
+    const network = new Network(this.#plexus);
+    this.#network = network;
+    this.#lookEndsMs = performance.now() + lookMsMax;
+    const endsMs = performance.now() + timeoutMs;
+    network.on("change", (change) => {
+      if (change.kind !== "type" || change.topic !== this.#topic) return;
+      this.#type = change.type;
+      this.#wake();
+    });
+    network.ready.then(
+      ({ missingCount }) => {
+        this.#missingCount = missingCount;
+        this.#type = network.type(this.#topic);
+        this.#wake();
+      },
+      // The command has ended.
+      () => {},
+    );
+    // Multicast and NATS are `ready` only after a quiet time, which good messages need not wait for.
+    while (this.#isLooking && performance.now() < endsMs) {
+      const { length } = this.listeners;
+      const hasMore = length === 0 || (await this.#hasMoreReceivers());
+      const hasBridge = network.nodes.some(({ transports }) => transports.length > 1);
+      if ((hasMore === false && !hasBridge) || !this.#isLooking) return;
+      await this.changed(stragglerMs);
+      if (hasMore === undefined && this.listeners.length === length) return;
+    }
+  }
+
+  /** Waits for the programs that `look` did not wait for. @throws {Interruption} */
+  async lookFully(): Promise<void> {
+    while (this.#isLooking) await this.changed(this.#lookEndsMs - performance.now());
+  }
+
+  /** Whether the topic may have receivers that do not describe themselves. */
+  async hasUnknown(): Promise<boolean> {
+    return (await this.#hasMoreReceivers()) ?? this.#missingCount !== 0;
+  }
+
+  /** Resolves at the next news about the topic, or after `timeoutMs`. @throws {Interruption} */
+  async changed(timeoutMs: number): Promise<void> {
+    this.#signal.throwIfAborted();
+    const { promise, wake } = alarm(timeoutMs, this.#signal);
+    this.#wake = wake;
+    await promise;
+    this.#signal.throwIfAborted();
+  }
+
+  /** @returns The reader, or why the schema cannot be read. */
+  readerOf(schema: SchemaText): Promise<SchemaReader | string> {
+    const key = keyOfSchema(schema);
+    let reader = this.#readers.get(key);
+    if (reader === undefined) {
+      if (this.#readers.size >= readersMax) this.#readers.clear();
+      reader = readSchema(codecNameOf(this.#topic), schema).catch(reasonOf);
+      this.#readers.set(key, reader);
+    }
+    return reader;
+  }
+
+  /**
+   * Encodes each JSON message by the first schema that it fits: those of subscribers, or else of senders.
+   * @throws {CodecError} if a message fits none. @throws {UsageError} if no schema can be read.
+   */
+  async encode(messages: readonly Message[]): Promise<readonly Uint8Array[]> {
+    try {
+      return await this.#encode(messages);
+    } catch {
+      // Another schema may be on its way, perhaps of a subscriber that has just restarted.
+      if (this.#isLooking) await this.lookFully();
+      else if (this.listeners.length === 0) await this.#awaitListener();
+      return await this.#encode(messages);
+    }
+  }
+
+  close(): void {
+    this.#network?.close();
+  }
+
+  get #isLooking(): boolean {
+    return this.#missingCount === undefined && performance.now() < this.#lookEndsMs;
+  }
+
+  /** Waits only if a schema was announced earlier. */
+  async #awaitListener(): Promise<void> {
+    const endsMs = performance.now() + (this.#readers.size > 0 ? lookMsMax : 0);
+    while (this.listeners.length === 0 && performance.now() < endsMs) {
+      await this.changed(endsMs - performance.now());
+    }
+  }
+
+  /** Whether there are more receivers than known subscribers; undefined if a transport cannot know. */
+  async #hasMoreReceivers(): Promise<boolean | undefined> {
+    const [some, more] = await Promise.all(
+      [1, this.listeners.length + 1].map((each) => this.#has(each)),
+    );
+    // A pair refuses to wait for two receivers, but can count one.
+    return some === undefined ? undefined : more === true;
+  }
+
+  /** Undefined if the transports cannot know, or can never have so many. */
+  async #has(receivers: number): Promise<boolean | undefined> {
+    const controller = new AbortController();
+    const ready = this.#plexus.ready(this.#topic, { receivers, signal: controller.signal }).then(
+      () => true,
+      (cause: unknown) => (cause instanceof UsageError ? undefined : false),
+    );
+    const result = await Promise.race([ready, nextTick(false)]);
+    controller.abort();
+    return result;
+  }
+
+  async #encode(messages: readonly Message[]): Promise<readonly Uint8Array[]> {
+    const schemasOf = (ends: readonly { schema: SchemaText | undefined }[] = []): SchemaText[] =>
+      ends.flatMap(({ schema }) => schema ?? []);
+    const own = schemasOf(this.listeners);
+    const schemas = own.length > 0 ? own : schemasOf(this.#type?.senders);
+    // The shortest is usually the oldest, which newer subscribers can read.
+    schemas.sort((one, other) => one.text.length - other.text.length);
+    const readers = await Promise.all(schemas.map((each) => this.readerOf(each)));
+    const encoders = readers.flatMap((each) =>
+      typeof each === "string" ? [] : (each.encode ?? []),
+    );
+    if (encoders.length > 0) return messages.map((each) => encoded(each, encoders));
+    const reason = readers.find((each) => typeof each === "string");
+    throw new UsageError(
+      `messages of ${this.#topic} cannot be typed in without a schema, and ` +
+        (reason === undefined
+          ? "no program announces one"
+          : `the announced one cannot be read: ${reason}`),
+      { details: { topic: this.#topic } },
+    );
+  }
+}
+
+/** @throws {CodecError} with the reason of the last encoder. */
+function encoded(
+  { place, payload }: Message,
+  encoders: readonly ((json: Uint8Array) => Uint8Array)[],
+): Uint8Array {
+  let cause: unknown;
+  for (const encode of encoders) {
+    try {
+      return encode(payload);
+    } catch (error) {
+      cause = error;
+    }
+  }
+  throw new CodecError(`${place} fits no announced schema: ${reasonOf(cause)}`, {
+    cause,
+    details: { place },
+  });
+}
+
+/** A promise that resolves after `timeoutMs`, at the abort of `signal`, or at a call of `wake`. */
+function alarm(
+  timeoutMs: number,
+  signal: AbortSignal,
+): { promise: Promise<void>; wake: () => void } {
+  let wake = (): void => {};
+  const promise = new Promise<void>((resolve) => {
+    const timer = setTimeout(() => wake(), timeoutMs);
+    wake = () => {
+      clearTimeout(timer);
+      signal.removeEventListener("abort", wake);
+      resolve();
+    };
+    signal.addEventListener("abort", wake);
+  });
+  return { promise, wake };
+}

@@ -1,0 +1,184 @@
+/**
+ * Refusals: reports the messages of `send` that subscribers refuse.
+ *
+ * A schema can be stricter than the check behind it: `z.coerce.number()` and `z.number()` have the same
+ * JSON Schema. And some receivers announce nothing. So every message is sent, and one that violates a
+ * schema counts as refused only when the counters of that subscriber confirm it.
+ */
+import type { TypeListener } from "plexo/network";
+import { reasonOf } from "../text/cause.ts";
+import type { Audience } from "./audience.ts";
+import type { Message } from "./input.ts";
+import type { Misfit } from "./json-check.ts";
+import type { SchemaReader } from "./schema-reader.ts";
+import { type Shell, tell } from "./shell.ts";
+import { Subscriber, type Verdict } from "./subscriber.ts";
+
+interface Target {
+  readonly listener: TypeListener;
+  readonly subscriber: Subscriber;
+  /** A string says why its schema cannot be read; undefined if it announces none. */
+  readonly reader: SchemaReader | string | undefined;
+}
+
+/** One message at one subscriber. */
+interface Delivery extends Omit<Target, "reader"> {
+  readonly misfits: readonly Misfit[];
+  /** Undefined while it is awaited. */
+  verdict: Verdict | undefined;
+}
+
+/** Further messages are only counted. */
+const linesMax = 10;
+/** How many subscribers, and misfits, a line names. */
+const namedMax = 3;
+/** A key or a rule can be as long as the message or the schema. */
+const misfitLengthMax = 200;
+const pollMs = 100;
+
+export class Refusals {
+  /** True once every subscriber has refused one message. */
+  hasFailed = false;
+  readonly #audience: Audience;
+  readonly #shell: Shell;
+  readonly #isQuiet: boolean;
+  /** What `#targets` were made of. */
+  #listeners: readonly TypeListener[] = [];
+  #targets: readonly Target[] = [];
+  #lineCount = 0;
+
+  constructor(audience: Audience, shell: Shell, { quiet }: { readonly quiet: boolean }) {
+    this.#audience = audience;
+    this.#shell = shell;
+    this.#isQuiet = quiet;
+  }
+
+  /** Calls `transmit`, and reports if subscribers refuse the message. @throws {Interruption} */
+  async watch({ place, payload }: Message, transmit: () => Promise<void>): Promise<void> {
+    const audience = this.#audience;
+    if (audience.listeners !== this.#listeners) await this.#update();
+    let deliveries = this.#predict(payload);
+    if (deliveries.some(isAwaited)) {
+      await audience.lookFully();
+      await this.#update();
+      deliveries = this.#predict(payload);
+    }
+    const awaited = deliveries.filter(isAwaited);
+    for (const { listener, subscriber } of awaited) {
+      subscriber.catchUp(listener, audience.refusedCountOf(listener.node));
+    }
+    await transmit();
+    if (awaited.length > 0) await this.#awaitVerdicts(awaited);
+    for (const { listener, subscriber, verdict = "unknown" } of deliveries) {
+      subscriber.count(listener, verdict);
+    }
+    if (deliveries.some(({ verdict }) => verdict !== "accepted"))
+      await this.#report(place, deliveries);
+  }
+
+  end(): void {
+    const count = this.#lineCount - linesMax;
+    if (count > 0) tell(this.#shell, `more messages that do not fit a schema: ${count}`);
+  }
+
+  /** Follows the changes of the audience: subscribers join, leave, and report their counters. */
+  async #update(): Promise<void> {
+    const audience = this.#audience;
+    this.#listeners = audience.listeners;
+    const known = new Map(
+      this.#targets.map(({ listener, subscriber }) => [listener.node, subscriber]),
+    );
+    const targets = this.#listeners.map(async (listener) => {
+      const { node, schema } = listener;
+      const subscriber = known.get(node) ?? new Subscriber(listener, audience.refusedCountOf(node));
+      return { listener, subscriber, reader: schema && (await audience.readerOf(schema)) };
+    });
+    this.#targets = await Promise.all(targets);
+  }
+
+  #predict(payload: Uint8Array): readonly Delivery[] {
+    return this.#targets.map((target) => {
+      const { listener, subscriber } = target;
+      const misfits = subscriber.relevant(this.#misfitsAt(target, payload));
+      return { listener, subscriber, misfits, verdict: subscriber.expected(misfits) };
+    });
+  }
+
+  #misfitsAt({ listener, subscriber, reader }: Target, payload: Uint8Array): readonly Misfit[] {
+    if (reader === undefined || !subscriber.isChecked) return [];
+    let reason = typeof reader === "string" ? reader : "";
+    try {
+      if (typeof reader !== "string") return reader.misfitsOf(payload);
+    } catch (cause) {
+      reason = reasonOf(cause);
+    }
+    subscriber.isChecked = false;
+    const name = this.#audience.nameOf(listener.node);
+    if (!this.#isQuiet)
+      tell(this.#shell, `warning: the schema of ${name} cannot be used: ${reason}`);
+    return [];
+  }
+
+  async #awaitVerdicts(deliveries: readonly Delivery[]): Promise<void> {
+    const audience = this.#audience;
+    let elapsedMs = 0;
+    while (deliveries.some(isAwaited)) {
+      const beforeMs = performance.now();
+      await audience.changed(pollMs);
+      // Time in which this process was paused does not count: it could not receive a report.
+      elapsedMs += Math.min(performance.now() - beforeMs, pollMs);
+      for (const delivery of deliveries.filter(isAwaited)) {
+        const { subscriber, misfits } = delivery;
+        const now = audience.listeners.find(({ node }) => node === delivery.listener.node);
+        delivery.verdict =
+          now === undefined
+            ? "unknown"
+            : subscriber.verdictBy(now, audience.refusedCountOf(now.node), elapsedMs);
+        if (delivery.verdict !== undefined) subscriber.learn(misfits, delivery.verdict);
+      }
+    }
+  }
+
+  async #report(place: string, deliveries: readonly Delivery[]): Promise<void> {
+    const unfit = deliveries.filter(({ verdict }) => verdict !== "accepted");
+    const isByAll =
+      deliveries.every(({ verdict }) => verdict === "refused") &&
+      (this.hasFailed || !(await this.#audience.hasUnknown()));
+    // The reason for the exit code is always printed.
+    const isFirstFailure = isByAll && !this.hasFailed;
+    this.hasFailed ||= isByAll;
+    if (this.#isQuiet && !isByAll) return;
+    if (!isFirstFailure) this.#lineCount += 1;
+    if (!isFirstFailure && this.#lineCount > linesMax) return;
+    const names = some(
+      unfit.map(({ listener }) => this.#audience.nameOf(listener.node)),
+      ", ",
+    );
+    const reasons = some(
+      unfit.flatMap(({ misfits }) => misfits.map(textOf)),
+      "; ",
+    );
+    if (isByAll) tell(this.#shell, `${place} was refused by ${names}: ${reasons}`);
+    else if (unfit.some(({ verdict }) => verdict === "unknown")) {
+      tell(this.#shell, `warning: ${place} does not fit the schema of ${names}: ${reasons}`);
+    } else {
+      const fact = `${place} was refused by ${names}, but may have reached other subscribers`;
+      tell(this.#shell, `warning: ${fact}: ${reasons}`);
+    }
+  }
+}
+
+function isAwaited({ verdict }: Delivery): boolean {
+  return verdict === undefined;
+}
+
+function textOf({ pointer, reason }: Misfit): string {
+  const text = `${pointer === "" ? "the value" : pointer} ${reason}`;
+  return text.length > misfitLengthMax ? `${text.slice(0, misfitLengthMax)}…` : text;
+}
+
+function some(texts: readonly string[], separator: string): string {
+  const distinct = [...new Set(texts)];
+  const rest = distinct.length - namedMax;
+  return distinct.slice(0, namedMax).join(separator) + (rest > 0 ? ` and ${rest} more` : "");
+}

@@ -1,0 +1,96 @@
+/** Subscriber: what `send` expects of one subscriber, and what its counters say about a message. */
+import type { TypeListener } from "plexo/network";
+import type { Misfit } from "./json-check.ts";
+
+/** `partly`: one callback of the program refused the message, and another may have received it. */
+export type Verdict = "refused" | "partly" | "accepted" | "unknown";
+
+/** Programs report their counters twice a second. */
+const countersMs = 600;
+/** After this time, a subscriber that has reported nothing is paused or has a backlog. */
+const verdictMsMax = 5_000;
+/** plexo 0.2 reports further undecodable messages only after ten seconds or more. */
+const promptRefusalsMax = 20;
+/** Each wait for a verdict delays the input. */
+const waitsMax = 8;
+
+export class Subscriber {
+  /** False once its schema has turned out to be unusable. */
+  isChecked = true;
+  /** The counters that it will report after the messages so far. */
+  #deliveredCount: number;
+  #refusedCount: number;
+  /** Rules of its schema that it does not enforce, or for which that is not known. */
+  readonly #ignored = new Set<string>();
+  /** By the rules that a message violated. */
+  readonly #refusals = new Map<string, Verdict>();
+  #waitCount = 0;
+  /** When, in the current wait, a refusal was first seen. */
+  #refusedAtMs: number | undefined;
+
+  constructor({ deliveredCount }: TypeListener, refusedCount: number) {
+    this.#deliveredCount = deliveredCount;
+    this.#refusedCount = refusedCount;
+  }
+
+  /** The misfits for which it may refuse a message. */
+  relevant(misfits: readonly Misfit[]): readonly Misfit[] {
+    return misfits.filter((each) => !this.#ignored.has(ruleOf(each)));
+  }
+
+  /** The verdict on a message with these misfits; undefined if it is worth a wait. */
+  expected(misfits: readonly Misfit[]): Verdict | undefined {
+    if (misfits.length === 0) return "accepted";
+    return (
+      this.#refusals.get(rulesOf(misfits)) ?? (this.#waitCount < waitsMax ? undefined : "unknown")
+    );
+  }
+
+  /** Call it before a message whose verdict is awaited: other senders change the counters, too. */
+  catchUp({ deliveredCount }: TypeListener, refusedCount: number): void {
+    this.#deliveredCount = Math.max(this.#deliveredCount, deliveredCount);
+    this.#refusedCount = Math.max(this.#refusedCount, refusedCount);
+  }
+
+  /** The verdict on the last message, `elapsedMs` after it was sent; undefined if it is too early. */
+  verdictBy(listener: TypeListener, refusedCount: number, elapsedMs: number): Verdict | undefined {
+    const isDelivered = listener.deliveredCount > this.#deliveredCount;
+    if (refusedCount > this.#refusedCount) {
+      if (listener.reactantCount === 1) return "refused";
+      if (isDelivered) return "partly";
+      this.#refusedAtMs ??= elapsedMs;
+      return elapsedMs < this.#refusedAtMs + 2 * countersMs ? undefined : "refused";
+    }
+    const mayBeSilent = refusedCount >= promptRefusalsMax;
+    // The call may be for a message of another sender, so a refusal gets time to arrive.
+    if (isDelivered) {
+      if (elapsedMs < countersMs) return undefined;
+      const hasOthers = listener.deliveredCount > this.#deliveredCount + listener.reactantCount;
+      return mayBeSilent && hasOthers ? "unknown" : "accepted";
+    }
+    if (mayBeSilent && listener.waitingCount === 0 && elapsedMs >= 3 * countersMs) return "refused";
+    return elapsedMs < verdictMsMax ? undefined : "unknown";
+  }
+
+  /** Remembers an awaited verdict for later messages with the same misfits. */
+  learn(misfits: readonly Misfit[], verdict: Verdict): void {
+    this.#waitCount += 1;
+    this.#refusedAtMs = undefined;
+    if (verdict === "accepted") for (const each of misfits) this.#ignored.add(ruleOf(each));
+    else this.#refusals.set(rulesOf(misfits), verdict);
+  }
+
+  count({ reactantCount }: TypeListener, verdict: Verdict): void {
+    if (verdict === "accepted") this.#deliveredCount += reactantCount;
+    else this.#refusedCount += 1;
+  }
+}
+
+/** The items of an array usually share their rules. */
+function ruleOf({ pointer, reason }: Misfit): string {
+  return `${pointer.replace(/\/\d+(?=\/|$)/g, "/*")} ${reason}`;
+}
+
+function rulesOf(misfits: readonly Misfit[]): string {
+  return [...new Set(misfits.map(ruleOf))].join("\n");
+}
