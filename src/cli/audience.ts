@@ -8,9 +8,11 @@ import type { Message } from "./input.ts";
 import { codecNameOf } from "./payload.ts";
 import { readSchema, type SchemaReader } from "./schema-reader.ts";
 
+type Encoder = NonNullable<SchemaReader["encode"]>;
+
 /** How long a look may take, however large the network is. */
 const lookMsMax = 3_000;
-/** If a transport cannot count its receivers: how long to wait for more after the first has replied. */
+/** How long to wait for more replies after the last one, if some may still be under way. */
 const stragglerMs = 60;
 /** Beyond it, schemas are read again when they are needed. */
 const readersMax = 100;
@@ -24,6 +26,8 @@ export class Audience {
   readonly #readers = new Map<string, Promise<SchemaReader | string>>();
   #network: Network | undefined;
   #type: NetworkType | undefined;
+  /** Made of `#type`. */
+  #encoders: Promise<readonly Encoder[]> | undefined;
   #lookEndsMs = 0;
   /** How many programs have not replied; undefined while replies are expected. */
   #missingCount: number | undefined;
@@ -65,27 +69,27 @@ export class Audience {
     this.#lookEndsMs = performance.now() + lookMsMax;
     const endsMs = performance.now() + timeoutMs;
     network.on("change", (change) => {
-      if (change.kind !== "type" || change.topic !== this.#topic) return;
-      this.#type = change.type;
-      this.#wake();
+      if (change.kind === "type" && change.topic === this.#topic) this.#take(change.type);
     });
     network.ready.then(
       ({ missingCount }) => {
         this.#missingCount = missingCount;
-        this.#type = network.type(this.#topic);
-        this.#wake();
+        this.#take(network.type(this.#topic));
       },
       // The command has ended.
       () => {},
     );
     // Multicast and NATS are `ready` only after a quiet time, which good messages need not wait for.
     while (this.#isLooking && performance.now() < endsMs) {
-      const { length } = this.listeners;
-      const hasMore = length === 0 || (await this.#hasMoreReceivers());
+      const { listeners } = this;
+      const hasMore = listeners.length === 0 || (await this.#hasMoreReceivers());
       const hasBridge = network.nodes.some(({ transports }) => transports.length > 1);
-      if ((hasMore === false && !hasBridge) || !this.#isLooking) return;
+      const mayBeAll = hasMore !== true && !hasBridge;
+      // A schema may follow the description of its type.
+      const hasSchemas = listeners.every(({ schema }) => schema !== undefined);
+      if ((mayBeAll && hasMore === false && hasSchemas) || !this.#isLooking) return;
       await this.changed(stragglerMs);
-      if (hasMore === undefined && this.listeners.length === length) return;
+      if (mayBeAll && this.listeners === listeners) return;
     }
   }
 
@@ -96,7 +100,14 @@ export class Audience {
 
   /** Whether the topic may have receivers that do not describe themselves. */
   async hasUnknown(): Promise<boolean> {
-    return (await this.#hasMoreReceivers()) ?? this.#missingCount !== 0;
+    // Subscribers by pattern are not listed. A bridge has patterns too, but its subscribers are.
+    const hasPatterns = this.#network?.nodes.some(
+      ({ id, hasPatterns, transports }) =>
+        hasPatterns === true &&
+        transports.length === 1 &&
+        !this.listeners.some(({ node }) => node === id),
+    );
+    return (await this.#hasMoreReceivers()) ?? (this.#missingCount !== 0 || hasPatterns === true);
   }
 
   /** Resolves at the next news about the topic, or after `timeoutMs`. @throws {Interruption} */
@@ -173,6 +184,18 @@ export class Audience {
   }
 
   async #encode(messages: readonly Message[]): Promise<readonly Uint8Array[]> {
+    this.#encoders ??= this.#findEncoders();
+    const encoders = await this.#encoders;
+    return messages.map((each) => encoded(each, encoders));
+  }
+
+  #take(type: NetworkType | undefined): void {
+    this.#type = type;
+    this.#encoders = undefined;
+    this.#wake();
+  }
+
+  async #findEncoders(): Promise<readonly Encoder[]> {
     const schemasOf = (ends: readonly { schema: SchemaText | undefined }[] = []): SchemaText[] =>
       ends.flatMap(({ schema }) => schema ?? []);
     const own = schemasOf(this.listeners);
@@ -183,7 +206,7 @@ export class Audience {
     const encoders = readers.flatMap((each) =>
       typeof each === "string" ? [] : (each.encode ?? []),
     );
-    if (encoders.length > 0) return messages.map((each) => encoded(each, encoders));
+    if (encoders.length > 0) return encoders;
     const reason = readers.find((each) => typeof each === "string");
     throw new UsageError(
       `messages of ${this.#topic} cannot be typed in without a schema, and ` +
@@ -196,10 +219,7 @@ export class Audience {
 }
 
 /** @throws {CodecError} with the reason of the last encoder. */
-function encoded(
-  { place, payload }: Message,
-  encoders: readonly ((json: Uint8Array) => Uint8Array)[],
-): Uint8Array {
+function encoded({ place, payload }: Message, encoders: readonly Encoder[]): Uint8Array {
   let cause: unknown;
   for (const encode of encoders) {
     try {

@@ -9,7 +9,7 @@ export type Verdict = "refused" | "partly" | "accepted" | "unknown";
 const countersMs = 600;
 /** After this time, a subscriber that has reported nothing is paused or has a backlog. */
 const verdictMsMax = 5_000;
-/** plexo 0.2 reports further undecodable messages only after ten seconds or more. */
+/** A program reports further undecodable messages only after ten seconds or more. */
 const promptRefusalsMax = 20;
 /** Each wait for a verdict delays the input. */
 const waitsMax = 8;

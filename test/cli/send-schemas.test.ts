@@ -96,7 +96,9 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
     },
   );
 
-  test("goes on after refused lines, and counts those that it does not name", async () => {
+  test("goes on after refused lines, and counts those that it does not name", {
+    tags: "long",
+  }, async () => {
     const office = await openOffice(jsonCodec(reading));
     const { exitCode, stderr } = await send(
       office,
