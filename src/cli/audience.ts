@@ -101,13 +101,13 @@ export class Audience {
   /** Whether the topic may have receivers that do not describe themselves. */
   async hasUnknown(): Promise<boolean> {
     // Subscribers by pattern are not listed. A bridge has patterns too, but its subscribers are.
-    const hasPatterns = this.#network?.nodes.some(
+    const mayMatch = this.#network?.nodes.some(
       ({ id, hasPatterns, transports }) =>
         hasPatterns === true &&
         transports.length === 1 &&
         !this.listeners.some(({ node }) => node === id),
     );
-    return (await this.#hasMoreReceivers()) ?? (this.#missingCount !== 0 || hasPatterns === true);
+    return (await this.#hasMoreReceivers()) ?? (this.#missingCount !== 0 || mayMatch === true);
   }
 
   /** Resolves at the next news about the topic, or after `timeoutMs`. @throws {Interruption} */

@@ -36,7 +36,7 @@ test.each([
   [z.number().max(3), 3, 4, "must be at most 3"],
   [z.number().multipleOf(0.01), 19.99, 0.001, "must be a multiple of 0.01"],
   [z.string().min(2), "ab", "a", "must have at least 2 characters"],
-  [z.string().regex(/^a\-$/), "a-", "b", "must match ^a\\-$"],
+  [z.string().regex(/^a{$/), "a{", "b", "must match ^a{$"],
   [z.array(z.null()).max(1), [null], [null, null], "must have at most 1 items"],
   [z.tuple([z.string()], z.number()), ["", 1], ["", ""], "/1 must be of type number"],
   [z.record(z.string().max(1), z.number()), { a: 1 }, { ab: 1 }, "/ab is not allowed"],

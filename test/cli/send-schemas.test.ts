@@ -135,9 +135,8 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
   });
 
   test("sends, with one warning, if the schema cannot be read", async () => {
-    const { encode, decode } = jsonCodec();
     const schema = { notation: "json-schema", text: "{", obstaclesFrom: () => [] };
-    const office = await openOffice({ name: "json", encode, decode, schema });
+    const office = await openOffice({ ...jsonCodec(), schema });
     const { exitCode, stderr } = await send(office, [good, good]);
     expect(stderr).toMatch(/^plexo: warning: the schema of office cannot be used: .*\n$/);
     expect([exitCode, office.got.length]).toEqual([0, 2]);
