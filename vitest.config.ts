@@ -49,8 +49,6 @@ export default defineConfig({
     // Most code runs only a few times here. V8 compiles it at its first call then, which is cheaper than to
     // interpret it, and collects young objects less often.
     execArgv: ["--always-sparkplug", "--max-semi-space-size=64"],
-    // What a module is transformed into is kept, by its content, for the next run: a tenth of its time.
-    experimental: { fsModuleCache: true, fsModuleCachePath: ".cache/vitest" },
     restoreMocks: true,
     silent: "passed-only",
     reporters: [new BriefReporter(), leftOut, caseReporter],

@@ -74,7 +74,7 @@ describe("plexo, asked about itself,", () => {
     [["help"], /^Usage: plexo \[options\]/],
     [["--help"], /Exit codes:/],
     [["help", "echo"], /^Usage: plexo echo \[options\] <topic\.\.\.>/],
-    [["echo", "--help"], /\n {2}time {4}when it arrived/],
+    [["echo", "--help"], /\n {2}time {6}when it arrived/],
     [["help", "send"], /default:\s+10s/],
   ])("%j, prints it and ends with 0", async (args, text) => {
     const { exitCode, stdout, stderr } = await new TestShell().run(...args);
