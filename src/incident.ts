@@ -1,6 +1,7 @@
 /** Incidents: typed events for failures that have no caller to throw at. */
 
 import { nearestTopic } from "./checks/nearest-topic.ts";
+import { PlexoError, pairTakenReason } from "./errors.ts";
 import { publishUnheard } from "./io/diagnostics.ts";
 import { because } from "./text/cause.ts";
 import { placeOfIncident, subjectOfIncident, textOfIncident } from "./text/incident-text.ts";
@@ -70,10 +71,23 @@ export type Incident = DropIncident | FailureIncident | OtherIncident;
 /** The kind of an incident. */
 export type IncidentKind = Incident["kind"];
 
+/** The cause of an incident, where its `kind` and `reason` leave that open. */
+export type IncidentCode =
+  /** The full queue is that of a reactant, not that of a connection. */
+  | "reactant-queue"
+  /** No connection was established. The ganglion tries again. */
+  | "cannot-connect"
+  /** Another program has the port or the path. */
+  | "address-in-use"
+  /** A pair refused a connection because it has a peer. */
+  | "pair-taken";
+
 /** What every incident may have. */
 interface IncidentBase {
   /** What happened and why, in one sentence for humans. */
   readonly message: string;
+  /** Compare this rather than `message`. Later versions may add codes. */
+  readonly code?: IncidentCode;
   readonly topic?: string;
   /** The name of the ganglion; its URL if it has one. */
   readonly ganglion?: string;
@@ -134,7 +148,7 @@ export function dropIncident(reason: DropReason, count: number, cause: unknown):
   const what = count === 1 ? "a message was dropped" : `${count} messages were dropped`;
   if (cause !== undefined) {
     const message = because(`${what} as ${reason}`, cause);
-    return { kind: "dropped", reason, count, message, cause };
+    return { kind: "dropped", reason, count, message, cause, ...codeOf(cause) };
   }
   const why = explanations[reason];
   const message = why === undefined ? `${what}: ${reason}` : `${what} as ${reason}: ${why}`;
@@ -191,7 +205,20 @@ export function failureIncident(
   what: string,
   cause: unknown,
 ): FailureIncident {
-  return { kind, message: because(what, cause), cause };
+  // A reactant may throw anything, also the error of another transport.
+  const code = kind === "reactant-failed" ? undefined : codeOf(cause);
+  return { kind, message: because(what, cause), cause, ...code };
+}
+
+function codeOf(error: unknown): { readonly code: IncidentCode } | undefined {
+  if (!(error instanceof PlexoError)) return undefined;
+  const { details, cause } = error;
+  if (details["queue"] === "reactant") return { code: "reactant-queue" };
+  if (details["reason"] === pairTakenReason) return { code: "pair-taken" };
+  if (details["retryMs"] !== undefined) return { code: "cannot-connect" };
+  // "as": any value may be asked for a member.
+  const isTaken = (cause as { readonly code?: unknown } | undefined)?.code === "EADDRINUSE";
+  return isTaken ? { code: "address-in-use" } : undefined;
 }
 
 /** Called with each incident. Errors it throws are ignored. */

@@ -49,6 +49,7 @@ export type {
   DropReason,
   FailureIncident,
   Incident,
+  IncidentCode,
   IncidentKind,
   IncidentListener,
   OtherIncident,

@@ -30,6 +30,7 @@ import { Arrivals } from "./plexus/loops/arrivals.ts";
 import { mayCircle } from "./plexus/loops/loop-guard.ts";
 import type { Network } from "./plexus/loops/network.ts";
 import type { Round } from "./plexus/loops/round.ts";
+import type { WantedPattern } from "./plexus/network/sitter.ts";
 import { PlexusQuestions } from "./plexus/questions.ts";
 import { Reach } from "./plexus/reach.ts";
 import type { Patience } from "./queue.ts";
@@ -358,7 +359,14 @@ export class Plexus extends PlexusQuestions {
   }
 
   protected override get hasPatterns(): boolean {
-    return this.#joints.hasPatterns;
+    return this.#joints.patterns.size > 0;
+  }
+
+  /** @internal */
+  protected override get wantedPatterns(): readonly WantedPattern[] {
+    return Array.from(this.#joints.patterns, ([pattern, holders]) => {
+      return { pattern, isListened: holders.some((each) => each !== this.#adapted) };
+    });
   }
 
   // Readiness and life.
@@ -427,6 +435,7 @@ export class Plexus extends PlexusQuestions {
 
   protected override async shut(endsMs: number, options: CloseOptions): Promise<void> {
     this.closeQuestions();
+    this.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
     const goodbye = this.forgetKept(endsMs);
     if (goodbye !== undefined) await goodbye;

@@ -3,6 +3,7 @@
 import { checkChoice } from "./checks/choice.ts";
 import type { OptionTable } from "./checks/options.ts";
 import { checkCount } from "./checks/ranges.ts";
+import type { ErrorDetails } from "./errors.ts";
 import { TransportError } from "./errors.ts";
 import type { DropReason } from "./incident.ts";
 import { type ClockTimer, systemClock } from "./io/clock.ts";
@@ -71,6 +72,7 @@ export class BoundedQueue<T> {
   readonly limit: number;
   readonly policy: QueuePolicy;
   readonly #what: string;
+  readonly #details: ErrorDetails | undefined;
   readonly #dropped: (item: T, reason: DropReason, cause?: Error) => void;
   readonly #bytesMax: number;
   readonly #waitingBytesMax: number;
@@ -89,12 +91,13 @@ export class BoundedQueue<T> {
   #fullnessError: Error | undefined;
 
   /**
-   * @param options `what` names the queue in errors. `dropped` is called with each message that is
+   * @param options `what` and `details` name the queue in errors. `dropped` is called with each message that is
    *   given up, and why. `bytes` limits the bytes in the queue to `max`, and those of waiting senders to
    *   `waitingMax`, by default the same; a single message is accepted whatever its length.
    */
   constructor(options: {
     readonly what: string;
+    readonly details?: ErrorDetails;
     readonly limit: number;
     readonly policy: QueuePolicy;
     readonly dropped: (item: T, reason: DropReason, cause?: Error) => void;
@@ -107,6 +110,7 @@ export class BoundedQueue<T> {
     this.limit = options.limit;
     this.policy = options.policy;
     this.#what = options.what;
+    this.#details = options.details;
     this.#dropped = options.dropped;
     this.#bytesMax = options.bytes?.max ?? Number.POSITIVE_INFINITY;
     this.#waitingBytesMax = options.bytes?.waitingMax ?? this.#bytesMax;
@@ -326,7 +330,9 @@ export class BoundedQueue<T> {
 
   /** Says which queue was full. One for all messages, as many may be dropped. */
   get #fullness(): Error {
-    this.#fullnessError ??= new TransportError(`the ${this.#what} is full`);
+    this.#fullnessError ??= new TransportError(`the ${this.#what} is full`, {
+      details: this.#details,
+    });
     return this.#fullnessError;
   }
 
@@ -338,6 +344,7 @@ export class BoundedQueue<T> {
         "send more slowly, raise the limit, or choose a policy that drops",
       {
         details: {
+          ...this.#details,
           limit: this.limit,
           policy: this.policy,
           ...(this.#byteCountOf === undefined ? {} : { bytesMax: this.#bytesMax }),

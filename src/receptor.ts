@@ -64,6 +64,8 @@ export class Receptor {
   #idle: (() => void)[] | undefined;
   #draining = false;
   #closed = false;
+  /** How many of the promises that the reactant returned have settled. */
+  settledCount = 0;
 
   constructor(
     neuron: Neuron | undefined,
@@ -125,6 +127,7 @@ export class Receptor {
     this.isWatched = true;
     this.#queue ??= new BoundedQueue<Pending>({
       what: `queue of a reactant to ${impulse.topic}`,
+      details: { queue: "reactant" },
       ...this.#queueOptions,
       bytes: {
         max: this.#queueBytesMax,
@@ -155,6 +158,11 @@ export class Receptor {
   /** True while a call has not settled. */
   get isBusy(): boolean {
     return !this.#closed && this.room < this.#concurrency;
+  }
+
+  /** How many calls have not settled. */
+  get runningCount(): number {
+    return this.#closed ? 0 : this.#concurrency - this.room;
   }
 
   /** Resolves when nothing runs and nothing waits. */
@@ -217,6 +225,7 @@ export class Receptor {
   }
 
   #settled(): void {
+    this.settledCount += 1;
     this.room += 1;
     this.goOn();
   }

@@ -93,6 +93,11 @@ export class Counters {
     return this.#rare;
   }
 
+  /** For readers, which should not create it. */
+  get rareIfAny(): RareCounters | undefined {
+    return this.#rare;
+  }
+
   countDropped(reason: DropReason, count: number): void {
     const { dropped } = this.rare;
     dropped[reason] = (dropped[reason] ?? 0) + count;

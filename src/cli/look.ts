@@ -30,6 +30,8 @@ interface TypeRow {
   readonly topic: string;
   /** Names of plexuses. */
   readonly senders: readonly string[];
+  /** True if messages arrive from a program that does not describe itself. */
+  readonly hasUnknownSender: true | undefined;
   readonly listeners: readonly string[];
   readonly perSecond: number | undefined;
   /** Of all senders together, since each began. */
@@ -41,7 +43,7 @@ interface TypeRow {
 
 const typeColumns: readonly Column<TypeRow>[] = [
   { title: "type", cell: ({ topic }) => topic },
-  { title: "senders", cell: ({ senders }) => senders },
+  { title: "senders", cell: (row) => (row.hasUnknownSender ? ["(unknown)"] : row.senders) },
   { title: "listeners", cell: ({ listeners }) => listeners },
   {
     title: "messages/s",
@@ -51,7 +53,7 @@ const typeColumns: readonly Column<TypeRow>[] = [
   },
   {
     title: "sent",
-    cell: ({ sentCount }) => sentCount.toLocaleString("en"),
+    cell: (row) => (row.hasUnknownSender ? "-" : row.sentCount.toLocaleString("en")),
     isNumber: true,
     isExtra: true,
   },
@@ -167,12 +169,13 @@ async function follow(
 }
 
 function rowOf(type: NetworkType, names: ReadonlyMap<string, string>): TypeRow {
-  const { topic, perSecond, lastSent, schema } = type;
+  const { topic, hasUnknownSender, perSecond, lastSent, schema } = type;
   const namesOf = (uses: readonly { readonly node: string }[]): string[] =>
     uses.map(({ node }) => names.get(node) ?? node).sort();
   return {
     topic,
     senders: namesOf(type.senders),
+    hasUnknownSender,
     listeners: namesOf(type.listeners),
     perSecond,
     sentCount: type.senders.reduce((sum, { sentCount }) => sum + sentCount, 0),

@@ -3,6 +3,7 @@ import { Plexus } from "plexo";
 import { Network } from "plexo/network";
 import { leave, placesOf } from "./hearing.ts";
 import { tellIncidents } from "./incidents.ts";
+import { awaitLatecomers } from "./latecomers.ts";
 import { joinToLook } from "./looking.ts";
 import { type Shell, tell } from "./shell.ts";
 import { chooseVia } from "./via.ts";
@@ -29,9 +30,15 @@ export async function lookAtNetwork<T>(
   try {
     const places = placesOf(await joinToLook(plexus, urls), urls);
     const network = new Network(plexus);
-    const { missingCount } = await network.ready;
+    const { isComplete, missingCount } = await network.ready;
+    await awaitLatecomers(network);
     if (missingCount > 0 && !quiet) {
       tell(shell, `no answer from ${missingCount} of the programs there; they are missing`);
+    } else if (!isComplete && !quiet) {
+      tell(
+        shell,
+        "this transport cannot list its programs; one that is slow to reply may be missing",
+      );
     }
     return await action(network, places);
   } finally {

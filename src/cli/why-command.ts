@@ -27,18 +27,18 @@ export function addWhy(
 }
 
 const help = `
-Give the URL that the programs use. It asks those that are there, and each
-finding has a state:
+Give the URL that the programs use. It watches their counters for up to five
+seconds, and each finding has a state:
   wrong    is why messages do not arrive, with the evidence and the remedy
-  note     is about a few messages, while others arrive
+  note     is about a few messages, or about a pause between two
   unseen   may be the reason, and nothing on this network can show it
-  ok       messages arrive
-why ends with 1 if something is wrong, else with 0.
+  ok       messages arrived, and were handled, while it watched
+why ends with 1 if something is wrong, else with 0. For a slow sender it gives
+the age of the last message and the usual interval, and ends with 0.
 
 On a terminal it prints text. With --json, or in a pipe, each finding is a line
 of JSON with cause, state, text and, where there are any, evidence and remedy.
 
 Examples:
   npx plexo why dev.brewery.Temperature.json
-  npx plexo why dev.brewery.Temperature.json \\
-    --via 'pubsub://?peers=127.0.0.1:5570'`;
+  npx plexo why dev.brewery.Press.json --via "pubsub://?peers=127.0.0.1:5570"`;

@@ -1,7 +1,8 @@
 /** `plexo why`: says where the messages of a type end. */
 import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
-import { explain, type Finding, Network } from "plexo/network";
+import { diagnose, type Finding, Network } from "plexo/network";
 import { onOneLine } from "../text/one-line.ts";
+import { awaitLatecomers } from "./latecomers.ts";
 import { asSubscriber, joinToLook } from "./looking.ts";
 import { LineOutput } from "./output.ts";
 import { entriesOf } from "./report.ts";
@@ -20,8 +21,6 @@ export interface WhyOptions {
 
 /** Each program there answers within this time, unless it is stopped. */
 const answerMs = 1_500;
-/** By then a busy reactant can be distinguished from one that was only just called. */
-const watchMs = 650;
 
 /**
  * Prints what it finds: text on a terminal, otherwise a JSON object on each line.
@@ -53,7 +52,9 @@ async function find(topic: string, urls: readonly string[]): Promise<readonly Fi
     if ("cause" in joined) return [joined];
     const network = new Network(plexus);
     const missingCount = await answersWithin(network, answerMs);
-    const known = await look(network, topic);
+    if (missingCount !== undefined) await awaitLatecomers(network);
+    const obstacles = await obstaclesAmong(network, topic);
+    const known = await diagnose(network, topic, { obstacles });
     const met = new Map(incidents.map((each) => [each.message, each]));
     const own = [...met.values()].flatMap(findingOf);
     const arrives = known.some(({ state }) => state === "ok");
@@ -78,20 +79,12 @@ function doubted(finding: Finding): Finding {
   return finding.cause.startsWith("nobody-") ? { ...finding, state: "unseen" } : finding;
 }
 
-/** Waits for more only if what is known is not conclusive. */
-async function look(network: Network, topic: string): Promise<readonly Finding[]> {
-  const first = explain(network, topic, { obstacles: await obstaclesAmong(network, topic) });
-  const isBusy = network.type(topic)?.listeners.some(({ busyMs }) => busyMs !== undefined) ?? false;
-  const isSettled = first.some(({ state }) => state === "wrong" || (state === "ok" && !isBusy));
-  if (isSettled) return first;
-  await sleep(watchMs);
-  return explain(network, topic, { obstacles: await obstaclesAmong(network, topic) });
-}
-
 /** @returns How many have not answered; undefined if that is not known either. */
 async function answersWithin(network: Network, timeMs: number): Promise<number | undefined> {
   const ready = network.ready.then(({ missingCount }) => missingCount);
-  return await Promise.race([ready, sleep(timeMs)]);
+  const missingCount = await Promise.race([ready, sleep(timeMs)]);
+  // Such a program has answered; only its schemas are still to come.
+  return network.nodes.some(({ isPartial }) => isPartial) ? await ready : missingCount;
 }
 
 /** Returns the ganglia, or why the command cannot look. */
@@ -112,14 +105,13 @@ async function join(
   }
 }
 
-function findingOf({ kind, reason, message, ganglion }: Incident): Finding | [] {
+function findingOf({ kind, reason, code, message, ganglion }: Incident): Finding | [] {
   // Of what is dropped, only what could not be read concerns others: it may have another key.
   const isOwn = kind === "dropped" && reason !== "malformed";
   if (kind === "nobody-listens" || isOwn) return [];
-  const isFull = kind === "connection-failed" && message.includes("has a peer already");
   return {
     cause: "connection",
-    state: isFull ? "unseen" : "wrong",
+    state: code === "pair-taken" ? "unseen" : "wrong",
     text: `Every program that connects with this URL gets this error: ${message}`,
     evidence: `this command did, at ${ganglion ?? "its transport"}`,
   };

@@ -7,7 +7,7 @@
  */
 
 import { checkOptions } from "../checks/options.ts";
-import { ClosedError, PeerError, TransportError, UsageError } from "../errors.ts";
+import { ClosedError, PeerError, pairTakenReason, TransportError, UsageError } from "../errors.ts";
 import type { ArrivalNotes, Impulse } from "../impulse.ts";
 import { notesOf } from "../impulse-fields.ts";
 import { formatUrl, type Place, type StreamAddress } from "../io/address.ts";
@@ -297,6 +297,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.report({
       kind: "peer-refused",
       message: `a connection from ${link.remote} was refused: ${why}`,
+      ...(why === pairTakenReason && { code: "pair-taken" }),
       ganglion: this.name,
       remote: link.remote,
     });

@@ -11,6 +11,7 @@ export {
   type TypeSender,
   type TypeWaiter,
 } from "./network.ts";
+export { diagnose } from "./why/diagnose.ts";
 export {
   type ExplainOptions,
   explain,

@@ -1,5 +1,6 @@
 /** Network (plain term: overview): which plexuses there are, and which types they exchange. */
 import { checkFunction, wrongArgument } from "../checks/given.ts";
+import { systemClock } from "../io/clock.ts";
 import {
   type Description,
   keyOf,
@@ -12,10 +13,12 @@ import type { Trouble as ToldTrouble } from "../plexus/network/troubles.ts";
 import type { Plexus } from "../plexus.ts";
 import type { State, StateEntry, StateReadiness } from "../state.ts";
 import type { Subscription } from "../subscription.ts";
-import { checkPattern, matches, type TopicPattern } from "../topic.ts";
+import { checkPattern, isPattern, matches, type TopicPattern } from "../topic.ts";
+import { legacyCodeOf } from "./legacy-codes.ts";
+import { type SampleSeries, Samples } from "./samples.ts";
 
 /** A plexus on the network. */
-export interface NetworkNode extends Omit<NodeDescription, "kind"> {
+export interface NetworkNode extends Omit<NodeDescription, "kind" | "clockMs"> {
   /** As in `impulse.id.origin`, in hexadecimal. */
   readonly id: string;
 }
@@ -38,6 +41,11 @@ export interface NetworkType {
   readonly listeners: readonly TypeListener[];
   /** Messages a second, of all senders; undefined while that is not known. */
   readonly perSecond: number | undefined;
+  /**
+   * True if messages arrive although `senders` is empty: they come from a program that does not
+   * describe itself. `perSecond` is then the rate at a listener.
+   */
+  readonly hasUnknownSender?: true;
   /** When the last one was sent; undefined if none was since you began to look. */
   readonly lastSent: Date | undefined;
   /** Describes its values; from a sender, if one has provided it. */
@@ -84,6 +92,14 @@ export interface TypeListener {
   readonly schema: SchemaText | undefined;
 }
 
+/** @internal A pattern that a node wants. */
+export interface NodePattern {
+  readonly node: string;
+  readonly pattern: TopicPattern;
+  /** False if it only forwards what matches. */
+  readonly isListened: boolean;
+}
+
 /** What has gone wrong at a node recently. Equal incidents are one trouble. */
 export interface Trouble extends Omit<ToldTrouble, "lastMs"> {
   /** The `id` of the node. */
@@ -97,6 +113,10 @@ export type NetworkChange =
   | { readonly kind: "nodes"; readonly nodes: readonly NetworkNode[] }
   /** `type` is undefined if nobody uses it any more. */
   | { readonly kind: "type"; readonly topic: string; readonly type: NetworkType | undefined };
+
+/** How long `ready` waits for a plexus that is still writing out its schemas. */
+const partialMsMax = 20_000;
+const partialCheckMs = 50;
 
 /**
  * What the plexuses of a network say about themselves and their types, this one included. They do so
@@ -113,19 +133,43 @@ export class Network implements Disposable {
   readonly #state: State<Description>;
   /** When troubles have arrived: the clocks of other computers may be wrong. */
   readonly #arrivedMs = new WeakMap<Description, number>();
+  /** The same for the descriptions of nodes, by the monotonic clock. */
+  readonly #nodeArrivedMs = new WeakMap<Description, number>();
+  readonly #samples = new Samples();
+  #isClosed = false;
+  #ready: Promise<StateReadiness> | undefined;
 
   /** @throws {ClosedError} if the plexus is closed. */
   constructor(plexus: Plexus) {
     this.#state = plexus.state(networkNeuron);
     this.#state.on("change", ({ key }) => {
-      if (!key.endsWith(keyOf.troubles())) return;
-      for (const { value } of this.#living(key)) this.#arrivalOf(value);
+      if (key === keyOf.node) for (const { value } of this.#living(key)) this.#nodeArrivalOf(value);
+      else if (!key.includes(" ")) this.samplesOf(key);
+      else if (key.endsWith(keyOf.troubles())) {
+        for (const { value } of this.#living(key)) this.#arrivalOf(value);
+      }
     });
   }
 
   /** Resolves when all who could be asked have answered. Rejects if it is closed first. */
   get ready(): Promise<StateReadiness> {
-    return this.#state.ready;
+    if (this.#ready === undefined) {
+      this.#ready = this.#whenDescribed();
+      // As with a state, closing is no unhandled rejection.
+      this.#ready.catch(() => {});
+    }
+    return this.#ready;
+  }
+
+  async #whenDescribed(): Promise<StateReadiness> {
+    const readiness = await this.#state.ready;
+    const endsMs = systemClock.nowMs() + partialMsMax;
+    const partialCount = (): number => this.nodes.filter(({ isPartial }) => isPartial).length;
+    while (partialCount() > 0 && !this.#isClosed && systemClock.nowMs() < endsMs) {
+      await new Promise<void>((resolve) => systemClock.startTimer(partialCheckMs, resolve));
+    }
+    if (partialCount() === 0) return readiness;
+    return { isComplete: false, missingCount: readiness.missingCount + partialCount() };
   }
 
   /** The plexuses, sorted by name. */
@@ -133,7 +177,7 @@ export class Network implements Disposable {
     const nodes: NetworkNode[] = [];
     for (const { value, sender } of this.#living("")) {
       if (value.kind !== "node") continue;
-      const { kind: _, ...node } = value;
+      const { kind: _, clockMs: _clockMs, ...node } = value;
       nodes.push({ id: sender, ...node });
     }
     return nodes.toSorted(
@@ -160,21 +204,27 @@ export class Network implements Disposable {
   type(topic: string): NetworkType | undefined {
     const senders: TypeSender[] = [];
     const listeners: TypeListener[] = [];
+    const arrivalRates: number[] = [];
     const schemas = this.#schemasOf(topic);
     for (const { value, sender: node } of this.#living(topic)) {
       if (value.kind !== "type") continue;
       const schema = schemas.get(node);
       if (value.sentCount > 0) senders.push(senderOf(node, value, schema));
       if (value.reactantCount > 0) listeners.push(listenerOf(node, value, schema));
+      if (value.arrivalsPerSecond !== undefined) arrivalRates.push(value.arrivalsPerSecond);
     }
     if (senders.length === 0 && listeners.length === 0) return undefined;
-    const rates = senders.flatMap(({ perSecond }) => perSecond ?? []);
+    const hasUnknownSender = senders.length === 0 && arrivalRates.length > 0;
+    const rates = hasUnknownSender
+      ? [Math.max(...arrivalRates)]
+      : senders.flatMap(({ perSecond }) => perSecond ?? []);
     const times = senders.flatMap(({ lastSent }) => lastSent?.getTime() ?? []);
     return {
       topic,
       senders,
       listeners,
       perSecond: rates.length === 0 ? undefined : rates.reduce((sum, rate) => sum + rate, 0),
+      ...(hasUnknownSender && { hasUnknownSender }),
       lastSent: times.length === 0 ? undefined : new Date(Math.max(...times)),
       schema: [...senders, ...listeners].find(({ schema }) => schema !== undefined)?.schema,
     };
@@ -188,9 +238,11 @@ export class Network implements Disposable {
     return this.#living(keyOf.troubles(topic)).flatMap(({ value, sender: node }) => {
       if (value.kind !== "troubles") return [];
       const { toldMs } = value;
+      const isLegacy = this.clockOf(node) === undefined;
       const aheadMs = toldMs === undefined ? 0 : toldMs - this.#arrivalOf(value);
       return value.troubles.map(({ lastMs, ...each }) => {
-        return { node, ...each, last: new Date(lastMs - aheadMs) };
+        const code = each.code ?? (isLegacy ? legacyCodeOf(each.message) : undefined);
+        return { node, ...each, code, last: new Date(lastMs - aheadMs) };
       });
     });
   }
@@ -210,6 +262,38 @@ export class Network implements Disposable {
     });
   }
 
+  /** @internal */
+  get patterns(): readonly NodePattern[] {
+    return [...this.#state.keys()].filter(isPattern).flatMap((pattern) => {
+      return this.#living(pattern).flatMap(({ value, sender: node }) => {
+        if (value.kind !== "type" || value.patternUse === undefined) return [];
+        return { node, pattern, isListened: value.patternUse === "listens" };
+      });
+    });
+  }
+
+  /** @internal The recent descriptions of a type, by node. */
+  samplesOf(topic: string): ReadonlyMap<string, SampleSeries> {
+    const current = new Map<string, TypeDescription>();
+    for (const { value, sender } of this.#living(topic)) {
+      if (value.kind === "type") current.set(sender, value);
+    }
+    return this.#samples.update(topic, current, systemClock.nowMs());
+  }
+
+  /** @internal What the monotonic clock of a node shows now; undefined for plexo 0.2. */
+  clockOf(node: string): number | undefined {
+    const value = this.#nodeOf(node);
+    if (value?.clockMs === undefined) return undefined;
+    return value.clockMs + systemClock.nowMs() - this.#nodeArrivalOf(value);
+  }
+
+  /** @internal A time of this program's monotonic clock since which a node has been observed. */
+  seenSinceMs(node: string): number | undefined {
+    const value = this.#nodeOf(node);
+    return value && this.#nodeArrivalOf(value);
+  }
+
   /** Calls `listener` when a plexus joins or leaves, and when something about a type changes. */
   on(event: "change", listener: (change: NetworkChange) => unknown): Subscription {
     // The type allows no other event, but a program may not have been checked.
@@ -220,8 +304,8 @@ export class Network implements Disposable {
     const gone = new Set<string>();
     return this.#state.on("change", ({ key }) => {
       if (key === keyOf.node) return listener({ kind: "nodes", nodes: this.nodes });
-      // The troubles with connections are of no type.
-      if (key.startsWith(" ")) return undefined;
+      // The troubles with connections are of no type, and neither are patterns.
+      if (key.startsWith(" ") || isPattern(key)) return undefined;
       const [topic = ""] = key.split(" ");
       const type = this.type(topic);
       if (type !== undefined) gone.delete(topic);
@@ -237,6 +321,7 @@ export class Network implements Disposable {
 
   /** Stops looking. What is known stays readable. */
   close(): void {
+    this.#isClosed = true;
     this.#state.close();
   }
 
@@ -247,6 +332,17 @@ export class Network implements Disposable {
   #arrivalOf(value: Description): number {
     const known = this.#arrivedMs.get(value) ?? Date.now();
     this.#arrivedMs.set(value, known);
+    return known;
+  }
+
+  #nodeOf(node: string): NodeDescription | undefined {
+    const { value } = this.#living(keyOf.node).find(({ sender }) => sender === node) ?? {};
+    return value?.kind === "node" ? value : undefined;
+  }
+
+  #nodeArrivalOf(value: Description): number {
+    const known = this.#nodeArrivedMs.get(value) ?? systemClock.nowMs();
+    this.#nodeArrivedMs.set(value, known);
     return known;
   }
 

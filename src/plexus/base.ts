@@ -22,6 +22,7 @@ import type { Watching } from "../protocol/zmtp/metadata.ts";
 import type { Reactant, ReactOptions } from "../reactant.ts";
 import { Receptor } from "../receptor.ts";
 import { checkedKey, State } from "../state.ts";
+import type { RequestStats } from "../stats.ts";
 import type { Subscription } from "../subscription.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { CallHost } from "./calls/host.ts";
@@ -36,7 +37,8 @@ import { NewestOnly } from "./kept/newest-only.ts";
 import { completeKeptOptions, type KeptOptions, keptOptionTable } from "./kept/options.ts";
 import { Passage } from "./kept/passage.ts";
 import { Marking, type MarkingOptions } from "./marking.ts";
-import type { Awaited, SitterParts } from "./network/sitter.ts";
+import { Activity } from "./network/activity.ts";
+import type { Awaited, SitterParts, WantedPattern } from "./network/sitter.ts";
 import { isOnlyTalk, networkTopic } from "./network/topic.ts";
 import { Troubles } from "./network/troubles.ts";
 
@@ -86,6 +88,13 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   readonly #troubles = new Troubles((topic) => {
     return this.synapses.find(topic)?.neuron?.codec.isSecret === true;
   });
+  /** @internal */
+  protected readonly activity: Activity = new Activity({
+    crossings: () => this.synapses.values(),
+    requests: () => this.requestStats,
+    answers: (topic) => this.answerTopicOf(topic) !== undefined,
+    sampled: () => this.#recountTroubles(),
+  });
   /** What `ready` waits for, call by call. */
   readonly #waits = new Set<Awaited>();
   /** Made with the first message that is kept, or when somebody follows. */
@@ -117,6 +126,10 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   protected abstract get allJoints(): readonly Joint[];
   /** True if it wants topics that match a pattern, and so forwards them when they arrive. */
   protected abstract get hasPatterns(): boolean;
+  /** @internal */
+  protected abstract get wantedPatterns(): readonly WantedPattern[];
+  /** @internal */
+  protected abstract get requestStats(): Record<string, RequestStats> | undefined;
 
   override async ready(target: Neuron | string, options?: ReadyOptions): Promise<void> {
     const topic = topicOf(target, "the target given to ready");
@@ -362,8 +375,15 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
       keptCount: (topic) => this.#keptValues?.keptCount(topic) ?? 0,
       answerTopic: (topic) => this.answerTopicOf(topic),
       hasPatterns: () => this.hasPatterns,
+      patterns: () => this.wantedPatterns,
+      activity: this.activity,
+      recountTroubles: () => this.#recountTroubles(),
       troubles: this.#troubles,
     };
+  }
+
+  #recountTroubles(): void {
+    this.#troubles.recount((topic) => this.statsOf(topic));
   }
 
   /** The topic under which questions of this one are answered here; undefined if they are not. */
@@ -419,6 +439,8 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   protected jointsChanged(): void {
     if (this.#visibility !== "hidden") {
       for (const { talk } of this.allJoints) talk?.expect?.(networkTopic);
+      const isSeen = this.allJoints.some(({ ganglion }) => ganglion.external);
+      if (isSeen && !this.isClosing) this.activity.start();
     }
     this.#keptValues?.setJoints(this.allJoints, this.#above);
     if (this.#loading === undefined) this.#listen();

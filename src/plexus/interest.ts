@@ -34,8 +34,9 @@ export class Interest {
     return this.#targetsLike(target).has(target);
   }
 
-  get hasPatterns(): boolean {
-    return this.#patterns.size > 0;
+  /** The patterns that are wanted, with their holders. */
+  get patterns(): ReadonlyMap<TopicPattern, readonly Holder[]> {
+    return this.#patterns;
   }
 
   /** Whether anybody wants the topic, by name or by a pattern. */

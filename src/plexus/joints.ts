@@ -134,9 +134,9 @@ export class Joints {
     return this.#interest.names(target);
   }
 
-  /** Whether anybody wants topics that match a pattern. */
-  get hasPatterns(): boolean {
-    return this.#interest.hasPatterns;
+  /** The patterns that are wanted, with their holders. */
+  get patterns(): ReadonlyMap<TopicPattern, readonly Holder[]> {
+    return this.#interest.patterns;
   }
 
   /** Whether anybody wants the topic, known or not. */

@@ -233,7 +233,7 @@ export abstract class PlexusQuestions extends PlexusBase {
   }
 
   /** @internal Undefined until the plexus asks or answers. */
-  protected get requestStats(): Record<string, RequestStats> | undefined {
+  protected override get requestStats(): Record<string, RequestStats> | undefined {
     return this.#service?.stats();
   }
 

@@ -17,6 +17,8 @@
  * - A peer in its handshake has a second from when it was admitted. Then it gives way to a newcomer
  *   whose READY has arrived, so nobody can keep the seat by being slow.
  */
+
+import { pairTakenReason } from "../../errors.ts";
 import { type Clock, systemClock } from "../../io/clock.ts";
 import { FairAlarm } from "../../io/fair-alarm.ts";
 import type { PairLink } from "./link.ts";
@@ -24,7 +26,6 @@ import type { PairLink } from "./link.ts";
 /** How long a newcomer may take to identify itself, and the holder for its handshake. */
 const readyMsMax = 1_000;
 const silenceMsMaxDefault = 10_000;
-const takenText = "this pair has a peer already, and can have only one";
 const slowText = `its handshake was not over after ${readyMsMax} ms, while another peer waited`;
 
 export interface SeatOwner {
@@ -200,8 +201,8 @@ export class Seat {
 
   #refuse(link: PairLink): void {
     this.#forget(link);
-    this.#owner.refused(link, takenText);
-    link.refuse(takenText);
+    this.#owner.refused(link, pairTakenReason);
+    link.refuse(pairTakenReason);
   }
 
   #forget(link: PairLink): void {

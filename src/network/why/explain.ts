@@ -1,12 +1,15 @@
 /** Explain: follows a type from its senders to its listeners, and says where its messages end. */
 import { checkTopic } from "../../topic.ts";
 import type { Network } from "../network.ts";
-import { findingsBetween, type Obstacles } from "./both-ends.ts";
+import { findingsAt } from "./arrival.ts";
 import { connectionFindings } from "./end-troubles.ts";
 import type { Finding, FindingCause } from "./finding.ts";
+import type { Obstacles } from "./listener.ts";
 import { missingEnd } from "./missing-end.ts";
 import { strays } from "./namesakes.ts";
+import { nearPatterns } from "./patterns.ts";
 import { Picture } from "./picture.ts";
+import { requesterFinding } from "./requests.ts";
 
 export type { Finding, FindingCause, Obstacles };
 
@@ -19,9 +22,9 @@ export interface ExplainOptions {
 const order = ["wrong", "note", "unseen", "ok"];
 
 /**
- * Says whether the messages of a type arrive, and if not, why, from what the programs of the network
- * report. Keep the network open for half a second before, so that they have reported how busy they
- * are.
+ * Says whether the messages of a type arrive now, and if not, why. It compares what the programs of
+ * the network have reported in the last four seconds; `diagnose` waits until that is enough. For a
+ * reply type without subscribers, it explains the request type.
  * @returns First what is wrong, then what could not be seen.
  * @throws {UsageError} if `topic` is not a topic.
  */
@@ -31,7 +34,7 @@ export function explain(
   { obstacles = () => [] }: ExplainOptions = {},
 ): readonly Finding[] {
   checkTopic(topic);
-  const picture = new Picture(network, topic);
+  const picture = new Picture(network, requestTopicOf(network, topic) ?? topic);
   const findings = findingsOf(picture, obstacles);
   // Several pairs of programs may have the same trouble.
   const distinct = new Map(findings.map((each) => [each.text, each]));
@@ -40,22 +43,19 @@ export function explain(
   );
 }
 
-function findingsOf(picture: Picture, obstacles: Obstacles): readonly Finding[] {
-  const { from, listeners } = picture;
-  if (from.length === 0) return missingEnd("sender", picture);
-  if (listeners.length === 0) return missingEnd("receiver", picture);
-  const between = listeners.flatMap((listener) => {
-    const findings = from.flatMap((sender) =>
-      findingsBetween(sender, listener, picture, obstacles),
-    );
-    // A listener that gets the type from some senders may leave out others on purpose.
-    const arrives = findings.some(({ cause }) => cause === "arrives");
-    return arrives ? findings.map(asNoteIfApart) : findings;
-  });
-  return [...between, ...connectionFindings(picture, undefined), ...strays(picture)];
+/** The request type whose replies have this topic, unless a program subscribes to them. */
+export function requestTopicOf(network: Network, topic: string): string | undefined {
+  if ((network.type(topic)?.listeners.length ?? 0) > 0) return undefined;
+  return network.types.find(({ listeners }) => listeners.some((each) => each.answerTopic === topic))
+    ?.topic;
 }
 
-function asNoteIfApart(finding: Finding): Finding {
-  const isApart = finding.cause === "connection" && finding.state === "wrong";
-  return isApart ? { ...finding, state: "note" } : finding;
+function findingsOf(picture: Picture, obstacles: Obstacles): readonly Finding[] {
+  const { from, listeners } = picture;
+  const arrivals = listeners.flatMap((each) => findingsAt(each, picture, obstacles));
+  if (from.length === 0) return missingEnd("sender", picture, arrivals);
+  const requests = from.flatMap((each) => requesterFinding(each, picture) ?? []);
+  if (listeners.length === 0) return [...missingEnd("receiver", picture, []), ...requests];
+  const nearMisses = [...strays(picture), ...nearPatterns(picture)];
+  return [...arrivals, ...requests, ...connectionFindings(picture, undefined), ...nearMisses];
 }

@@ -5,14 +5,20 @@
  * can be seen.
  */
 export type FindingCause =
-  /** Messages arrive. */
+  /** Messages arrive now. */
   | "arrives"
+  /** None arrives now, and none is known to be overdue. */
+  | "idle"
+  /** The pause since the last message is much longer than any before. */
+  | "sender-stopped"
   | "nobody-sends"
   | "nobody-listens"
   /** One end has another codec, the last part of the topic. */
   | "other-codec"
   /** One end has another name, usually by a mistake. */
   | "other-name"
+  /** A listener's pattern just misses the topic. */
+  | "pattern"
   /** The sender's values do not fit the schema of the receiver. */
   | "schema"
   /** The sender could not send its messages. */
@@ -33,6 +39,8 @@ export type FindingCause =
   | "undecodable"
   | "reactant-fails"
   | "reactant-busy"
+  /** Requests get no reply, or only errors. */
+  | "no-reply"
   /** Messages were sent before anybody listened, as far as can be seen. */
   | "too-early"
   /** A program is there and does not answer. */
@@ -48,8 +56,8 @@ export type End = "sender" | "receiver";
 export interface Finding {
   readonly cause: FindingCause;
   /**
-   * `wrong` is why nothing arrives. A `note` is about a few messages, while others arrive. `unseen`
-   * may be the reason, but cannot be checked from here.
+   * `wrong` is why nothing arrives. A `note` is about a few messages, or a pause between two.
+   * `unseen` may be the reason, but cannot be checked from here. `ok`: messages arrive now.
    */
   readonly state: "ok" | "note" | "wrong" | "unseen";
   readonly text: string;

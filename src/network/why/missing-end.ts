@@ -1,29 +1,51 @@
 /** Missing end: nobody sends a type, or nobody listens to it. */
-import type { TypeSender } from "../network.ts";
-import {
-  busyFinding,
-  connectionFindings,
-  receivingTrouble,
-  sendingTrouble,
-} from "./end-troubles.ts";
+import type { NetworkNode } from "../network.ts";
+import { connectionFindings, sendingTrouble } from "./end-troubles.ts";
 import type { End, Finding } from "./finding.ts";
-import { likeNamesake, lonelyNamesake } from "./namesakes.ts";
-import { countOf, listed, type Picture } from "./picture.ts";
-import { isAllKnown } from "./ways.ts";
+import { completedNames, likeNamesake, lonelyNamesake } from "./namesakes.ts";
+import { nearPatterns } from "./patterns.ts";
+import { countOf, isRecent, listed, type Picture } from "./picture.ts";
+import { arrivalFinding } from "./timing.ts";
+import { isAllKnown, transportsBetween } from "./ways.ts";
 
-export function missingEnd(end: End, picture: Picture): readonly Finding[] {
-  // What has arrived came from a program that has gone, or does not describe itself.
-  const hasServed = picture.listeners.some(({ deliveredCount }) => deliveredCount > 0);
+/** @param arrivals What was found at the listeners. */
+export function missingEnd(
+  end: End,
+  picture: Picture,
+  arrivals: readonly Finding[],
+): readonly Finding[] {
+  const { to, listeners } = picture;
+  // What arrives comes from a program that does not describe itself, or runs only briefly.
+  const timings = to.flatMap((node) => {
+    const { arrived, isReceiving } = picture.traffic(node);
+    return arrived === undefined || isReceiving ? [] : { node, arrived };
+  });
+  const found = [
+    ...arrivals,
+    ...timings.map((each) => arrivalFinding(each.node, each.arrived, picture)),
+  ];
+  const isOnTime = timings.some(({ arrived }) => arrived.intervalMs && !arrived.isOverdue);
+  if (isOnTime || to.some((node) => picture.traffic(node).isReceiving)) return found;
+  const hasServed = listeners.some(({ deliveredCount }) => deliveredCount > 0);
   const namesake = hasServed ? undefined : lonelyNamesake(end, picture);
   if (namesake?.state === "wrong") return [namesake];
-  const like = namesake ?? likeNamesake(end, picture);
+  const like = namesake ?? (hasServed ? undefined : likeNamesake(end, picture));
   if (like?.state === "wrong") return [like];
-  const troubles = otherTroubles(end, picture);
+  const near = end === "receiver" ? nearPatterns(picture) : completedNames(picture);
+  if (near.some(({ state }) => state === "wrong")) return near;
+  // What goes wrong at the end that is there may be why the other one is not seen.
+  const troubles = [
+    ...arrivals,
+    ...picture.from.flatMap((each) => sendingTrouble(each, undefined, picture) ?? []),
+    ...connectionFindings(picture, end),
+  ];
   return [
     ...(end === "sender" ? mute(picture) : silent(picture)),
     ...troubles,
     nobody(end, picture, troubles.length > 0),
+    ...found.slice(arrivals.length),
     ...(like === undefined ? [] : [like]),
+    ...near,
     ...unseen(end, picture),
     {
       cause: "elsewhere",
@@ -33,17 +55,6 @@ export function missingEnd(end: End, picture: Picture): readonly Finding[] {
     },
     ...(hasHiddenUsers(picture) ? [unpermitted(end, picture.topic)] : []),
   ];
-}
-
-/** What goes wrong at the end that is there. It may be why the other one is not seen. */
-function otherTroubles(missing: End, picture: Picture): readonly Finding[] {
-  const own =
-    missing === "sender"
-      ? picture.listeners.flatMap((each) => {
-          return receivingTrouble(each, picture) ?? busyFinding(each, picture) ?? [];
-        })
-      : picture.from.flatMap((each) => sendingTrouble(each, undefined, picture) ?? []);
-  return [...own, ...connectionFindings(picture, missing)];
 }
 
 /** On NATS, and on transports of one's own, others can take part without describing themselves. */
@@ -70,24 +81,33 @@ function unpermitted(missing: End, topic: string): Finding {
 /** @param hasReason Whether there is another reason why the missing end is not seen. */
 function nobody(missing: End, picture: Picture, hasReason: boolean): Finding {
   const { nodes, listeners } = picture;
-  const who = nodes.size === 0 ? "Nobody answers, so nobody" : "None of the programs that answer";
+  const who = nodes.size === 0 ? "No program was found, so none" : "None of the programs found";
+  const bridges = missing === "receiver" ? bridgesOf(picture) : [];
+  const forwarding = bridges.flatMap((each) => (picture.forwards(each) === true ? each.id : []));
+  const behind =
+    forwarding.length === 0
+      ? []
+      : [`${picture.who(forwarding, "forwards", "forward")} it, but no listener is behind`];
   const arrived = listeners.flatMap(({ node, deliveredCount }) => {
     const count = countOf(deliveredCount, "message", "messages");
     return deliveredCount === 0 ? [] : `${picture.name(node)} has received ${count} before`;
   });
-  const names = nodes.size === 0 ? [] : [`these answer: ${picture.names([...nodes.keys()])}`];
+  const names = nodes.size === 0 ? [] : [`programs found: ${picture.names([...nodes.keys()])}`];
   const isUnsure =
     hasReason ||
     nodes.size === 0 ||
     hasHiddenUsers(picture) ||
     [...nodes.values()].some(({ links }) => links.some(({ isFiltered }) => isFiltered)) ||
     (arrived.length > 0 && !isAllKnown([...nodes.values()])) ||
+    // plexo 0.2 does not count the receivers of what it forwards.
+    bridges.some(({ id }) => picture.traffic(id).isLegacy) ||
     heardBySomebody(picture).length > 0;
   return {
     cause: missing === "sender" ? "nobody-sends" : "nobody-listens",
     state: isUnsure ? "unseen" : "wrong",
     text: `${who} ${missing === "sender" ? "has sent" : "listens to"} ${picture.topic}`,
-    evidence: [...otherEnd(missing, picture), ...arrived, ...names].join("; ") || undefined,
+    evidence:
+      [...otherEnd(missing, picture), ...behind, ...arrived, ...names].join("; ") || undefined,
     remedy: `start the ${missing}`,
   };
 }
@@ -96,7 +116,11 @@ function nobody(missing: End, picture: Picture, hasReason: boolean): Finding {
 function otherEnd(missing: End, picture: Picture): readonly string[] {
   const { from, to, senders } = picture;
   if (missing === "sender") {
-    return to.length === 0 ? [] : [`${picture.who(to, "listens", "listen")} to it`];
+    const isRequest = to.every((node) => picture.traffic(node).isResponder);
+    const who = isRequest
+      ? picture.who(to, "responds", "respond")
+      : picture.who(to, "listens", "listen");
+    return to.length === 0 ? [] : [`${who} to it`];
   }
   const isTrying = senders.length === 0;
   const sends = isTrying
@@ -108,7 +132,7 @@ function otherEnd(missing: End, picture: Picture): readonly string[] {
 /** Programs that transmit the type, but whose transports cannot send. */
 function mute(picture: Picture): readonly Finding[] {
   const { topic, nodes, troubles } = picture;
-  return troubles.flatMap(({ what, node }) => {
+  return troubles.filter(isRecent).flatMap(({ what, node }) => {
     const { name, links = [], transports = [] } = nodes.get(node) ?? {};
     const isMute = links.length > 0 && links.every(({ onlyListens }) => onlyListens === true);
     if (what !== "unclaimed" || name === undefined || !isMute) return [];
@@ -122,31 +146,52 @@ function mute(picture: Picture): readonly Finding[] {
   });
 }
 
-/** The senders with receivers that do not say so. */
-function heardBySomebody({ senders, listeners, nodes }: Picture): readonly TypeSender[] {
+/** The bridges that get the type from its senders, directly or through each other. */
+function bridgesOf(picture: Picture): readonly NetworkNode[] {
+  const { nodes, senders } = picture;
+  const bridges = [...nodes.values()].filter((each) => picture.forwards(each) !== false);
+  const reached = new Set(senders.flatMap(({ node }) => nodes.get(node) ?? []));
+  // A Set is iterated over in the order of its members, those added meanwhile included.
+  for (const from of reached) {
+    for (const to of bridges) if (transportsBetween(from, to).length > 0) reached.add(to);
+  }
+  return [...reached].filter(({ id }) => !picture.from.includes(id));
+}
+
+/** The senders and bridges that count more receivers than are known. */
+function heardBySomebody(picture: Picture): readonly string[] {
+  const { senders, listeners, nodes } = picture;
   if (listeners.length > 0) return [];
   const ids = new Set([...nodes.values()].flatMap(({ links }) => links.map(({ id }) => id)));
-  return senders.filter(({ node, receiverCount = 0 }) => {
-    const { links = [], transports = [] } = nodes.get(node) ?? {};
+  const bridges = [...nodes.values()].filter((each) => picture.forwards(each) !== false);
+  const sources = [...senders.flatMap(({ node }) => nodes.get(node) ?? []), ...bridgesOf(picture)];
+  return sources.flatMap((from) => {
+    const isPair = (transport: string | undefined): boolean =>
+      transport?.startsWith("pair") === true;
     // The peer of a pair counts as a receiver of everything.
-    const pairs = links.filter(({ hears = [] }, index) => {
-      return transports[index]?.startsWith("pair") === true && hears.some((id) => ids.has(id));
+    const pairs = from.links.filter(({ hears = [] }, index) => {
+      return isPair(from.transports[index]) && hears.some((id) => ids.has(id));
     });
-    return receiverCount > pairs.length;
+    const subscribed = bridges.flatMap((to) => {
+      return to === from ? [] : transportsBetween(from, to).filter((each) => !isPair(each));
+    });
+    const { receiverCount = 0 } = picture.traffic(from.id).latest;
+    return receiverCount > pairs.length + subscribed.length ? from.id : [];
   });
 }
 
-/** Receivers that a sender knows of, and that do not answer. */
+/** Receivers that a sender knows of, and that do not describe themselves. */
 function silent(picture: Picture): readonly Finding[] {
   const heard = heardBySomebody(picture);
-  if (heard.length === 0) return [];
-  const names = picture.names(heard.map(({ node }) => node));
+  const [first] = heard;
+  if (first === undefined) return [];
+  const { receiverCount = 0 } = picture.traffic(first).latest;
   return [
     {
       cause: "no-answer",
       state: "unseen",
-      text: `Somebody gets ${picture.topic} from ${names}, but does not identify itself`,
-      evidence: `${names} has ${countOf(heard[0]?.receiverCount ?? 0, "receiver", "receivers")}`,
+      text: `Somebody gets ${picture.topic} from ${picture.names(heard)}, but does not identify itself`,
+      evidence: `${picture.name(first)} has ${countOf(receiverCount, "receiver", "receivers")}`,
       remedy:
         "it may be stopped (Ctrl-Z, a debugger, an endless loop), be hidden, or have plexo 0.1",
     },

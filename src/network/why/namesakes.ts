@@ -2,7 +2,7 @@
 import type { NetworkType } from "../network.ts";
 import type { End, Finding } from "./finding.ts";
 import { type Namesake, namesakeOf } from "./names.ts";
-import type { Picture } from "./picture.ts";
+import { listed, type Picture } from "./picture.ts";
 
 interface Found extends Namesake {
   readonly type: NetworkType;
@@ -10,7 +10,8 @@ interface Found extends Namesake {
 
 /** One that lacks the other end, and was probably meant to be this one. */
 export function lonelyNamesake(missing: End, picture: Picture): Finding | undefined {
-  const isUsed = picture.from.length > 0 || picture.to.length > 0;
+  // A listener to a pattern does not mean this name.
+  const isUsed = picture.from.length > 0 || picture.network.type(picture.topic) !== undefined;
   const found = find(picture, (type) => {
     return !isUsed || (missing === "sender" ? isUnheard(type) : isUnsent(type));
   });
@@ -33,6 +34,25 @@ export function likeNamesake(missing: End, picture: Picture): Finding | undefine
 
 /** More would hide the rest. */
 const straysMax = 5;
+
+/** For a name that nobody uses: the topics that contain it, such as those of a type name. */
+export function completedNames({ topic, network }: Picture): readonly Finding[] {
+  if (network.type(topic) !== undefined) return [];
+  const wanted = `.${topic.toLowerCase()}.`;
+  const topics = network.types.flatMap((each) => {
+    return `.${each.topic.toLowerCase()}.`.includes(wanted) ? each.topic : [];
+  });
+  if (topics.length === 0) return [];
+  return [
+    {
+      cause: "other-name",
+      state: "wrong",
+      text: `Nobody uses ${topic}, which is only a part of ${listed(topics)}`,
+      evidence: "a topic consists of the namespace, the type name and the codec",
+      remedy: topics.length === 1 ? `write ${topics.join()}` : "write one of these topics",
+    },
+  ];
+}
 
 /** Those that lack an end, while this one has both. */
 export function strays(picture: Picture): readonly Finding[] {

@@ -1,25 +1,26 @@
 /** What a trouble with a type means for its messages. */
 import type { Trouble } from "../network.ts";
 import type { Finding } from "./finding.ts";
+import { ageOf } from "./picture.ts";
+import { ageText } from "./traffic.ts";
 
 type Meaning = Pick<Finding, "cause" | "text" | "remedy">;
 
 /** @param side Where the trouble is, as seen by the messages. */
 export function troubleFinding(
   trouble: Trouble,
-  side: "sending" | "receiving",
+  side: "sending" | "receiving" | "responding",
   name: string,
   topic: string,
-): Finding | undefined {
-  const meanings = side === "sending" ? sending : receiving;
+): Omit<Finding, "state"> | undefined {
+  const meanings = sides[side];
   if (!Object.hasOwn(meanings, trouble.what)) return undefined;
   const meaning = meanings[trouble.what]?.(trouble, name, topic);
   if (meaning === undefined) return undefined;
-  const { message, count, last } = trouble;
-  const agoS = Math.max(0, Math.round((Date.now() - last.getTime()) / 1_000));
-  const when = `${count === 1 ? "once" : `${count.toLocaleString("en")} times`}, the last time ${agoS} s ago`;
+  const { message, count } = trouble;
+  const when = `${count === 1 ? "once" : `${count.toLocaleString("en")} times`}, the last time ${ageText(ageOf(trouble))}`;
   const evidence = message === "" ? when : `${message} (${when})`;
-  return { ...meaning, state: "wrong", evidence };
+  return { ...meaning, evidence };
 }
 
 type Meanings = Readonly<
@@ -75,6 +76,17 @@ const receiving: Meanings = {
     remedy: "permit its user to subscribe to the subject",
   }),
 };
+
+const responding: Meanings = {
+  ...receiving,
+  "reactant-failed": (_, name, topic) => ({
+    cause: "reactant-fails",
+    text: `${name} gets requests of ${topic}, and its handler throws`,
+    remedy: "fix the handler; its errors are incidents, and warnings on standard error",
+  }),
+};
+
+const sides = { sending, receiving, responding };
 
 function reactantQueue(trouble: Trouble, name: string, topic: string): Meaning | undefined {
   if (trouble.isAtReactant !== true) return undefined;

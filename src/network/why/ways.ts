@@ -11,9 +11,9 @@ export interface Way {
 }
 
 /** For one type: which transports of a node its filters close, and who forwards it. */
-export interface Traffic {
+export interface Rules {
   withheldFrom(node: string): readonly string[];
-  readonly forwarders: readonly string[];
+  readonly forwards: (node: NetworkNode) => boolean;
 }
 
 /** Looks for a way from one node to another one. */
@@ -21,24 +21,21 @@ export function wayBetween(
   from: NetworkNode,
   to: NetworkNode,
   nodes: readonly NetworkNode[],
-  traffic: Traffic,
+  rules: Rules,
 ): Way {
   const isOpen = (one: NetworkNode, other: NetworkNode): boolean =>
     hearing(one, other).some(({ transports }) => {
       const [sends, hears] = transports;
       return (
-        !traffic.withheldFrom(one.id).includes(sends) &&
-        !traffic.withheldFrom(other.id).includes(hears)
+        !rules.withheldFrom(one.id).includes(sends) && !rules.withheldFrom(other.id).includes(hears)
       );
     });
-  const passes = ({ id, hasPatterns }: NetworkNode): boolean => {
-    return hasPatterns === true || traffic.forwarders.includes(id);
-  };
+  const passes = rules.forwards;
   if (find(from, to, nodes, isOpen, passes) !== undefined) return { state: "open" };
   const isThere = (one: NetworkNode, other: NetworkNode): boolean => hearing(one, other).length > 0;
   const closed = find(from, to, nodes, isThere, passes);
   if (closed !== undefined) {
-    const filter = closed.flatMap((node) => traffic.withheldFrom(node.id))[0];
+    const filter = closed.flatMap((node) => rules.withheldFrom(node.id))[0];
     return { state: "filtered", ...(filter !== undefined && { filter }) };
   }
   const detour = find(from, to, nodes, isThere, () => true);

@@ -27,6 +27,12 @@ export interface NodeDescription {
   readonly links: readonly LinkDescription[];
   /** True if it wants topics by patterns, and so forwards those that it does not know yet. */
   readonly hasPatterns?: boolean | undefined;
+  /** How many patterns. If fewer are described, filters hide the others. Absent in plexo 0.2. */
+  readonly patternCount?: number | undefined;
+  /** Its monotonic clock when it sent this; `ActivityDescription` uses that clock. Absent in 0.2. */
+  readonly clockMs?: number | undefined;
+  /** True while it is still writing out its schemas. */
+  readonly isPartial?: boolean | undefined;
 }
 
 /** A ganglion, and the plexuses that it hears. */
@@ -75,6 +81,51 @@ export interface TypeDescription {
   readonly answerTopic?: string | undefined;
   /** The transports whose filters exclude it. */
   readonly withheldFrom: readonly string[];
+  /**
+   * Present if `topic` is a pattern: `listens` if reactants want it, else `forwards`. As a type without
+   * counts, a pattern passes the same filters as topics, and plexo 0.2 ignores it.
+   */
+  readonly patternUse?: string | undefined;
+  /** How many messages a second arrive; absent if that is not known, or if they have stopped. */
+  readonly arrivalsPerSecond?: number | undefined;
+  /** Absent in plexo 0.2, and for a type without traffic. */
+  readonly activity?: ActivityDescription | undefined;
+}
+
+/** What has happened to a type since the plexus started. Absent counts are 0. */
+export interface ActivityDescription {
+  readonly sent?: PaceDescription | undefined;
+  readonly arrived?: PaceDescription | undefined;
+  /** Messages that came through a ganglion. */
+  readonly receivedCount?: number | undefined;
+  /** Calls of reactants, or of the handler, that have ended, and those of them that threw. */
+  readonly finishedCount?: number | undefined;
+  readonly failedCount?: number | undefined;
+  readonly undecodableCount?: number | undefined;
+  /** Failed calls and undecodable messages since the last success. */
+  readonly failingCount?: number | undefined;
+  /** Present while a reactant or the handler is busy. */
+  readonly stall?: StallDescription | undefined;
+  /** Requests by outcome, as in `RequestStats`. */
+  readonly asked?: Readonly<Record<string, number>> | undefined;
+  readonly handled?: Readonly<Record<string, number>> | undefined;
+}
+
+/** The timing of messages. */
+export interface PaceDescription {
+  /** When the last one was noticed. */
+  readonly lastMs: number;
+  /** The recent average; absent after a single message or burst. */
+  readonly intervalMs?: number | undefined;
+  /** A longer pause is abnormal; absent if too few pauses are known. */
+  readonly overdueMs?: number | undefined;
+}
+
+interface StallDescription {
+  /** No call has finished since then. */
+  readonly sinceMs: number;
+  /** The longest such time that has ended. */
+  readonly longestMs: number;
 }
 
 /** What has gone wrong recently, with one topic or, without `topic`, with connections. */
@@ -137,6 +188,9 @@ const nodeChecks: Checks<NodeDescription> = {
   typeCount: isCount,
   links: isListOf(hasShape(linkChecks)),
   hasPatterns: mayLack(isFlag),
+  patternCount: mayLack(isCount),
+  clockMs: mayLack(isNumber),
+  isPartial: mayLack(isFlag),
 };
 
 const schemaChecks: Checks<SchemaDescription> = {
@@ -144,6 +198,26 @@ const schemaChecks: Checks<SchemaDescription> = {
   topic: isText,
   notation: isText,
   text: isText,
+};
+
+const isPace = hasShape<PaceDescription>({
+  lastMs: isNumber,
+  intervalMs: mayLack(isNumber),
+  overdueMs: mayLack(isNumber),
+});
+const isCounts: Check = (value) => isObject(value) && Object.values(value).every(isCount);
+
+const activityChecks: Checks<ActivityDescription> = {
+  sent: mayLack(isPace),
+  arrived: mayLack(isPace),
+  receivedCount: mayLack(isCount),
+  finishedCount: mayLack(isCount),
+  failedCount: mayLack(isCount),
+  undecodableCount: mayLack(isCount),
+  failingCount: mayLack(isCount),
+  stall: mayLack(hasShape<StallDescription>({ sinceMs: isNumber, longestMs: isNumber })),
+  asked: mayLack(isCounts),
+  handled: mayLack(isCounts),
 };
 
 const typeChecks: Checks<TypeDescription> = {
@@ -161,10 +235,14 @@ const typeChecks: Checks<TypeDescription> = {
   awaitedCount: mayLack(isCount),
   answerTopic: mayLack(isText),
   withheldFrom: isTexts,
+  patternUse: mayLack(isText),
+  arrivalsPerSecond: mayLack(isNumber),
+  activity: mayLack(hasShape(activityChecks)),
 };
 
 const troubleChecks: Checks<Trouble> = {
   what: isText,
+  code: mayLack(isText),
   message: isText,
   count: isCount,
   lastMs: isTime,

@@ -21,7 +21,7 @@ function portraitOf(types, tellsSchemas = true, transports = []) {
     return types.some((each) => each.topic === wanted && each.codec?.isSecret === true);
   });
   const sitter = { node, types: () => types, withheldFrom: () => [], troubles, tellsSchemas };
-  const portrait = new Portrait(sitter);
+  const portrait = new Portrait({ ...sitter, mayBeMissed: () => false, recountTroubles: () => {} });
   return {
     portrait,
     troubles,

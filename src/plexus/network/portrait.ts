@@ -2,6 +2,7 @@
  * Portrait: what this plexus says about itself and its types. It updates this from time to time while
  * somebody looks, so that messages cost nothing more.
  */
+import { systemClock } from "../../io/clock.ts";
 import type { Neuron } from "../../neuron.ts";
 import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
 import {
@@ -20,7 +21,11 @@ import { type Sight, TypePortrait } from "./type-portrait.ts";
 export interface Sitter {
   node(): Omit<NodeDescription, "kind" | "typeCount">;
   /** All types that it knows. */
-  types(): Iterable<Sight>;
+  types(nowMs: number): Iterable<Sight>;
+  /** True if a transport cannot tell observers to wait for this plexus, as with NATS. */
+  mayBeMissed(): boolean;
+  /** Brings the counts of `troubles` up to date. */
+  recountTroubles(): void;
   /** The transports whose filters exclude a topic. */
   withheldFrom(topic: string): readonly string[];
   readonly troubles: Pick<Troubles, "version" | "byTopic">;
@@ -36,6 +41,11 @@ const schemaLengthMax = 64 * 1024;
 const troublesMax = 8;
 /** How often it looks at its transports, which seldom change. */
 const nodeIntervalMs = 500;
+/**
+ * An observer that cannot know who is there waits 250 ms for replies. Schemas that take longer than
+ * this to write out follow in later looks.
+ */
+const schemasMsMax = 50;
 const noFields = new Uint8Array(0);
 
 export class Portrait {
@@ -48,6 +58,7 @@ export class Portrait {
   readonly #types = new Map<string, TypePortrait>();
   #node = "";
   #typeCount = 0;
+  #isPartial = false;
   #nodeAtMs = Number.NEGATIVE_INFINITY;
   #sequence = 0;
   readonly #schemaRoom = new SchemaRoom();
@@ -65,6 +76,11 @@ export class Portrait {
     return this.#seenCount;
   }
 
+  /** True if the last look has left schemas for the next one. */
+  get isPartial(): boolean {
+    return this.#isPartial;
+  }
+
   /**
    * Puts on the shelf what has changed.
    * @param isAsked True if somebody is about to get the current state.
@@ -76,12 +92,15 @@ export class Portrait {
     const gone = new Set(this.#types.keys());
     let typeCount = 0;
     this.#seenCount = 0;
-    for (const sight of this.#sitter.types()) {
+    const newSchemas: (readonly [TypePortrait, Sight])[] = [];
+    for (const sight of this.#sitter.types(nowMs)) {
       const { topic, sentCount, reactantCount, isForwarded, awaitedCount } = sight;
       this.#seenCount += 1;
       const isUsed = sentCount > 0 || reactantCount > 0;
       if (isUsed) typeCount += 1;
-      if (!isUsed && !isForwarded && awaitedCount === 0) continue;
+      const isWanted = awaitedCount > 0 || sight.patternUse !== undefined;
+      const isAsking = sight.activity?.requests?.latency.count;
+      if (!isUsed && !isForwarded && !isWanted && !isAsking) continue;
       let type = this.#types.get(topic);
       if (type === undefined && this.#types.size >= typesMax) continue;
       gone.delete(topic);
@@ -90,28 +109,35 @@ export class Portrait {
         type = new TypePortrait(isFirst ? sentCount : 0, nowMs);
         this.#types.set(topic, type);
       }
-      if (type.hasNewCodec(sight) || this.#schemaRoom.hasCome(topic)) this.#tellSchema(sight);
-      const description = type.look(sight, nowMs);
+      if (type.codec !== sight.codec || this.#schemaRoom.hasCome(topic)) {
+        newSchemas.push([type, sight]);
+      }
+      const description = type.look(sight, nowMs, isAsked);
       if (description === undefined) continue;
       this.#keep({ ...description, withheldFrom: this.#sitter.withheldFrom(topic) });
     }
+    const wasPartial = this.#isPartial;
+    this.#isPartial = !this.#tellSchemas(newSchemas);
+    if (isAsked) this.#sitter.recountTroubles();
     this.#tellTroubles(isAsked);
     for (const topic of gone) this.#forget(topic);
     const isDue = isFirst || isAsked || nowMs >= this.#nodeAtMs + nodeIntervalMs;
-    if (isDue || typeCount !== this.#typeCount) {
+    if (isDue || typeCount !== this.#typeCount || wasPartial !== this.#isPartial) {
       this.#typeCount = typeCount;
       this.#nodeAtMs = nowMs;
-      this.#lookAtNode();
+      this.#lookAtNode(isAsked);
     }
     return this.shelf.latest !== latest;
   }
 
-  #lookAtNode(): void {
-    const node = { kind: "node", ...this.#sitter.node(), typeCount: this.#typeCount } as const;
+  /** @param isAsked If so, it is sent again with the time: a newcomer computes ages from it. */
+  #lookAtNode(isAsked: boolean): void {
+    const state = { typeCount: this.#typeCount, isPartial: this.#isPartial || undefined };
+    const node = { kind: "node", ...this.#sitter.node(), ...state } as const;
     const text = JSON.stringify(node);
-    if (text === this.#node) return;
+    if (text === this.#node && !isAsked) return;
     this.#node = text;
-    this.#keep(node);
+    this.#keep({ ...node, clockMs: Math.round(systemClock.nowMs()) });
   }
 
   /** Nobody looks any more. Earlier counts do not belong to the time of the next look. */
@@ -128,6 +154,18 @@ export class Portrait {
     this.#schemaRoom.free(topic);
     this.shelf.withdraw(keyOf.type(topic), this.#sequence++);
     this.shelf.withdraw(keyOf.schema(topic), this.#sequence++);
+  }
+
+  /** @returns False if the time was over before the last one. */
+  #tellSchemas(types: readonly (readonly [TypePortrait, Sight])[]): boolean {
+    if (types.length === 0) return true;
+    const endsMs = systemClock.nowMs() + (this.#sitter.mayBeMissed() ? schemasMsMax : Infinity);
+    for (const [type, sight] of types) {
+      if (systemClock.nowMs() > endsMs) return false;
+      type.codec = sight.codec;
+      this.#tellSchema(sight);
+    }
+    return true;
   }
 
   #tellSchema({ topic, codec }: Sight): void {

@@ -48,7 +48,8 @@ export class Presence {
     if (!this.#isKnown) this.#owner.keepOn(shelf);
     else if (isNews) this.#owner.tellNews(latest);
     this.#isKnown = true;
-    const delayMs = Math.max(lookIntervalMs, this.#portrait.seenCount / typesPerMs);
+    const { isPartial, seenCount } = this.#portrait;
+    const delayMs = isPartial ? 1 : Math.max(lookIntervalMs, seenCount / typesPerMs);
     this.#timer = systemClock.startTimer(delayMs, () => {
       this.#timer = undefined;
       if (this.#owner.isWatched()) this.#look();

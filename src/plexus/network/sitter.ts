@@ -2,6 +2,8 @@
 import { version } from "../../version.ts";
 import type { Crossing } from "../crossing.ts";
 import type { Joint } from "../joint.ts";
+import type { Activity } from "./activity.ts";
+import { perSecondOf } from "./activity-description.ts";
 import { CommonCodecs } from "./common-codec.ts";
 import type { LinkDescription } from "./description.ts";
 import { withoutLogin } from "./logins.ts";
@@ -13,6 +15,12 @@ import type { Sight } from "./type-portrait.ts";
 export interface Awaited {
   readonly topic: string;
   readonly receiverCount: number;
+}
+
+export interface WantedPattern {
+  readonly pattern: string;
+  /** False if only `adapt` wants it. */
+  readonly isListened: boolean;
 }
 
 /** The parts of a plexus. */
@@ -33,6 +41,9 @@ export interface SitterParts {
   readonly answerTopic: (topic: string) => string | undefined;
   /** Whether it forwards topics that it does not know yet. */
   readonly hasPatterns: () => boolean;
+  readonly patterns: () => readonly WantedPattern[];
+  readonly activity: Activity;
+  readonly recountTroubles: () => void;
   readonly troubles: Troubles;
 }
 
@@ -53,7 +64,8 @@ const unused = {
 const strangersMax = 32;
 
 export function sitterOf(parts: SitterParts): Sitter {
-  const { name, tellsSchemas, joints, crossings, hasPatterns, troubles } = parts;
+  const { name, tellsSchemas, joints, crossings, hasPatterns, patterns, activity, troubles } =
+    parts;
   const host = hostName();
   const runtime = runtimeName();
   const codecs = new CommonCodecs();
@@ -68,9 +80,15 @@ export function sitterOf(parts: SitterParts): Sitter {
       runtime,
       transports: external().map(({ ganglion }) => withoutLogin(ganglion.name)),
       links: external().map(linkOf),
-      ...(hasPatterns() && { hasPatterns: true }),
+      ...(hasPatterns() && { hasPatterns: true, patternCount: patterns().length }),
     }),
-    *types(): Generator<Sight> {
+    recountTroubles: parts.recountTroubles,
+    *types(nowMs): Generator<Sight> {
+      activity.sample(nowMs);
+      for (const { pattern, isListened } of patterns()) {
+        const patternUse = isListened ? "listens" : "forwards";
+        yield { ...unused, topic: pattern, awaitedCount: 0, patternUse };
+      }
       const isBridge = external().length > 1;
       const awaited = new Map<string, number>();
       for (const { topic, receiverCount } of parts.awaited()) {
@@ -81,6 +99,8 @@ export function sitterOf(parts: SitterParts): Sitter {
         const { topic, receptors } = crossing;
         if (topic.startsWith("$plexo.")) continue;
         if (awaited.has(topic)) known.add(topic);
+        const isForwarded = isBridge && crossing.routes.leavesProcess;
+        const own = activity.of(crossing);
         yield {
           topic,
           sentCount: crossing.sentCount,
@@ -88,17 +108,22 @@ export function sitterOf(parts: SitterParts): Sitter {
           deliveredCount: crossing.delivered + parts.keptCount(topic),
           busyCount: receptors.filter(({ isBusy }) => isBusy).length,
           waitingCount: crossing.queueDepth,
-          isForwarded: isBridge && crossing.routes.leavesProcess,
-          receiverCount: crossing.sentCount > 0 ? parts.receivers(topic) : undefined,
+          isForwarded,
+          receiverCount: crossing.sentCount > 0 || isForwarded ? parts.receivers(topic) : undefined,
           awaitedCount: awaited.get(topic) ?? 0,
           answerTopic: parts.answerTopic(topic),
           codec: codecs.of(crossing),
+          activity: own,
+          activityVersion: own?.version,
+          arrivalsPerSecond: own?.receivedCount ? perSecondOf(own.arrived, nowMs) : undefined,
         };
       }
       for (const [topic, awaitedCount] of awaited) {
         if (!known.has(topic)) yield { ...unused, topic, awaitedCount };
       }
     },
+    mayBeMissed: () =>
+      external().some(({ talk }) => talk !== undefined && talk.peers === undefined),
     withheldFrom: (topic) =>
       external().flatMap(({ ganglion }) =>
         ganglion.capable(topic) ? [] : withoutLogin(ganglion.name),

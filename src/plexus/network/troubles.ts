@@ -1,13 +1,17 @@
 /** Troubles: what has gone wrong in a plexus recently, for those who ask why nothing arrives. */
 import { forgetOldest } from "../../forget-oldest.ts";
-import { dropIncident, type Incident } from "../../incident.ts";
+import { type DropReason, dropIncident, type Incident } from "../../incident.ts";
+import type { Counts } from "../../stats.ts";
 import { onOneLine } from "../../text/one-line.ts";
+import { isTopic } from "../../topic.ts";
 import { withoutLogin, withoutLogins } from "./logins.ts";
 
 /** Incidents that repeat each other. */
 export interface Trouble {
   /** The reason why messages were dropped, or else the kind of the incident. */
   readonly what: string;
+  /** The `code` of the incident, if it has one. */
+  readonly code?: string | undefined;
   /** Of the last one; empty if it may contain something that must not leave this program. */
   readonly message: string;
   readonly count: number;
@@ -17,6 +21,12 @@ export interface Trouble {
   readonly remote?: string | undefined;
   /** True if messages were dropped before a reactant, rather than before a connection. */
   readonly isAtReactant?: boolean | undefined;
+}
+
+interface Entry extends Trouble {
+  readonly topic: string | undefined;
+  /** The part of `count` that the counters show, but no incident has reported yet. */
+  readonly unreportedCount: number;
 }
 
 const troublesMax = 256;
@@ -29,7 +39,7 @@ const aboutValues: readonly string[] = ["undecodable", "transmit-failed"];
 
 export class Troubles {
   /** Keyed by what makes them equal. */
-  readonly #troubles = new Map<string, Trouble & { readonly topic: string | undefined }>();
+  readonly #troubles = new Map<string, Entry>();
   readonly #isSecret: (topic: string) => boolean;
   #version = 0;
 
@@ -44,27 +54,55 @@ export class Troubles {
   }
 
   add(incident: Incident): void {
-    const { kind, reason, message, topic, ganglion, remote, count = 1 } = incident;
+    const { kind, reason, code, topic, ganglion, remote, count = 1 } = incident;
     const what = reason ?? kind;
     // A peer that comes again has another port.
     const place = remote?.replace(/:\d+$/, "");
-    const isAtReactant = message.includes("queue of a reactant");
-    const key = JSON.stringify([what, topic, ganglion, place, isAtReactant]);
-    const before = this.#troubles.get(key)?.count ?? 0;
+    const isAtReactant = code === "reactant-queue";
+    const key = JSON.stringify([what, topic, ganglion, place, code]);
+    const before = this.#troubles.get(key);
+    const counted = Math.min(count, before?.unreportedCount ?? 0);
     // As the last one, so that it is forgotten last.
     this.#troubles.delete(key);
     this.#troubles.set(key, {
       topic,
       what,
+      code,
       message: this.#textOf(incident),
-      count: before + count,
-      lastMs: Date.now(),
+      count: (before?.count ?? 0) + count - counted,
+      unreportedCount: (before?.unreportedCount ?? 0) - counted,
+      lastMs: before !== undefined && counted === count ? before.lastMs : Date.now(),
       ganglion: ganglion && withoutLogin(ganglion),
       remote,
       ...(isAtReactant && { isAtReactant }),
     });
     forgetOldest(this.#troubles, troublesMax);
     this.#version += 1;
+  }
+
+  /**
+   * Repeated incidents are reported together, up to an hour late. This adds those that are held back
+   * to the latest trouble of their kind.
+   */
+  recount(countsOf: (topic: string) => Counts): void {
+    const kinds = new Map<string, { key: string; entry: Entry; total: number }>();
+    for (const [key, entry] of this.#troubles) {
+      const kind = `${entry.what} ${entry.topic}`;
+      kinds.set(kind, { key, entry, total: (kinds.get(kind)?.total ?? 0) + entry.count });
+    }
+    for (const { key, entry, total } of kinds.values()) {
+      const { what, topic, count, unreportedCount } = entry;
+      if (topic === undefined || topic.startsWith("$plexo.") || !isTopic(topic)) continue;
+      const { failed, dropped } = countsOf(topic);
+      // "as": other kinds have no counter.
+      const more =
+        (what === "reactant-failed" ? failed : (dropped[what as DropReason] ?? 0)) - total;
+      if (more <= 0) continue;
+      const counts = { count: count + more, unreportedCount: unreportedCount + more };
+      this.#troubles.delete(key);
+      this.#troubles.set(key, { ...entry, ...counts, lastMs: Date.now() });
+      this.#version += 1;
+    }
   }
 
   #textOf({ kind, reason, message, topic }: Incident): string {
@@ -83,7 +121,7 @@ export class Troubles {
   /** By topic, the latest last; undefined for those that are about no topic. */
   byTopic(): ReadonlyMap<string | undefined, readonly Trouble[]> {
     const found = new Map<string | undefined, Trouble[]>();
-    for (const { topic, ...trouble } of this.#troubles.values()) {
+    for (const { topic, unreportedCount: _, ...trouble } of this.#troubles.values()) {
       const others = found.get(topic);
       if (others === undefined) found.set(topic, [trouble]);
       else others.push(trouble);

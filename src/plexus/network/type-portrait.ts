@@ -1,5 +1,7 @@
 /** TypePortrait: what a plexus says about one of its types, and when that has changed. */
 import type { Neuron } from "../../neuron.ts";
+import type { TypeActivity } from "./activity.ts";
+import { describeActivity } from "./activity-description.ts";
 import type { TypeDescription } from "./description.ts";
 
 /** A type as the plexus knows it. */
@@ -16,6 +18,12 @@ export interface Sight {
   readonly awaitedCount: number;
   readonly answerTopic: string | undefined;
   readonly codec: Neuron["codec"] | undefined;
+  /** Present if `topic` is a pattern. */
+  readonly patternUse?: string | undefined;
+  readonly activity?: TypeActivity | undefined;
+  /** That of `activity`, which changes in place. */
+  readonly activityVersion?: number | undefined;
+  readonly arrivalsPerSecond?: number | undefined;
 }
 
 /** Counts, which change with each message, are sent at most this often. */
@@ -37,10 +45,14 @@ const counted = [
   "receiverCount",
   "awaitedCount",
   "answerTopic",
+  "patternUse",
+  "activityVersion",
+  "arrivalsPerSecond",
 ] as const;
 
 export class TypePortrait {
-  #codec: Neuron["codec"] | undefined;
+  /** The codec whose schema was sent. */
+  codec: Neuron["codec"] | undefined;
   #told: Sight | undefined;
   #toldMs = Number.NEGATIVE_INFINITY;
   #toldPerSecond: number | undefined;
@@ -59,15 +71,15 @@ export class TypePortrait {
     this.#windowBefore = this.#windowStart;
   }
 
-  /** True once for each codec. */
-  hasNewCodec({ codec }: Sight): boolean {
-    if (codec === this.#codec) return false;
-    this.#codec = codec;
-    return true;
-  }
-
-  /** Returns undefined if there is nothing to send. */
-  look(sight: Sight, nowMs: number): Omit<TypeDescription, "withheldFrom"> | undefined {
+  /**
+   * @param isAsked True if an observer is about to get its first sample, which has to be current.
+   * @returns Undefined if there is nothing to send.
+   */
+  look(
+    sight: Sight,
+    nowMs: number,
+    isAsked: boolean,
+  ): Omit<TypeDescription, "withheldFrom"> | undefined {
     const { topic, sentCount, reactantCount, deliveredCount, waitingCount } = sight;
     const { isForwarded, receiverCount, awaitedCount, answerTopic } = sight;
     this.#watchBusy(sight, nowMs);
@@ -81,7 +93,8 @@ export class TypePortrait {
       told.sentCount > 0 === sentCount > 0;
     const perSecond = this.#perSecond(sentCount, nowMs);
     const isRateNew = this.#toldPerSecond === undefined && perSecond !== undefined;
-    if (isSame && !isRateNew && nowMs < this.#toldMs + countIntervalMs) return undefined;
+    if (isSame && !isRateNew && !isAsked && nowMs < this.#toldMs + countIntervalMs)
+      return undefined;
     const hasSameCounts = told !== undefined && counted.every((name) => told[name] === sight[name]);
     // While messages wait for a busy reactant, the time goes on.
     const isStuck = waitingCount > 0 && this.#busySinceMs !== undefined;
@@ -104,6 +117,9 @@ export class TypePortrait {
       receiverCount,
       answerTopic,
       ...(awaitedCount > 0 && { awaitedCount }),
+      patternUse: sight.patternUse,
+      arrivalsPerSecond: sight.arrivalsPerSecond,
+      activity: sight.activity && describeActivity(sight.activity),
     };
   }
 

@@ -1,0 +1,99 @@
+/** Arrival: whether one listener gets the type now, and if not, what stops it. */
+import type { TypeListener } from "../network.ts";
+import { sendingTrouble } from "./end-troubles.ts";
+import type { Finding } from "./finding.ts";
+import { isWorking, listenerFindings, type Obstacles } from "./listener.ts";
+import { countOf, type Picture } from "./picture.ts";
+import { silenceFinding, stoppedFinding } from "./timing.ts";
+import { durationText, reportMs } from "./traffic.ts";
+import { wayFinding } from "./way-finding.ts";
+
+export function findingsAt(
+  listener: TypeListener,
+  picture: Picture,
+  obstacles: Obstacles,
+): readonly Finding[] {
+  const { node } = listener;
+  const own = listenerFindings(listener, picture, obstacles);
+  const fault = own.find(isWrong);
+  const ways = new Map(picture.from.map((each) => [each, wayFinding(each, node, picture)]));
+  const between = [...ways].flatMap(([sender, way]) => {
+    if (way?.state === "wrong") return isReached(sender, node, picture) ? asNoteIfApart(way) : way;
+    if (fault !== undefined) return [];
+    const trouble = sendingTrouble(sender, node, picture);
+    if (trouble?.state === "wrong") return trouble;
+    // A full reactant queue stops the connection, so no more can arrive.
+    const isHeld = listener.waitingCount > 0;
+    const timing =
+      isReached(sender, node, picture) || isHeld
+        ? stoppedFinding(sender, picture)
+        : ((listener.deliveredCount === 0 ? way : undefined) ?? silence(sender, node, picture));
+    return [trouble, timing].filter((each) => each !== undefined);
+  });
+  if (fault !== undefined) return [...between, fault];
+  const sources = [...ways].flatMap(([sender, way]) => (way?.state === "wrong" ? [] : sender));
+  const isSure = !own.some(({ state }) => state === "unseen");
+  if (!isSure) return [...between, ...own];
+  if (isWorking(node, picture)) return [...between, ...own, arrives(node, sources, picture)];
+  const isUnfinished = own.length === 0 && picture.traffic(node).isReceiving;
+  return [...between, ...own, ...(isUnfinished ? [unfinished(node, picture)] : [])];
+}
+
+function isWrong({ state }: Finding): boolean {
+  return state === "wrong";
+}
+
+/** Whether messages reach a listener that may be those of this sender, rather than its own. */
+function isReached(sender: string, node: string, picture: Picture): boolean {
+  const traffic = picture.traffic(node);
+  const mayBeOwn =
+    sender !== node && traffic.isSending && !traffic.isLegacy && !traffic.isResponder;
+  if (!mayBeOwn) return traffic.isReceiving;
+  return traffic.growth(({ activity }) => activity?.receivedCount) > 0;
+}
+
+/** A listener that gets the type from some senders may leave out others on purpose. */
+function asNoteIfApart(finding: Finding): Finding {
+  return finding.cause === "connection" ? { ...finding, state: "note" } : finding;
+}
+
+/** Requests go round-robin, so a responder may get none while others reply. */
+function silence(sender: string, node: string, picture: Picture): Finding | undefined {
+  const isSpare =
+    picture.traffic(node).isResponder &&
+    picture.to.some((each) => {
+      return picture.traffic(each).isResponder && isWorking(each, picture);
+    });
+  if (!isSpare) return silenceFinding(sender, node, picture);
+  const text = `${picture.name(node)} gets no request of ${picture.topic} now, while other responders do`;
+  return { cause: "idle", state: "note", text };
+}
+
+function arrives(node: string, sources: readonly string[], picture: Picture): Finding {
+  const traffic = picture.traffic(node);
+  const hasOneSample = traffic.watchedMs < reportMs;
+  const active = sources.filter((each) => {
+    return (hasOneSample || picture.traffic(each).isSending) && isReached(each, node, picture);
+  });
+  // Nobody counts which of several has sent them.
+  const known = active.length === 1 ? ` from ${picture.names(active)}` : "";
+  const origin =
+    picture.from.length === 0 ? " from a program that does not describe itself" : known;
+  const [name, within] = [picture.name(node), `in the last ${durationText(traffic.watchedMs)}`];
+  if (traffic.isResponder) {
+    const replyCount = picture.replyTraffic(node)?.growth(({ sentCount }) => sentCount) ?? 0;
+    const count = traffic.outcomes("handled", "ok") || replyCount;
+    const evidence = `${countOf(count, "reply", "replies")} ${within}`;
+    const text = `${name} replies to ${picture.topic}${origin}`;
+    return { cause: "arrives", state: "ok", text, evidence };
+  }
+  const count = traffic.growth(({ deliveredCount }) => deliveredCount);
+  const calls = count === 0 ? "just now" : `${countOf(count, "time", "times")} ${within}`;
+  const text = `${name} gets ${picture.topic}${origin}`;
+  return { cause: "arrives", state: "ok", text, evidence: `its reactants were called ${calls}` };
+}
+
+function unfinished(node: string, picture: Picture): Finding {
+  const text = `${picture.topic} reaches ${picture.name(node)}, which has not finished a call since`;
+  return { cause: "reactant-busy", state: "note", text };
+}

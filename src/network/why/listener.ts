@@ -1,0 +1,145 @@
+/** Listener: what becomes of the messages that reach a reactant or a request handler. */
+import type { SchemaText } from "../../plexus/network/description.ts";
+import type { Obstacle } from "../../schema.ts";
+import type { Trouble, TypeListener } from "../network.ts";
+import type { Finding } from "./finding.ts";
+import { ageOf, countOf, isRecent, type Picture } from "./picture.ts";
+import { isReplying, responderFindings } from "./requests.ts";
+import { durationText, type Traffic } from "./traffic.ts";
+import { troubleFinding } from "./trouble-finding.ts";
+
+/** Names what a reader with one schema cannot read of a writer with another one. */
+export type Obstacles = (reader: SchemaText, writer: SchemaText) => readonly Obstacle[];
+
+/** A reactant that has finished no call for this long is busy. */
+export const busyMsMin = 400;
+/** It hangs after this time, unless it has taken half as long before. */
+const hangMsMin = 2_000;
+/** After so many failures in a row, they are no exceptions. */
+const failingCountMin = 3;
+/** plexo 0.2 counts this many failures at once, and further ones up to an hour late. */
+const legacyCountMax = 20;
+const legacyDelayMs = 3_600_000;
+
+/** Whether messages arrive now, and are handled without an error. */
+export function isWorking(node: string, picture: Picture): boolean {
+  const traffic = picture.traffic(node);
+  return traffic.isResponder ? isReplying(node, picture) : traffic.isSucceeding;
+}
+
+/** What goes wrong at a listener, the most specific first. */
+export function listenerFindings(
+  listener: TypeListener,
+  picture: Picture,
+  obstacles: Obstacles,
+): readonly Finding[] {
+  const { node } = listener;
+  const busy = busyFinding(node, picture);
+  const troubles = troublesAt(node, picture).flatMap((trouble) => {
+    const state = stateOf(trouble, node, busy, picture);
+    const { isResponder } = picture.traffic(node);
+    const side = isResponder ? "responding" : "receiving";
+    const finding =
+      schemaFinding(trouble, listener, picture, obstacles) ??
+      troubleFinding(trouble, side, picture.name(node), picture.topic);
+    return state === undefined || finding === undefined ? [] : { ...finding, state };
+  });
+  return [...troubles, ...(busy ? [busy] : []), ...responderFindings(node, picture)];
+}
+
+/** The latest first. With failures of very many types, some have a count but no trouble. */
+function troublesAt(node: string, picture: Picture): readonly Trouble[] {
+  const troubles = picture.troubles.filter((each) => each.node === node).toReversed();
+  const { activity, arrived } = picture.traffic(node);
+  const { failingCount, failedCount = 0, undecodableCount = 0 } = activity;
+  if (!failingCount || troubles.some(isFailure)) return troubles;
+  const what = failedCount > undecodableCount ? "reactant-failed" : "undecodable";
+  const last = new Date(Date.now() - (arrived?.ageMs ?? 0));
+  const count = Math.max(failedCount, undecodableCount);
+  return [{ node, what, message: "", count, last }, ...troubles];
+}
+
+function isFailure({ what }: Trouble): boolean {
+  return what === "reactant-failed" || what === "undecodable";
+}
+
+/** Undefined for a trouble that no longer matters. */
+function stateOf(
+  trouble: Trouble,
+  node: string,
+  busy: Finding | undefined,
+  picture: Picture,
+): Finding["state"] | undefined {
+  const traffic = picture.traffic(node);
+  const works = isWorking(node, picture);
+  const note = isRecent(trouble) ? "note" : undefined;
+  if (trouble.what === "connection-failed") {
+    // A server refuses a subscription once, and that lasts.
+    const hasArrivedSince = (traffic.arrived?.ageMs ?? Infinity) < ageOf(trouble) - busyMsMin;
+    return works || hasArrivedSince ? undefined : "wrong";
+  }
+  if (!isFailure(trouble)) return busy?.state === "wrong" && note ? "wrong" : note;
+  if (traffic.isLegacy) return legacyStateOf(trouble, traffic) ?? note;
+  const { failingCount = 0, failedCount = 0, finishedCount = 0 } = traffic.activity;
+  if (works || failingCount === 0) return note;
+  const hasNeverWorked = finishedCount <= failedCount;
+  return hasNeverWorked || failingCount >= failingCountMin ? "wrong" : "note";
+}
+
+function legacyStateOf(trouble: Trouble, traffic: Traffic): Finding["state"] | undefined {
+  const isDecoded = trouble.what === "undecodable" && traffic.isSucceeding;
+  if (isDecoded || ageOf(trouble) > legacyDelayMs) return undefined;
+  if (isRecent(trouble) && trouble.count >= traffic.latest.deliveredCount) return "wrong";
+  return trouble.count >= legacyCountMax ? "unseen" : undefined;
+}
+
+/** Values may fit although the schemas differ, so this needs a message that was refused. */
+function schemaFinding(
+  { what, count }: Trouble,
+  { node, schema: reader }: TypeListener,
+  picture: Picture,
+  obstaclesBetween: Obstacles,
+): Omit<Finding, "state"> | undefined {
+  if (what !== "undecodable" || reader === undefined) return undefined;
+  for (const { node: sender, schema: writer } of picture.senders) {
+    const obstacle = writer && obstaclesBetween(reader, writer).find(({ isDoubt }) => !isDoubt);
+    if (obstacle === undefined) continue;
+    const [from, to] = [picture.name(sender), picture.name(node)];
+    const place = obstacle.path === "" ? "" : ` at ${obstacle.path}`;
+    const reason = obstacle.reason.replace(/the (reader|writer)/g, (_, role) => {
+      return role === "reader" ? to : from;
+    });
+    return {
+      cause: "schema",
+      text: `${to} cannot read what ${from} sends: their schemas differ${place}`,
+      evidence: `${reason}; ${countOf(count, "message was", "messages were")} refused`,
+      remedy: "give both ends the same version of the type",
+    };
+  }
+  return undefined;
+}
+
+function busyFinding(node: string, picture: Picture): Finding | undefined {
+  const traffic = picture.traffic(node);
+  const { stallMs, isResponder, activity, latest } = traffic;
+  const { waitingCount } = latest;
+  // A reply stream keeps its handler running, and is at work while it sends parts.
+  const partAgeMs = picture.replyTraffic(node)?.sent?.ageMs ?? Infinity;
+  if (stallMs < busyMsMin || (partAgeMs < stallMs && waitingCount === 0)) return undefined;
+  const hasNewer = (traffic.arrived?.ageMs ?? Infinity) < stallMs;
+  const longestMs = activity.stall?.longestMs ?? 0;
+  const isHanging = (waitingCount > 0 || hasNewer) && stallMs > Math.max(hangMsMin, 2 * longestMs);
+  const [what, unit] = isResponder ? ["handler", "request"] : ["reactant", "message"];
+  const waiting = `, and ${countOf(waitingCount, `${unit} waits`, `${unit}s wait`)}`;
+  const before = longestMs < busyMsMin ? "" : `; it has taken up to ${durationText(longestMs)}`;
+  const span = traffic.isLegacy ? `at least ${durationText(stallMs)}` : durationText(stallMs);
+  // plexo 0.2 does not report how long its calls usually take.
+  const isUnsure = traffic.isLegacy && latest.deliveredCount > latest.reactantCount;
+  return {
+    cause: "reactant-busy",
+    state: isHanging ? (isUnsure ? "unseen" : "wrong") : "note",
+    text: `The ${what} of ${picture.name(node)} is busy${waitingCount > 0 ? waiting : ""}`,
+    evidence: `it has finished no call for ${span}${before}`,
+    remedy: "look for what it awaits; concurrency lets it take several at once",
+  };
+}

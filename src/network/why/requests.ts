@@ -1,0 +1,92 @@
+/** Requests: whether a responder replies now, and whether a requester gets its replies. */
+import type { Finding } from "./finding.ts";
+import { countOf, type Picture } from "./picture.ts";
+import { durationText } from "./traffic.ts";
+
+/** One request that fails is an exception. */
+const failedCountMin = 2;
+
+/** The outcomes of `ask` without a reply, with what helps. */
+const remedies: Readonly<Record<string, string>> = {
+  nobody: "start a responder, or check the connection to it",
+  unheard: "check that both programs connect to each other, and that bridges forward both types",
+  gone: "find out why the responder crashes or closes",
+  busy: "add responders, or raise concurrency or waitingMax of answer",
+  "timed-out": "make the handler faster, or raise timeoutMs of ask",
+};
+
+/** True if its handler has succeeded between the samples, or has sent parts of a reply stream. */
+export function isReplying(node: string, picture: Picture): boolean {
+  const traffic = picture.traffic(node);
+  if (traffic.outcomes("handled", "ok") > 0) return true;
+  // Several request types may have the same reply type.
+  const isAtWork = traffic.isLegacy ? traffic.isSucceeding : traffic.stallMs > 0;
+  return isAtWork && picture.replyTraffic(node)?.isSending === true;
+}
+
+/** Requests that reach a responder, and get no successful reply. */
+export function responderFindings(node: string, picture: Picture): readonly Finding[] {
+  const traffic = picture.traffic(node);
+  if (!traffic.isResponder || !traffic.isReceiving) return [];
+  const { topic } = picture;
+  const name = picture.name(node);
+  const replies = isReplying(node, picture) || picture.replyTraffic(node)?.isSending === true;
+  const within = `in the last ${durationText(traffic.watchedMs)}`;
+  const errorCount = traffic.outcomes("handled", "error");
+  const lateCount = traffic.outcomes("handled", "cancelled", "expired");
+  const busyCount = traffic.outcomes("handled", "busy");
+  const isServing = replies || errorCount > 0;
+  const findings: Finding[] = [];
+  if (busyCount > 0 || (lateCount > 0 && !isServing)) {
+    const counts = [
+      ...(lateCount > 0 ? [`${lateCount} timed out or were cancelled`] : []),
+      ...(busyCount > 0 ? [`${busyCount} were refused as busy`] : []),
+    ];
+    findings.push({
+      cause: "no-reply",
+      state: !isServing && lateCount + busyCount >= failedCountMin ? "wrong" : "note",
+      text: `${name} gets requests of ${topic}, and ${isServing ? "refuses some" : "replies to none in time"}`,
+      evidence: `${within}, ${counts.join(", and ")}`,
+      remedy: "look for what its handler awaits; concurrency lets it take more at once",
+    });
+  }
+  if (errorCount > 0 && !replies && !traffic.activity.failingCount) {
+    findings.push({
+      cause: "no-reply",
+      state: "note",
+      text: `${name} replies to ${topic} only with errors`,
+      evidence: `${countOf(errorCount, "request", "requests")} got an AnswerError ${within}`,
+    });
+  }
+  if (traffic.isLegacy && !replies) {
+    findings.push({
+      cause: "no-reply",
+      state: "unseen",
+      text: `${name} gets requests of ${topic}, and has sent no reply ${within}`,
+      evidence: "plexo 0.2 does not report whether its handler hangs or fails",
+    });
+  }
+  return findings;
+}
+
+/** Calls of `ask` that have ended without a reply between the samples. */
+export function requesterFinding(node: string, picture: Picture): Finding | undefined {
+  const traffic = picture.traffic(node);
+  const failures = Object.keys(remedies)
+    .map((reason) => ({ reason, count: traffic.outcomes("asked", reason) }))
+    .filter(({ count }) => count > 0)
+    .toSorted((one, other) => other.count - one.count);
+  const [first] = failures;
+  if (first === undefined) return undefined;
+  const count = failures.reduce((sum, each) => sum + each.count, 0);
+  const replyCount = traffic.outcomes("asked", "ok", "error");
+  const outcomes = failures.map((each) => `${each.count} ${each.reason}`).join(", ");
+  const isAll = replyCount === 0 && count >= failedCountMin;
+  return {
+    cause: "no-reply",
+    state: isAll ? "wrong" : "note",
+    text: `${picture.name(node)} gets no reply to ${isAll ? "its" : "some"} requests of ${picture.topic}`,
+    evidence: `in the last ${durationText(traffic.watchedMs)}: ${outcomes}, ${replyCount} with a reply`,
+    remedy: remedies[first.reason],
+  };
+}

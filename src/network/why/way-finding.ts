@@ -1,0 +1,97 @@
+/** What stands in the way from a sender to a listener: a filter, a bridge, or no connection at all. */
+import { type NetworkNode, placesOf } from "../network.ts";
+import { remedyOf } from "./end-troubles.ts";
+import type { Finding } from "./finding.ts";
+import { listed, type Picture } from "./picture.ts";
+import { isAllKnown, type Way, wayBetween } from "./ways.ts";
+
+/** Undefined if the way is open. */
+export function wayFinding(
+  sender: string,
+  listener: string,
+  picture: Picture,
+): Finding | undefined {
+  const { topic, nodes } = picture;
+  const [from, to] = [nodes.get(sender), nodes.get(listener)];
+  if (from === undefined || to === undefined) return undefined;
+  const way = wayBetween(from, to, [...nodes.values()], {
+    forwards: (node) => picture.forwards(node) !== false,
+    withheldFrom: (node) => picture.traffic(node).latest.withheldFrom,
+  });
+  const text = `${to.name} does not hear ${from.name}`;
+  switch (way.state) {
+    case "open":
+      return undefined;
+    case "filtered":
+      return {
+        cause: "filter",
+        state: "wrong",
+        text: `${text}: a filter keeps ${topic} out`,
+        evidence: `of ${way.filter ?? "a transport between them"}`,
+        remedy: "change relevant, ignored or codecs there",
+      };
+    case "other-bridge":
+      return bridgeFinding(text, way, picture);
+    case "none":
+      return separationFinding(text, from, to, picture);
+  }
+}
+
+function bridgeFinding(text: string, { bridge }: Way, picture: Picture): Finding {
+  const { topic } = picture;
+  const patterns = picture.patternsOf(bridge?.id ?? "");
+  const name = bridge?.name ?? "a program";
+  if (bridge?.links.length === 1) {
+    return {
+      cause: "bridge",
+      state: "wrong",
+      text: `${text}: ${name} is between them with only one transport, so it forwards nothing`,
+      evidence: `it has only ${listed(bridge.transports)}`,
+      remedy: `give ${name} two ganglia, one to each of them, and call adapt("${topic}") there`,
+    };
+  }
+  return {
+    cause: "bridge",
+    state: "wrong",
+    text: `${text}: ${name} is between them, but does not forward ${topic}`,
+    evidence:
+      patterns.length === 0
+        ? `${name} does not know the type`
+        : `${name} forwards ${listed(patterns)}, which does not match`,
+    remedy: `call adapt("${topic}") there, or with a pattern, such as adapt("${topic.split(".")[0]}.>")`,
+  };
+}
+
+function separationFinding(
+  text: string,
+  from: NetworkNode,
+  to: NetworkNode,
+  picture: Picture,
+): Finding {
+  const places = `${from.name} is at ${listed(placesOf(from))}, ${to.name} at ${listed(placesOf(to))}`;
+  const failures = [from, to].flatMap(({ id, name }) => {
+    const last = picture.connectionTroubles(id).at(-1);
+    return last === undefined ? [] : `${name} reports: ${last.message}`;
+  });
+  const isTaken = [from, to].some(({ id }) => {
+    return picture.connectionTroubles(id).at(-1)?.code === "address-in-use";
+  });
+  const isCertain = isAllKnown([...picture.nodes.values()]);
+  const address = from.transports
+    .map((each) => /^pubsub:\/\/(.+:\d+)$/.exec(each)?.[1])
+    .find((each) => each !== undefined);
+  const isSubscriber = to.transports.some((each) => each.startsWith("pubsub"));
+  return {
+    cause: "connection",
+    state: isCertain ? "wrong" : "unseen",
+    text: isCertain
+      ? `${text}: they are not connected`
+      : `${text}, unless through a program that does not describe itself`,
+    evidence: [places, ...failures].join("; "),
+    remedy: isTaken
+      ? remedyOf("address-in-use")
+      : address !== undefined && isSubscriber
+        ? `name the sender's address in the receiver's URL: peers=${address}`
+        : "let both use the same transport, or a program that joins their networks",
+  };
+}

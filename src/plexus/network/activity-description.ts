@@ -1,0 +1,58 @@
+/** Turns the samples of a type into what its plexus reports. */
+import type { Pace, TypeActivity } from "./activity.ts";
+import type { ActivityDescription, PaceDescription } from "./description.ts";
+
+/** A shorter burst of messages has no usual interval. */
+const spanMsMin = 900;
+/** This many gaps suffice if they are about equal, */
+const regularCountMin = 2;
+/** and this many if they are not. Of random gaps, 1 in 300 is then three times the longest. */
+const irregularCountMin = 10;
+/** Sampling makes equal gaps differ by this much. */
+const jitterMs = 1_000;
+/** A message is overdue after this many times the longest gap so far, */
+const overdueFactor = 3;
+/** but not sooner than this. */
+const overdueMsMin = 2_500;
+
+export function describeActivity(type: TypeActivity): ActivityDescription {
+  const { sent, arrived, stall, requests } = type;
+  return {
+    sent: sent && describePace(sent),
+    arrived: arrived && describePace(arrived),
+    receivedCount: type.receivedCount || undefined,
+    finishedCount: type.finishedCount || undefined,
+    failedCount: type.failedCount || undefined,
+    undecodableCount: type.undecodableCount || undefined,
+    failingCount: type.failingCount || undefined,
+    stall:
+      stall?.sinceMs === undefined
+        ? undefined
+        : { sinceMs: Math.round(stall.sinceMs), longestMs: Math.round(stall.longestMs) },
+    asked: requests && withoutZeros(requests.asked),
+    handled: requests && withoutZeros(requests.handled),
+  };
+}
+
+export function describePace(pace: Pace): PaceDescription {
+  const { firstMs, gapCount, gapMsMin, gapMsMax, recentMs, recentCount } = pace;
+  const lastMs = Math.round(pace.lastMs);
+  if (pace.lastMs - firstMs < spanMsMin) return { lastMs };
+  const intervalMs = Number((recentMs / recentCount).toPrecision(2));
+  const isRegular = gapMsMax <= 1.5 * gapMsMin + jitterMs;
+  if (gapCount < (isRegular ? regularCountMin : irregularCountMin)) return { lastMs, intervalMs };
+  const overdueMs = Math.round(Math.max(overdueMsMin, overdueFactor * gapMsMax));
+  return { lastMs, intervalMs, overdueMs };
+}
+
+/** The recent rate; undefined if there is none, or if the messages have stopped. */
+export function perSecondOf(pace: Pace | undefined, nowMs: number): number | undefined {
+  if (pace === undefined || pace.gapCount === 0) return undefined;
+  const hasStopped = nowMs - pace.lastMs > Math.max(overdueMsMin, overdueFactor * pace.gapMsMax);
+  if (hasStopped || pace.recentMs === 0) return undefined;
+  return Number(((pace.recentCount * 1_000) / pace.recentMs).toPrecision(2));
+}
+
+function withoutZeros(counts: Readonly<Record<string, number>>): Record<string, number> {
+  return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
+}

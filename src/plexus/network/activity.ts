@@ -1,0 +1,204 @@
+/**
+ * Activity: when each type was last sent and received, and how often that usually happens. A timer
+ * compares counters that exist anyway, so that no message has to read the clock. It has to run
+ * before anybody asks: `plexo why` is started after the failure.
+ */
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import type { Receptor } from "../../receptor.ts";
+import type { RequestStats } from "../../stats.ts";
+import type { Crossing } from "../crossing.ts";
+
+const sampleMsMin = 500;
+/** With more types, samples are taken less often. */
+const typesPerMs = 4;
+/** The weight of earlier gaps in the usual interval. */
+const decay = 0.8;
+
+/** The times at which a counter was seen to have grown. */
+export class Pace {
+  readonly firstMs: number;
+  lastMs: number;
+  gapCount = 0;
+  gapMsMin: number = Number.POSITIVE_INFINITY;
+  gapMsMax = 0;
+  /** Their quotient is the usual interval. */
+  recentMs = 0;
+  recentCount = 0;
+
+  constructor(nowMs: number) {
+    this.firstMs = nowMs;
+    this.lastMs = nowMs;
+  }
+
+  add(count: number, nowMs: number): this {
+    const gapMs = nowMs - this.lastMs;
+    this.lastMs = nowMs;
+    this.gapCount += 1;
+    this.gapMsMin = Math.min(this.gapMsMin, gapMs);
+    this.gapMsMax = Math.max(this.gapMsMax, gapMs);
+    this.recentMs = this.recentMs * decay + gapMs;
+    this.recentCount = this.recentCount * decay + count;
+    return this;
+  }
+}
+
+/** The time for which a busy reactant or handler has finished no call. */
+export class Stall {
+  /** Undefined while it is not busy. */
+  sinceMs: number | undefined;
+  /** The longest one that has ended. */
+  longestMs = 0;
+  #finishedCount = 0;
+
+  update(isBusy: boolean, finishedCount: number, nowMs: number): void {
+    if (!isBusy || finishedCount !== this.#finishedCount) {
+      this.longestMs = Math.max(this.longestMs, nowMs - (this.sinceMs ?? nowMs));
+      this.sinceMs = undefined;
+    }
+    this.#finishedCount = finishedCount;
+    if (isBusy) this.sinceMs ??= nowMs;
+  }
+}
+
+/** One type at the last sample. */
+export class TypeActivity {
+  /** Changes whenever another member does. */
+  version = 0;
+  sentCount = 0;
+  receivedCount = 0;
+  deliveredCount = 0;
+  finishedCount = 0;
+  failedCount = 0;
+  undecodableCount = 0;
+  /** Failed calls and undecodable messages since the last success. */
+  failingCount = 0;
+  sent: Pace | undefined;
+  arrived: Pace | undefined;
+  /** The oldest of its reactants, or that of its handler. */
+  stall: Stall | undefined;
+  requests: RequestStats | undefined;
+}
+
+/** What is sampled. */
+export interface ActivitySource {
+  crossings(): Iterable<Crossing>;
+  requests(): Readonly<Record<string, RequestStats>> | undefined;
+  answers(topic: string): boolean;
+  /** Called after each sample of the timer. */
+  sampled(): void;
+}
+
+export class Activity {
+  readonly #source: ActivitySource;
+  readonly #types = new WeakMap<Crossing, TypeActivity>();
+  /** By reactant; those of handlers by type. */
+  readonly #stalls = new WeakMap<Receptor | Crossing, Stall>();
+  #timer: ClockTimer | undefined;
+
+  constructor(source: ActivitySource) {
+    this.#source = source;
+  }
+
+  /** Undefined for a type without traffic. */
+  of(crossing: Crossing): TypeActivity | undefined {
+    return this.#types.get(crossing);
+  }
+
+  start(): void {
+    if (this.#timer === undefined) Activity.#plan(new WeakRef(this), sampleMsMin);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** The timer keeps neither the process alive nor an abandoned plexus in memory. */
+  static #plan(reference: WeakRef<Activity>, delayMs: number): void {
+    const timer = systemClock.startTimer(delayMs, () => {
+      const activity = reference.deref();
+      if (activity === undefined) return;
+      const typeCount = activity.sample(systemClock.nowMs());
+      Activity.#plan(reference, Math.max(sampleMsMin, typeCount / typesPerMs));
+      activity.#source.sampled();
+    });
+    timer.unref();
+    // "as": the caller holds it.
+    (reference.deref() as Activity).#timer = timer;
+  }
+
+  /** @returns The number of types. */
+  sample(nowMs: number): number {
+    const requests = this.#source.requests();
+    let typeCount = 0;
+    for (const crossing of this.#source.crossings()) {
+      typeCount += 1;
+      const { topic, sentCount, received, delivered } = crossing;
+      const own = requests && Object.hasOwn(requests, topic) ? requests[topic] : undefined;
+      if (sentCount + received + delivered > 0 || own) this.#update(crossing, own, nowMs);
+    }
+    return typeCount;
+  }
+
+  #update(crossing: Crossing, requests: RequestStats | undefined, nowMs: number): void {
+    let type = this.#types.get(crossing);
+    if (type === undefined) this.#types.set(crossing, (type = new TypeActivity()));
+    const { sentCount, received, delivered, receptors } = crossing;
+    const { failed = 0, decodeErrors = 0 } = crossing.rareIfAny ?? {};
+    const handler = requests && this.#source.answers(crossing.topic) ? requests : undefined;
+    let finishedCount = delivered;
+    let oldest: Stall | undefined;
+    for (const receptor of receptors) {
+      const { runningCount, settledCount } = receptor;
+      // The running calls of a pattern's reactant may be of other types.
+      finishedCount = Math.max(type.finishedCount, finishedCount - runningCount);
+      const stall = this.#stall(receptor, runningCount > 0, settledCount, nowMs);
+      if ((stall?.sinceMs ?? Infinity) < (oldest?.sinceMs ?? Infinity)) oldest = stall;
+    }
+    if (handler !== undefined) {
+      const { running, handlerTime } = handler;
+      finishedCount = Math.max(0, handlerTime.count - decodeErrors);
+      oldest = this.#stall(crossing, running > 0, handlerTime.count, nowMs);
+    }
+    const sent = sentCount - type.sentCount;
+    // Requests and local messages are delivered without being received.
+    const arrived = received - type.receivedCount || delivered - type.deliveredCount;
+    const finished = finishedCount - type.finishedCount;
+    const failures = failed - type.failedCount;
+    const undecodable = decodeErrors - type.undecodableCount;
+    const isSame = !(sent || arrived || finished || failures || undecodable);
+    if (isSame && oldest === type.stall && endedOf(requests) === endedOf(type.requests)) return;
+    if (sent > 0) type.sent = type.sent?.add(sent, nowMs) ?? new Pace(nowMs);
+    if (arrived > 0) type.arrived = type.arrived?.add(arrived, nowMs) ?? new Pace(nowMs);
+    // One reactant that always fails is a failure, even beside others that succeed.
+    const hasSucceeded = finished > failures * (handler ? 1 : receptors.length);
+    type.failingCount = hasSucceeded ? 0 : type.failingCount + failures + undecodable;
+    type.version += 1;
+    type.sentCount = sentCount;
+    type.receivedCount = received;
+    type.deliveredCount = delivered;
+    type.finishedCount = finishedCount;
+    type.failedCount = failed;
+    type.undecodableCount = decodeErrors;
+    type.stall = oldest;
+    type.requests = requests;
+  }
+
+  /** @returns Undefined unless it is busy. */
+  #stall(
+    owner: Receptor | Crossing,
+    isBusy: boolean,
+    finishedCount: number,
+    nowMs: number,
+  ): Stall | undefined {
+    if (isBusy && !this.#stalls.has(owner)) this.#stalls.set(owner, new Stall());
+    const stall = this.#stalls.get(owner);
+    stall?.update(isBusy, finishedCount, nowMs);
+    return isBusy ? stall : undefined;
+  }
+}
+
+/** Grows with each request that ends. */
+function endedOf(requests: RequestStats | undefined): number {
+  if (requests === undefined) return -1;
+  return Object.values(requests.handled).reduce((sum, each) => sum + each, requests.latency.count);
+}
