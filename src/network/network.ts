@@ -92,7 +92,7 @@ export interface TypeListener {
   readonly schema: SchemaText | undefined;
 }
 
-/** @internal A pattern that a node wants. */
+/** A pattern that a node wants. */
 export interface NodePattern {
   readonly node: string;
   readonly pattern: TopicPattern;

@@ -1,8 +1,8 @@
 /** Arrival: whether one listener gets the type now, and if not, what stops it. */
 import type { TypeListener } from "../network.ts";
 import { sendingTrouble } from "./end-troubles.ts";
-import type { Finding } from "./finding.ts";
-import { isWorking, listenerFindings, type Obstacles } from "./listener.ts";
+import type { Finding, Obstacles } from "./finding.ts";
+import { isWorking, listenerFindings } from "./listener.ts";
 import { countOf, type Picture } from "./picture.ts";
 import { silenceFinding, stoppedFinding } from "./timing.ts";
 import { durationText, reportMs } from "./traffic.ts";

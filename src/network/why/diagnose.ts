@@ -1,9 +1,10 @@
 /** Diagnose: watches a type until its samples show whether it arrives, and explains the result. */
 import { systemClock } from "../../io/clock.ts";
 import type { Network } from "../network.ts";
-import { type ExplainOptions, explain, type Finding, requestTopicOf } from "./explain.ts";
+import { type ExplainOptions, explain, type Finding } from "./explain.ts";
 import { busyMsMin, isWorking } from "./listener.ts";
 import { Picture } from "./picture.ts";
+import { requestTopicOf } from "./requests.ts";
 import { reportMs } from "./traffic.ts";
 
 const checkMs = 150;

@@ -3,13 +3,12 @@ import { checkTopic } from "../../topic.ts";
 import type { Network } from "../network.ts";
 import { findingsAt } from "./arrival.ts";
 import { connectionFindings } from "./end-troubles.ts";
-import type { Finding, FindingCause } from "./finding.ts";
-import type { Obstacles } from "./listener.ts";
+import type { Finding, FindingCause, Obstacles } from "./finding.ts";
 import { missingEnd } from "./missing-end.ts";
 import { strays } from "./namesakes.ts";
 import { nearPatterns } from "./patterns.ts";
 import { Picture } from "./picture.ts";
-import { requesterFinding } from "./requests.ts";
+import { requesterFinding, requestTopicOf } from "./requests.ts";
 
 export type { Finding, FindingCause, Obstacles };
 
@@ -41,13 +40,6 @@ export function explain(
   return [...distinct.values()].toSorted(
     (one, other) => order.indexOf(one.state) - order.indexOf(other.state),
   );
-}
-
-/** The request type whose replies have this topic, unless a program subscribes to them. */
-export function requestTopicOf(network: Network, topic: string): string | undefined {
-  if ((network.type(topic)?.listeners.length ?? 0) > 0) return undefined;
-  return network.types.find(({ listeners }) => listeners.some((each) => each.answerTopic === topic))
-    ?.topic;
 }
 
 function findingsOf(picture: Picture, obstacles: Obstacles): readonly Finding[] {

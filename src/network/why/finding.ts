@@ -1,4 +1,9 @@
 /** Finding: one thing that is known about the path of a message. */
+import type { SchemaText } from "../../plexus/network/description.ts";
+import type { Obstacle } from "../../schema.ts";
+
+/** Names what a reader with one schema cannot read of a writer with another one. */
+export type Obstacles = (reader: SchemaText, writer: SchemaText) => readonly Obstacle[];
 
 /**
  * What a finding is about: a step on the path from a sender to a reactant, or a reason why no more

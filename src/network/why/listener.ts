@@ -1,15 +1,10 @@
 /** Listener: what becomes of the messages that reach a reactant or a request handler. */
-import type { SchemaText } from "../../plexus/network/description.ts";
-import type { Obstacle } from "../../schema.ts";
 import type { Trouble, TypeListener } from "../network.ts";
-import type { Finding } from "./finding.ts";
+import type { Finding, Obstacles } from "./finding.ts";
 import { ageOf, countOf, isRecent, type Picture } from "./picture.ts";
 import { isReplying, responderFindings } from "./requests.ts";
 import { durationText, type Traffic } from "./traffic.ts";
 import { troubleFinding } from "./trouble-finding.ts";
-
-/** Names what a reader with one schema cannot read of a writer with another one. */
-export type Obstacles = (reader: SchemaText, writer: SchemaText) => readonly Obstacle[];
 
 /** A reactant that has finished no call for this long is busy. */
 export const busyMsMin = 400;

@@ -1,4 +1,5 @@
 /** Requests: whether a responder replies now, and whether a requester gets its replies. */
+import type { Network } from "../network.ts";
 import type { Finding } from "./finding.ts";
 import { countOf, type Picture } from "./picture.ts";
 import { durationText } from "./traffic.ts";
@@ -14,6 +15,13 @@ const remedies: Readonly<Record<string, string>> = {
   busy: "add responders, or raise concurrency or waitingMax of answer",
   "timed-out": "make the handler faster, or raise timeoutMs of ask",
 };
+
+/** The request type whose replies have this topic, unless a program subscribes to them. */
+export function requestTopicOf(network: Network, topic: string): string | undefined {
+  if ((network.type(topic)?.listeners.length ?? 0) > 0) return undefined;
+  return network.types.find(({ listeners }) => listeners.some((each) => each.answerTopic === topic))
+    ?.topic;
+}
 
 /** True if its handler has succeeded between the samples, or has sent parts of a reply stream. */
 export function isReplying(node: string, picture: Picture): boolean {
