@@ -214,7 +214,8 @@ function codeOf(error: unknown): { readonly code: IncidentCode } | undefined {
   if (!(error instanceof PlexoError)) return undefined;
   const { details, cause } = error;
   if (details["queue"] === "reactant") return { code: "reactant-queue" };
-  if (details["reason"] === pairTakenReason) return { code: "pair-taken" };
+  // A ZMTP ERROR has no spaces.
+  if (details["reason"] === pairTakenReason.replaceAll(" ", "_")) return { code: "pair-taken" };
   if (details["retryMs"] !== undefined) return { code: "cannot-connect" };
   // "as": any value may be asked for a member.
   const isTaken = (cause as { readonly code?: unknown } | undefined)?.code === "EADDRINUSE";

@@ -22,7 +22,7 @@ export async function checkAnswer(
   }
   if (missingCount !== undefined) return [];
   if (nodeCount > 0) {
-    const finding = stillFinding("Not all programs there have answered", "some have, within 1.5 s");
+    const finding = stillFinding("Not all programs there have answered", "some have, within 3 s");
     return [{ ...finding, state: "unseen" }];
   }
   const addresses = urls.flatMap(addressesOf);

@@ -82,9 +82,10 @@ function doubted(finding: Finding): Finding {
 /** @returns How many have not answered; undefined if that is not known either. */
 async function answersWithin(network: Network, timeMs: number): Promise<number | undefined> {
   const ready = network.ready.then(({ missingCount }) => missingCount);
-  const missingCount = await Promise.race([ready, sleep(timeMs)]);
-  // Such a program has answered; only its schemas are still to come.
-  return network.nodes.some(({ isPartial }) => isPartial) ? await ready : missingCount;
+  const missingCount = await within(timeMs, ready);
+  if (missingCount !== undefined || network.nodes.length === 0) return missingCount;
+  // Where some have answered, the others may only be slow.
+  return await within(timeMs, ready);
 }
 
 /** Returns the ganglia, or why the command cannot look. */
@@ -117,6 +118,11 @@ function findingOf({ kind, reason, code, message, ganglion }: Incident): Finding
   };
 }
 
-async function sleep(delayMs: number): Promise<undefined> {
-  return await new Promise((resolve) => setTimeout(() => resolve(undefined), delayMs));
+/** @returns Undefined if the time is over first. */
+async function within<T>(timeMs: number, promise: Promise<T>): Promise<T | undefined> {
+  let timer: NodeJS.Timeout | undefined;
+  const over = new Promise<undefined>(
+    (resolve) => (timer = setTimeout(resolve, timeMs, undefined)),
+  );
+  return await Promise.race([promise, over]).finally(() => clearTimeout(timer));
 }

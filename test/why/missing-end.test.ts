@@ -36,6 +36,16 @@ test("a topic without its codec is completed", async () => {
   expect(finding).toMatchObject({ cause: "other-name", remedy: `write ${topic}` });
 });
 
+test("the name of a type alone is completed", async () => {
+  const { plexus: cellar, url } = await openPublisher("cellar");
+  await cellar.transmit(Temperature, 11);
+  for (const part of ["Temperature", "temperature.json"]) {
+    expect(await findingsOf(part, url)).toMatchObject([
+      { cause: "other-name", remedy: `write ${topic}` },
+    ]);
+  }
+});
+
 test("the peer of a pair that listens to something else does not get the type", async () => {
   const url = `pair://127.0.0.1:${randomPort()}`;
   const cellar = await openMember("cellar", `${url}?bind`);

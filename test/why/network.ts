@@ -3,6 +3,7 @@ import { Namespace, Neuron, openGanglion, type Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import type { Finding } from "plexo/network";
 import { PubSubGanglion, type PubSubOptions } from "plexo/pubsub";
+import { onTestFinished } from "vitest";
 import { linesOf, TestShell } from "../cli/shell.ts";
 import { openPlexus } from "../support/joined.ts";
 
@@ -38,6 +39,12 @@ export async function openMember(name: string, ...urls: readonly string[]): Prom
   const plexus = openPlexus({ name, ganglia });
   plexus.on("incident", () => {});
   return plexus;
+}
+
+/** Sends twenty messages a second until the test ends. */
+export function keepSending(plexus: Plexus): void {
+  const timer = setInterval(() => void plexus.transmit(Temperature, 11).catch(() => {}), 50);
+  onTestFinished(() => clearInterval(timer));
 }
 
 export async function findingsOf(wanted: string, ...urls: readonly string[]): Promise<Finding[]> {

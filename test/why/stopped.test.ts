@@ -56,6 +56,6 @@ test("on multicast nothing shows it, and that is said", async () => {
   await expect.poll(() => faultsOf(topic, url)).toEqual([]);
   child.kill("SIGSTOP");
   const [nobody, elsewhere] = await findingsOf(topic, url);
-  expect(nobody?.text).toBe(`None of the programs that answer has sent ${topic}`);
+  expect(nobody?.text).toBe(`None of the programs found has sent ${topic}`);
   expect(elsewhere).toMatchObject({ state: "unseen", text: expect.stringMatching(/is stopped/) });
 });

@@ -16,6 +16,7 @@ import {
   brewery,
   faultsOf,
   findingsOf,
+  keepSending,
   openMember,
   openPublisher,
   Temperature,
@@ -27,15 +28,19 @@ test("it arrives", async () => {
   const office = await openMember("office", url);
   office.react(Temperature, () => {});
   await cellar.ready(Temperature);
-  await cellar.transmit(Temperature, 11);
-  expect(await findingsOf(topic, url)).toEqual([
-    {
-      cause: "arrives",
-      state: "ok",
-      text: `office gets ${topic} from cellar`,
-      evidence: "its reactants were called 1 time",
-    },
-  ]);
+  keepSending(cellar);
+  await expect
+    .poll(() => findingsOf(topic, url))
+    .toEqual([
+      {
+        cause: "arrives",
+        state: "ok",
+        text: `office gets ${topic} from cellar`,
+        evidence: expect.stringMatching(
+          /^its reactants were called \d+ times in the last [\d.]+ s$/,
+        ),
+      },
+    ]);
 });
 
 test("nobody sends", async () => {
@@ -44,8 +49,8 @@ test("nobody sends", async () => {
   const [finding, ...others] = await findingsOf(topic, url);
   expect(finding).toMatchObject({
     cause: "nobody-sends",
-    text: `None of the programs that answer has sent ${topic}`,
-    evidence: expect.stringMatching(/^office listens to it; these answer: cellar, office$/),
+    text: `None of the programs found has sent ${topic}`,
+    evidence: expect.stringMatching(/^office listens to it; programs found: cellar, office$/),
   });
   expect(others).toMatchObject([{ cause: "elsewhere", state: "unseen" }]);
 });
@@ -56,7 +61,7 @@ test("nobody listens, and a sender waits for somebody", async () => {
   cellar.ready(Temperature).catch(() => {});
   await expect
     .poll(() => faultsOf(topic, url))
-    .toEqual([`nobody-listens: None of the programs that answer listens to ${topic}`]);
+    .toEqual([`nobody-listens: None of the programs found listens to ${topic}`]);
   await cellar.transmit(Temperature, 11);
   expect(await faultsOf(topic, url)).toHaveLength(1);
 });
@@ -121,11 +126,11 @@ test("a reactant throws", async () => {
   expect(finding).toMatchObject({
     cause: "reactant-fails",
     // What a reactant throws is told to nobody else.
-    evidence: expect.stringMatching(/^once, the last time \d s ago$/),
+    evidence: expect.stringMatching(/^once, the last time (just now|\d+ s ago)$/),
   });
 });
 
-test("a reactant hangs, and its queue is full", async () => {
+test("a reactant hangs, and its queue is full", { tags: "long" }, async () => {
   const { plexus: cellar, url } = await openPublisher("cellar");
   const queue = { limit: 1, policy: "drop-newest" } as const;
   const office = await openMember("office", url);
@@ -151,10 +156,13 @@ test("a full queue to somebody else is no trouble of those who get the messages"
   (await openMember("office", url)).react(Temperature, () => {});
   await cellar.ready(topic, { receivers: 1 });
   for (const each of [1, 2, 3]) await cellar.transmit(Temperature, each);
-  expect(await findingsOf(topic, url)).toMatchObject([{ cause: "arrives", state: "ok" }]);
+  keepSending(cellar);
+  await expect
+    .poll(() => findingsOf(topic, url))
+    .toMatchObject([{ cause: "arrives", state: "ok" }]);
 });
 
-test("the queue to a slow peer is full", async () => {
+test("the queue to a slow peer is full", { tags: "long" }, async () => {
   const { plexus: cellar, url } = await openPublisher("cellar");
   const way = await openGanglion("pair://127.0.0.1:0?bind", { ...smallQueue, lingerMs: 0 });
   cellar.infuse(way);
@@ -176,12 +184,14 @@ test("a few messages that fail are a note beside those that arrive", async () =>
   const { plexus: cellar, url } = await openPublisher("cellar");
   (await openMember("office", url)).react(Temperature, () => {});
   await cellar.ready(topic);
-  for (const each of [1, 2, 3]) await cellar.transmit(Temperature, each);
+  keepSending(cellar);
   await cellar.transmitRaw(topic, Buffer.from("{"));
-  expect(await findingsOf(topic, url)).toMatchObject([
-    { cause: "undecodable", state: "note" },
-    { cause: "arrives", state: "ok" },
-  ]);
+  await expect
+    .poll(() => findingsOf(topic, url))
+    .toMatchObject([
+      { cause: "undecodable", state: "note" },
+      { cause: "arrives", state: "ok" },
+    ]);
 });
 
 test("a look takes no message that waits for the other end of a pair", async () => {
@@ -264,8 +274,8 @@ test("a program between two networks does not know the type", async () => {
   });
   await hall.adapt("dev.>");
   await cellar.ready(topic);
-  await cellar.transmit(Temperature, 11);
-  await expect.poll(() => faultsOf(topic, url)).toEqual([]);
+  keepSending(cellar);
+  await expect.poll(() => findingsOf(topic, url)).toMatchObject([{ state: "ok" }]);
 });
 
 test("nobody listens at the address, or something else", async () => {
@@ -287,13 +297,15 @@ test("a look sees both ends of a pair, from the URL of either, and disturbs neit
   const heard: unknown[] = [];
   office.react(Temperature, (value) => heard.push(value));
   await cellar.ready(topic);
+  let sentCount = 0;
+  const timer = setInterval(() => void cellar.transmit(Temperature, sentCount++), 50);
+  onTestFinished(() => clearInterval(timer));
   for (const url of [way, `${way}?bind`]) {
-    await cellar.transmit(Temperature, 11);
     const text = `office gets ${topic} from cellar`;
-    expect(await findingsOf(topic, url)).toMatchObject([{ cause: "arrives", text }]);
+    await expect.poll(() => findingsOf(topic, url)).toMatchObject([{ cause: "arrives", text }]);
   }
-  await cellar.transmit(Temperature, 12);
-  await expect.poll(() => heard).toEqual([11, 11, 12]);
+  clearInterval(timer);
+  await expect.poll(() => heard).toEqual(Array.from({ length: sentCount }, (_, index) => index));
 });
 
 test("a receiver with a slip in its name is found beside a good one", async () => {
@@ -302,12 +314,11 @@ test("a receiver with a slip in its name is found beside a good one", async () =
   const Slip = new Neuron("Temprature", brewery, jsonCodec());
   (await openMember("logs", url)).react(Slip, () => {});
   await cellar.ready(topic);
-  await cellar.transmit(Temperature, 11);
+  keepSending(cellar);
   const text = `logs listens to ${Slip.name}, which nobody sends`;
-  expect(await findingsOf(topic, url)).toMatchObject([
-    { cause: "other-name", state: "note", text },
-    { cause: "arrives" },
-  ]);
+  await expect
+    .poll(() => findingsOf(topic, url))
+    .toMatchObject([{ cause: "other-name", state: "note", text }, { cause: "arrives" }]);
   const findings = await findingsOf(Slip.name, url);
   expect(findings.map(({ cause }) => cause)).toEqual(["nobody-sends", "other-name", "elsewhere"]);
   expect(findings[1]).toMatchObject({
@@ -351,7 +362,7 @@ test("who hides is not taken for nobody", async () => {
   });
 });
 
-test("a program with one transport passes nothing on", async () => {
+test("a program with one transport passes nothing on", { tags: "long" }, async () => {
   const { plexus: cellar, address } = await openPublisher("cellar");
   const peer = { host: "127.0.0.1", port: Number(address.split(":")[1]) };
   const { plexus: hall, url } = await openPublisher("hall", { peers: [peer] });
@@ -437,10 +448,8 @@ test("what comes over an old version arrives, though nobody tells how", async ()
   const { plexus: office, url: officeUrl } = await openPublisher("office", { peers: [bind] });
   office.react(Temperature, () => {});
   await cellar.ready(Temperature);
-  await cellar.transmit(Temperature, 11);
-  await expect.poll(() => office.statsOf(Temperature).delivered).toBe(1);
-  const findings = await findingsOf(topic, url, officeUrl);
-  expect(findings.map(({ cause }) => cause)).toEqual(["arrives"]);
+  keepSending(cellar);
+  await expect.poll(() => findingsOf(topic, url, officeUrl)).toMatchObject([{ cause: "arrives" }]);
 });
 
 test("an old version is at the other end, which does not tell what it does", async () => {

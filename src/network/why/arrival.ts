@@ -34,7 +34,11 @@ export function findingsAt(
   const sources = [...ways].flatMap(([sender, way]) => (way?.state === "wrong" ? [] : sender));
   const isSure = !own.some(({ state }) => state === "unseen");
   if (!isSure) return [...between, ...own];
-  if (isWorking(node, picture)) return [...between, ...own, arrives(node, sources, picture)];
+  if (isWorking(node, picture)) {
+    // A reply stream goes on without further requests.
+    const others = between.filter(({ cause }) => cause !== "idle");
+    return [...others, ...own, arrives(node, sources, picture)];
+  }
   const isUnfinished = own.length === 0 && picture.traffic(node).isReceiving;
   return [...between, ...own, ...(isUnfinished ? [unfinished(node, picture)] : [])];
 }

@@ -26,11 +26,15 @@ export async function diagnose(
   options?: ExplainOptions,
 ): Promise<readonly Finding[]> {
   const startMs = systemClock.nowMs();
-  for (;;) {
+  for (let wasLate = false; ; ) {
     const findings = explain(network, topic, options);
     const picture = new Picture(network, requestTopicOf(network, topic) ?? topic);
-    if (picture.nowMs - startMs >= neededMs(findings, picture)) return findings;
+    const watchedMs = picture.nowMs - startMs;
+    // After a blocked event loop, reports wait in the sockets.
+    if (watchedMs >= (wasLate ? 2 * watchMsMax : neededMs(findings, picture))) return findings;
+    const sleptMs = systemClock.nowMs();
     await new Promise<void>((resolve) => systemClock.startTimer(checkMs, resolve));
+    wasLate = systemClock.nowMs() - sleptMs > reportMs;
   }
 }
 
@@ -38,18 +42,20 @@ export async function diagnose(
 function neededMs(findings: readonly Finding[], picture: Picture): number {
   const { from, to, listeners } = picture;
   const isWrong = findings.some(({ state }) => state === "wrong");
-  const isAsked = from.some((node) => picture.traffic(node).activity.asked !== undefined);
-  if (listeners.length === 0) return isAsked ? watchMsMin : isWrong ? 0 : reportMs;
-  if (isWrong && listeners.every(({ deliveredCount }) => deliveredCount === 0)) return 0;
-  const isSending = from.some((node) => picture.traffic(node).isSending);
-  const open = to.filter((node) => {
-    return !isWorking(node, picture) || picture.traffic(node).stallMs >= busyMsMin;
-  });
+  // A program behind a bridge may be reported a little later.
+  const isMissing = findings.some(({ cause }) => cause.startsWith("nobody-"));
+  if (isWrong && !isMissing && listeners.every(({ deliveredCount }) => deliveredCount === 0))
+    return 0;
+  if (listeners.length === 0) return watchMsMin;
   // With several listeners, the failure of another one may not be known yet.
   if (isWrong && to.length === 1) return watchMsMin;
-  if (open.length === 0 && (isSending || from.length === 0)) return watchMsMin;
-  const isUnderWay = findings.some(
+  const isSending = from.some((node) => picture.traffic(node).isSending);
+  const mayArrive = findings.some(
     ({ cause, state }) => cause === "connection" && state === "unseen",
   );
-  return isSending && isUnderWay ? watchMsMax : watchMs;
+  if (isSending && mayArrive) return watchMsMax;
+  const isClear = to.every(
+    (node) => isWorking(node, picture) && picture.traffic(node).stallMs < busyMsMin,
+  );
+  return isClear && (isSending || from.length === 0) ? watchMsMin : watchMs;
 }

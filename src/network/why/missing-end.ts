@@ -29,7 +29,7 @@ export function missingEnd(
   const hasServed = listeners.some(({ deliveredCount }) => deliveredCount > 0);
   const namesake = hasServed ? undefined : lonelyNamesake(end, picture);
   if (namesake?.state === "wrong") return [namesake];
-  const like = namesake ?? (hasServed ? undefined : likeNamesake(end, picture));
+  const like = namesake ?? likeNamesake(end, picture);
   if (like?.state === "wrong") return [like];
   const near = end === "receiver" ? nearPatterns(picture) : completedNames(picture);
   if (near.some(({ state }) => state === "wrong")) return near;

@@ -20,7 +20,8 @@ export class Presence {
   readonly #owner: PresenceOwner;
   readonly #portrait: Portrait;
   #isKnown = false;
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  /** When it last looked for a newcomer. */
+  #askedMs = Number.NEGATIVE_INFINITY;
   #timer: ClockTimer | undefined;
 
   constructor(sitter: Sitter, owner: PresenceOwner) {
@@ -34,7 +35,7 @@ export class Presence {
    */
   begin(isNew: boolean): void {
     const freshMs = this.#portrait.seenCount / typesPerMs;
-    const isFresh = systemClock.nowMs() < this.#lookedMs + freshMs;
+    const isFresh = systemClock.nowMs() < this.#askedMs + freshMs;
     if (this.#timer !== undefined && (isFresh || !isNew)) return;
     this.#timer?.cancel();
     this.#look(true);
@@ -43,8 +44,9 @@ export class Presence {
   #look(isAsked = false): void {
     const { shelf } = this.#portrait;
     const { latest } = shelf;
-    this.#lookedMs = systemClock.nowMs();
-    const isNews = this.#portrait.look(this.#lookedMs, isAsked);
+    const nowMs = systemClock.nowMs();
+    if (isAsked) this.#askedMs = nowMs;
+    const isNews = this.#portrait.look(nowMs, isAsked);
     if (!this.#isKnown) this.#owner.keepOn(shelf);
     else if (isNews) this.#owner.tellNews(latest);
     this.#isKnown = true;

@@ -1,0 +1,101 @@
+// @module-tag long
+/** `plexo why` with programs of release 0.2, and the `why` of that release with current programs. */
+import { execFile } from "node:child_process";
+import process from "node:process";
+import { afterAll, beforeAll, test, vi } from "vitest";
+import { linesOf } from "../cli/shell.ts";
+import { ReleasedPackage } from "../support/released-package.ts";
+import { findingsOf, topic } from "./network.ts";
+import { anyPort, fail, linesOfFindings, never, Scene } from "./scene.ts";
+
+vi.setConfig({ maxConcurrency: 20, testTimeout: 180_000 });
+const patience = { timeout: 80_000 };
+let released;
+let api;
+
+beforeAll(async () => {
+  released = new ReleasedPackage("e1bdc62a");
+  api = { ...(await released.load("index")), ...(await released.load("codec/json")) };
+});
+
+afterAll(() => released.remove());
+
+const current = async (urls) => linesOfFindings(await findingsOf(topic, ...urls));
+
+/** Its findings, with their remedies. */
+function old(urls) {
+  const args = [released.file("cli/main"), "why", topic, ...urls.flatMap((url) => ["--via", url])];
+  return new Promise((resolve) => {
+    execFile(process.execPath, args, (_, stdout, stderr) => {
+      const findings = stdout === "" ? [] : linesOf(stdout);
+      const lines = linesOfFindings(findings).map((line, at) => `${line} → ${findings[at].remedy}`);
+      resolve(stderr === "" ? lines : [stderr]);
+    });
+  });
+}
+
+const smallQueue = { reactant: { queue: { limit: 1, policy: "drop-newest" } } };
+
+test.concurrent.for([
+  ["stops", "line", (line) => line.stop(), /^unseen idle/],
+  ["hangs", "line", (line) => (line.react = never), /^unseen reactant-busy/],
+  ["throws", "line", (line) => (line.react = fail), /^unseen reactant-fails/],
+  ["replies no more", "shop", (shop) => (shop.handle = never), /^unseen no-reply/],
+])(
+  "a released program that %s after success is not ok",
+  async ([, kind, plant, wanted], context) => {
+    const { expect } = context;
+    const programs = await new Scene(context, api)[kind]();
+    const run = () => current(programs.urls);
+    await expect.poll(run, patience).toEqual([expect.stringMatching(/^ok arrives/)]);
+    plant(programs);
+    await expect.poll(run, patience).toEqual([expect.stringMatching(wanted)]);
+  },
+);
+
+test.concurrent("the patterns of a released bridge are called unknown", async (context) => {
+  const scene = new Scene(context);
+  const cellar = await scene.open("cellar", [anyPort]);
+  const hall = await new Scene(context, api).open("hall", [cellar.url, anyPort]);
+  await hall.plexus.adapt("dev.garden.>");
+  const Temperature = scene.neuron("Temperature");
+  (await scene.open("office", [hall.url])).plexus.react(Temperature, () => {});
+  scene.repeat(() => cellar.plexus.transmit(Temperature, 11));
+  await context.expect
+    .poll(() => findingsOf(topic, cellar.url), patience)
+    .toMatchObject([
+      {
+        state: "wrong",
+        remedy: `check that hall calls adapt with a pattern that matches ${topic}`,
+      },
+    ]);
+});
+
+test.concurrent.for([
+  ["current", "released"],
+  ["released", "current"],
+])("the %s why finds the causes that %s programs report", async ([command], context) => {
+  const { expect } = context;
+  const scene = new Scene(context, command === "current" ? api : undefined);
+  const run = async (urls) => {
+    if (command === "released") return await old(urls);
+    const findings = await findingsOf(topic, ...urls);
+    return linesOfFindings(findings).map((line, at) => `${line} → ${findings[at].remedy}`);
+  };
+  const finds = (urls, wanted) => {
+    return expect.poll(() => run(urls), patience).toContainEqual(expect.stringMatching(wanted));
+  };
+  const line = await scene.line(smallQueue);
+  line.office.plexus.reactRaw("dev.garden.>", () => {});
+  await expect.poll(() => run(line.urls), patience).toEqual([expect.stringMatching(/^ok arrives/)]);
+  line.react = never;
+  await finds(line.urls, /queue: The reactant of office is too slow/);
+
+  const cellar = await scene.open("cellar", ["pair://127.0.0.1:0?bind"]);
+  const url = `pair://${cellar.address}`;
+  await scene.open("logs", [url]);
+  await cellar.plexus.ready(topic);
+  await cellar.plexus.transmit(line.Temperature, 11);
+  await scene.open("office", [url]);
+  await finds([url], /cellar has refused .* → a pair has two ends/);
+});
