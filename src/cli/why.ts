@@ -57,14 +57,15 @@ async function find(topic: string, urls: readonly string[]): Promise<readonly Fi
     const known = await diagnose(network, topic, { obstacles });
     const met = new Map(incidents.map((each) => [each.message, each]));
     const own = [...met.values()].flatMap(findingOf);
-    const arrives = known.some(({ state }) => state === "ok");
+    const arrives = known.some(({ state, cause }) => state === "ok" || cause === "idle");
     // Others may use the same port, with another key.
     if (arrives) return [...own.map((each) => ({ ...each, state: "note" }) as const), ...known];
     const places = urls.map(asSubscriber);
     const answers = await checkAnswer(places, missingCount, network.nodes.length);
     // Errors of the command itself explain the rest: it sees only programs that it can reach.
     const isMissing = known.some(({ cause }) => cause.startsWith("nobody-"));
-    const machine = isMissing ? await examineMachine(joined, urls) : [];
+    const isCutOff = known.some(({ cause, state }) => cause === "connection" && state !== "note");
+    const machine = isMissing || isCutOff ? await examineMachine(joined, urls) : [];
     const hindrances = [...own, ...answers, ...machine];
     if (network.nodes.length === 0 && hindrances.length > 0) return hindrances;
     // Who seems to be missing may be kept out by what is wrong here.

@@ -50,8 +50,12 @@ beforeEach(async ({ skip }) => {
 });
 
 function start(host: Host | undefined, ...args: readonly string[]): ChildProcess {
+  return startNode(host, command?.main ?? "", ...args);
+}
+
+function startNode(host: Host | undefined, ...args: readonly string[]): ChildProcess {
   if (host === undefined) throw new Error("there is no host");
-  const [file, ...rest] = host.command([process.execPath, command?.main ?? "", ...args]);
+  const [file, ...rest] = host.command([process.execPath, ...args]);
   const child = spawn(file, rest, { stdio: ["pipe", "pipe", "inherit"] });
   running.push(child);
   return child;
@@ -100,6 +104,23 @@ test.each([
     state: "wrong",
     remedy: expect.stringMatching(/5560,? (?:accept|in the firewall)/),
   });
+});
+
+test("a firewall that comes after messages have arrived is named", async () => {
+  startSender(cellar);
+  const listener = `
+    import { openGanglion, Plexus } from "plexo";
+    const plexus = new Plexus({ name: "office", ganglia: [await openGanglion("multicast://")] });
+    plexus.on("incident", () => {});
+    plexus.reactRaw("${topic}", () => {});`;
+  startNode(office, "--input-type=module", "-e", listener);
+  await expect.poll(() => findingsAt(office)).toMatchObject([{ state: "ok" }]);
+  await office?.nft("add table inet f");
+  await office?.nft("add chain inet f c { type filter hook input priority 0; }");
+  await office?.nft("add rule inet f c iifname eth0 udp dport 5560 drop");
+  const findings = await findingsAt(office);
+  expect(findings.map(({ state }) => state)).not.toContain("ok");
+  expect(findings).toContainEqual(expect.objectContaining({ cause: "machine", state: "wrong" }));
 });
 
 test("a firewall before a publisher is named on its host", async () => {

@@ -1,10 +1,11 @@
+// @module-tag long
 /** A program that stands still, as by Ctrl-Z. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import process from "node:process";
 import { afterEach, expect, test } from "vitest";
 import { randomPort } from "../support/random-port.ts";
-import { faultsOf, findingsOf, openMember, Temperature, topic } from "./network.ts";
+import { findingsOf, openMember, Temperature, topic } from "./network.ts";
 
 const started: (() => Promise<void>)[] = [];
 
@@ -39,7 +40,7 @@ test("whoever connects to it learns that it does not answer", async () => {
   const child = await startSender(`pubsub://${address}`);
   const url = `pubsub://?peers=${address}`;
   (await openMember("office", url)).react(Temperature, () => {});
-  await expect.poll(() => faultsOf(topic, url)).toEqual([]);
+  await expect.poll(() => findingsOf(topic, url)).toMatchObject([{ state: "ok" }]);
   child.kill("SIGSTOP");
   const [finding] = await findingsOf(topic, url);
   expect(finding).toMatchObject({
@@ -53,9 +54,15 @@ test("on multicast nothing shows it, and that is said", async () => {
   const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
   const child = await startSender(url);
   (await openMember("office", url)).react(Temperature, () => {});
-  await expect.poll(() => faultsOf(topic, url)).toEqual([]);
+  await expect.poll(() => findingsOf(topic, url)).toMatchObject([{ state: "ok" }]);
   child.kill("SIGSTOP");
-  const [nobody, elsewhere] = await findingsOf(topic, url);
-  expect(nobody?.text).toBe(`None of the programs found has sent ${topic}`);
-  expect(elsewhere).toMatchObject({ state: "unseen", text: expect.stringMatching(/is stopped/) });
+  const findings = await findingsOf(topic, url);
+  expect(findings.map(({ state }) => state)).not.toContain("ok");
+  expect(findings.map(({ text }) => text)).toContain(
+    `None of the programs found has sent ${topic}`,
+  );
+  expect(findings.at(-1)).toMatchObject({
+    state: "unseen",
+    text: expect.stringMatching(/is stopped/),
+  });
 });

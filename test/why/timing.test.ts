@@ -296,6 +296,15 @@ test("replies that are all errors are neither ok nor wrong", async () => {
   ]);
 });
 
+test("responders that wait for their turn with a slow requester are idle", async () => {
+  const till = open("till");
+  for (const name of "abcdef") await until(open(name).answer(Level, () => 1).ready);
+  steadily(() => till.ask(Level, 0), 20_000);
+  await pass(165_000);
+  const findings = await why();
+  expect(findings.map(({ cause }) => cause)).toEqual(times(6, "idle"));
+});
+
 test("of two responders, the one that hangs is named", async () => {
   const till = open("till");
   await until(open("store").answer(Level, () => 1).ready);

@@ -27,7 +27,8 @@ export function findingsAt(
     const timing =
       isReached(sender, node, picture) || isHeld
         ? stoppedFinding(sender, picture)
-        : ((listener.deliveredCount === 0 ? way : undefined) ?? silence(sender, node, picture));
+        : ((listener.deliveredCount === 0 ? way : undefined) ??
+          silenceFinding(sender, node, picture));
     return [trouble, timing].filter((each) => each !== undefined);
   });
   if (fault !== undefined) return [...between, fault];
@@ -59,18 +60,6 @@ function isReached(sender: string, node: string, picture: Picture): boolean {
 /** A listener that gets the type from some senders may leave out others on purpose. */
 function asNoteIfApart(finding: Finding): Finding {
   return finding.cause === "connection" ? { ...finding, state: "note" } : finding;
-}
-
-/** Requests go round-robin, so a responder may get none while others reply. */
-function silence(sender: string, node: string, picture: Picture): Finding | undefined {
-  const isSpare =
-    picture.traffic(node).isResponder &&
-    picture.to.some((each) => {
-      return picture.traffic(each).isResponder && isWorking(each, picture);
-    });
-  if (!isSpare) return silenceFinding(sender, node, picture);
-  const text = `${picture.name(node)} gets no request of ${picture.topic} now, while other responders do`;
-  return { cause: "idle", state: "note", text };
 }
 
 function arrives(node: string, sources: readonly string[], picture: Picture): Finding {

@@ -37,7 +37,10 @@ export function listenerFindings(
     const finding =
       schemaFinding(trouble, listener, picture, obstacles) ??
       troubleFinding(trouble, side, picture.name(node), picture.topic);
-    return state === undefined || finding === undefined ? [] : { ...finding, state };
+    if (state === undefined || finding === undefined) return [];
+    if (state !== "unseen") return { ...finding, state };
+    const evidence = `${finding.evidence}; plexo 0.2 does not report whether that goes on`;
+    return { ...finding, state, evidence };
   });
   return [...troubles, ...(busy ? [busy] : []), ...responderFindings(node, picture)];
 }
@@ -85,7 +88,9 @@ function legacyStateOf(trouble: Trouble, traffic: Traffic): Finding["state"] | u
   const isDecoded = trouble.what === "undecodable" && traffic.isSucceeding;
   if (isDecoded || ageOf(trouble) > legacyDelayMs) return undefined;
   if (isRecent(trouble) && trouble.count >= traffic.latest.deliveredCount) return "wrong";
-  return trouble.count >= legacyCountMax ? "unseen" : undefined;
+  // Its count of calls includes those that have failed.
+  const mayLast = trouble.count >= legacyCountMax || ageOf(trouble) < traffic.watchedMs;
+  return mayLast ? "unseen" : undefined;
 }
 
 /** Values may fit although the schemas differ, so this needs a message that was refused. */

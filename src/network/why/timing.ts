@@ -46,6 +46,8 @@ function lossFinding(sender: string, node: string, picture: Picture): Finding | 
   // The listener's first sample may include a message that the sender reported later.
   const sentCount = from.sentBetween(to.startMs + reportMs, picture.nowMs);
   if (sentCount === 0 && !hasMissed) return undefined;
+  const isShared = mayShare(sender, node, picture);
+  if (isShared && to.isResponder) return undefined;
   const lostCount = from.sentBetween(to.startMs + reportMs, picture.nowMs - transitMs);
   const isProved = lostCount >= lostCountMin || gapMs > (sent?.overdueMs ?? Infinity);
   const facts = [
@@ -53,18 +55,24 @@ function lossFinding(sender: string, node: string, picture: Picture): Finding | 
     ...(arrived ? [`the last one arrived ${ageText(arrived.ageMs)}`] : []),
     ...(sent ? [timingText("the last one was sent", sent)] : []),
   ];
-  const state = isProved && !mayShare(sender, node, picture) ? "wrong" : "unseen";
+  const state = isProved && !isShared ? "wrong" : "unseen";
   return blocked(sender, node, picture, `sends ${picture.topic}`, state, facts);
 }
 
-/** Responders, and the workers of a NATS consumer, each get only a part of the messages. */
+/**
+ * Responders, and the workers of a NATS consumer, each get only a part of the messages.
+ * @returns True if the listener may be one of them, and another one got the last message.
+ */
 function mayShare(sender: string, node: string, picture: Picture): boolean {
   const { transports = [] } = picture.nodes.get(node) ?? {};
-  const isWorker =
-    picture.traffic(node).isResponder || transports.some((each) => /^nats/.test(each));
-  return (
-    isWorker && picture.to.some((each) => each !== sender && picture.traffic(each).isReceiving)
-  );
+  const isOnNats = transports.some((each) => each.startsWith("nats"));
+  if (!isOnNats && !picture.traffic(node).isResponder) return false;
+  const sentAgeMs = picture.traffic(sender).sent?.ageMs ?? 0;
+  return picture.to.some((each) => {
+    const { isReceiving, arrived } = picture.traffic(each);
+    const hasLast = isReceiving || (arrived?.ageMs ?? Infinity) < sentAgeMs + transitMs;
+    return each !== sender && each !== node && hasLast;
+  });
 }
 
 function blocked(
@@ -118,6 +126,11 @@ function idleFinding(sender: string, node: string, picture: Picture): Finding {
   const [from, to] = [picture.name(sender), picture.name(node)];
   const { sent } = picture.traffic(sender);
   const { arrived, latest, activity, watchedMs } = picture.traffic(node);
+  if (picture.traffic(node).isResponder && mayShare(sender, node, picture)) {
+    const text = `${to} gets no request of ${picture.topic} now; another responder got the last one`;
+    const evidence = sent && timingText("the last request was sent", sent);
+    return { cause: "idle", state: "note", text, evidence };
+  }
   if (latest.deliveredCount === 0 && !activity.receivedCount) {
     return {
       cause: "too-early",
