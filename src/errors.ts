@@ -22,12 +22,6 @@ export interface PlexoErrorOptions {
   readonly details?: ErrorDetails | undefined;
 }
 
-/**
- * @internal The reason in the ZMTP ERROR with which a pair refuses a second peer. It is part of the
- * protocol: peers and `plexo why` of all releases compare it.
- */
-export const pairTakenReason = "this pair has a peer already, and can have only one";
-
 /** The base class of all plexo errors. */
 export abstract class PlexoError extends Error {
   /** The name of the class, even if a minifier has shortened it. */

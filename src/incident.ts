@@ -1,7 +1,7 @@
 /** Incidents: typed events for failures that have no caller to throw at. */
 
 import { nearestTopic } from "./checks/nearest-topic.ts";
-import { PlexoError, pairTakenReason } from "./errors.ts";
+import { PlexoError } from "./errors.ts";
 import { publishUnheard } from "./io/diagnostics.ts";
 import { because } from "./text/cause.ts";
 import { placeOfIncident, subjectOfIncident, textOfIncident } from "./text/incident-text.ts";
@@ -81,6 +81,12 @@ export type IncidentCode =
   | "address-in-use"
   /** A pair refused a connection because it has a peer. */
   | "pair-taken";
+
+/**
+ * @internal The reason in the ZMTP ERROR with which a pair refuses a second peer. It is part of the
+ * protocol: peers and `plexo why` of all releases compare it.
+ */
+export const pairTakenReason = "this pair has a peer already, and can have only one";
 
 /** What every incident may have. */
 interface IncidentBase {

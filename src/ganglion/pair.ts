@@ -7,9 +7,10 @@
  */
 
 import { checkOptions } from "../checks/options.ts";
-import { ClosedError, PeerError, pairTakenReason, TransportError, UsageError } from "../errors.ts";
+import { ClosedError, PeerError, TransportError, UsageError } from "../errors.ts";
 import type { ArrivalNotes, Impulse } from "../impulse.ts";
 import { notesOf } from "../impulse-fields.ts";
+import { pairTakenReason } from "../incident.ts";
 import { formatUrl, type Place, type StreamAddress } from "../io/address.ts";
 import { checkAddress, checkRemoteAddress } from "../io/check-address.ts";
 import type { CloseReason, Connection } from "../io/connection.ts";

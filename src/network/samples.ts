@@ -6,7 +6,7 @@ export const windowMs = 4_000;
 /** Programs report twice a second, and once more for each new observer. */
 const samplesMax = 32;
 
-export interface Sample {
+interface Sample {
   /** When it arrived, by the monotonic clock of this program. */
   readonly atMs: number;
   readonly value: TypeDescription;

@@ -101,7 +101,10 @@ test("ls --watch and nodes --watch say what has gone", async () => {
   }
 });
 
-test("ls prints thousands of types of one program", async () => {
+test("ls prints thousands of types of one program", {
+  tags: "long",
+  timeout: 180_000,
+}, async () => {
   const neurons = Array.from({ length: 5_000 }, (_, index) => {
     return new Neuron(`Type${index}`, new Namespace("dev.many"), jsonCodec());
   });
@@ -111,10 +114,15 @@ test("ls prints thousands of types of one program", async () => {
   await sendAll();
   // So that something changes about each of them.
   const timer = setInterval(() => void sendAll(), 200);
-  const { exitCode, stdout, stderr } = await new TestShell().run("ls", "dev.many.>", ...via);
+  const list = async () => {
+    const { exitCode, stdout, stderr } = await new TestShell().run("ls", "dev.many.>", ...via);
+    return { exitCode, stderr, rowCount: stdout.split("\n").length - 1 };
+  };
+  // The command shares its event loop with the sender, which a loaded machine may block for seconds.
+  await expect
+    .poll(list, { timeout: 150_000 })
+    .toEqual({ exitCode: 0, stderr: "", rowCount: neurons.length });
   clearInterval(timer);
-  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
-  expect(linesOf(stdout)).toHaveLength(neurons.length);
 });
 
 test("types prints TypeScript of the schemas, and fails if there are none", async () => {

@@ -8,7 +8,7 @@ import * as z from "zod";
 import { randomPort } from "../support/random-port.ts";
 import { Relay } from "../support/relay.ts";
 import { brewery, findingsOf, topic } from "./network.ts";
-import { anyPort, fail, linesOfFindings, never, Scene } from "./scene.ts";
+import { anyPort, detailsOf, fail, never, Scene } from "./scene.ts";
 
 // They wait most of the time.
 vi.setConfig({ maxConcurrency: 20, testTimeout: 180_000 });
@@ -320,19 +320,19 @@ const failuresOfBothKinds = {
 
 const cases = [
   ...Object.entries({ ...failures, ...failuresOfBothKinds }).map(([name, [setUp, wanted]]) => {
-    return { name: `after success, ${name}`, worksFirst: true, setUp, wanted };
+    return { name, when: "after success", setUp, wanted };
   }),
   ...Object.entries(failuresOfBothKinds).map(([name, [setUp, wanted]]) => {
-    return { name: `from the start, ${name}`, worksFirst: false, setUp, wanted };
+    return { name, when: "from the start", setUp, wanted };
   }),
 ];
 
-for (const { name, worksFirst, setUp, wanted } of cases) {
-  test.concurrent(name, async (context) => {
+for (const { name, when, setUp, wanted } of cases) {
+  test.concurrent(`${when}, ${name}`, async (context) => {
     const { expect } = context;
     const { urls, plant } = await setUp(new Scene(context));
     const run = () => findingsOf(topic, ...urls);
-    if (worksFirst) {
+    if (when === "after success") {
       await expect.poll(run, patience).toContainEqual(expect.objectContaining({ state: "ok" }));
     }
     await plant();
@@ -340,9 +340,7 @@ for (const { name, worksFirst, setUp, wanted } of cases) {
     const lines = async () => {
       const findings = await run();
       for (const { state } of findings) states.add(state);
-      return linesOfFindings(findings).map((line, index) => {
-        return `${line} (${findings[index].evidence}) → ${findings[index].remedy}`;
-      });
+      return detailsOf(findings);
     };
     await expect.poll(lines, patience).toContainEqual(expect.stringMatching(wanted));
     expect([...states]).not.toContain("ok");

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, test, vi } from "vitest";
 import { linesOf } from "../cli/shell.ts";
 import { ReleasedPackage } from "../support/released-package.ts";
 import { findingsOf, topic } from "./network.ts";
-import { anyPort, fail, linesOfFindings, never, Scene } from "./scene.ts";
+import { anyPort, detailsOf, fail, never, Scene } from "./scene.ts";
 
 vi.setConfig({ maxConcurrency: 20, testTimeout: 180_000 });
 const patience = { timeout: 80_000 };
@@ -20,16 +20,14 @@ beforeAll(async () => {
 
 afterAll(() => released.remove());
 
-const current = async (urls) => linesOfFindings(await findingsOf(topic, ...urls));
+const current = async (urls) => detailsOf(await findingsOf(topic, ...urls));
 
 /** Its findings, with their remedies. */
 function old(urls) {
   const args = [released.file("cli/main"), "why", topic, ...urls.flatMap((url) => ["--via", url])];
   return new Promise((resolve) => {
     execFile(process.execPath, args, (_, stdout, stderr) => {
-      const findings = stdout === "" ? [] : linesOf(stdout);
-      const lines = linesOfFindings(findings).map((line, at) => `${line} → ${findings[at].remedy}`);
-      resolve(stderr === "" ? lines : [stderr]);
+      resolve(stderr === "" && stdout !== "" ? detailsOf(linesOf(stdout)) : [stderr]);
     });
   });
 }
@@ -61,7 +59,8 @@ test.concurrent("the patterns of a released bridge are called unknown", async (c
   const Temperature = scene.neuron("Temperature");
   (await scene.open("office", [hall.url])).plexus.react(Temperature, () => {});
   scene.repeat(() => cellar.plexus.transmit(Temperature, 11));
-  await context.expect
+  const { expect } = context;
+  await expect
     .poll(() => findingsOf(topic, cellar.url), patience)
     .toMatchObject([
       {
@@ -77,11 +76,7 @@ test.concurrent.for([
 ])("the %s why finds the causes that %s programs report", async ([command], context) => {
   const { expect } = context;
   const scene = new Scene(context, command === "current" ? api : undefined);
-  const run = async (urls) => {
-    if (command === "released") return await old(urls);
-    const findings = await findingsOf(topic, ...urls);
-    return linesOfFindings(findings).map((line, at) => `${line} → ${findings[at].remedy}`);
-  };
+  const run = command === "released" ? old : current;
   const finds = (urls, wanted) => {
     return expect.poll(() => run(urls), patience).toContainEqual(expect.stringMatching(wanted));
   };

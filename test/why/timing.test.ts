@@ -60,7 +60,7 @@ async function sendAfter(cellar, gapsMs) {
   }
 }
 
-function line(react = () => {}, senderOptions = {}) {
+function line(react = (): unknown => undefined, senderOptions = {}) {
   const [cellar, office] = [open("cellar", senderOptions), open("office")];
   office.react(Temperature, react);
   return { cellar, office };

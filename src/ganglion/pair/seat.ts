@@ -18,7 +18,7 @@
  *   whose READY has arrived, so nobody can keep the seat by being slow.
  */
 
-import { pairTakenReason } from "../../errors.ts";
+import { pairTakenReason } from "../../incident.ts";
 import { type Clock, systemClock } from "../../io/clock.ts";
 import { FairAlarm } from "../../io/fair-alarm.ts";
 import type { PairLink } from "./link.ts";

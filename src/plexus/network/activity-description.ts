@@ -34,7 +34,7 @@ export function describeActivity(type: TypeActivity): ActivityDescription {
   };
 }
 
-export function describePace(pace: Pace): PaceDescription {
+function describePace(pace: Pace): PaceDescription {
   const { firstMs, gapCount, gapMsMin, gapMsMax, recentMs, recentCount } = pace;
   const lastMs = Math.round(pace.lastMs);
   if (pace.lastMs - firstMs < spanMsMin) return { lastMs };

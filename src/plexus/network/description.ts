@@ -266,7 +266,9 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 
 /** Unknown fields are ignored: a later version may have more. */
 function passes(value: Readonly<Record<string, unknown>>, checks: Record<string, Check>): boolean {
-  return Object.entries(checks).every(([name, check]) => check(value[name]));
+  // Without an array of entries: this runs for each of thousands of descriptions a second.
+  for (const name in checks) if (checks[name]?.(value[name]) !== true) return false;
+  return true;
 }
 
 const checksOf: Readonly<Record<string, Record<string, Check>>> = {
