@@ -1,8 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { openPair, openPlexus } from "../../test/support/joined.ts";
+import { randomPort } from "../../test/support/random-port.ts";
 import { encryptedCodec } from "../codec/encrypted.ts";
 import { jsonCodec } from "../codec/json.ts";
+import { openGanglion } from "../ganglion/open.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 import { changed } from "../testing/ganglion/changed.ts";
@@ -48,6 +50,21 @@ test("whoever makes its plexus after its ganglion has connected is seen, and kee
   const state = office.state(Door);
   await changed(state, () => state.get() === "open");
   network.close();
+});
+
+test("through a bridge, ready waits for multicast peers that have not been observed before", async () => {
+  const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const [near, far] = await openPair();
+  const [one, other] = await Promise.all([openGanglion(url), openGanglion(url)]);
+  const hall = openPlexus({ name: "hall", ganglia: [far, one] });
+  openPlexus({ name: "office", ganglia: [other] }).react(Temperature, () => {});
+  await one.ready(Temperature);
+  // Lets the bridge join the control group, so that it is not opening when the observer comes.
+  await hall.state(new Neuron("Door", brewery, jsonCodec(), { keep: true })).ready;
+  const network = new Network(openPlexus({ name: "cellar", ganglia: [near] }));
+  const { isComplete } = await network.ready;
+  // On a slow machine it may give up, but then it says so.
+  expect(network.nodes.length === 3 || !isComplete).toBe(true);
 });
 
 test("a plexus that closes is gone, with its types", async () => {

@@ -376,6 +376,8 @@ export class KeptValues implements KeeperWatcher, Leaving {
     }
     if (message.topic === networkTopic && message.kind === "follow") {
       this.#presence?.begin(message.isNew);
+      // Before the reply is made, which has to wait for the peers that are asked to join.
+      if (message.isNew) for (const each of this.#lines) if (each !== line) each.talk.call?.();
     }
     const about = this.#about(message.topic);
     const nearest = about === this.#network ? this.#neighbours.lineTo(line, peer) : line;
