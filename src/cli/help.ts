@@ -110,6 +110,8 @@ these members:
   sentCount  how many messages they have sent since each began
   lastSent   when the last one was sent, if that was while ls looked
   schema     what the values look like: notation and text, if a program sends it
+If messages arrive from a program that does not describe itself, senders is
+empty, hasUnknownSender is true, and perSecond is the rate at a listener.
 With --watch, each type is printed again when it changes. When nobody uses it
 any more, a line says so: {"topic":"dev.brewery.Press.json","isGone":true}
 ${visibleHelp}
