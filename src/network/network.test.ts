@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
-import { openPair, openPlexus } from "../../test/support/joined.ts";
+import { openPlexus as openLoudPlexus, openPair } from "../../test/support/joined.ts";
 import { randomPort } from "../../test/support/random-port.ts";
 import { encryptedCodec } from "../codec/encrypted.ts";
 import { jsonCodec } from "../codec/json.ts";
@@ -9,6 +9,13 @@ import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 import { changed } from "../testing/ganglion/changed.ts";
 import { Network } from "./index.ts";
+
+/** Its peers close before it, and get types that they do not react to. */
+function openPlexus(options) {
+  const plexus = openLoudPlexus(options);
+  plexus.on("incident", () => {});
+  return plexus;
+}
 
 const brewery = new Namespace("dev.brewery");
 const Temperature = new Neuron("Temperature", brewery, jsonCodec());

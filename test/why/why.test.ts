@@ -351,7 +351,9 @@ test("a sender that only listens is named", async () => {
 test("who hides is not taken for nobody", async () => {
   const { plexus: cellar, url } = await openPublisher("cellar");
   const ganglia = [await openGanglion(url)];
-  openPlexus({ ganglia, visibility: "hidden" }).react(Temperature, () => {});
+  const hidden = openPlexus({ ganglia, visibility: "hidden" });
+  hidden.on("incident", () => {});
+  hidden.react(Temperature, () => {});
   await cellar.ready(topic);
   await cellar.transmit(Temperature, 11);
   const findings = await findingsOf(topic, url);
@@ -431,6 +433,7 @@ async function openOld(...ganglia) {
     ["index", "ganglion/pubsub"].map((name) => released.load(name)),
   );
   const old = new Plexus({ ganglia: ganglia.map((options) => new PubSubGanglion(options)) });
+  old.on("incident", () => {});
   onTestFinished(() => old.close());
   return old;
 }
