@@ -1,18 +1,29 @@
 /** Finding: one thing that is known about the path of a message. */
+import type { SchemaText } from "../../plexus/network/description.ts";
+import type { Obstacle } from "../../schema.ts";
+
+/** Names what a reader with one schema cannot read of a writer with another one. */
+export type Obstacles = (reader: SchemaText, writer: SchemaText) => readonly Obstacle[];
 
 /**
  * What a finding is about: a step on the path from a sender to a reactant, or a reason why no more
  * can be seen.
  */
 export type FindingCause =
-  /** Messages arrive. */
+  /** Messages arrive now. */
   | "arrives"
+  /** None arrives now, and none is known to be overdue. */
+  | "idle"
+  /** The pause since the last message is much longer than any before. */
+  | "sender-stopped"
   | "nobody-sends"
   | "nobody-listens"
   /** One end has another codec, the last part of the topic. */
   | "other-codec"
   /** One end has another name, usually by a mistake. */
   | "other-name"
+  /** A listener's pattern just misses the topic. */
+  | "pattern"
   /** The sender's values do not fit the schema of the receiver. */
   | "schema"
   /** The sender could not send its messages. */
@@ -33,6 +44,8 @@ export type FindingCause =
   | "undecodable"
   | "reactant-fails"
   | "reactant-busy"
+  /** Requests get no reply, or only errors. */
+  | "no-reply"
   /** Messages were sent before anybody listened, as far as can be seen. */
   | "too-early"
   /** A program is there and does not answer. */
@@ -48,8 +61,8 @@ export type End = "sender" | "receiver";
 export interface Finding {
   readonly cause: FindingCause;
   /**
-   * `wrong` is why nothing arrives. A `note` is about a few messages, while others arrive. `unseen`
-   * may be the reason, but cannot be checked from here.
+   * `wrong` is why nothing arrives. A `note` is about a few messages, or a pause between two.
+   * `unseen` may be the reason, but cannot be checked from here. `ok`: messages arrive now.
    */
   readonly state: "ok" | "note" | "wrong" | "unseen";
   readonly text: string;

@@ -20,7 +20,8 @@ export class Presence {
   readonly #owner: PresenceOwner;
   readonly #portrait: Portrait;
   #isKnown = false;
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  /** When it last looked for a newcomer. */
+  #askedMs = Number.NEGATIVE_INFINITY;
   #timer: ClockTimer | undefined;
 
   constructor(sitter: Sitter, owner: PresenceOwner) {
@@ -34,7 +35,7 @@ export class Presence {
    */
   begin(isNew: boolean): void {
     const freshMs = this.#portrait.seenCount / typesPerMs;
-    const isFresh = systemClock.nowMs() < this.#lookedMs + freshMs;
+    const isFresh = systemClock.nowMs() < this.#askedMs + freshMs;
     if (this.#timer !== undefined && (isFresh || !isNew)) return;
     this.#timer?.cancel();
     this.#look(true);
@@ -43,12 +44,14 @@ export class Presence {
   #look(isAsked = false): void {
     const { shelf } = this.#portrait;
     const { latest } = shelf;
-    this.#lookedMs = systemClock.nowMs();
-    const isNews = this.#portrait.look(this.#lookedMs, isAsked);
+    const nowMs = systemClock.nowMs();
+    if (isAsked) this.#askedMs = nowMs;
+    const isNews = this.#portrait.look(nowMs, isAsked);
     if (!this.#isKnown) this.#owner.keepOn(shelf);
     else if (isNews) this.#owner.tellNews(latest);
     this.#isKnown = true;
-    const delayMs = Math.max(lookIntervalMs, this.#portrait.seenCount / typesPerMs);
+    const { isPartial, seenCount } = this.#portrait;
+    const delayMs = isPartial ? 1 : Math.max(lookIntervalMs, seenCount / typesPerMs);
     this.#timer = systemClock.startTimer(delayMs, () => {
       this.#timer = undefined;
       if (this.#owner.isWatched()) this.#look();
