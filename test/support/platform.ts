@@ -1,0 +1,48 @@
+/** What only some systems have. Tests that need it are skipped on the others, with the reason. */
+import { createSocket } from "node:dgram";
+import { networkInterfaces } from "node:os";
+import process from "node:process";
+import { beforeEach, type TestContext, TestRunner } from "vitest";
+
+const isPosix = process.platform !== "win32";
+
+export const has = {
+  Linux: process.platform === "linux",
+  "Unix-domain sockets": isPosix,
+  "POSIX signals": isPosix,
+  "POSIX file permissions": isPosix,
+  "a POSIX shell": isPosix,
+  "sockets bound to a group": isPosix,
+  // macOS has only 127.0.0.1.
+  "127.0.0.2": await canBind("127.0.0.2"),
+  Windows: !isPosix,
+} as const;
+
+export type Feature = keyof typeof has;
+
+/** `lo` on Linux, `lo0` on macOS, and a longer name on Windows. */
+export const loopbackName: string =
+  Object.entries(networkInterfaces()).find(([, addresses = []]) =>
+    addresses.some(({ address }) => address === "127.0.0.1"),
+  )?.[0] ?? "lo";
+
+/**
+ * Skips the running test unless the system has `feature`.
+ * @param context Needed in concurrent tests.
+ */
+export function needs(feature: Feature, context?: Pick<TestContext, "skip">): void {
+  if (!has[feature]) (context ?? TestRunner.getCurrentTest()?.context)?.skip(`needs ${feature}`);
+}
+
+/** The same for all tests of a file or a `describe`. Call it before other hooks. */
+export function allNeed(feature: Feature): void {
+  beforeEach((context) => needs(feature, context));
+}
+
+function canBind(address: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = createSocket("udp4");
+    socket.once("error", () => socket.close(() => resolve(false)));
+    socket.bind(0, address, () => socket.close(() => resolve(true)));
+  });
+}
