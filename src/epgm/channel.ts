@@ -229,9 +229,8 @@ export class EpgmChannel {
     const { via, networks, options } = this.#home;
     this.#socket = await DatagramSocket.open({
       via,
-      // A socket bound to the group gets no NAKs that are meant for a source on this host, and hears no
-      // other group. Windows cannot bind one to a group.
-      address: process.platform === "win32" ? anyAddress(via) : this.group,
+      // A socket bound to the group gets no NAKs that are meant for a source on this host.
+      address: canBindToGroup() ? this.group : anyAddress(via),
       port: options.port,
       group: this.group,
       networks,
@@ -325,6 +324,14 @@ export class EpgmChannel {
     await this.#socket?.close();
     this.#home.channelClosed(this);
   }
+}
+
+/**
+ * False on Windows, where a socket is bound to the wildcard address instead. Such a socket may receive
+ * other groups on its port, as it does under Wine, and Node does not report a datagram's destination.
+ */
+export function canBindToGroup(): boolean {
+  return process.platform !== "win32";
 }
 
 function anyAddress({ family }: MulticastInterface): string {

@@ -79,6 +79,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       changed: (topics) => this.#changed(topics),
       incident: (incident) => this.#troubles.disagreed(incident),
       malformed: (cause) => this.#troubles.malformed(cause),
+      misplaced: (cause) => this.#troubles.misplaced(cause),
       refused: (reason) => this.#troubles.refused(reason),
       failed: (cause) => this.#troubles.failed(cause),
       watches: () => this.junction?.watches !== undefined,
@@ -144,11 +145,17 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
 
   /**
    * How many control messages from other nodes were refused, by reason; `elsewhere` counts all datagrams
-   * that were ignored because they came from the network of another interface.
+   * that were ignored because they came from the network of another interface, and `otherGroup` the messages
+   * that a socket on Windows received from groups that it has not joined.
    */
   get refusals(): Readonly<Record<string, number>> {
     const elsewhere = this.node?.elsewhereCount ?? 0;
-    return { ...this.#control.refusals, ...(elsewhere > 0 && { elsewhere }) };
+    const otherGroup = this.#troubles.otherGroupCount;
+    return {
+      ...this.#control.refusals,
+      ...(elsewhere > 0 && { elsewhere }),
+      ...(otherGroup > 0 && { otherGroup }),
+    };
   }
 
   /**

@@ -23,6 +23,7 @@ async function open(route: (route: RouteOutput) => Promise<void>): Promise<Contr
     changed: () => {},
     incident: () => {},
     malformed: () => {},
+    misplaced: () => {},
     refused: () => {},
     failed: () => {},
     watches: () => false,

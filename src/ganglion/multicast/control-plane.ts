@@ -50,6 +50,8 @@ export interface ControlOwner {
   changed(topics?: readonly string[]): void;
   incident(incident: IncidentOutput): void;
   malformed(cause: PeerError): void;
+  /** A message has the frames or the topic of another channel. */
+  misplaced(cause: PeerError): void;
   refused(reason: RefusedReason): void;
   failed(cause: TransportError): void;
   /** Whether this node only watches, so that others need not wait for it. */
@@ -296,12 +298,15 @@ export class ControlPlane {
   }
 
   #receive(channel: ControlChannel, frames: readonly Uint8Array[]): void {
+    let body: Uint8Array | undefined;
     let message: ControlMessage;
     try {
-      message = this.#codec.decode(channel, bodyOf(channel, frames));
+      body = bodyOf(channel, frames);
+      message = this.#codec.decode(channel, body);
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
-      this.#owner.malformed(error);
+      if (body === undefined) this.#owner.misplaced(error);
+      else this.#owner.malformed(error);
       return;
     }
     this.#drive.receive(message);

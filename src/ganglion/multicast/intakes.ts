@@ -60,6 +60,16 @@ export class Intakes {
     this.#reschedule(intake);
   }
 
+  /**
+   * Notes that a source sends something else than the type of the synapse.
+   * @returns False if it has sent messages of that type.
+   */
+  passOver(synapse: MulticastSynapse, source: SourceId): boolean {
+    const intake = this.#intakeOf(synapse);
+    intake.passOver(source);
+    return intake.sendsAnotherType(source);
+  }
+
   /** Notes that everything from a source has arrived. */
   finish(synapse: MulticastSynapse, source: SourceId): void {
     this.#bySynapse.get(synapse)?.finish(source);

@@ -259,7 +259,7 @@ export class MulticastTalk implements Talk {
       heard = this.#frames.read(frame);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
-      this.#parts.troubles.malformed(cause);
+      this.#parts.troubles.misplaced(cause);
       return;
     }
     if (heard !== undefined) this.#parts.heard(heard);

@@ -4,7 +4,7 @@
  */
 
 import { checkCount } from "../../checks/ranges.ts";
-import type { EpgmChannel } from "../../epgm/channel.ts";
+import { canBindToGroup, type EpgmChannel } from "../../epgm/channel.ts";
 import type { EpgmGap, EpgmListener, SourceId } from "../../epgm/listener.ts";
 import { ClosedError, PeerError, type TransportError, UsageError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
@@ -144,7 +144,10 @@ export class MulticastTraffic implements SynapseTraffic {
       this.#intakes.take(synapse, frames, source);
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
-      this.#parts.troubles.malformed(error);
+      const { troubles } = this.#parts;
+      // The source may be one of control messages, whose losses are not losses of this type.
+      if (!canBindToGroup() && this.#intakes.passOver(synapse, source)) troubles.misplaced(error);
+      else troubles.malformed(error);
     }
   }
 

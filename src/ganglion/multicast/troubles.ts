@@ -1,5 +1,6 @@
 /** Troubles: counts and reports what goes wrong at a multicast node with no caller to throw at. */
 
+import { canBindToGroup } from "../../epgm/channel.ts";
 import type { EpgmGap, RefusedReason } from "../../epgm/listener.ts";
 import { PeerError, TransportError } from "../../errors.ts";
 import { failureIncident } from "../../incident.ts";
@@ -27,12 +28,18 @@ export class Troubles {
   readonly #counters: Counters;
   readonly #ration: IncidentRation;
   #isClosing = false;
+  #otherGroupCount = 0;
 
   /** @param counters Count messages without a topic. */
   constructor(ganglion: TroubledGanglion, counters: Counters, ration: IncidentRation) {
     this.#ganglion = ganglion;
     this.#counters = counters;
     this.#ration = ration;
+  }
+
+  /** How many messages were ignored because they seem to belong to another group. */
+  get otherGroupCount(): number {
+    return this.#otherGroupCount;
   }
 
   /** From now on it does not matter what the system refuses. */
@@ -58,6 +65,15 @@ export class Troubles {
   refused(reason: RefusedReason): void {
     const message = refusals[reason] ?? `a datagram is not an EPGM packet: ${reason}`;
     this.malformed(new PeerError(message, { details: { reason } }));
+  }
+
+  /**
+   * A message does not have the form of those in its channel. That is no fault if the channel's socket
+   * may receive groups that it has not joined.
+   */
+  misplaced(cause: PeerError): void {
+    if (canBindToGroup()) this.malformed(cause);
+    else this.#otherGroupCount += 1;
   }
 
   malformed(cause: PeerError): void {
