@@ -21,7 +21,7 @@ export function inputOfArguments(
   return texts.map((text, index) => {
     const place = `message ${index + 1}`;
     try {
-      const payload = readPayload(text);
+      const payload = readArgument(text, readPayload);
       if (payload !== undefined) return { place, payload };
     } catch (cause) {
       if (!(cause instanceof CodecError)) throw cause;
@@ -31,12 +31,26 @@ export function inputOfArguments(
   });
 }
 
+/**
+ * No way to write `"` in an argument works in cmd, PowerShell and POSIX shells alike. So a JSON object or
+ * array without any may have `'` instead. A string may not: `'{"n":1}'` arrives from cmd as `'{n:1}'`.
+ */
+function readArgument(text: string, readPayload: PayloadReader): Uint8Array | undefined {
+  try {
+    return readPayload(text);
+  } catch (error) {
+    const isNotJson = error instanceof CodecError && error.cause instanceof SyntaxError;
+    if (!isNotJson || !/^\s*[[{][^"]*$/.test(text)) throw error;
+    return readPayload(text.replaceAll("'", '"'));
+  }
+}
+
 /** The parser's words with what helps in a shell; what `cause` itself advises is for lines of a file. */
 function faultOf({ message, cause }: CodecError): string {
   if (!(cause instanceof SyntaxError)) return message;
   return (
     `not JSON: ${cause.message}; shells remove quotes and spaces, so put each message in ` +
-    `single quotes: '{"n":1}', and in cmd of Windows: "{\\"n\\":1}"`
+    `double quotes, with single quotes inside: "{'n':1}"`
   );
 }
 

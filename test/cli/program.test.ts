@@ -27,7 +27,10 @@ describe("plexo, called wrongly,", () => {
     [["echo", "a.B.json", "--via", "pair://h:0"], /nobody can connect to port 0 of h/],
     [["echo", "a.B.json", "--via", "pair://h:1?bnd"], /its parameter bnd is unknown/],
     [["send"], /missing required argument 'topic'; see plexo help send$/],
-    [["send", "a.B.json", "c.D.json"], /message 1: not JSON: .*; .* in single quotes: '{"n":1}'/],
+    [
+      ["send", "a.B.json", "c.D.json"],
+      /message 1: not JSON: .*; .* single quotes inside: "{'n':1}"/,
+    ],
     [["send", "a.B.json", "1", " "], /message 2 is blank, and JSON needs a value, such as null$/],
     [["send", "a.B.bytes", "0g"], /message 1: not hex: "g" is not a hex digit/],
     [["send", "a.B.string_UTF-8", "-x"], /'-x'; a message that begins with - belongs after --;/],
