@@ -16,7 +16,7 @@ export interface DemoOptions {
   readonly log?: string | undefined;
 }
 
-export const usage = `Usage: npm run demo -- [options]
+export const usage = `Usage: node build/demo/main.js [options]
 
 Starts processes that read this machine's sensors, and others that receive their readings. They
 know nothing of each other but the types of their messages. Ends by itself; exit status 0 says

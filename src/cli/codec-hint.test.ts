@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { codecHint } from "./codec-hint.ts";
 
 test.each([
-  ["dev.plant.Pressure", "'dev.plant.Pressure.>'"],
-  ["dev.plant", "'dev.plant.>'"],
-  ["dev", "'dev.>'"],
-  ["dev.plant.*", "'dev.plant.>'"],
-  ["dev.*.Pressure", "'dev.*.Pressure.>'"],
-  ["dev.plant.Pressure.jsonl", "'dev.plant.Pressure.jsonl.>'"],
+  ["dev.plant.Pressure", '"dev.plant.Pressure.>"'],
+  ["dev.plant", '"dev.plant.>"'],
+  ["dev", '"dev.>"'],
+  ["dev.plant.*", '"dev.plant.>"'],
+  ["dev.*.Pressure", '"dev.*.Pressure.>"'],
+  ["dev.plant.Pressure.jsonl", '"dev.plant.Pressure.jsonl.>"'],
 ])("for %s, which has no known codec, %s is suggested", (topic, proposal) => {
   expect(codecHint(topic)).toBe(
     `${topic} does not end in a known codec, such as json; did you mean ${proposal}?`,
@@ -15,11 +15,11 @@ test.each([
 });
 
 test.each([
-  ["#", "'>'"],
-  ["dev/brewery/#", "'dev.brewery.>'"],
-  ["dev/brewery/+", "'dev.brewery.>'"],
-  ["dev/+/Temperature/json", "'dev.*.Temperature.json'"],
-  ["dev/brewery/Temperature", "'dev.brewery.Temperature.>'"],
+  ["#", '">"'],
+  ["dev/brewery/#", '"dev.brewery.>"'],
+  ["dev/brewery/+", '"dev.brewery.>"'],
+  ["dev/+/Temperature/json", '"dev.*.Temperature.json"'],
+  ["dev/brewery/Temperature", '"dev.brewery.Temperature.>"'],
 ])("for %s, which is written as in MQTT, %s is suggested", (topic, proposal) => {
   expect(codecHint(topic)).toMatch(/^.* is written as in MQTT; /);
   expect(codecHint(topic)).toContain(`did you mean ${proposal}?`);
@@ -41,5 +41,5 @@ test.each([
 });
 
 test("where only whole topics will do, no pattern is proposed", () => {
-  expect(codecHint("dev.home.Door", true)).toContain("did you mean 'dev.home.Door.json'?");
+  expect(codecHint("dev.home.Door", true)).toContain('did you mean "dev.home.Door.json"?');
 });

@@ -11,10 +11,10 @@ export function codecHint(topic: string, isWhole = false): string | undefined {
   const wider = widerThan(own) ?? own;
   const proposal = isWhole ? wider.replace(/>$/, "json") : wider;
   if (own !== topic) {
-    return `${topic} is written as in MQTT; here dots separate, and the wildcards are * and >; did you mean '${proposal}'?`;
+    return `${topic} is written as in MQTT; here dots separate, and the wildcards are * and >; did you mean "${proposal}"?`;
   }
   if (proposal === topic) return undefined;
-  return `${topic} does not end in a known codec, such as json; did you mean '${proposal}'?`;
+  return `${topic} does not end in a known codec, such as json; did you mean "${proposal}"?`;
 }
 
 /** A pattern for all codecs; undefined if `topic` ends in one, or in a wildcard for it. */

@@ -4,7 +4,7 @@ import { payloadReaderOf } from "./payload.ts";
 test.each([
   ["{", /does not end on this line.*jq -c \./],
   ['  "a": 1,', /more than one value|comma/],
-  ["[", /does not end on this line.*jq -c '\.\[\]' each item/],
+  ["[", /does not end on this line.*jq -c "\.\[\]" each item/],
   ['{"a": 1,', /does not end on this line/],
   ['{"a": "b', /does not end on this line/],
   ['{"a":1}{"a":2}', /more than one value.*jq -c \./],

@@ -40,7 +40,7 @@ const titleAdvice =
 
 function surplusFault(text: string, surplus: string): string {
   if (/^,\s*$/.test(surplus)) {
-    return "a comma follows the value; leave out the commas between lines: sed 's/,$//'";
+    return "a comma follows the value; leave out the commas between lines";
   }
   if (surplus.startsWith(",")) {
     const isTable = !/^\s*[{[]/.test(text);
@@ -52,5 +52,5 @@ function surplusFault(text: string, surplus: string): string {
 
 function cureOf(text: string): string {
   const cure = "jq -c . writes each value on a line of its own";
-  return text.trimStart().startsWith("[") ? `${cure}, and jq -c '.[]' each item of a list` : cure;
+  return text.trimStart().startsWith("[") ? `${cure}, and jq -c ".[]" each item of a list` : cure;
 }

@@ -138,7 +138,7 @@ describe("plexo echo", () => {
     const { peer, url } = await makePeer();
     const args = ["echo", "a.B", "--via", url, "--count", "1"];
     for (const [extra, said] of [
-      [[], /^plexo: a\.B does not end in a known codec, .*'a\.B\.>'\?\n$/],
+      [[], /^plexo: a\.B does not end in a known codec, .*"a\.B\.>"\?\n$/],
       [["--quiet"], /^$/],
     ] as const) {
       const ended = new TestShell().run(...args, ...extra);

@@ -31,7 +31,7 @@ describe.each(targetNames)("%s keeps the laws of decoders", (name) => {
       const finding = examine(target, input);
       if (finding === undefined) continue;
       const hex = Buffer.from(input).toString("hex");
-      expect.fail(`npm run fuzz -- ${name} --hex ${hex}\n${finding.law}: ${finding.message}`);
+      expect.fail(`npm run fuzz "--" ${name} --hex ${hex}\n${finding.law}: ${finding.message}`);
     }
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Fuzzes the decoders; see `npm run fuzz -- --help`. Also writes the results to
+ * Fuzzes the decoders; see `npm run fuzz "--" --help`. Also writes the results to
  * .cache/fuzz-report.json, and failing inputs to .cache/fuzz.
  */
 import { randomInt } from "node:crypto";
@@ -14,7 +14,7 @@ import { loadTarget, targetNames } from "./targets.ts";
 import { linesAt } from "./unreached.ts";
 import type { Failure } from "./worker.ts";
 
-const help = `npm run fuzz -- [options] [target…]
+const help = `npm run fuzz "--" [options] [target…]
 
 Gives the decoders inputs without number, and says which break a law. Targets, all by default:
   ${targetNames.join(" ")}
@@ -94,7 +94,7 @@ function failureText(targetName: string, { law, message, input }: Failure): stri
   const path = keep(`.cache/fuzz/${targetName}`, input);
   const way =
     input.length > 500 ? `--replay ${path}` : `--hex ${Buffer.from(input).toString("hex")}`;
-  return `"${law}" is broken by ${input.length} bytes: npm run fuzz -- ${targetName} ${way}\n${message}`;
+  return `"${law}" is broken by ${input.length} bytes: npm run fuzz "--" ${targetName} ${way}\n${message}`;
 }
 
 async function replay(input: Uint8Array): Promise<void> {

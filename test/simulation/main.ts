@@ -1,5 +1,5 @@
 /**
- * Simulates the agreement on addresses; see `npm run simulate -- --help`. Also writes the results to
+ * Simulates the agreement on addresses; see `npm run simulate "--" --help`. Also writes the results to
  * .cache/simulation-report.json, and those of mutations to .cache/mutations-report.json.
  */
 import { randomInt } from "node:crypto";
@@ -18,7 +18,7 @@ const schedulesByDefault = 100_000;
 const schedulesInLongRun = 1_000_000;
 const failuresMax = 10;
 
-const help = `npm run simulate -- [options]
+const help = `npm run simulate "--" [options]
 
 Runs nodes that agree on addresses through schedules of faults, each made from a seed, and checks
 after each what docs/protocols/consensus.md guarantees.
@@ -131,7 +131,7 @@ async function replay(replayedSeed: number): Promise<void> {
 
 function failureText({ seed: failedSeed, message }: Failure, broken: Mutation | undefined): string {
   const option = broken === undefined ? "" : ` --mutation ${broken.name}`;
-  return `${message}\n  npm run simulate -- --seed ${failedSeed}${option}`;
+  return `${message}\n  npm run simulate "--" --seed ${failedSeed}${option}`;
 }
 
 function mutationNamed(name: string | undefined): Mutation | undefined {

@@ -12,7 +12,7 @@ describe("the agreement keeps its guarantees", () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const failure = runSchedule(seed, tally);
       if (failure === undefined) continue;
-      expect.fail(`npm run simulate -- --seed ${seed}\n${failure.message}`);
+      expect.fail(`npm run simulate "--" --seed ${seed}\n${failure.message}`);
     }
     expect(tally.conditionHeld).toBeGreaterThan(15);
     expect(tally.withRivals).toBeGreaterThan(1);
