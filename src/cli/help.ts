@@ -28,10 +28,9 @@ PLEXO_DEBUG=1 adds a stack trace to errors.
 
 Examples:
   npx plexo echo dev.brewery.Temperature.json
-  npx plexo send dev.brewery.Temperature.json '{"celsius":11.4}'
-  npx plexo echo dev.brewery.Temperature.json --via 'pair://127.0.0.1:5580?bind'
-  npx plexo send dev.brewery.Temperature.json '{"celsius":11.4}' \\
-    --via pair://127.0.0.1:5580`;
+  npx plexo send dev.brewery.Temperature.json "{'celsius':11.4}"
+  npx plexo echo dev.brewery.Bottles.json --via "pair://127.0.0.1:5580?bind"
+  npx plexo send dev.brewery.Bottles.json 12 --via pair://127.0.0.1:5580`;
 
 export const echoHelp: string = `
 Each message is printed as one line, a JSON object with these members in order:
@@ -69,9 +68,9 @@ ${transportsHint}
 ${durationHelp}
 
 Examples:
-  npx plexo echo 'dev.brewery.>' --via pair://127.0.0.1:5580 | jq .value
-  npx plexo echo dev.brewery.Temperature.json -n 1 --for 5s || echo "no news"
-  npx plexo echo 'dev.>' --via 'pubsub://?peers=127.0.0.1:5570,127.0.0.1:5571'
+  npx plexo echo "dev.brewery.>" --via pair://127.0.0.1:5580 | jq .value
+  npx plexo echo dev.brewery.Temperature.json -n 1 --for 5s
+  npx plexo echo "dev.>" --via "pubsub://?peers=127.0.0.1:5570,127.0.0.1:5571"
   npx plexo echo --kept dev.plexo.home.Door.json --for 1s | jq .value`;
 
 export const hzHelp: string = `
@@ -92,12 +91,12 @@ ${transportsHint}
 ${durationHelp}
 
 Examples:
-  npx plexo hz 'dev.brewery.>'
+  npx plexo hz "dev.brewery.>"
   npx plexo hz dev.brewery.Temperature.json --once | jq .messagesPerSecond`;
 
 const visibleHelp = `
 Programs with plexo 0.1, the Python original and other clients do not describe
-themselves: "plexo echo '>'" shows their messages.`;
+themselves: npx plexo echo ">" shows their messages.`;
 
 export const lsHelp: string = `
 On a terminal it prints a table, with fewer columns if that is narrow. In a
@@ -117,8 +116,8 @@ ${transportsHint}
 
 Examples:
   npx plexo ls
-  npx plexo ls 'dev.brewery.>' --watch
-  npx plexo ls --json | jq 'select(.listeners == []) | .topic'`;
+  npx plexo ls "dev.brewery.>" --watch
+  npx plexo ls --json | jq "select(.listeners == []) | .topic"`;
 
 export const nodesHelp: string = `
 On a terminal it prints a table. In a pipe, or with --json, it prints a line
@@ -138,7 +137,7 @@ ${visibleHelp}
 ${transportsHint}
 
 Example:
-  npx plexo types 'dev.brewery.>' > types.ts`;
+  npx plexo types "dev.brewery.>" > types.ts`;
 
 export const keygenHelp: string = `
 Each end has its own key file. Add one line for each peer, with the public key
@@ -149,14 +148,12 @@ that keygen printed for that peer:
 
 Examples:
   npx plexo keygen hub.keys
-  echo "client $(npx plexo keygen sensor.keys) sensor" >> hub.keys
-  echo "server $(sed -n 's/^public-key //p' hub.keys)" >> sensor.keys
-  npx plexo echo 'dev.>' --via 'pair://*:5580?bind&curve=hub.keys'
-  npx plexo send dev.Log.string_UTF-8 --via 'pair://hub:5580?curve=sensor.keys'
+  npx plexo keygen sensor.keys
+  npx plexo echo "dev.>" --via "pair://*:5580?bind&curve=hub.keys"
+  npx plexo send dev.Log.string_UTF-8 --via "pair://hub:5580?curve=sensor.keys"
 
-A key may contain $ and !, which the shell changes in double quotes. Paste a key
-from another machine in an editor, or in single quotes:
-  echo 'client KEY sensor' >> hub.keys`;
+Add the lines in an editor: a key may contain $, !, % and &, which shells
+interpret.`;
 
 export const sendHelp: string = `
 The topic's codec, its last part, determines what a message looks like:
@@ -164,13 +161,14 @@ The topic's codec, its last part, determines what a message looks like:
   string_UTF-8   text; an empty line sends an empty text
   bytes          hex digits, two per byte; an empty line sends no bytes
   msgpack, cbor  as for json; needs the library of the codec
-Put an argument in single quotes, and one that begins with - after --. All are
-checked first: if one is invalid, send ends with 2 and sends nothing.
+Put an argument in double quotes, and one that begins with - after "--". In a
+JSON object or array without any ", write ' for it: that works in every shell.
+All are checked first: if one is invalid, send ends with 2 and sends nothing.
 
 Lines are UTF-8, or UTF-16 with a byte order mark. They end in LF or CRLF, and
 have at most ${lineBytesMax / 1024 / 1024} MiB. At an invalid line send stops with 1 and names it. The
 lines before it are sent. Put JSON that has several lines on one: jq -c . makes
-one message of it, and jq -c '.[]' makes one of each item of a list. For a table
+one message of it, and jq -c ".[]" makes one of each item of a list. For a table
 from a spreadsheet, saved as CSV, mlr --icsv --ojsonl cat makes one of each row.
 
 The first message waits for a receiver, as long as --wait says. Over pub/sub a
@@ -190,12 +188,10 @@ ${transportsHint}
 ${durationHelp}
 
 Examples:
-  npx plexo send dev.brewery.Temperature.json '{"tank":"A","celsius":11.4}'
-  seq 3 | sed 's/.*/{"n":&}/' |
-    npx plexo send dev.plexo.test.N.json --via pair://127.0.0.1:5580
-  jq -c '.[]' readings.json | npx plexo send dev.brewery.Temperature.json
-  tail -f app.log |
-    npx plexo send dev.app.Log.string_UTF-8 --via pubsub://127.0.0.1 --wait 1m`;
+  npx plexo send dev.brewery.Temperature.json "{'tank':'A','celsius':11.4}"
+  npx plexo send dev.plexo.test.N.json 1 2 3 --via pair://127.0.0.1:5580
+  jq -c ".[]" readings.json | npx plexo send dev.brewery.Temperature.json
+  node app.js | npx plexo send dev.app.Log.string_UTF-8 --wait 1m`;
 
 export const askHelp: string = `
 The request is written like a message of send: JSON if the topic ends in json.
@@ -208,22 +204,22 @@ as text to the service that listens there, and its reply is printed as text.
 ask exits with 1 and the reason if the handler fails, or at the timeout.
 
 Examples:
-  npx plexo ask dev.brewery.Stock.json '{"tank":"A"}'
-  npx plexo ask dev.brewery.Stock.json '{"tank":"A"}' --all --timeout 2s
-  npx plexo ask orders.get '{"id":7}' --via nats://127.0.0.1`;
+  npx plexo ask dev.brewery.Stock.json "{'tank':'A'}"
+  npx plexo ask dev.brewery.Stock.json "{'tank':'A'}" --all --timeout 2s
+  npx plexo ask orders.get "{'id':7}" --via nats://127.0.0.1`;
 
 export const answerHelp: string = `
 For each question the command is started anew. It reads the question as a line,
 and what it prints is the answer, in the form that send takes. If it ends with
 another code than 0, who asks gets the end of its standard error. When nobody
-waits for the answer any more, it gets SIGTERM.
+waits for the answer any more, it gets SIGTERM; on Windows it is killed. There
+it may also be a .cmd or .bat file.
 
 Ctrl-C ends answer.
 
 Examples:
-  npx plexo answer dev.brewery.Stock.json -- jq -c '{bottles: (.tank | length)}'
-  npx plexo answer dev.brewery.Stock.json --answer dev.brewery.Level.json \\
-    -- ./count-bottles.sh`;
+  npx plexo answer dev.brewery.Stock.json "--" jq -c "{bottles: .tank | length}"
+  npx plexo answer dev.Stock.json --answer dev.Level.json -- node count.js`;
 
 export const completionHelp: string = `
 It completes commands, options, and those values that are known. Load it where
@@ -254,5 +250,4 @@ such as JSON with zod, arktype or a JSON Schema.
 Examples:
   npx plexo schema ./dist/types.js
   npx plexo schema ./dist/types.js#Temperature
-  npx plexo schema --need backward \\
-    ./released/types.js#Temperature ./dist/types.js#Temperature`;
+  npx plexo schema --need backward ./old/types.js#Door ./dist/types.js#Door`;
