@@ -40,5 +40,4 @@ of JSON with cause, state, text and, where there are any, evidence and remedy.
 
 Examples:
   npx plexo why dev.brewery.Temperature.json
-  npx plexo why dev.brewery.Temperature.json \\
-    --via 'pubsub://?peers=127.0.0.1:5570'`;
+  npx plexo why dev.home.Door.json --via "pubsub://?peers=127.0.0.1:5570"`;
