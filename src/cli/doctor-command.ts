@@ -66,5 +66,5 @@ details.
 
 Examples:
   npx plexo doctor
-  sudo npx plexo doctor --interface eth0
-  npx plexo doctor --port 5580 --json | jq 'select(.state == "wrong")'`;
+  npx plexo doctor --interface eth0
+  npx plexo doctor --port 5580 --json | jq .state`;
