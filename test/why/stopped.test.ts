@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import process from "node:process";
 import { afterEach, expect, test } from "vitest";
+import { allNeed } from "../support/platform.ts";
 import { randomPort } from "../support/random-port.ts";
 import { faultsOf, findingsOf, openMember, Temperature, topic } from "./network.ts";
 
@@ -33,6 +34,8 @@ async function startSender(url: string) {
   await once(child.stdout, "data");
   return child;
 }
+
+allNeed("POSIX signals");
 
 test("whoever connects to it learns that it does not answer", async () => {
   const address = `127.0.0.1:${randomPort()}`;
