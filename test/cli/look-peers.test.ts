@@ -3,6 +3,7 @@ import { Namespace, Neuron, openGanglion, Plexus, stringCodec } from "plexo";
 import { createCurveFile } from "plexo/curve";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { freePort } from "../interop/free-port.ts";
+import { needs } from "../support/platform.ts";
 import { SocketFolder } from "../support/socket-folder.ts";
 import { linesOf, type Outcome, TestShell } from "./shell.ts";
 
@@ -42,6 +43,7 @@ async function namesAt(url: string): Promise<readonly unknown[]> {
 }
 
 test("a program is seen by its own URL while it listens there, and is not disturbed", async () => {
+  needs("Unix-domain sockets");
   const port = await freePort();
   for (const url of [
     `pair+ipc://${folder.at("x.sock").path}?bind`,
@@ -55,6 +57,7 @@ test("a program is seen by its own URL while it listens there, and is not distur
 });
 
 test("a program with keys is seen by its own URL and key file if it admits itself", async () => {
+  needs("Unix-domain sockets");
   const file = folder.at("hub.keys").path;
   const { publicKey } = await createCurveFile(file);
   const urls = [
