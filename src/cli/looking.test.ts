@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { needs } from "../../test/support/platform.ts";
 import { asSubscriber, binderOf } from "./looking.ts";
 
 test.each([
@@ -19,6 +20,7 @@ test.each([
   ["pair://[::]:5581?bind", "pair://[::1]:5581", "[::1]:5581"],
   ["pair+ipc:///run/a%20b.sock?bind", "pair+ipc:///run/a%20b.sock", "/run/a b.sock"],
 ])("who listens at %s is reached by %s", (url, expected, address) => {
+  if (url.includes("+ipc:")) needs("Unix-domain sockets");
   expect(binderOf(url)).toEqual({ url: expected, address });
 });
 
