@@ -2,9 +2,11 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { needs } from "../../../test/support/platform.ts";
 import { outputOf } from "./output-of.ts";
 
 test("what a command has printed is never taken for nothing, however late it is read", async () => {
+  needs("a POSIX shell");
   const folder = mkdtempSync(join(tmpdir(), "plexo-"));
   const sign = join(folder, "sign");
   try {
