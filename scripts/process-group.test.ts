@@ -3,9 +3,12 @@ import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import process from "node:process";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { allNeed } from "../test/support/platform.ts";
 import { runInGroup } from "./process-group.js";
 
 const longMs = 60_000;
+
+allNeed("a POSIX shell");
 
 describe("the outcome of a command", () => {
   test("is undefined when it ends well", async () => {

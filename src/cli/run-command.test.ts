@@ -49,7 +49,7 @@ test.each([
   ["does not exist", ["plexo-no-such-command"]],
   ["has no name", [""]],
   ["is below a file", [join(process.execPath, "x")]],
-  ["has too long an argument", [process.execPath, "x".repeat(3_000_000)]],
+  ["has a zero byte in an argument", [process.execPath, "\0"]],
 ])("a command that %s fails with an AnswerError", async (_, command) => {
   const error = await run(command).catch((cause: unknown) => cause);
   expect(error).toBeInstanceOf(AnswerError);

@@ -2,6 +2,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import { needs } from "../../test/support/platform.ts";
 import { TransportError, UsageError } from "../errors.ts";
 import { createCurveFile, generateCurveKeys, readCurveFile } from "./index.ts";
 
@@ -64,10 +65,8 @@ describe("readCurveFile", () => {
     await expect(reading).rejects.not.toThrow(secretKey);
   });
 
-  test.skipIf(process.platform === "win32")(
-    "refuses a file that other users may read",
-    async () => {
-      await expect(readCurveFile(fileWith(own, 0o644))).rejects.toThrow(/run chmod 600/);
-    },
-  );
+  test("refuses a file that other users may read", async () => {
+    needs("POSIX file permissions");
+    await expect(readCurveFile(fileWith(own, 0o644))).rejects.toThrow(/run chmod 600/);
+  });
 });

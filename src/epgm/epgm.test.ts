@@ -11,6 +11,7 @@ import {
 } from "plexo/epgm";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { freeUdpPort, openOnLoopback, someGroup } from "../../test/support/multicast.ts";
+import { needs } from "../../test/support/platform.ts";
 import { uncaughtExceptions } from "../../test/support/uncaught.ts";
 import { canReusePort } from "../io/datagram-socket.ts";
 
@@ -90,7 +91,8 @@ describe("messages", () => {
     expect(came).toEqual(new Set(groups.map((group) => `${group} ${group}`)));
   });
 
-  test.skipIf(ipv6Outside === undefined)("come over IPv6, by groups of each scope", async () => {
+  test("come over IPv6, by groups of each scope", async ({ skip }) => {
+    skip(ipv6Outside === undefined, "needs an interface with IPv6");
     const port = await freeUdpPort();
     const options = { interface: ipv6Outside, family: "IPv6" } as const;
     const [sender, receiver] = [await opened(port, options), await opened(port, options)];
@@ -144,37 +146,38 @@ test.each([
   await expect(node.join(group)).rejects.toThrow(UsageError);
 });
 
-test.skipIf(!hasIpv6Loopback || process.platform !== "linux")(
-  "a missing route is reported, with what to do",
-  async () => {
-    const failure = new Promise<Error>((resolve) => {
-      const options = { interface: "::1", family: "IPv6", graceMs: 0 } as const;
-      void openEpgm(options, resolve).then(async (node) => {
-        onTestFinished(() => node.close({ lingerMs: 0 }));
-        const channel = await node.join("ff15::1");
-        await channel.openSource();
-      });
+test("a missing route is reported, with what to do", async ({ skip }) => {
+  needs("Linux");
+  skip(!hasIpv6Loopback, "needs IPv6");
+  const failure = new Promise<Error>((resolve) => {
+    const options = { interface: "::1", family: "IPv6", graceMs: 0 } as const;
+    void openEpgm(options, resolve).then(async (node) => {
+      onTestFinished(() => node.close({ lingerMs: 0 }));
+      const channel = await node.join("ff15::1");
+      await channel.openSource();
     });
-    expect((await failure).message).toMatch(
-      /cannot send to ff15::1 by lo: no route leads there.*name another interface/,
-    );
-  },
-);
+  });
+  expect((await failure).message).toMatch(
+    /cannot send to ff15::1 by lo: no route leads there.*name another interface/,
+  );
+});
 
 describe("a port that another program holds", () => {
-  test.skipIf(canReusePort || process.platform !== "linux")(
-    "without sharing, or by SO_REUSEPORT, gives an error that says what to do",
-    async () => {
-      const port = await freeUdpPort();
-      await held(port, {});
-      const node = await opened(port);
-      const joining = node.join(someGroup());
-      await expect(joining).rejects.toThrow(TransportError);
-      await expect(joining).rejects.toThrow(/SO_REUSEPORT, as libzmq.*or Node 22\.12 or newer/);
-    },
-  );
+  test("without sharing, or by SO_REUSEPORT, gives an error that says what to do", async ({
+    skip,
+  }) => {
+    needs("Linux");
+    skip(canReusePort, "needs a Node without reusePort");
+    const port = await freeUdpPort();
+    await held(port, {});
+    const node = await opened(port);
+    const joining = node.join(someGroup());
+    await expect(joining).rejects.toThrow(TransportError);
+    await expect(joining).rejects.toThrow(/SO_REUSEPORT, as libzmq.*or Node 22\.12 or newer/);
+  });
 
-  test.skipIf(!canReusePort)("by SO_REUSEPORT, as libzmq does, is shared", async () => {
+  test("by SO_REUSEPORT, as libzmq does, is shared", async ({ skip }) => {
+    skip(!canReusePort, "needs reusePort");
     const port = await freeUdpPort();
     const group = someGroup();
     await held(port, { reusePort: true });

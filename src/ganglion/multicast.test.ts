@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { incidentsAt, MulticastNodes } from "../../test/support/multicast-nodes.ts";
 import { microtasks } from "../../test/support/notebook.ts";
+import { loopbackName } from "../../test/support/platform.ts";
 import { jsonCodec } from "../codec/json.ts";
 import { EpgmNode } from "../epgm/node.ts";
 import { ClosedError, ConsensusError, TransportError, UsageError } from "../errors.ts";
@@ -443,8 +444,7 @@ describe("openGanglion", () => {
     await using sender = await openGanglion(url, { graceMs: 50, lingerMs: 100 });
     const receiver = await nodes.open({ groupKey: new Uint8Array(32).fill(7) });
     expect(sender.segment).toBe("cellar");
-    // lo, or as the system calls it.
-    expect(sender.name).toContain(`${place}?interface=lo`);
+    expect(decodeURIComponent(sender.name)).toContain(`${place}?interface=${loopbackName}`);
     const got: number[] = [];
     await receiver.react(Count, (count) => void got.push(count)).ready;
     await sender.ready(Count, { receivers: 1 });

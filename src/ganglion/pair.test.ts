@@ -4,6 +4,7 @@ import { connect, type Socket } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { outcomeOf } from "../../test/support/notebook.ts";
 import { first, incidentsOf } from "../../test/support/pairs.ts";
+import { needs } from "../../test/support/platform.ts";
 import { Relay } from "../../test/support/relay.ts";
 import { SocketFolder } from "../../test/support/socket-folder.ts";
 import { readyOfOurs } from "../../test/zmtp/recorder.ts";
@@ -204,6 +205,7 @@ describe("the fate of messages", () => {
   });
 
   test("messages that wait because a peer is slow go to the next one when it closes", async () => {
+    needs("Unix-domain sockets");
     const gate = makeGate();
     const got = { slow: 0, next: 0 };
     const folder = new SocketFolder();

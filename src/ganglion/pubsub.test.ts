@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { incidentsOf as allIncidentsOf, outcomeOf } from "../../test/support/notebook.ts";
 import { incidentsOf } from "../../test/support/pairs.ts";
+import { needs } from "../../test/support/platform.ts";
 import { addressOf, anyPort, collect, PubSubNodes } from "../../test/support/pubsub-nodes.ts";
 import { Relay } from "../../test/support/relay.ts";
 import { SocketFolder } from "../../test/support/socket-folder.ts";
@@ -387,6 +388,7 @@ describe("opening and closing", () => {
   });
 
   test("at a path, it listens to others there and over TCP alike", async () => {
+    needs("Unix-domain sockets");
     const folder = new SocketFolder();
     nodes.keep({ close: () => folder.remove() });
     const there = await nodes.publisher({ bind: folder.at("there.sock") });
@@ -459,7 +461,8 @@ describe("opening and closing", () => {
     await expect(publisher.transmit(Text, "too late")).rejects.toThrow(ClosedError);
     await closed;
     await listener.close();
-    expect(values.length + sum(publisher.stats().dropped)).toBe(5_000);
+    const dropped = Object.values(publisher.stats().dropped);
+    expect(dropped.reduce((total, count) => total + count, values.length)).toBe(5_000);
     expect(publisher.stats().sent).toBe(5_000);
   });
 
@@ -493,8 +496,4 @@ async function hasReceivers(node: PubSubGanglion, receivers: number): Promise<bo
 
 async function untilNobodyWants(node: PubSubGanglion): Promise<void> {
   while (await hasReceivers(node, 1)) await turn();
-}
-
-function sum(counts: Readonly<Record<string, number>>): number {
-  return Object.values(counts).reduce((total, count) => total + count, 0);
 }

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { allNeed, needs } from "../../test/support/platform.ts";
 import { UsageError } from "../errors.ts";
 import type { IpcAddress, TcpAddress } from "./address.ts";
 import { checkAddress, checkRemoteAddress, pathBytesMax } from "./check-address.ts";
@@ -28,6 +29,7 @@ describe("an address of TCP", () => {
 });
 
 test("an address to connect to needs a valid port", () => {
+  needs("Unix-domain sockets");
   expect(checkRemoteAddress({ host: "h", port: 1 })).toEqual({ host: "h", port: 1 });
   expect(checkRemoteAddress({ path: "/run/x.sock" })).toEqual({ path: "/run/x.sock" });
   expect(() => checkRemoteAddress({ host: "h", port: 0 })).toThrow(
@@ -40,6 +42,8 @@ test("an address to connect to needs a valid port", () => {
 });
 
 describe("a path", () => {
+  allNeed("Unix-domain sockets");
+
   test("cannot be combined with a host or a port", () => {
     for (const more of [{ host: "h" }, { port: 1 }, { host: "h", port: 1 }]) {
       const address: unknown = { path: "/run/x.sock", ...more };

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { allNeed } from "../../test/support/platform.ts";
 import { uncaughtExceptions } from "../../test/support/uncaught.ts";
 import { Accepted, Owner, WirePeer } from "../../test/zmtp/endpoints.ts";
 import { ManualClock } from "../../test/zmtp/manual-clock.ts";
@@ -398,6 +399,9 @@ describe("Connection, ends", () => {
   });
 
   test("`closed` comes once, and leaves no timer and no socket", async () => {
+    // The listener of the previous test may still be closing.
+    await nextTurn();
+    await nextTurn();
     const before = process.getActiveResourcesInfo().filter((name) => name.startsWith("TCP"));
     const end = await ready({ heartbeat });
     end.connection.pause();
@@ -538,7 +542,9 @@ describe("Connection, time", () => {
   });
 });
 
-describe.runIf(process.platform === "linux")("Connection, a peer without a heartbeat", () => {
+describe("Connection, a peer without a heartbeat", () => {
+  allNeed("Linux");
+
   test("is checked by the system after half a minute of silence", async () => {
     await ready();
     const [own, remote] = [peer.socket.remotePort, peer.socket.localPort].map((port = 0) =>

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { allNeed, needs } from "../../test/support/platform.ts";
 import { SocketFolder } from "../../test/support/socket-folder.ts";
 import { type Accepted, Owner } from "../../test/zmtp/endpoints.ts";
 import { bytesOf, greeting31, readyOfOurs, readyPair } from "../../test/zmtp/recorder.ts";
@@ -232,6 +233,7 @@ describe("Connector", () => {
   });
 
   test("after a refusal that lasts it waits longest, and says what to do", async () => {
+    needs("Unix-domain sockets");
     const folder = new SocketFolder();
     ends.afterwards(() => folder.remove());
     writeFileSync(folder.at("file").path, "");
@@ -278,6 +280,8 @@ describe("at a path", () => {
     address = folder.at("x.sock");
     ends.afterwards(() => folder.remove());
   });
+
+  allNeed("Unix-domain sockets");
 
   test("two ends connect, and the path is shown as the address of the other one", async () => {
     const listener = await ends.listening({}, address);

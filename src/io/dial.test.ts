@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { needs } from "../../test/support/platform.ts";
 import { SlowListener } from "../../test/support/slow-listener.ts";
 import { Mailbox } from "../../test/zmtp/mailbox.ts";
 import { StreamEnds } from "../../test/zmtp/stream-ends.ts";
@@ -32,6 +33,7 @@ function dial(address: TcpAddress, addresses: readonly string[]): Dial {
 }
 
 test("if one address refuses, the next one is tried at once", async () => {
+  needs("127.0.0.2");
   const { address } = await ends.wireListening();
   dial({ ...address, host: "brewery.example" }, ["127.0.0.2", "127.0.0.3", "127.0.0.1"]);
   expect(await outcomes.take()).toBe("connected to 127.0.0.1");
@@ -39,6 +41,7 @@ test("if one address refuses, the next one is tried at once", async () => {
 });
 
 test("if all refuse, it has failed once", async () => {
+  needs("127.0.0.2");
   const { wire, address } = await ends.wireListening();
   await wire.close();
   dial({ ...address, host: "brewery.example" }, ["127.0.0.1", "127.0.0.2"]);
@@ -47,6 +50,8 @@ test("if all refuse, it has failed once", async () => {
 });
 
 test("an address that is slow to answer keeps its chance while others are tried", async () => {
+  needs("127.0.0.2");
+  needs("POSIX signals");
   const slow = await SlowListener.start();
   onTestFinished(() => slow.stop());
   dial({ ...slow.address, host: "brewery.example" }, ["127.0.0.1", "127.0.0.2"]);
@@ -60,6 +65,8 @@ test("an address that is slow to answer keeps its chance while others are tried"
 });
 
 test("a silent address does not keep the next one waiting", async () => {
+  needs("127.0.0.2");
+  needs("POSIX signals");
   const slow = await SlowListener.start();
   onTestFinished(() => slow.stop());
   const { wire } = await ends.wireListening(slow.address.port, "127.0.0.2");

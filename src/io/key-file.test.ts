@@ -2,6 +2,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import { needs } from "../../test/support/platform.ts";
 import { TransportError, UsageError } from "../errors.ts";
 import { readKeyFile } from "./key-file.ts";
 
@@ -24,9 +25,10 @@ describe("readKeyFile", () => {
     expect([...key.subarray(0, 2)]).toEqual([0, 255]);
   });
 
-  test.skipIf(process.platform === "win32").each([0o640, 0o604, 0o660, 0o601])(
+  test.each([0o640, 0o604, 0o660, 0o601])(
     "refuses a file with mode %o, which other users may access",
     async (mode) => {
+      needs("POSIX file permissions");
       const reading = readKeyFile(keyFile(digits, mode));
       await expect(reading).rejects.toBeInstanceOf(UsageError);
       await expect(reading).rejects.toThrow(

@@ -1,6 +1,7 @@
 import { lstatSync, writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { allNeed } from "../../test/support/platform.ts";
 import { SocketFolder } from "../../test/support/socket-folder.ts";
 import { Owner } from "../../test/zmtp/endpoints.ts";
 import { greeting31, readyPair } from "../../test/zmtp/recorder.ts";
@@ -157,6 +158,8 @@ describe("at a path", () => {
     address = folder.at("x.sock");
     ends.afterwards(() => folder.remove());
   });
+
+  allNeed("Unix-domain sockets");
 
   test("only the owner of the socket file may connect by default", async () => {
     await ends.listening({}, address);

@@ -17,6 +17,7 @@ import { connect, createServer, type Server } from "node:net";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { makeGate } from "../../test/support/notebook.ts";
+import { allNeed } from "../../test/support/platform.ts";
 import { SocketFolder } from "../../test/support/socket-folder.ts";
 import { ManualClock } from "../../test/zmtp/manual-clock.ts";
 import { TransportError, UsageError } from "../errors.ts";
@@ -73,6 +74,8 @@ async function visit(at = path): Promise<void> {
 async function settled(): Promise<void> {
   for (let count = 0; count < 50; count++) await Promise.resolve();
 }
+
+allNeed("Unix-domain sockets");
 
 describe("a path that is free", () => {
   test("then has the socket, and nothing else is left in the folder", async () => {

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TransportError } from "plexo";
@@ -7,6 +7,7 @@ import { PairGanglion } from "plexo/pair";
 import { rolldown } from "rolldown";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { freePort } from "../interop/free-port.ts";
+import { needs } from "../support/platform.ts";
 import { SocketFolder } from "../support/socket-folder.ts";
 import { BuiltCommand, RunningCommand } from "./command.ts";
 
@@ -46,7 +47,7 @@ function saidBy(...commands: RunningCommand[]): string[] {
 describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
   test("sends what another prints, started before it or after", async () => {
     const url = `pair://127.0.0.1:${await freePort()}`;
-    const before = command.start(["send", topic, "--via", url]);
+    const before = command.start(["send", topic, "--via", url, "--wait", "1m"]);
     before.child.stdin.end('{"n":1}\n');
     await before.stderr.hasLines(1);
     expect(String(before.stderr)).toMatch(/ECONNREFUSED/);
@@ -125,6 +126,7 @@ describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
   });
 
   test("connects at a path, also after a process was killed that listened there", async () => {
+    needs("Unix-domain sockets");
     const folder = new SocketFolder();
     const url = `pair+ipc://${folder.path}/x.sock`;
     const echoArgs = ["echo", topic, "--via", `${url}?bind`];
@@ -171,6 +173,7 @@ describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
   });
 
   test("slows down the sender when its output is read slowly, and loses nothing", async () => {
+    needs("POSIX signals");
     const { peer, url } = await makePeer();
     const echo = command.start(["echo", "dev.>", "--via", url]);
     await peer.ready(topic, { receivers: 1, watchers: true });
@@ -192,6 +195,7 @@ describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
   });
 
   test("ends cleanly on a signal: echo with 0, send with 128 and its number", async () => {
+    needs("POSIX signals");
     for (const [signal, code] of [
       ["SIGINT", 130],
       ["SIGTERM", 143],
@@ -223,7 +227,8 @@ describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
     expect(String(send.stderr)).toMatch(/^plexo: .*EADDRINUSE.*\n$/);
   });
 
-  test.skipIf(!existsSync("/dev/full"))("ends with 1 when its output has no room", async () => {
+  test("ends with 1 when its output has no room", async () => {
+    needs("Linux");
     const { peer, url } = await makePeer();
     const echo = command.start(["echo", "dev.>", "--via", url], { stdout: "/dev/full" });
     await peer.ready(topic, { receivers: 1, watchers: true });
@@ -232,7 +237,8 @@ describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
     expect(String(echo.stderr)).toMatch(/^plexo: standard output cannot be written: ENOSPC.*\n$/);
   });
 
-  test.skipIf(!existsSync("/dev/full"))("ends with 1 when the last line has no room", async () => {
+  test("ends with 1 when the last line has no room", async () => {
+    needs("Linux");
     const { peer, url } = await makePeer();
     const args = ["echo", "dev.>", "--via", url, "--count", "1"];
     const echo = command.start(args, { stdout: "/dev/full" });
@@ -242,13 +248,15 @@ describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
     expect(String(echo.stderr)).toMatch(/^plexo: standard output cannot be written: ENOSPC.*\n$/);
   });
 
-  test.skipIf(!existsSync("/dev/full"))("needs no room if it has no output", async () => {
+  test("needs no room if it has no output", async () => {
+    needs("Linux");
     const { url } = await makePeer();
     const args = ["echo", "dev.>", "--via", url, "--for", "1ms"];
     expect(await command.start(args, { stdout: "/dev/full" }).exitCode).toBe(0);
   });
 
-  test.skipIf(!existsSync("/dev/full"))("ends with 1 when its help has no room", async () => {
+  test("ends with 1 when its help has no room", async () => {
+    needs("Linux");
     for (const args of [["--help"], ["help", "echo"], ["--version"]]) {
       const help = command.start(args, { stdout: "/dev/full" });
       expect(await help.exitCode).toBe(1);

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { allNeed } from "../support/platform.ts";
 import { installFromDebian, mayInstallFromDebian } from "../support/set-up/debian.ts";
 import { MissingPeer, peersArePromised } from "../support/set-up/missing-peer.ts";
 import { runs } from "../support/set-up/process.ts";
@@ -77,6 +78,8 @@ function miss(program: string, skip: (note: string) => void): void {
 }
 
 describe("the script of plexo completion", () => {
+  allNeed("Linux");
+
   test("completes commands, options and values in bash", async ({ skip }) => {
     for (const program of [terminalMaker, "bash"]) {
       if (!(await runs(program, ["--version"]))) miss(program, skip);

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { freePort } from "../interop/free-port.ts";
+import { allNeed } from "../support/platform.ts";
 import { BuiltCommand } from "./command.ts";
 import { type Outcome, TestShell } from "./shell.ts";
 
@@ -48,7 +49,9 @@ describe("plexo keygen", () => {
   });
 });
 
-describe.skipIf(process.platform === "win32")("plexo keygen on a full disk", () => {
+describe("plexo keygen on a full disk", () => {
+  allNeed("a POSIX shell");
+
   let command: BuiltCommand;
   beforeAll(() => {
     command = new BuiltCommand();

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { until } from "../../src/testing/until.ts";
+import { needs } from "../support/platform.ts";
 import { randomPort } from "../support/random-port.ts";
 import { RunningProgram } from "../support/running-program.ts";
 
@@ -28,8 +29,9 @@ function startDemo(...args: readonly string[]): RunningProgram {
   return running;
 }
 
-describe("npm run demo -- --forever", () => {
+describe("the demo with --forever", () => {
   const expectGoodEnd = async (args: readonly string[]): Promise<void> => {
+    needs("POSIX signals");
     const demo = startDemo("--forever", ...args);
     await demo.prints("has joined");
     demo.kill("SIGINT");
@@ -55,6 +57,7 @@ describe("npm run demo -- --forever", () => {
   });
 
   test("if it is killed, its programs end, and remove its files", async () => {
+    needs("Unix-domain sockets");
     const demo = startDemo("--forever", "--via", "ipc");
     await demo.prints("has joined");
     demo.kill();

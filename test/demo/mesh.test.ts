@@ -2,11 +2,13 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { Mesh, takesSockets } from "../../demo/launch/mesh.ts";
 import { readPubSubUrl } from "../../src/ganglion/pubsub/url.ts";
+import { needs } from "../support/platform.ts";
 
 const names = ["load", "alerts", "logger"];
 
 describe("Mesh", () => {
   test("each program publishes at its own path, and listens to all others", () => {
+    needs("Unix-domain sockets");
     const mesh = Mesh.atPaths(names, "/tmp/demo");
     expect(mesh.urlOf("alerts")).toBe(
       "pubsub+ipc:///tmp/demo/alerts.sock?peers=/tmp/demo/load.sock,/tmp/demo/logger.sock",
@@ -16,6 +18,7 @@ describe("Mesh", () => {
   test.each(["/tmp/50% off", "/tmp/a+b", "/tmp/who?", "/tmp/#1", "/tmp/salt & pepper", "/tmp/ä"])(
     "the paths in %s are the same in a URL",
     (folder) => {
+      needs("Unix-domain sockets");
       expect(readPubSubUrl(Mesh.atPaths(names, folder).urlOf("load"))).toMatchObject({
         bind: { path: join(folder, "load.sock") },
         peers: [{ path: join(folder, "alerts.sock") }, { path: join(folder, "logger.sock") }],
@@ -37,6 +40,7 @@ describe("Mesh", () => {
   });
 
   test("a program outside the mesh can listen to one in it", async () => {
+    needs("Unix-domain sockets");
     expect(Mesh.atPaths(names, "/tmp/demo").urlToHear("load")).toBe(
       "pubsub+ipc://?peers=/tmp/demo/load.sock",
     );

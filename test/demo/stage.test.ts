@@ -5,6 +5,7 @@ import { Mesh } from "../../demo/launch/mesh.ts";
 import { type Cast, play } from "../../demo/launch/play.ts";
 import { ProgramFailure } from "../../demo/launch/program.ts";
 import { type Role, Stage } from "../../demo/launch/stage.ts";
+import { needs } from "../support/platform.ts";
 
 const file = new URL("puppet.js", import.meta.url);
 const unread = vi.fn();
@@ -63,6 +64,7 @@ test.each(["fails", "says nothing"])("a program that %s at its end has failed", 
 });
 
 test("a program that a signal ends fails the play with that signal", async () => {
+  needs("POSIX signals");
   const program = stage.enter(puppet("tide", "is interrupted"));
   await expect(program.report).rejects.toMatchObject({ name: "ProgramFailure", signal: "SIGINT" });
 });

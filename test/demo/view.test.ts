@@ -16,6 +16,7 @@ import {
   networkText,
   temperatureText,
 } from "../../demo/view/wording.ts";
+import { needs } from "../support/platform.ts";
 
 const stamp = { sender: "load-1", number: 1, at: "2020-01-01T00:00:00.000Z" };
 const alert: Alert = {
@@ -187,6 +188,7 @@ describe("heading and summary", () => {
   const role = (name: string) => ({ name, file: new URL(`file:///${name}.js`) });
 
   test("the heading names the programs, and missing sensors", () => {
+    needs("Unix-domain sockets");
     const cast = {
       sensors: [role("load"), role("network")],
       guest: role("memory"),
@@ -204,7 +206,7 @@ describe("heading and summary", () => {
     expect(heading).not.toContain("plexo echo");
     // The heading tells how to listen, if there is time for it.
     expect(plain(headingOf(cast, here, mesh, { forever: true }))).toContain(
-      "plexo echo 'dev.plexo.demo.>' --via 'pubsub+ipc://?peers=/tmp/demo/load.sock'",
+      'plexo echo "dev.plexo.demo.>" --via "pubsub+ipc://?peers=/tmp/demo/load.sock"',
     );
   });
 

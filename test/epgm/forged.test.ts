@@ -11,6 +11,7 @@ import {
 import type { Tsi } from "../../src/protocol/epgm/tsi.ts";
 import { parseIp } from "../../src/protocol/ip.ts";
 import { freeUdpPort, openOnLoopback, someGroup } from "../support/multicast.ts";
+import { needs } from "../support/platform.ts";
 
 const messageCount = 3_000;
 const utf8 = new TextEncoder();
@@ -19,6 +20,7 @@ const utf8 = new TextEncoder();
 const forgerAddress = "127.0.0.66";
 
 test("forged jumps, unrequested repairs, floods of NAKs and made-up sources do not affect a flow", async () => {
+  needs("127.0.0.2");
   const port = await freeUdpPort();
   const group = someGroup();
   const [sender, receiver] = [await openOnLoopback(port), await openOnLoopback(port)];

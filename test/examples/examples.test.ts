@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Bars, Foo, Foos } from "../../examples/foo-bar.ts";
 import { freePort } from "../interop/free-port.ts";
 import { freeUdpPort } from "../support/multicast.ts";
+import { needs } from "../support/platform.ts";
 import { randomPort } from "../support/random-port.ts";
 import { RunningProgram } from "../support/running-program.ts";
 
@@ -123,6 +124,7 @@ test("late-loggers: each gets what is published after it has joined", async () =
 });
 
 test("plexo-multicast: the programs find each other in any order, and again after a crash", async () => {
+  needs("POSIX signals");
   const url = multicastUrl();
   const first = start("plexo-multicast", "first", url);
   await first.prints("first speaks");
@@ -140,6 +142,7 @@ test("plexo-multicast: the programs find each other in any order, and again afte
 });
 
 test("a panel that is started later shows how the doors are, each change, and what is outdated", async () => {
+  needs("POSIX signals");
   const place = `127.0.0.1:${await freePort()}`;
   const hall = start("hall", `pubsub://${place}`);
   await hall.prints("front: open");
@@ -170,6 +173,7 @@ test("metrics: a browser or Prometheus gets the counters", async () => {
 });
 
 test("a web server asks the storehouse, and tells what it says", async () => {
+  needs("POSIX signals");
   const [port, url] = [await freePort(), multicastUrl()];
   const storehouse = start("storehouse", url);
   await storehouse.prints("answering");

@@ -6,6 +6,7 @@ import { isIri } from "../../examples/podping/iri.ts";
 import { Medium, Reason } from "../../examples/podping/podping.capnp.ts";
 import { PodpingWrite } from "../../examples/podping/types.ts";
 import { freePort } from "../interop/free-port.ts";
+import { needs } from "../support/platform.ts";
 import { RunningProgram } from "../support/running-program.ts";
 
 // Each test starts processes, while other tests run.
@@ -56,6 +57,7 @@ describe("a second writer does not disturb the first one", () => {
 });
 
 async function expectAnswers(secondPort: string): Promise<void> {
+  needs("POSIX signals");
   const port = `${await freePort()}`;
   const writer = start("writer", port);
   await writer.prints("waiting");

@@ -16,6 +16,7 @@ import { PubSubGanglion } from "../../src/ganglion/pubsub.ts";
 import { until } from "../../src/testing/until.ts";
 import { BuiltPackage } from "../support/built-package.ts";
 import { incidentsOf } from "../support/pairs.ts";
+import { allNeed } from "../support/platform.ts";
 import { greeting31 } from "../zmtp/recorder.ts";
 import { claim, envelope, ready, subscribe } from "./frames.ts";
 import { isOver, Scene, Stage, Text } from "./scene.ts";
@@ -77,6 +78,8 @@ class Mortal {
     this.#process.kill("SIGKILL");
   }
 }
+
+allNeed("a POSIX shell");
 
 describe.each([
   ["a pair", "pair", envelope(Text.name, "last words")],

@@ -12,6 +12,7 @@ import { Neuron } from "../../src/neuron.ts";
 import type { QueueOptions } from "../../src/queue.ts";
 import { turn, until } from "../../src/testing/until.ts";
 import { type IncidentLog, incidentsOf } from "../support/pairs.ts";
+import { needs } from "../support/platform.ts";
 import { SocketFolder } from "../support/socket-folder.ts";
 import { WireListener, WirePeer } from "../zmtp/endpoints.ts";
 import { greeting31 } from "../zmtp/recorder.ts";
@@ -59,6 +60,7 @@ export class Stage {
   /** An unused address to listen at. */
   place(over: "tcp" | "ipc"): StreamAddress {
     if (over === "tcp") return anyPort;
+    needs("Unix-domain sockets");
     const folder = new SocketFolder();
     this.keep({ close: () => folder.remove() });
     return folder.at("x.sock");

@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { IpcAddress } from "../../src/io/address.ts";
 import { BuiltPackage } from "../support/built-package.ts";
+import { allNeed } from "../support/platform.ts";
 import { SocketFolder } from "../support/socket-folder.ts";
 
 const racerCount = 6;
@@ -43,6 +44,8 @@ async function race({ path }: IpcAddress): Promise<readonly unknown[]> {
   for (const racer of racers) racer.send({ path, startsMs });
   return Promise.all(answers);
 }
+
+allNeed("Unix-domain sockets");
 
 test.each([
   ["free", (name: string) => Promise.resolve(folder.at(name))],

@@ -76,7 +76,8 @@ export class EmptyProject {
     for (const name of names) {
       const place = this.path("node_modules", name);
       await mkdir(dirname(place), { recursive: true });
-      await symlink(join(checkout, "node_modules", name), place, "dir");
+      // Other links need privileges on Windows. Other systems ignore the type.
+      await symlink(join(checkout, "node_modules", name), place, "junction");
     }
   }
 

@@ -120,7 +120,7 @@ test.each([
     });
     await build.close();
     await mkdir(`${folder}/node_modules`);
-    await symlink(resolve("node_modules/msgpackr"), `${folder}/node_modules/msgpackr`, "dir");
+    await symlink(resolve("node_modules/msgpackr"), `${folder}/node_modules/msgpackr`, "junction");
     const [length, refusal] = (await project.node(`${folder}/program.${extension}`)).split("\n");
     expect(length).toBe("2");
     expect(refusal).toContain("capnpCodec needs the package capnp-es");

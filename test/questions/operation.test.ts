@@ -2,6 +2,7 @@
 /** Requests between real processes: restarts under 500 requests a second, and a long stream. */
 import { describe, expect, test } from "vitest";
 import { freePort } from "../interop/free-port.ts";
+import { needs } from "../support/platform.ts";
 import { randomPort } from "../support/random-port.ts";
 import { expectFlatMemory } from "./long-stream.ts";
 import { type PoolUrls, rotate } from "./pool.ts";
@@ -21,6 +22,7 @@ const transports: Record<string, () => Promise<PoolUrls>> = {
 
 describe.each(Object.entries(transports))("over %s", { timeout: 180_000 }, (_, urls) => {
   test("with SIGTERM, no request fails and none runs twice", async () => {
+    needs("POSIX signals");
     const result = await rotate(await urls(), "SIGTERM");
     expect(result.failures).toEqual({});
     expect(result).toMatchObject({ twiceCount: 0, misreportedCount: 0 });

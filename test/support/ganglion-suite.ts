@@ -6,6 +6,7 @@ import {
   ganglionCasesAlone,
   ganglionCasesFor,
 } from "../../src/testing/ganglion-cases.ts";
+import { allNeed, type Feature } from "./platform.ts";
 
 export interface GanglionSubject {
   readonly name: string;
@@ -15,12 +16,15 @@ export interface GanglionSubject {
    * notice. Then the suite is not repeated inside a plexus. Default: false.
    */
   readonly isVariant?: boolean;
+  /** What the system must have; without it the suite is skipped. */
+  readonly needs?: Feature;
   readonly makeWorld: (capabilities: Capabilities) => GanglionWorld | Promise<GanglionWorld>;
 }
 
 /** Defines the suite as tests, with the options of vitest for all of them. */
 export function testGanglia(subjects: readonly GanglionSubject[], options: TestOptions = {}): void {
-  describe.each(subjects)("$name", options, ({ capabilities, isVariant, makeWorld }) => {
+  describe.each(subjects)("$name", options, ({ capabilities, isVariant, needs, makeWorld }) => {
+    if (needs !== undefined) allNeed(needs);
     const casesFor = isVariant === true ? ganglionCasesAlone : ganglionCasesFor;
     const cases = casesFor(capabilities).map((each) => [each.name, each.run] as const);
     test.each(cases)("%s", async (_, run) => {

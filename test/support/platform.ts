@@ -34,7 +34,7 @@ export function needs(feature: Feature, context?: Pick<TestContext, "skip">): vo
   if (!has[feature]) (context ?? TestRunner.getCurrentTest()?.context)?.skip(`needs ${feature}`);
 }
 
-/** The same for all tests of a file or a `describe`. Call it before other hooks. */
+/** The same for all tests of a file or a `describe`. Other hooks still run. */
 export function allNeed(feature: Feature): void {
   beforeEach((context) => needs(feature, context));
 }

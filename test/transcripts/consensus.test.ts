@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { runTranscript } from "./transcript.ts";
 
@@ -12,7 +13,7 @@ interface Situation {
 }
 
 const situations = readdirSync(folder).map((file): Situation => {
-  const { pathname: path } = new URL(file, folder);
+  const path = fileURLToPath(new URL(file, folder));
   const [text = ""] = readFileSync(path, "utf8").split(`\n${line}\n`);
   const commands = text.trimEnd();
   const [title = ""] = commands.split("\n");

@@ -13,6 +13,7 @@ import { Namespace } from "../../src/namespace.ts";
 import { Neuron } from "../../src/neuron.ts";
 import { until } from "../../src/testing/until.ts";
 import { first, type IncidentLog, incidentsOf } from "../support/pairs.ts";
+import { needs } from "../support/platform.ts";
 import { Mailbox } from "./mailbox.ts";
 import { bytesOf, goldenFrame } from "./recorder.ts";
 
@@ -112,6 +113,7 @@ test("a peer that is too slow to receive, and so to answer, keeps the seat and a
 });
 
 test("a peer whose process is stopped loses the seat", async () => {
+  needs("POSIX signals");
   const program = fileURLToPath(new URL("libzmq-sitter.js", import.meta.url));
   const child = spawn(process.execPath, [program, endpoint(), messageHex]);
   opened.push(() => child.kill("SIGKILL"));

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { incidentsAt, MulticastNodes } from "../../../test/support/multicast-nodes.ts";
+import { needs } from "../../../test/support/platform.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { EpgmNode } from "../../epgm/node.ts";
 import { Namespace } from "../../namespace.ts";
@@ -125,6 +126,7 @@ test("it goes on when the network has changed", async () => {
 });
 
 test("what is no talk is counted as malformed", async () => {
+  needs("sockets bound to a group");
   const nodes = new MulticastNodes();
   const node = await nodes.open();
   const plexus = plexusOf(node);

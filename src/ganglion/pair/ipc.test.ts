@@ -2,6 +2,7 @@
 import { lstatSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { incidentsOf } from "../../../test/support/notebook.ts";
+import { allNeed } from "../../../test/support/platform.ts";
 import { SocketFolder } from "../../../test/support/socket-folder.ts";
 import { stringCodec } from "../../codec/string.ts";
 import { TransportError, UsageError } from "../../errors.ts";
@@ -52,6 +53,8 @@ async function arrivalAt(pair: PairGanglion): Promise<string> {
     pair.react(Text, resolve);
   });
 }
+
+allNeed("Unix-domain sockets");
 
 test("two ends connect at the path in any order, and messages go both ways", async () => {
   const connector = await openPair({ connect: address, retryMinMs: 1, retryMaxMs: 1 });

@@ -133,6 +133,7 @@ export const pairGanglia: readonly GanglionSubject[] = [
     name: "PairGanglion at a path",
     capabilities: pairCapabilities,
     isVariant: true,
+    needs: "Unix-domain sockets",
     makeWorld: (capabilities) => new PairWorld(capabilities, "ipc"),
   },
   {
@@ -154,6 +155,7 @@ export const pubsubGanglia: readonly GanglionSubject[] = [
     name: "PubSubGanglion at a path",
     capabilities: pubsubCapabilities,
     isVariant: true,
+    needs: "Unix-domain sockets",
     makeWorld: (capabilities) => new PubSubWorld(capabilities, "ipc"),
   },
   {
