@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { openGanglion, Plexus } from "plexo";
@@ -9,22 +10,28 @@ import { Fill } from "./orders.ts";
 
 const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
 const program = fileURLToPath(new URL("worker.js", import.meta.url));
+/** Windows has no signals: `kill` would end a worker at once. */
+const isWindows = process.platform === "win32";
 /** A line for each execution, as the workers print it. */
 const executions: string[] = [];
 
 /** Resolves when the worker is ready, with a function that stops it. */
 async function startWorker(): Promise<() => Promise<void>> {
-  const child = spawn(process.execPath, [program, url], { stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(process.execPath, [program, url], {
+    stdio: ["ignore", "pipe", "inherit", isWindows ? "ipc" : "ignore"],
+  });
   const closed = once(child, "close");
   await new Promise<void>((resolve, reject) => {
     child.once("exit", () => reject(new Error("a worker has failed to start")));
-    createInterface(child.stdout).on("line", (line) => {
+    // "as": it is a pipe.
+    createInterface(child.stdout as Readable).on("line", (line) => {
       if (line === "ready") resolve();
       else executions.push(line);
     });
   });
   return async () => {
-    child.kill("SIGTERM");
+    if (isWindows) child.send("stop");
+    else child.kill("SIGTERM");
     await closed;
   };
 }

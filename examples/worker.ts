@@ -7,8 +7,9 @@ const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
 const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
 
 // `close` finishes the running orders, and hands the waiting ones back to their requesters.
-for (const signal of ["SIGINT", "SIGTERM"] as const) {
-  process.once(signal, () => void plexus.close({ lingerMs: 10_000 }));
+// Windows has no SIGTERM, so there the parent process sends a message.
+for (const event of ["SIGINT", "SIGTERM", "message"]) {
+  process.once(event, () => void plexus.close({ lingerMs: 10_000 }));
 }
 
 await plexus.answer(Fill, async ({ id }) => {
