@@ -50,6 +50,7 @@ describe("messages", () => {
   });
 
   test("of each group come only to nodes that have joined it", async () => {
+    needs("sockets bound to a group");
     const port = await freeUdpPort();
     const [here, elsewhere] = [someGroup(), someGroup()];
     const sender = await opened(port);

@@ -1,5 +1,6 @@
 import { syncBuiltinESMExports } from "node:module";
-import os, { constants, networkInterfaces } from "node:os";
+import os, { networkInterfaces } from "node:os";
+import { getSystemErrorMap } from "node:util";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { freeUdpPort, openOnLoopback } from "../../test/support/multicast.ts";
 import { DatagramSocket } from "../io/datagram-socket.ts";
@@ -8,10 +9,11 @@ test("a node that cannot list the interfaces of the host while it opens leaves n
   const port = await freeUdpPort();
   const before = await socketCount();
   const listed = networkInterfaces();
+  const [errno] = [...getSystemErrorMap()].find(([, [name]]) => name === "EMFILE");
   const list = vi.spyOn(os, "networkInterfaces").mockImplementation(() => {
     // As Node does it: without the sign of the number.
     const error = new Error("A system error occurred: uv_interface_addresses returned …");
-    throw Object.assign(error, { code: "ERR_SYSTEM_ERROR", errno: constants.errno.EMFILE });
+    throw Object.assign(error, { code: "ERR_SYSTEM_ERROR", errno: Math.abs(errno) });
   });
   // The node finds its own interface; only then no descriptor is left.
   list.mockReturnValueOnce(listed);

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { incidentsAt, MulticastNodes } from "../../test/support/multicast-nodes.ts";
 import { microtasks } from "../../test/support/notebook.ts";
-import { loopbackName } from "../../test/support/platform.ts";
+import { has, loopbackName, needs } from "../../test/support/platform.ts";
 import { jsonCodec } from "../codec/json.ts";
 import { EpgmNode } from "../epgm/node.ts";
 import { ClosedError, ConsensusError, TransportError, UsageError } from "../errors.ts";
@@ -78,7 +78,7 @@ describe("a node that cannot open", () => {
     const node = nodes.make();
     await expect(node.opened).rejects.toBeInstanceOf(TransportError);
     await expect(node.opened).rejects.toThrow(
-      /another program .* exclusive use of this port.* another port/,
+      has.Windows ? /EACCES/ : /another program .* exclusive use of this port.* another port/,
     );
   });
 });
@@ -371,6 +371,7 @@ describe("messages of others", () => {
       /another topic among those of dev\.plexo\.PlexoHeart/,
     ],
   ])("%s is counted and reported", async (_, offset, frames, message) => {
+    needs("sockets bound to a group");
     const nodes = new MulticastNodes();
     const node = await nodes.open();
     const incidents = incidentsAt(node);
@@ -385,6 +386,7 @@ describe("messages of others", () => {
   });
 
   test("a datagram that is not a valid packet is counted and reported", async () => {
+    needs("sockets bound to a group");
     const nodes = new MulticastNodes();
     const node = await nodes.open();
     const incidents = incidentsAt(node);
@@ -450,6 +452,7 @@ describe("openGanglion", () => {
     await sender.ready(Count, { receivers: 1 });
     await sender.transmit(Count, 1);
     await until("it has arrived", () => got.length === 1);
+    if (!has["POSIX file permissions"]) return;
     chmodSync(file, 0o644);
     await expect(openGanglion(url)).rejects.toThrow(/others may use the key file/);
   });

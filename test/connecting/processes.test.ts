@@ -4,6 +4,7 @@ import { createServer } from "node:net";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { BuiltPackage } from "../support/built-package.ts";
+import { needs } from "../support/platform.ts";
 import { SlowListener } from "../support/slow-listener.ts";
 
 let built: BuiltPackage;
@@ -30,6 +31,7 @@ async function run(program: string, ...args: readonly string[]): Promise<readonl
 }
 
 test("an unreferenced pair lets the process end although a host does not answer", async () => {
+  needs("POSIX signals");
   const silent = await SlowListener.start();
   onTestFinished(() => silent.stop());
   // It would try for a day.

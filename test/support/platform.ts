@@ -12,6 +12,7 @@ export const has = {
   "POSIX signals": isPosix,
   "POSIX file permissions": isPosix,
   "a POSIX shell": isPosix,
+  // Others may receive every group on their port.
   "sockets bound to a group": isPosix,
   // macOS has only 127.0.0.1.
   "127.0.0.2": await canBind("127.0.0.2"),

@@ -2,6 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { assignment, heartbeat, record } from "../../../test/support/consensus-messages.ts";
 import { MulticastNodes } from "../../../test/support/multicast-nodes.ts";
+import { needs } from "../../../test/support/platform.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { openEpgm } from "../../epgm/index.ts";
 import { Namespace } from "../../namespace.ts";
@@ -66,6 +67,7 @@ test("G5: while a type moves to another address, no message is lost, repeated or
 });
 
 test("G5: neither are waiting messages, even if they take longer than receivers wait for the old address", async () => {
+  needs("sockets bound to a group");
   const nodes = new MulticastNodes();
   const sender = await nodes.open({ bitsPerSecond: 1_000_000 });
   const receiver = await nodes.open();

@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
+import { needs } from "../../../test/support/platform.ts";
 import { randomPort } from "../../../test/support/random-port.ts";
 import type { EpgmChannel } from "../../epgm/channel.ts";
 import { EpgmNode } from "../../epgm/node.ts";
@@ -115,6 +116,7 @@ describe("MulticastSynapse", () => {
   });
 
   test("with a new address, it continues there, and ends at the old one", async () => {
+    needs("sockets bound to a group");
     const { synapse, hear } = await makeStage();
     const [old, young] = [await hear(1), await hear(2)];
     await synapse.route({ send: [1], listen: [] });
@@ -127,6 +129,7 @@ describe("MulticastSynapse", () => {
   });
 
   test("messages waiting while the address changes are sent to the new one, in order, even if it changes again", async () => {
+    needs("sockets bound to a group");
     const { synapse, hear } = await makeStage({ bitsPerSecond: 2_000_000 });
     const heard = [await hear(1), await hear(2), await hear(3)];
     const send = (from: number, to: number): void => {
