@@ -59,9 +59,10 @@ describe("a class with slots", () => {
     expect(codec.decode(codec.encode(order))).toEqual(order);
   });
 
-  test.runIf(version >= 310).each(["slots=True, frozen=True", "slots=True", "frozen=True", ""])(
+  test.for(["slots=True, frozen=True", "slots=True", "frozen=True", ""])(
     "arrives in Python as a dataclass(%s)",
-    (options) => {
+    (options, { skip }) => {
+      skip(!(version >= 310), "needs Python 3.10");
       const program = [
         "import dataclasses, pickle, sys",
         `@dataclasses.dataclass(${options})`,

@@ -4,6 +4,7 @@ import { formatAddress, type StreamAddress } from "../../src/io/address.ts";
 import { Connector, type ConnectorOptions } from "../../src/io/connector.ts";
 import { type Listener, listen } from "../../src/io/listener.ts";
 import { turn } from "../../src/testing/until.ts";
+import { needs } from "../support/platform.ts";
 import { SocketFolder } from "../support/socket-folder.ts";
 import { type Accepted, Owner } from "./endpoints.ts";
 import { Mailbox } from "./mailbox.ts";
@@ -18,6 +19,7 @@ export class Ends {
 
   /** An unused path. */
   newPath(): StreamAddress {
+    needs("Unix-domain sockets");
     this.#folder ??= new SocketFolder();
     return this.#folder.at(`${this.#folder.names.length}.sock`);
   }
