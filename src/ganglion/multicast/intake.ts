@@ -11,6 +11,8 @@ export interface IntakeOptions<Message> extends BacklogOptions<Message> {
   readonly gap: () => void;
   /** The open sources that are heard now, on all addresses of the type. */
   readonly openSources: () => Iterable<SourceId>;
+  /** Whether `other` may send to a group that is not one of the type's, although it is heard like `source`. */
+  readonly mayBeOfOtherGroup?: (other: SourceId, source: SourceId) => boolean;
 }
 
 /** The two parts of a source's name: its process, and its number there. */
@@ -100,6 +102,7 @@ export class Intake<Message> {
       const stream = known ?? parse(other);
       if (stream.sender !== sender) continue;
       if (known === undefined) {
+        if (this.#options.mayBeOfOtherGroup?.(other, source) === true) continue;
         // The first message of that stream is under way. No other stream precedes it.
         this.#known.set(other, stream);
         this.#succession.begin(sender, stream.stream, undefined, nowMs);

@@ -1,4 +1,5 @@
 /** Intakes: an intake for each type that is heard, and one alarm for all of them. */
+import { canBindToGroup } from "../../epgm/channel.ts";
 import type { SourceId } from "../../epgm/listener.ts";
 import { PeerError } from "../../errors.ts";
 import { arrivedLabel, type Label } from "../../identity.ts";
@@ -103,6 +104,8 @@ export class Intakes {
         bytes: { max: this.#queueBytesMax, countOf: ({ payload }) => payload.length },
         gap: () => synapse.dropped("lost"),
         openSources: () => synapse.openSources(),
+        mayBeOfOtherGroup: (other, source) =>
+          !canBindToGroup() && synapse.hearsTogether(other, source),
       });
       this.#bySynapse.set(synapse, intake);
     }

@@ -41,6 +41,28 @@ test("messages of groups that a socket has not joined are ignored without an inc
   expect(both[1].refusals.otherGroup).toBeGreaterThan(0);
 });
 
+test("a sender's silent source in another group does not hold its messages back", async () => {
+  bindAsOnWindows();
+  const nodes = new MulticastNodes();
+  const [sender, receiver] = [await nodes.open(), await nodes.open()];
+  const counts = [];
+  const incidents = incidentsAt(receiver);
+  await receiver.react(Count, (count) => void counts.push(count)).ready;
+  await sender.ready(Count);
+  const silent = await sender.node.join("239.254.0.1");
+  await silent.openSource();
+  await until("each socket has received it", () => {
+    silent.introduce();
+    return [...receiver.node.channels].every(({ openSources }) =>
+      openSources.includes(silent.source),
+    );
+  });
+  await sender.transmit(Count, 1);
+  await until("it has arrived", () => counts.length > 0);
+  expect(receiver.stats().dropped).toEqual({});
+  expect(incidents).toEqual([]);
+});
+
 test("a malformed message with the topic of a control group is still reported", async () => {
   bindAsOnWindows();
   const nodes = new MulticastNodes();

@@ -115,6 +115,13 @@ export class MulticastSynapse extends WireSynapse {
     for (const channel of this.#incoming.values()) yield* channel.openSources;
   }
 
+  /** Whether one socket receives both sources. */
+  hearsTogether(one: SourceId, other: SourceId): boolean {
+    return [...this.#incoming.values()].some(
+      ({ openSources }) => openSources.includes(one) && openSources.includes(other),
+    );
+  }
+
   get channels(): EpgmChannel[] {
     return [...this.#outgoing.values(), ...this.#leaving, ...this.#incoming.values()];
   }
