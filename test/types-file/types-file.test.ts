@@ -182,6 +182,6 @@ test("a file compiles in a strict project, and its neurons talk to those it came
 
 /** The text as the formatter of this repository has it. */
 function formatted(text) {
-  const args = ["format", "--stdin-file-path=types.ts"];
-  return execFileSync("node_modules/.bin/biome", args, { input: text, encoding: "utf8" });
+  const args = ["node_modules/@biomejs/biome/bin/biome", "format", "--stdin-file-path=types.ts"];
+  return execFileSync(process.execPath, args, { input: text, encoding: "utf8" });
 }
