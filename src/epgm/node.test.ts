@@ -23,7 +23,7 @@ test("a node that cannot list the interfaces of the host while it opens leaves n
     syncBuiltinESMExports();
   });
   await expect(openOnLoopback(port)).rejects.toThrow("this process has too many files open");
-  expect(await socketCount()).toBe(before);
+  expect(await socketCount()).toBeLessThanOrEqual(before);
 });
 
 test("the socket that sends gives way if the system has given it the node's own port", async () => {

@@ -147,7 +147,8 @@ describe("Connection, traffic", () => {
     peer.socket.resume();
     expect(await end.events.take()).toBe("writable");
     expect((await peer.receive(sent * 60_009)).length).toBe(sent * 60_009 * 2);
-    expect(end.connection.pendingBytes).toBe(0);
+    // On Windows the last write completes after the peer has read it.
+    await expect.poll(() => end.connection.pendingBytes).toBe(0);
   });
 });
 

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { rolldown } from "rolldown";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { tsc } from "../../scripts/compiler.js";
+import { has } from "../support/platform.ts";
 import { EmptyProject, manifest } from "./empty-project.ts";
 
 const entryPoints = Object.keys(manifest.exports)
@@ -50,7 +51,9 @@ test(`with all required packages it takes less than ${installedBytesMax} bytes`,
 });
 
 test("the command runs, and prints the package's version", async () => {
-  expect(await project.node("node_modules/.bin/plexo", "--version")).toBe(`${manifest.version}\n`);
+  // On Windows npm writes scripts instead of a link.
+  const command = has.Windows ? "node_modules/plexo/dist/cli/main.js" : "node_modules/.bin/plexo";
+  expect(await project.node(command, "--version")).toBe(`${manifest.version}\n`);
 });
 
 test("every entry point can be imported without the optional packages", async () => {
