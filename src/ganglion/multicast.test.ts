@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { incidentsAt, MulticastNodes } from "../../test/support/multicast-nodes.ts";
 import { microtasks } from "../../test/support/notebook.ts";
+import { has, loopbackName, needs } from "../../test/support/platform.ts";
 import { jsonCodec } from "../codec/json.ts";
 import { EpgmNode } from "../epgm/node.ts";
 import { ClosedError, ConsensusError, TransportError, UsageError } from "../errors.ts";
@@ -77,7 +78,7 @@ describe("a node that cannot open", () => {
     const node = nodes.make();
     await expect(node.opened).rejects.toBeInstanceOf(TransportError);
     await expect(node.opened).rejects.toThrow(
-      /another program .* exclusive use of this port.* another port/,
+      has.Windows ? /EACCES/ : /another program .* exclusive use of this port.* another port/,
     );
   });
 });
@@ -370,6 +371,7 @@ describe("messages of others", () => {
       /another topic among those of dev\.plexo\.PlexoHeart/,
     ],
   ])("%s is counted and reported", async (_, offset, frames, message) => {
+    needs("sockets bound to a group");
     const nodes = new MulticastNodes();
     const node = await nodes.open();
     const incidents = incidentsAt(node);
@@ -384,6 +386,7 @@ describe("messages of others", () => {
   });
 
   test("a datagram that is not a valid packet is counted and reported", async () => {
+    needs("sockets bound to a group");
     const nodes = new MulticastNodes();
     const node = await nodes.open();
     const incidents = incidentsAt(node);
@@ -443,13 +446,13 @@ describe("openGanglion", () => {
     await using sender = await openGanglion(url, { graceMs: 50, lingerMs: 100 });
     const receiver = await nodes.open({ groupKey: new Uint8Array(32).fill(7) });
     expect(sender.segment).toBe("cellar");
-    // lo, or as the system calls it.
-    expect(sender.name).toContain(`${place}?interface=lo`);
+    expect(decodeURIComponent(sender.name)).toContain(`${place}?interface=${loopbackName}`);
     const got: number[] = [];
     await receiver.react(Count, (count) => void got.push(count)).ready;
     await sender.ready(Count, { receivers: 1 });
     await sender.transmit(Count, 1);
     await until("it has arrived", () => got.length === 1);
+    if (!has["POSIX file permissions"]) return;
     chmodSync(file, 0o644);
     await expect(openGanglion(url)).rejects.toThrow(/others may use the key file/);
   });

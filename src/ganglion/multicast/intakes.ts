@@ -1,4 +1,5 @@
 /** Intakes: an intake for each type that is heard, and one alarm for all of them. */
+import { canBindToGroup } from "../../epgm/channel.ts";
 import type { SourceId } from "../../epgm/listener.ts";
 import { PeerError } from "../../errors.ts";
 import { arrivedLabel, type Label } from "../../identity.ts";
@@ -60,6 +61,16 @@ export class Intakes {
     this.#reschedule(intake);
   }
 
+  /**
+   * Notes that a source sends something else than the type of the synapse.
+   * @returns False if it has sent messages of that type.
+   */
+  passOver(synapse: MulticastSynapse, source: SourceId): boolean {
+    const intake = this.#intakeOf(synapse);
+    intake.passOver(source);
+    return intake.sendsAnotherType(source);
+  }
+
   /** Notes that everything from a source has arrived. */
   finish(synapse: MulticastSynapse, source: SourceId): void {
     this.#bySynapse.get(synapse)?.finish(source);
@@ -93,6 +104,8 @@ export class Intakes {
         bytes: { max: this.#queueBytesMax, countOf: ({ payload }) => payload.length },
         gap: () => synapse.dropped("lost"),
         openSources: () => synapse.openSources(),
+        mayBeOfOtherGroup: (other, source) =>
+          !canBindToGroup() && synapse.hearsTogether(other, source),
       });
       this.#bySynapse.set(synapse, intake);
     }
