@@ -45,7 +45,7 @@ export function barriersOf(
   let mayBeUntracked = false;
   for (const station of stationsOf(packet, tables, link)) {
     const { table, chain, isReached } = station;
-    const walk = new Walk(table, viewOf(packet, station, mayBeUntracked));
+    const walk: Walk = new Walk(table, viewOf(packet, station, mayBeUntracked));
     const { fates, droppers, path } = walk.through(chain);
     mayBeRewritten ||= walk.mayBeRewritten;
     mayBeUntracked ||= walk.mayBeUntracked;
