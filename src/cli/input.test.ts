@@ -10,6 +10,7 @@ async function sent(text: string, topic = "a.B.json"): Promise<string> {
 test.each([
   ["{'tank':'A','n':12345678901234567890}", '{"tank":"A","n":12345678901234567890}'],
   [" ['a', {'b': 'it\\u0027s'}]", '["a", {"b": "it\\u0027s"}]'],
+  [String.raw`['it\'s', 'C:\\']`, String.raw`["it's", "C:\\"]`],
   [`{"a":"it's 'so'"}`, `{"a":"it's 'so'"}`],
 ])("the argument %s is sent as %s", async (text, json) => {
   expect(await sent(text)).toBe(json);

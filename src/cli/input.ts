@@ -40,9 +40,18 @@ function readArgument(text: string, readPayload: PayloadReader): Uint8Array | un
     return readPayload(text);
   } catch (error) {
     const isNotJson = error instanceof CodecError && error.cause instanceof SyntaxError;
-    if (!isNotJson || !/^\s*[[{][^"]*$/.test(text)) throw error;
-    return readPayload(text.replaceAll("'", '"'));
+    const json = isNotJson ? withDoubleQuotes(text) : undefined;
+    if (json === undefined) throw error;
+    return readPayload(json);
   }
+}
+
+/** Undefined unless `text` looks like an object or array without `"`. `\'` is an apostrophe. */
+function withDoubleQuotes(text: string): string | undefined {
+  if (!/^\s*[[{][^"]*$/.test(text)) return undefined;
+  return text.replaceAll(/\\.|'/g, (token) =>
+    token === "'" ? '"' : token === "\\'" ? "'" : token,
+  );
 }
 
 /** The parser's words with what helps in a shell; what `cause` itself advises is for lines of a file. */
