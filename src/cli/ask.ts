@@ -5,7 +5,7 @@ import { onOneLine } from "../text/one-line.ts";
 import { makeDecoder } from "./decoder.ts";
 import { leave } from "./hearing.ts";
 import { tellIncidents } from "./incidents.ts";
-import { inputOfArguments } from "./input.ts";
+import { asJsonIfSingleQuoted, inputOfArguments } from "./input.ts";
 import { LineOutput } from "./output.ts";
 import {
   codecNameOf,
@@ -54,7 +54,8 @@ export async function ask(
   if (isSubject && !hasNats)
     throw new UsageError("--subject needs a NATS server: add --via nats://…");
   const [topic, subject] = isSubject ? [textTopic, name] : [name, undefined];
-  const [message] = inputOfArguments([text], await payloadReaderOf(topic));
+  const request = isSubject ? asJsonIfSingleQuoted(text) : text;
+  const [message] = inputOfArguments([request], await payloadReaderOf(topic));
   const payload = message?.payload ?? new Uint8Array(0);
   const givenTopic = options.answerTopic ?? (isSubject ? usualAnswerTopic(topic) : undefined);
   if (givenTopic !== undefined) rawQuestion(topic, givenTopic);

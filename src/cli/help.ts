@@ -212,6 +212,7 @@ them is asked; with --all, all of them are.
 
 Over NATS, a name that does not end in a codec is a subject: the request is sent
 as text to the service that listens there, and its reply is printed as text.
+Text that is a JSON object or array with ' for " is sent as JSON.
 
 ask exits with 1 and the reason if the handler fails, or at the timeout.
 

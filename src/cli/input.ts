@@ -46,6 +46,17 @@ function readArgument(text: string, readPayload: PayloadReader): Uint8Array | un
   }
 }
 
+/** For an argument that may be any text: JSON with `'` for `"` becomes JSON, and other text stays. */
+export function asJsonIfSingleQuoted(text: string): string {
+  const json = withDoubleQuotes(text) ?? text;
+  try {
+    JSON.parse(json);
+    return json;
+  } catch {
+    return text;
+  }
+}
+
 /** Undefined unless `text` looks like an object or array without `"`. `\'` is an apostrophe. */
 function withDoubleQuotes(text: string): string | undefined {
   if (!/^\s*[[{][^"]*$/.test(text)) return undefined;

@@ -141,6 +141,8 @@ describe("plexo ask", () => {
 
   test.each([
     ["a subject", ["orders.get", "not JSON"], "got not JSON\n"],
+    ["a subject, as JSON for single quotes", ["orders.get", "{'id':7}"], 'got {"id":7}\n'],
+    ["a subject, with other single quotes", ["orders.get", "[it's]"], "got [it's]\n"],
     ["a subject that ends in a codec", ["orders.get.json", "{", "--subject"], "got {\n"],
   ])("sends text to %s", async (_, args, stdout) => {
     const { via, subscribe } = await setUp();
