@@ -9,7 +9,7 @@ export type Verdict = "refused" | "partly" | "accepted" | "unknown";
 const countersMs = 600;
 /** After this time, a subscriber that has reported nothing is paused or has a backlog. */
 const verdictMsMax = 5_000;
-/** A program reports further undecodable messages only after ten seconds or more. */
+/** plexo 0.2 reports further undecodable messages only after ten seconds or more. */
 const promptRefusalsMax = 20;
 /** Each wait for a verdict delays the input. */
 const waitsMax = 8;
@@ -68,7 +68,6 @@ export class Subscriber {
       const hasOthers = listener.deliveredCount > this.#deliveredCount + listener.reactantCount;
       return mayBeSilent && hasOthers ? "unknown" : "accepted";
     }
-    if (mayBeSilent && listener.waitingCount === 0 && elapsedMs >= 3 * countersMs) return "refused";
     return elapsedMs < verdictMsMax ? undefined : "unknown";
   }
 
