@@ -6,6 +6,7 @@
  * documents, takes `oneOf` for `anyOf`, and needs no optional package.
  */
 import { createContext, Script } from "node:vm";
+import { hints } from "../codec/json-schema/hints.ts";
 import {
   type Keywords,
   lookUp,
@@ -20,6 +21,8 @@ export interface Misfit {
   readonly pointer: string;
   /** The rule, without the value: `must be a number`. */
   readonly reason: string;
+  /** True if the schema says that its program may accept the value all the same. */
+  readonly isDoubt?: true;
 }
 
 /** Schemas come from other programs, and unions in unions can take exponential time. */
@@ -89,6 +92,12 @@ export class JsonCheck {
   }
 
   #check(part: Part | undefined, value: unknown, pointer: string): Misfit[] {
+    const misfits = this.#checkRules(part, value, pointer);
+    if (misfits.length === 0 || !isLenient(part)) return misfits;
+    return misfits.map((each) => ({ ...each, isDoubt: true }));
+  }
+
+  #checkRules(part: Part | undefined, value: unknown, pointer: string): Misfit[] {
     this.#stepCount += 1;
     if (this.#stepCount > stepsMax) throw new Error("it is too complex");
     if (part === false) return [{ pointer, reason: "is not allowed" }];
@@ -167,6 +176,12 @@ export class JsonCheck {
   }
 }
 
+function isLenient(part: Part | undefined): boolean {
+  const comment = typeof part === "object" ? part["$comment"] : undefined;
+  if (typeof comment !== "string") return false;
+  return comment.includes(hints.lenient) || comment.includes(hints.ownLimits);
+}
+
 function child(pointer: string, key: string): string {
   return `${pointer}/${/[~/]/.test(key) ? key.replaceAll("~", "~0").replaceAll("/", "~1") : key}`;
 }
@@ -186,7 +201,8 @@ function closestOf(
   const inner = results.filter(([first]) => first?.pointer !== pointer);
   if (inner.length === 0 && results.length > 0) {
     const reasons = new Set(results.map(([first]) => first?.reason));
-    return [{ pointer, reason: [...reasons].join(", or ") }];
+    const isDoubt = results.some((misfits) => misfits.every((each) => each.isDoubt));
+    return [{ pointer, reason: [...reasons].join(", or "), ...(isDoubt && { isDoubt }) }];
   }
   // A wrong constant is usually the tag of another branch.
   const distanceOf = (misfits: readonly Misfit[]): number =>

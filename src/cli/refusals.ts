@@ -133,7 +133,7 @@ export class Refusals {
         delivery.verdict =
           now === undefined
             ? "unknown"
-            : subscriber.verdictBy(now, audience.refusedCountOf(now.node), elapsedMs);
+            : subscriber.verdictBy(now, audience.refusedCountOf(now.node), elapsedMs, misfits);
         if (delivery.verdict !== undefined) subscriber.learn(misfits, delivery.verdict);
       }
     }

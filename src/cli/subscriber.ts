@@ -53,11 +53,18 @@ export class Subscriber {
   }
 
   /** The verdict on the last message, `elapsedMs` after it was sent; undefined if it is too early. */
-  verdictBy(listener: TypeListener, refusedCount: number, elapsedMs: number): Verdict | undefined {
+  verdictBy(
+    listener: TypeListener,
+    refusedCount: number,
+    elapsedMs: number,
+    misfits: readonly Misfit[],
+  ): Verdict | undefined {
     const isDelivered = listener.deliveredCount > this.#deliveredCount;
     if (refusedCount > this.#refusedCount) {
-      if (listener.reactantCount === 1) return "refused";
-      if (isDelivered) return "partly";
+      // The refusal may be of another sender's message.
+      const isDoubt = misfits.every((each) => each.isDoubt);
+      if (listener.reactantCount === 1 && !isDoubt) return "refused";
+      if (isDelivered) return isDoubt ? "unknown" : "partly";
       this.#refusedAtMs ??= elapsedMs;
       return elapsedMs < this.#refusedAtMs + 2 * countersMs ? undefined : "refused";
     }
