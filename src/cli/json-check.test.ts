@@ -84,3 +84,12 @@ test("a schema that refers to itself without end throws", () => {
 test("a pattern that takes exponential time is stopped", () => {
   expect(() => check({ pattern: "^(a+)+$" }, `${"a".repeat(60)}b`)).toThrow(/timed out/);
 });
+
+test("few steps that each take long are stopped", () => {
+  const $defs = { d0: { enum: Array.from({ length: 3_000 }, (_, index) => `v${index}`) } };
+  for (let level = 1; level <= 17; level++) {
+    const inner = { $ref: `#/$defs/d${level - 1}` };
+    $defs[`d${level}`] = { anyOf: [inner, inner] };
+  }
+  expect(() => check({ $defs, $ref: "#/$defs/d17" }, "x")).toThrow("too complex");
+});

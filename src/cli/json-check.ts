@@ -27,7 +27,7 @@ export interface Misfit {
 
 /** Schemas come from other programs, and unions in unions can take exponential time. */
 const stepsMax = 1_000_000;
-/** So can a pattern. */
+/** So can a pattern, and one step can take long. */
 const checkMsMax = 1_000;
 /**
  * Setting the time limit starts a thread, which takes longer than sending a message. So patterns are
@@ -62,6 +62,7 @@ export class JsonCheck {
   /** Runs a function with a time limit. That has a cost, so only schemas with patterns get one. */
   readonly #limited: ((run: () => Misfit[]) => Misfit[]) | undefined;
   #stepCount = 0;
+  #endsMs = 0;
   #hasTimeLimit = false;
   readonly #startMs = performance.now();
   #limitedCount = 0;
@@ -79,6 +80,7 @@ export class JsonCheck {
   /** @throws {Error} if the schema is malformed, or takes too long. */
   misfitsOf(value: unknown): readonly Misfit[] {
     this.#stepCount = 0;
+    this.#endsMs = performance.now() + checkMsMax;
     const run = (): Misfit[] => this.#check(this.#root, value, "");
     this.#hasTimeLimit = this.#limited !== undefined && this.#takeTurn();
     return this.#hasTimeLimit ? (this.#limited?.(run) ?? []) : run();
@@ -99,7 +101,8 @@ export class JsonCheck {
 
   #checkRules(part: Part | undefined, value: unknown, pointer: string): Misfit[] {
     this.#stepCount += 1;
-    if (this.#stepCount > stepsMax) throw new Error("it is too complex");
+    const isLate = this.#stepCount % 256 === 0 && performance.now() > this.#endsMs;
+    if (isLate || this.#stepCount > stepsMax) throw new Error("it is too complex");
     if (part === false) return [{ pointer, reason: "is not allowed" }];
     if (typeof part !== "object" || (value === null && part["nullable"] === true)) return [];
     const reason = typeFault(part, value) ?? constantFault(part, value) ?? limitFault(part, value);
