@@ -49,6 +49,23 @@ export const systemClock: Clock = {
   },
 };
 
+const { setTimeout: realSetTimeout, clearTimeout: realClearTimeout } = globalThis;
+
+/** For work that repeats without end. */
+export const background: {
+  startTimer(delayMs: number, ring: () => void): Pick<ClockTimer, "cancel">;
+} = {
+  /**
+   * The timer does not keep the process alive. Fake timers that a test installs after the import do
+   * not see it, so that "run all timers" ends.
+   */
+  startTimer(delayMs, ring) {
+    const handle = realSetTimeout(ring, delayMs);
+    handle.unref?.();
+    return { cancel: () => realClearTimeout(handle) };
+  },
+};
+
 /** Nanoseconds since 1970 by the wall clock, whose resolution is a millisecond. */
 export function wallClockNs(): bigint {
   return BigInt(Date.now()) * 1_000_000n;

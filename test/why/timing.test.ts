@@ -4,6 +4,7 @@ import { CustomGanglion } from "plexo/custom";
 import { jsonCodec } from "plexo/json";
 import { diagnose, explain, Network } from "plexo/network";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { background, systemClock } from "../../src/io/clock.ts";
 import { brewery, Temperature, topic } from "./network.ts";
 import { fail, linesOfFindings, never } from "./scene.ts";
 
@@ -73,6 +74,9 @@ beforeEach(() => {
   vi.useFakeTimers({
     toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
   });
+  vi.spyOn(background, "startTimer").mockImplementation((...args) =>
+    systemClock.startTimer(...args),
+  );
   members = new Set();
   plexuses = [];
 });
@@ -80,6 +84,7 @@ beforeEach(() => {
 afterEach(async () => {
   await until(Promise.all(plexuses.map((each) => each.close({ lingerMs: 0 }))));
   vi.useRealTimers();
+  vi.restoreAllMocks();
 });
 
 test("a slow sender is idle within its usual interval, and has stopped long after it", async () => {

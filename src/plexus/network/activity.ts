@@ -3,7 +3,7 @@
  * compares counters that exist anyway, so that no message has to read the clock. It has to run
  * before anybody asks: `plexo why` is started after the failure.
  */
-import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Receptor } from "../../receptor.ts";
 import type { RequestStats } from "../../stats.ts";
 import type { Crossing } from "../crossing.ts";
@@ -93,7 +93,7 @@ export class Activity {
   readonly #types = new WeakMap<Crossing, TypeActivity>();
   /** By reactant; those of handlers by type. */
   readonly #stalls = new WeakMap<Receptor | Crossing, Stall>();
-  #timer: ClockTimer | undefined;
+  #timer: Pick<ClockTimer, "cancel"> | undefined;
 
   constructor(source: ActivitySource) {
     this.#source = source;
@@ -114,14 +114,13 @@ export class Activity {
 
   /** The timer keeps neither the process alive nor an abandoned plexus in memory. */
   static #plan(reference: WeakRef<Activity>, delayMs: number): void {
-    const timer = systemClock.startTimer(delayMs, () => {
+    const timer = background.startTimer(delayMs, () => {
       const activity = reference.deref();
       if (activity === undefined) return;
       const typeCount = activity.sample(systemClock.nowMs());
       Activity.#plan(reference, Math.max(sampleMsMin, typeCount / typesPerMs));
       activity.#source.sampled();
     });
-    timer.unref();
     // "as": the caller holds it.
     (reference.deref() as Activity).#timer = timer;
   }
