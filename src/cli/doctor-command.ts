@@ -48,10 +48,8 @@ function addPort(text: string, before: readonly number[] = []): readonly number[
   return [...before, parsePort(text)];
 }
 
-const interfaceExample =
-  process.platform === "linux"
-    ? "sudo npx plexo doctor --interface eth0"
-    : `npx plexo doctor --interface ${process.platform === "win32" ? "Ethernet" : "en0"}`;
+const interfaceName =
+  process.platform === "linux" ? "eth0" : process.platform === "win32" ? "Ethernet" : "en0";
 
 const help = `
 Each finding has a state:
@@ -72,5 +70,5 @@ commands of the remedy, and details.
 
 Examples:
   npx plexo doctor
-  ${interfaceExample}
+  npx plexo doctor --interface ${interfaceName}
   npx plexo doctor --port 5580 --json`;
