@@ -116,6 +116,7 @@ test("a slow sender is idle within its usual interval, and has stopped long afte
 test.each([
   ["one message", [0]],
   ["one burst", times(50, 5)],
+  ["one batch of two seconds", times(20, 100)],
   ["two messages", [0, 5_000]],
   ["a few at irregular times", [0, 2_000, 15_000, 4_000]],
   ["bursts with a long pause before", [...times(30, 100), 5 * minute, ...times(30, 100)]],
@@ -225,6 +226,26 @@ test("one failure of a slow sender's message is a note, several are wrong, and a
   work = () => {};
   await sendAfter(cellar, [30_000]);
   expect(await states()).toEqual(["note idle"]);
+});
+
+test.each([0, 30])("values that cannot be encoded are named, after %i good ones", async (count) => {
+  const { cellar } = line();
+  await sendAfter(cellar, times(count, 100));
+  steadily(() => cellar.transmit(Temperature, Number.NaN));
+  await pass(10_000);
+  expect(linesOfFindings(await why())).toEqual([
+    `wrong not-sent: cellar transmits values that do not fit the codec of ${topic}`,
+  ]);
+});
+
+test("a reactant that falls behind gets a note", async () => {
+  const { cellar } = line(() => sleep(200));
+  steadily(() => cellar.transmit(Temperature, 11));
+  await pass(20_000);
+  expect(await why()).toMatchObject([
+    { state: "note", text: expect.stringMatching(/^office falls behind: \d+ messages wait$/) },
+    { state: "ok" },
+  ]);
 });
 
 test("failures are counted although their incidents are held back", async () => {

@@ -1,7 +1,9 @@
 /** End troubles: what a sender reports about a type, and what programs report about their connections. */
+
 import type { NetworkNode, Trouble } from "../network.ts";
 import type { End, Finding } from "./finding.ts";
-import { ageOf, isRecent, type Picture } from "./picture.ts";
+import { ageOf, countOf, isRecent, type Picture } from "./picture.ts";
+import { durationText } from "./traffic.ts";
 import { troubleFinding } from "./trouble-finding.ts";
 import { transportsBetween } from "./ways.ts";
 
@@ -21,7 +23,21 @@ export function sendingTrouble(
     const isFew = listener !== undefined && hasArrivedSince(trouble, listener, picture);
     return { ...finding, state: isFew ? "note" : "wrong" };
   }
-  return undefined;
+  return encodingFinding(sender, picture);
+}
+
+/** A program that catches the rejections of `transmit` has no incident, only a count. */
+function encodingFinding(sender: string, picture: Picture): Finding | undefined {
+  const traffic = picture.traffic(sender);
+  const count = traffic.growth(({ activity }) => activity?.unencodableCount);
+  if (count <= 0) return undefined;
+  return {
+    cause: "not-sent",
+    state: traffic.isSending ? "note" : "wrong",
+    text: `${picture.name(sender)} transmits values that do not fit the codec of ${picture.topic}`,
+    evidence: `${countOf(count, "value was", "values were")} rejected in the last ${durationText(traffic.watchedMs)}`,
+    remedy: "transmit rejects with a CodecError that names the field: log it",
+  };
 }
 
 /** What happened to a few messages is not the reason why none arrives. */
@@ -56,7 +72,8 @@ export function connectionFindings(picture: Picture, missing: End | undefined): 
     const who = missing === undefined ? "another program" : `a program, perhaps the ${missing}`;
     return {
       cause: "connection",
-      state: missing === undefined ? "note" : "wrong",
+      state:
+        missing === undefined ? "note" : isOfOther(last, missing, picture) ? "unseen" : "wrong",
       text: isRefusal
         ? `${picture.name(node)} has refused ${who}`
         : `A connection of ${picture.name(node)} has failed`,
@@ -64,6 +81,14 @@ export function connectionFindings(picture: Picture, missing: End | undefined): 
       remedy: remedyOf(last.code),
     } satisfies Finding;
   });
+}
+
+/** Whether the missing end has had a working connection, so that another program may have failed. */
+function isOfOther(trouble: Trouble, missing: End, picture: Picture): boolean {
+  if (trouble.what === "peer-refused" || trouble.code !== undefined) return false;
+  const { latest, arrived } = picture.traffic(trouble.node);
+  if (missing === "receiver") return (latest.receiverCount ?? 0) > 0;
+  return arrived !== undefined && arrived.ageMs < ageOf(trouble);
 }
 
 /** A program tries again within this time. */

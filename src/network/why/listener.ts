@@ -10,6 +10,8 @@ import { troubleFinding } from "./trouble-finding.ts";
 export const busyMsMin = 400;
 /** It hangs after this time, unless it has taken half as long before. */
 const hangMsMin = 2_000;
+/** A shorter queue is no backlog. */
+const backlogMin = 10;
 /** After so many failures in a row, they are no exceptions. */
 const failingCountMin = 3;
 /** plexo 0.2 counts this many failures at once, and further ones up to an hour late. */
@@ -29,7 +31,7 @@ export function listenerFindings(
   obstacles: Obstacles,
 ): readonly Finding[] {
   const { node } = listener;
-  const busy = busyFinding(node, picture);
+  const busy = busyFinding(node, picture) ?? backlogFinding(node, picture);
   const troubles = troublesAt(node, picture).flatMap((trouble) => {
     const state = stateOf(trouble, node, busy, picture);
     const { isResponder } = picture.traffic(node);
@@ -117,6 +119,21 @@ function schemaFinding(
     };
   }
   return undefined;
+}
+
+/** A reactant that finishes its calls, but fewer than arrive. */
+function backlogFinding(node: string, picture: Picture): Finding | undefined {
+  const traffic = picture.traffic(node);
+  const growth = traffic.growth((each) => each.waitingCount);
+  const { waitingCount } = traffic.latest;
+  if (growth <= 0 || waitingCount < backlogMin) return undefined;
+  return {
+    cause: "reactant-busy",
+    state: "note",
+    text: `${picture.name(node)} falls behind: ${countOf(waitingCount, "message waits", "messages wait")}`,
+    evidence: `its queue has grown by ${growth} in the last ${durationText(traffic.watchedMs)}`,
+    remedy: "make its calls faster, or raise their concurrency",
+  };
 }
 
 function busyFinding(node: string, picture: Picture): Finding | undefined {

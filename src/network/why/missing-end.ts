@@ -8,6 +8,9 @@ import { countOf, isRecent, listed, type Picture } from "./picture.ts";
 import { arrivalFinding } from "./timing.ts";
 import { isAllKnown, transportsBetween } from "./ways.ts";
 
+/** Where the longest pause is not known yet, a sender is looked for after this many intervals. */
+const lateIntervalCount = 20;
+
 /** @param arrivals What was found at the listeners. */
 export function missingEnd(
   end: End,
@@ -24,7 +27,9 @@ export function missingEnd(
     ...arrivals,
     ...timings.map((each) => arrivalFinding(each.node, each.arrived, picture)),
   ];
-  const isOnTime = timings.some(({ arrived }) => arrived.intervalMs && !arrived.isOverdue);
+  const isOnTime = timings.some(({ arrived: { ageMs, intervalMs = 0, overdueMs } }) => {
+    return intervalMs > 0 && ageMs <= (overdueMs ?? lateIntervalCount * intervalMs);
+  });
   if (isOnTime || to.some((node) => picture.traffic(node).isReceiving)) return found;
   const hasServed = listeners.some(({ deliveredCount }) => deliveredCount > 0);
   const namesake = hasServed ? undefined : lonelyNamesake(end, picture);
@@ -108,7 +113,7 @@ function nobody(missing: End, picture: Picture, hasReason: boolean): Finding {
     text: `${who} ${missing === "sender" ? "has sent" : "listens to"} ${picture.topic}`,
     evidence:
       [...otherEnd(missing, picture), ...behind, ...arrived, ...names].join("; ") || undefined,
-    remedy: `start the ${missing}`,
+    remedy: `start the ${missing}${arrived.length > 0 ? " again, or resume it if it is paused" : ""}`,
   };
 }
 

@@ -52,13 +52,14 @@ export class Picture {
     const failing = this.troubles.filter(
       (each) => each.what === "transmit-failed" && isRecent(each),
     );
-    const asking = [...this.#traffic].filter(([node, { activity }]) => {
+    const trying = [...this.#traffic].filter(([node, { activity }]) => {
       const hasSent = senders.some((each) => each.node === node);
-      return !hasSent && Object.keys(activity.asked ?? {}).length > 0;
+      const { asked = {}, unencodableCount = 0 } = activity;
+      return !hasSent && Object.keys(asked).length + unencodableCount > 0;
     });
     this.waiting = new Map([
       ...failing.map(({ node }) => [node, 0] as const),
-      ...asking.map(([node]) => [node, 0] as const),
+      ...trying.map(([node]) => [node, 0] as const),
       ...network.waiting(topic).map(({ node, awaitedCount }) => [node, awaitedCount] as const),
     ]);
   }

@@ -4,6 +4,8 @@ import type { ActivityDescription, PaceDescription } from "./description.ts";
 
 /** A shorter burst of messages has no usual interval. */
 const spanMsMin = 900;
+/** A shorter series may be one batch of a sender whose next one is far off. */
+const seriesMsMin = 2_250;
 /** This many gaps suffice if they are about equal, */
 const regularCountMin = 2;
 /** and this many if they are not. Of random gaps, 1 in 300 is then three times the longest. */
@@ -24,6 +26,7 @@ export function describeActivity(type: TypeActivity): ActivityDescription {
     finishedCount: type.finishedCount || undefined,
     failedCount: type.failedCount || undefined,
     undecodableCount: type.undecodableCount || undefined,
+    unencodableCount: type.unencodableCount || undefined,
     failingCount: type.failingCount || undefined,
     stall:
       stall?.sinceMs === undefined
@@ -40,7 +43,8 @@ function describePace(pace: Pace): PaceDescription {
   if (pace.lastMs - firstMs < spanMsMin) return { lastMs };
   const intervalMs = Number((recentMs / recentCount).toPrecision(2));
   const isRegular = gapMsMax <= 1.5 * gapMsMin + jitterMs;
-  if (gapCount < (isRegular ? regularCountMin : irregularCountMin)) return { lastMs, intervalMs };
+  const isKnown = gapCount >= (isRegular ? regularCountMin : irregularCountMin);
+  if (!isKnown || pace.lastMs - firstMs < seriesMsMin) return { lastMs, intervalMs };
   const overdueMs = Math.round(Math.max(overdueMsMin, overdueFactor * gapMsMax));
   return { lastMs, intervalMs, overdueMs };
 }

@@ -70,6 +70,7 @@ export class TypeActivity {
   finishedCount = 0;
   failedCount = 0;
   undecodableCount = 0;
+  unencodableCount = 0;
   /** Failed calls and undecodable messages since the last success. */
   failingCount = 0;
   sent: Pace | undefined;
@@ -133,7 +134,8 @@ export class Activity {
       typeCount += 1;
       const { topic, sentCount, received, delivered } = crossing;
       const own = requests && Object.hasOwn(requests, topic) ? requests[topic] : undefined;
-      if (sentCount + received + delivered > 0 || own) this.#update(crossing, own, nowMs);
+      const count = sentCount + received + delivered + (crossing.rareIfAny?.encodeErrors ?? 0);
+      if (count > 0 || own) this.#update(crossing, own, nowMs);
     }
     return typeCount;
   }
@@ -142,7 +144,7 @@ export class Activity {
     let type = this.#types.get(crossing);
     if (type === undefined) this.#types.set(crossing, (type = new TypeActivity()));
     const { sentCount, received, delivered, receptors } = crossing;
-    const { failed = 0, decodeErrors = 0 } = crossing.rareIfAny ?? {};
+    const { failed = 0, decodeErrors = 0, encodeErrors = 0 } = crossing.rareIfAny ?? {};
     const handler = requests && this.#source.answers(crossing.topic) ? requests : undefined;
     let finishedCount = delivered;
     let oldest: Stall | undefined;
@@ -164,7 +166,8 @@ export class Activity {
     const finished = finishedCount - type.finishedCount;
     const failures = failed - type.failedCount;
     const undecodable = decodeErrors - type.undecodableCount;
-    const isSame = !(sent || arrived || finished || failures || undecodable);
+    const unencodable = encodeErrors - type.unencodableCount;
+    const isSame = !(sent || arrived || finished || failures || undecodable || unencodable);
     if (isSame && oldest === type.stall && endedOf(requests) === endedOf(type.requests)) return;
     if (sent > 0) type.sent = type.sent?.add(sent, nowMs) ?? new Pace(nowMs);
     if (arrived > 0) type.arrived = type.arrived?.add(arrived, nowMs) ?? new Pace(nowMs);
@@ -178,6 +181,7 @@ export class Activity {
     type.finishedCount = finishedCount;
     type.failedCount = failed;
     type.undecodableCount = decodeErrors;
+    type.unencodableCount = encodeErrors;
     type.stall = oldest;
     type.requests = requests;
   }

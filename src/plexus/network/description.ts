@@ -102,6 +102,8 @@ export interface ActivityDescription {
   readonly finishedCount?: number | undefined;
   readonly failedCount?: number | undefined;
   readonly undecodableCount?: number | undefined;
+  /** Values that `transmit` rejected because of their codec. */
+  readonly unencodableCount?: number | undefined;
   /** Failed calls and undecodable messages since the last success. */
   readonly failingCount?: number | undefined;
   /** Present while a reactant or the handler is busy. */
@@ -221,6 +223,7 @@ const activityChecks: Checks<ActivityDescription> = {
   finishedCount: mayLack(isCount),
   failedCount: mayLack(isCount),
   undecodableCount: mayLack(isCount),
+  unencodableCount: mayLack(isCount),
   failingCount: mayLack(isCount),
   stall: mayLack(hasShape<StallDescription>({ sinceMs: isNumber, longestMs: isNumber })),
   asked: mayLack(isCounts),

@@ -91,8 +91,8 @@ export class Portrait {
       const isUsed = sentCount > 0 || reactantCount > 0;
       if (isUsed) typeCount += 1;
       const isWanted = awaitedCount > 0 || sight.patternUse !== undefined;
-      const isAsking = sight.activity?.requests?.latency.count;
-      if (!isUsed && !isForwarded && !isWanted && !isAsking) continue;
+      const isTrying = sight.activity?.requests?.latency.count || sight.activity?.unencodableCount;
+      if (!isUsed && !isForwarded && !isWanted && !isTrying) continue;
       let type = this.#types.get(topic);
       if (type === undefined && this.#types.size >= typesMax) continue;
       gone.delete(topic);
