@@ -10,8 +10,8 @@ export interface Delivery {
   readonly attempt: number;
   /** The message's number in the stream. */
   readonly sequence: number;
-  /** When the stream stored the message, by the server's clock. */
-  readonly storedAt: Date;
+  /** When the stream stored the message, by the server's clock. NATS streams always give it. */
+  readonly storedAt?: Date;
   /** For a dead letter: why its reactants failed. */
   readonly cause: string | undefined;
 }
