@@ -93,3 +93,11 @@ test("few steps that each take long are stopped", () => {
   }
   expect(() => check({ $defs, $ref: "#/$defs/d17" }, "x")).toThrow("too complex");
 });
+
+test.each([
+  [{ instanceOf: "Date" }, "2026-01-01", "must be a Date, which JSON lacks"],
+  [{ instanceOf: "Uint8Array" }, [1], "must be bytes, which JSON lacks"],
+  [{ format: "uuid", pattern: "^[0-9a-f-]+$" }, "x", "must have the format uuid"],
+])("%j names its rule briefly", (schema, value, reason) => {
+  expect(new JsonCheck(JSON.stringify(schema)).misfitsOf(value)).toEqual([{ pointer: "", reason }]);
+});

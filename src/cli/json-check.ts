@@ -105,7 +105,11 @@ export class JsonCheck {
     if (isLate || this.#stepCount > stepsMax) throw new Error("it is too complex");
     if (part === false) return [{ pointer, reason: "is not allowed" }];
     if (typeof part !== "object" || (value === null && part["nullable"] === true)) return [];
-    const reason = typeFault(part, value) ?? constantFault(part, value) ?? limitFault(part, value);
+    const reason =
+      classFault(part, value) ??
+      typeFault(part, value) ??
+      constantFault(part, value) ??
+      limitFault(part, value);
     if (reason !== undefined) return [{ pointer, reason }];
     const { pattern } = part;
     if (
@@ -114,7 +118,9 @@ export class JsonCheck {
       typeof value === "string" &&
       !matches(value, pattern)
     ) {
-      return [{ pointer, reason: `must match ${pattern}` }];
+      const { format } = part;
+      const rule = typeof format === "string" ? `have the format ${format}` : `match ${pattern}`;
+      return [{ pointer, reason: `must ${rule}` }];
     }
     const inside = this.#inside(part, value, pointer);
     const isCombined = combining.some((keyword) => keyword in part);
@@ -211,6 +217,13 @@ function closestOf(
   const distanceOf = (misfits: readonly Misfit[]): number =>
     misfits.length + (misfits.some(({ reason }) => reason.startsWith('must be "')) ? 1_000 : 0);
   return inner.toSorted((one, other) => distanceOf(one) - distanceOf(other))[0] ?? [];
+}
+
+/** MessagePack and CBOR carry these, but `send` reads JSON, which has neither. */
+function classFault({ instanceOf }: Keywords, value: unknown): string | undefined {
+  if (instanceOf === "Date" && !(value instanceof Date)) return "must be a Date, which JSON lacks";
+  if (instanceOf !== "Uint8Array" || value instanceof Uint8Array) return undefined;
+  return "must be bytes, which JSON lacks";
 }
 
 function typeFault({ type }: Keywords, value: unknown): string | undefined {

@@ -1,6 +1,8 @@
 /** Comparison: whether one JSON Schema accepts everything that another one lets its writer send. */
+
 import type { Obstacle } from "../../schema.ts";
 import { pointerOf } from "../data/misfit.ts";
+import { hints } from "./hints.ts";
 import { limitObstacles } from "./limits.ts";
 import {
   elementAt,
@@ -272,6 +274,9 @@ function constantObstacles(reader: Keywords, { constant, type }: Way): readonly 
 /** Keywords that only a validator understands are accepted if the writer has to follow the same ones. */
 function doubts(reader: Keywords, { parts, type, constant }: Way): readonly string[] {
   return Object.entries(reader).flatMap(([keyword, value]) => {
+    if (keyword === "$comment" && String(value).includes(hints.stricter)) {
+      return ["the reader checks more than its schema says"];
+    }
     if (understood.has(keyword)) return [];
     if (parts.some((part) => isSameData(part[keyword], value))) return [];
     if ((keyword === "pattern" || keyword === "format") && type !== "string") return [];

@@ -8,6 +8,8 @@ export const hints = {
   lenient: "The program accepts other values too.",
   /** It trims the text first, for example. */
   ownLimits: "The program checks the limits of this value in its own way.",
+  /** A `Map`, a custom check, or the limits of a date, for example. */
+  stricter: "The program checks more than this schema says.",
   /** In the outermost schema. JSON Schema cannot show the flags of a regular expression. */
   noFlags: "No pattern in this schema has flags.",
   /** The codec has `int64: "bigint"`. */

@@ -35,6 +35,9 @@ const zod: Library = (_, conversion) => ({
       for (const keyword of ["type", "const", "enum"]) delete jsonSchema[keyword];
       Object.assign(jsonSchema, instanceOf(className, conversion));
     }
+    const isCarried = jsonSchema["instanceOf"] !== undefined;
+    const isLeftOut = className !== undefined || /^(map|set|custom)$/.test(def.type ?? "");
+    if (isCarried ? checks.length > 1 : isLeftOut) addHint(jsonSchema, "stricter");
     if (def.type === "nan") jsonSchema["type"] = "number";
     const isPreprocessed = def.type === "pipe" && def.in?._zod.def.type === "transform";
     if (def.coerce === true || isPreprocessed || def.type === "catch" || def.type === "success") {
@@ -85,10 +88,11 @@ const arktype: Library = (schema, conversion) => {
   if (nodes === undefined) conversion.hasFlags = true;
   for (const { flags } of nodes ?? []) noteFlags(conversion, flags);
   if (conversion.binary === undefined) return {};
-  const as = (name: string | undefined, { base }: ArkGap): Draft => ({
-    ...base,
-    ...instanceOf(name, conversion),
-  });
+  const as = (name: string | undefined, { base }: ArkGap): Draft => {
+    const draft = { ...base, ...instanceOf(name, conversion) };
+    if (draft["instanceOf"] === undefined) addHint(draft, "stricter");
+    return draft;
+  };
   return {
     fallback: {
       date: (gap: ArkGap) => as("Date", gap),
@@ -123,6 +127,8 @@ const valibot: Library = (_, conversion) => ({
     const isBigint = type === "bigint" || typeof literal === "bigint";
     const className = isBigint ? "BigInt" : type === "date" ? "Date" : schema.class?.name;
     Object.assign(jsonSchema, instanceOf(className, conversion));
+    const isLeftOut = className !== undefined || /^(map|set|custom)$/.test(type);
+    if (isLeftOut && jsonSchema["instanceOf"] === undefined) addHint(jsonSchema, "stricter");
     // The fallback of a pipe is only visible from outside.
     const noteFallback = (part: ValibotPart | undefined, draft: Draft | undefined): void => {
       if (part !== undefined && "fallback" in part && draft) addHint(draft, "lenient");
