@@ -303,9 +303,9 @@ describe.concurrent("plexo doctor", () => {
     await using site = await open(context, rules);
     await site.sh(rules);
     const flow = `${way === "in" ? "incoming" : "outgoing"} ${flowNames[probe]}`;
-    const [findings] = await Promise.all([
-      site.doctor(each.wrapper),
+    const [, findings] = await Promise.all([
       site.expectArrival(probe, way, arrives),
+      site.doctor(each.wrapper),
     ]);
     const finding = findingOn(findings, flow);
     expect(finding).toMatchObject({ state });

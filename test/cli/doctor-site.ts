@@ -79,6 +79,8 @@ export class Site implements AsyncDisposable {
 
   /** What `plexo doctor` reports about the firewall. @param wrapper Runs the rest of the line. */
   async doctor(wrapper = ""): Promise<readonly Finding[]> {
+    // First, because the probers cannot bind their ports while doctor tries them.
+    await this.#probers;
     const doctor = `"${process.execPath}" "${this.#main}" doctor --json --port 5570`;
     const lines = await this.sh(`${wrapper} ${doctor} || [ $? = 1 ]`);
     return lines
