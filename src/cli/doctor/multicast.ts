@@ -49,7 +49,7 @@ export function examineInterface(
         check,
         state: "wrong",
         text: "No network interface is up, not even the loopback interface",
-        evidence: `down, or without an address: ${idle()}`,
+        evidence: `interfaces that are down or have no address: ${idle()}`,
         ...loopbackRemedyOn(platform),
       },
     ];
@@ -64,7 +64,7 @@ export function examineInterface(
   const [unnumbered] = usable("IPv6").filter(({ name }) => name !== home.name);
   const text = `Multicast stays on this machine: it uses ${nameOf(home)}`;
   if (first === undefined) {
-    const evidence = `no other interface has an IPv4 address; down, or without any: ${idle()}`;
+    const evidence = `no other interface has an IPv4 address; interfaces that are down or have no address: ${idle()}`;
     const remedy =
       unnumbered === undefined
         ? "connect this machine to a network"
