@@ -19,8 +19,8 @@ async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await turn();
 }
 
-async function send({ ganglion }: Client, count: number): Promise<void> {
-  for (const each of numbers(count)) await ganglion.transmit(countNeuron, each);
+async function send({ ganglion }: Client, count: number, first = 0): Promise<void> {
+  for (const each of numbers(count)) await ganglion.transmit(countNeuron, first + each);
   await ganglion.flush();
 }
 
@@ -171,22 +171,27 @@ test.each(orders)(
   async ({ sending }) => {
     const count = 5_000;
     const server = await startServer({ jetstream: true });
-    const options = { keeps: "interest", whenFull: "block", bytesMax: 100_000 } as const;
+    // nats-server 2.9 removes an old message if a new one fits only without its record's overhead. So
+    // all counts have four digits, and their records fill the stream to the last bytes.
+    const [first, recordBytes] = [1_000, 224];
+    const bytesMax = 450 * recordBytes + 1;
+    const options = { keeps: "interest", whenFull: "block", bytesMax } as const;
     const sender = await join(server, { ...options, ...sending }, { sendTimeoutMs });
     const receiver = await join(server, { service: "billing", inFlightMax: 10 });
     const gate = makeGate();
     const record = new Map<number, number>();
     await receiver.ganglion.react(countNeuron, async (each, { delivery }) => {
       await gate.opened;
-      record.set(delivery?.sequence ?? 0, each);
+      record.set(delivery?.sequence ?? 0, each - first);
     }).ready;
     const { streams } = await manage(server.address);
     let isSent = false;
-    const sent = send(sender, count).then(() => {
+    const sent = send(sender, count, first).then(() => {
       isSent = true;
     });
     const bytes = async (): Promise<number> => (await streams.info(name)).state.bytes;
-    while ((await bytes()) < 0.99 * options.bytesMax);
+    while ((await bytes()) < 0.99 * bytesMax);
+    expect((await bytes()) % recordBytes).toBe(0);
     expect(isSent).toBe(false);
     gate.open();
     await sent;
