@@ -40,6 +40,8 @@ export class ResponderLink implements RequesterChannel<Impulse> {
   #probeCount = 0;
   /** True if the first hop is a bridge that is too old for call frames. */
   #isHopOld = false;
+  /** What to do when a request is sent that had to wait for the session. */
+  #afterSending: WeakMap<Impulse, () => void> | undefined;
 
   constructor(listing: Listing, parts: LinkParts) {
     this.listing = listing;
@@ -50,6 +52,17 @@ export class ResponderLink implements RequesterChannel<Impulse> {
   get usesNotes(): boolean {
     if (!this.listing.hasSessions || this.#isHopOld) return true;
     return this.#probeCount >= probesMax && this.#session?.state === "opening";
+  }
+
+  /** True until a remote responder has opened the session. It may turn out to need notes. */
+  get isOpening(): boolean {
+    return this.#session?.state === "opening" && this.hop instanceof NextHop;
+  }
+
+  /** Calls `act` when a request that waits for the session has been sent. */
+  afterSending(request: Impulse, act: () => void): void {
+    this.#afterSending ??= new WeakMap();
+    this.#afterSending.set(request, act);
   }
 
   /** Returns the session for a new call, and opens one if necessary. Not for an old responder. */
@@ -100,7 +113,12 @@ export class ResponderLink implements RequesterChannel<Impulse> {
   // For its sessions.
 
   send(frame: RequesterFrame<Impulse>): Error | undefined {
-    if (frame.kind !== "hello") return this.hop?.send(frame);
+    if (frame.kind !== "hello") {
+      const error = this.hop?.send(frame);
+      if (frame.kind === "request" && error === undefined)
+        this.#afterSending?.get(frame.message)?.();
+      return error;
+    }
     this.reroute();
     const error = this.hop?.send(frame);
     const { to, topic, session } = frame.address;

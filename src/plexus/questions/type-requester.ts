@@ -105,17 +105,27 @@ export class TypeRequester implements RequestOwner {
   /** @throws {UsageError} if a kept type has no room for the request. */
   #send(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
     if (links.some(({ usesNotes }) => usesNotes)) return this.#sendWithNotes(request, links, nowMs);
-    const { host, router } = this.#parts;
-    const { impulse, isPublished } = request;
-    host.identify(this.crossing, impulse);
-    request.isPublished = true;
+    const { impulse } = request;
+    this.#parts.host.identify(this.crossing, impulse);
     this.#start(request, links, nowMs);
-    if (isPublished || request.isOver) return;
-    router.publish(
-      this.crossing,
-      impulse,
-      links.map(({ hop }) => hop),
-    );
+    if (!links.every(({ isOpening }) => isOpening)) return this.#publishCopy(request, links);
+    // With notes the request is an ordinary message, which subscribers would get in addition to the copy.
+    const publish = (): void => {
+      try {
+        this.#publishCopy(request, links);
+      } catch (cause) {
+        request.abort(cause);
+      }
+    };
+    for (const link of links) link.afterSending(impulse, publish);
+  }
+
+  /** Sends the copy for subscribers, once. */
+  #publishCopy(request: PendingRequest, links: readonly ResponderLink[]): void {
+    if (request.isPublished || request.isOver) return;
+    request.isPublished = true;
+    const hops = links.map(({ hop }) => hop);
+    this.#parts.router.publish(this.crossing, request.impulse, hops);
   }
 
   #start(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
