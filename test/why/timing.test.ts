@@ -1,9 +1,10 @@
 /** What `diagnose` says of slow, irregular and stopped programs, with a fake clock. */
+import { setTimeout as realSleep } from "node:timers/promises";
 import { AnswerError, Neuron, Plexus, Question } from "plexo";
 import { CustomGanglion } from "plexo/custom";
 import { jsonCodec } from "plexo/json";
 import { diagnose, explain, Network } from "plexo/network";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { background, systemClock } from "../../src/io/clock.ts";
 import { brewery, Temperature, topic } from "./network.ts";
 import { fail, linesOfFindings, never } from "./scene.ts";
@@ -70,13 +71,26 @@ function line(react = (): unknown => undefined, senderOptions = {}) {
 const times = (count, gapMs) => Array.from({ length: count }, () => gapMs);
 const steadily = (action, gapMs = 100) => setInterval(() => void action().catch(() => {}), gapMs);
 
-beforeEach(() => {
+function useFakeClock() {
   vi.useFakeTimers({
     toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
   });
   vi.spyOn(background, "startTimer").mockImplementation((...args) =>
     systemClock.startTimer(...args),
   );
+}
+
+// Files share a worker. A fast periodic timer that an earlier file has left would move to the fake
+// clock, and make each fake minute take many seconds. So it moves to one that is then thrown away.
+beforeAll(async () => {
+  useFakeClock();
+  await realSleep(600);
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+beforeEach(() => {
+  useFakeClock();
   members = new Set();
   plexuses = [];
 });
