@@ -142,7 +142,7 @@ describe("plexo doctor", () => {
     await host.ip("link", "set", "eth0", "down");
     const { exitCode, all } = await examine();
     expect(exitCode).toBe(1);
-    expect(all.find(({ state }) => state === "wrong")?.evidence).toMatch(/without any: .*eth0/);
+    expect(all.find(({ state }) => state === "wrong")?.evidence).toMatch(/have no address: .*eth0/);
   });
 
   test("finds that the interface has no IPv4 address", async () => {
