@@ -97,7 +97,8 @@ test("while the server is away messages wait, and subscriptions are renewed afte
   const got: number[] = [];
   await receiver.ganglion.react(countNeuron, (count) => void got.push(count)).ready;
   await sendCounts(sender.ganglion, 3);
-  await sender.ganglion.flush();
+  // `flush` is not enough: a server may confirm messages before it has forwarded them.
+  await until("the first three have arrived", () => got.length === 3);
   await server.stop("SIGKILL");
   await until("both know it", () => {
     return sender.ganglion.server === undefined && receiver.ganglion.server === undefined;
