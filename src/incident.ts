@@ -80,7 +80,9 @@ export type IncidentCode =
   /** Another program has the port or the path. */
   | "address-in-use"
   /** A pair refused a connection because it has a peer. */
-  | "pair-taken";
+  | "pair-taken"
+  /** A client connected and disconnected without sending anything, as a health check does. */
+  | "port-probe";
 
 /**
  * @internal The reason in the ZMTP ERROR with which a pair refuses a second peer. It is part of the

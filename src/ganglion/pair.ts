@@ -324,7 +324,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   /** A listener has many peers, so each failure is reported. For a connector, repeated ones count once. */
   #failed(cause: NonNullable<CloseReason>, place?: Place): void {
     if (this.#isConnecting) this.#triedToConnect();
-    if (this.#connector === undefined) this.connectionFailed(cause, place);
+    if (this.#connector === undefined) this.listenerFailed(cause, place);
     else this.#failures.happened(cause, place);
   }
 

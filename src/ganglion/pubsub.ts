@@ -77,7 +77,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
         // A new node may publish, too, and its last attempt to reach it may be seconds away.
         nodeConnected: () => this.#sources.retryNow(),
         malformed: (cause, link) => this.malformed(cause, link),
-        failed: (cause, place) => this.connectionFailed(cause, place),
+        failed: (cause, place) => this.listenerFailed(cause, place),
         talked: (message, link) => this.talked(message, link),
         lost: (link) => this.countLost(link),
       },

@@ -150,8 +150,19 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
 
   // Incidents.
 
+  /** Like `connectionFailed`, for the listening side. */
+  protected listenerFailed(cause: NonNullable<CloseReason>, place?: Place): void {
+    const { greetingBytes, timeoutMs } = cause.details;
+    const isProbe = greetingBytes === 0 && timeoutMs === undefined;
+    this.connectionFailed(cause, place, isProbe ? { code: "port-probe" } : {});
+  }
+
   /** @param place The address of the peer, if the cause does not name it. */
-  protected connectionFailed(cause: NonNullable<CloseReason>, place?: Place): void {
+  protected connectionFailed(
+    cause: NonNullable<CloseReason>,
+    place?: Place,
+    code: { readonly code?: "port-probe" } = {},
+  ): void {
     if (this.isClosing) return;
     if (place === undefined) {
       const incident = failureIncident("connection-failed", "a connection failed", cause);
@@ -160,7 +171,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
       const { remote, address } = place;
       const what = `a connection with ${remote} failed`;
       const incident = failureIncident("connection-failed", what, cause);
-      this.incidents.ration.take({ ganglion: this.name, remote, ...incident }, address);
+      this.incidents.ration.take({ ganglion: this.name, remote, ...incident, ...code }, address);
     }
   }
 
