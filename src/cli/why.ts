@@ -57,13 +57,16 @@ async function find(topic: string, urls: readonly string[]): Promise<readonly Fi
     const known = await diagnose(network, topic, { obstacles });
     const met = new Map(incidents.map((each) => [each.message, each]));
     const own = [...met.values()].flatMap(findingOf);
-    const arrives = known.some(({ state, cause }) => state === "ok" || cause === "idle");
+    const isMissing = known.some(({ cause }) => cause.startsWith("nobody-"));
+    // Messages that arrived earlier prove nothing once their sender is missing.
+    const arrives = known.some(({ state, cause }) => {
+      return state === "ok" || (cause === "idle" && !isMissing);
+    });
     // Others may use the same port, with another key.
     if (arrives) return [...own.map((each) => ({ ...each, state: "note" }) as const), ...known];
     const places = urls.map(asSubscriber);
     const answers = await checkAnswer(places, missingCount, network.nodes.length);
     // Errors of the command itself explain the rest: it sees only programs that it can reach.
-    const isMissing = known.some(({ cause }) => cause.startsWith("nobody-"));
     const isCutOff = known.some(({ cause, state }) => cause === "connection" && state !== "note");
     const machine = isMissing || isCutOff ? await examineMachine(joined, urls) : [];
     const hindrances = [...own, ...answers, ...machine];

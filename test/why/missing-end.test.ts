@@ -1,4 +1,6 @@
 /** What `plexo why` says if nobody sends a type, or nobody listens to it, and why that may be. */
+import { once } from "node:events";
+import { connect } from "node:net";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
@@ -55,6 +57,24 @@ test("the peer of a pair that listens to something else does not get the type", 
   const findings = await findingsOf(topic, url);
   expect(findings.map(({ cause }) => cause)).toEqual(["nobody-listens", "elsewhere"]);
 });
+
+test.each(["pubsub://ADDRESS", "pair://ADDRESS?bind"])(
+  "a health check of %s is not why nobody listens",
+  async (form) => {
+    const port = randomPort();
+    const url = form.replace("ADDRESS", `127.0.0.1:${port}`);
+    const cellar = await openMember("cellar", url);
+    await cellar.transmit(Temperature, 11);
+    const incident = new Promise((resolve) => {
+      cellar.on("incident", (each) => each.kind === "connection-failed" && resolve(each));
+    });
+    await once(connect(port, "127.0.0.1").end().resume(), "close");
+    expect(await incident).toMatchObject({ code: "port-probe" });
+    await expect
+      .poll(() => findingsOf(topic, url))
+      .toMatchObject([{ cause: "nobody-listens", state: "wrong" }, { cause: "elsewhere" }]);
+  },
+);
 
 test("a receiver that a pair has refused is mentioned", async () => {
   const url = `pair://127.0.0.1:${randomPort()}`;

@@ -73,11 +73,8 @@ function stateOf(
   const traffic = picture.traffic(node);
   const works = isWorking(node, picture);
   const note = isRecent(trouble) ? "note" : undefined;
-  if (trouble.what === "connection-failed") {
-    // A server refuses a subscription once, and that lasts.
-    const hasArrivedSince = (traffic.arrived?.ageMs ?? Infinity) < ageOf(trouble) - busyMsMin;
-    return works || hasArrivedSince ? undefined : "wrong";
-  }
+  // A server refuses a subscription once, and that lasts. The next message withdraws the trouble.
+  if (trouble.what === "connection-failed") return works ? undefined : "wrong";
   if (!isFailure(trouble)) return busy?.state === "wrong" && note ? "wrong" : note;
   if (traffic.isLegacy) return legacyStateOf(trouble, traffic) ?? note;
   const { failingCount = 0, failedCount = 0, finishedCount = 0 } = traffic.activity;

@@ -115,9 +115,13 @@ export class Picture {
   /** What has gone wrong recently with the connections of a node. */
   connectionTroubles(node: string): readonly Trouble[] {
     const kinds = ["connection-failed", "connection-lost", "peer-refused"];
-    return this.network
-      .troubles()
-      .filter((each) => each.node === node && isRecent(each) && kinds.includes(each.what));
+    return (
+      this.network
+        .troubles()
+        // Health checks cause these, and so does `plexo why` when a program is slow to reply.
+        .filter(({ code }) => code !== "port-probe")
+        .filter((each) => each.node === node && isRecent(each) && kinds.includes(each.what))
+    );
   }
 
   name(node: string): string {

@@ -27,6 +27,8 @@ interface Entry extends Trouble {
   readonly topic: string | undefined;
   /** The part of `count` that the counters show, but no incident has reported yet. */
   readonly unreportedCount: number;
+  /** Of a refused subscription: how many messages had been received when it was first recounted. */
+  receivedCount?: number;
 }
 
 const troublesMax = 256;
@@ -82,7 +84,8 @@ export class Troubles {
 
   /**
    * Repeated incidents are reported together, up to an hour late. This adds those that are held back
-   * to the latest trouble of their kind.
+   * to the latest trouble of their kind. It also removes a refused subscription once messages arrive
+   * again.
    */
   recount(countsOf: (topic: string) => Counts): void {
     const kinds = new Map<string, { key: string; entry: Entry; total: number }>();
@@ -93,7 +96,12 @@ export class Troubles {
     for (const { key, entry, total } of kinds.values()) {
       const { what, topic, count, unreportedCount } = entry;
       if (topic === undefined || topic.startsWith("$plexo.") || !isTopic(topic)) continue;
-      const { failed, dropped } = countsOf(topic);
+      const { failed, dropped, received } = countsOf(topic);
+      if (what === "connection-failed" && received > (entry.receivedCount ??= received)) {
+        this.#troubles.delete(key);
+        this.#version += 1;
+        continue;
+      }
       // "as": other kinds have no counter.
       const more =
         (what === "reactant-failed" ? failed : (dropped[what as DropReason] ?? 0)) - total;
@@ -121,7 +129,8 @@ export class Troubles {
   /** By topic, the latest last; undefined for those that are about no topic. */
   byTopic(): ReadonlyMap<string | undefined, readonly Trouble[]> {
     const found = new Map<string | undefined, Trouble[]>();
-    for (const { topic, unreportedCount: _, ...trouble } of this.#troubles.values()) {
+    for (const entry of this.#troubles.values()) {
+      const { topic, unreportedCount: _, receivedCount: _received, ...trouble } = entry;
       const others = found.get(topic);
       if (others === undefined) found.set(topic, [trouble]);
       else others.push(trouble);
