@@ -30,14 +30,16 @@ interface Connections {
 export class NatsServer implements AsyncDisposable {
   readonly #file: string;
   readonly #folder: string;
+  readonly #hasJetStream: boolean;
   #child: ChildProcess | undefined;
   /** 0 before the first start. The port stays the same after that. */
   #port = 0;
   #monitorPort = 0;
 
-  private constructor(file: string, folder: string) {
+  private constructor(file: string, folder: string, hasJetStream: boolean) {
     this.#file = file;
     this.#folder = folder;
+    this.#hasJetStream = hasJetStream;
   }
 
   /**
@@ -46,14 +48,11 @@ export class NatsServer implements AsyncDisposable {
    */
   static async start(file: string, options: NatsServerOptions = {}): Promise<NatsServer> {
     const folder = mkdtempSync(join(tmpdir(), "plexo-nats-"));
-    const server = new NatsServer(file, folder);
+    const server = new NatsServer(file, folder, options.jetstream === true);
     for (const [name, text] of Object.entries(options.files ?? {})) {
       writeFileSync(join(folder, name), text, { mode: 0o600 });
     }
-    const store = `jetstream { store_dir: "${folder}/store" }`;
-    const monitor = 'http: "127.0.0.1:-1"';
-    const lines = [options.configuration ?? "", monitor, options.jetstream === true ? store : ""];
-    writeFileSync(server.path("server.conf"), lines.join("\n").replaceAll("FOLDER", folder));
+    server.configure(options.configuration ?? "");
     try {
       await server.restart();
     } catch (error) {
@@ -75,6 +74,29 @@ export class NatsServer implements AsyncDisposable {
   /** The path of a file in the server's folder. */
   path(name: string): string {
     return join(this.#folder, name);
+  }
+
+  /** Replaces the option `configuration`. It takes effect at `reload` or `restart`. */
+  configure(configuration: string): void {
+    const store = this.#hasJetStream ? 'jetstream { store_dir: "FOLDER/store" }' : "";
+    const text = [configuration, 'http: "127.0.0.1:-1"', store].join("\n");
+    writeFileSync(this.path("server.conf"), text.replaceAll("FOLDER", this.#folder));
+  }
+
+  /** Resolves when the running server has applied its configuration file again. */
+  async reload(): Promise<void> {
+    const child = this.#child;
+    if (!child?.stderr) throw new Error("the server has not been started");
+    const log = createInterface({ input: child.stderr });
+    child.kill("SIGHUP");
+    for await (const line of log) {
+      if (line.includes("Failed to reload")) throw new Error(line);
+      if (!line.includes("Reloaded server configuration")) continue;
+      log.close();
+      child.stderr.resume();
+      return;
+    }
+    throw new Error(`${this.#file} ended before it had reloaded`);
   }
 
   /** Starts the server again after `stop`, with the same port and store. */

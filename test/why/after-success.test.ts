@@ -1,18 +1,23 @@
 // @module-tag long
 /** Failures that begin after `plexo why` has said "ok": it must name them, and never say "ok" again. */
 import { Buffer } from "node:buffer";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Neuron, openGanglion } from "plexo";
+import { generateCurveKeys } from "plexo/curve";
 import { msgpackCodec } from "plexo/msgpack";
 import { test, vi } from "vitest";
 import * as z from "zod";
 import { randomPort } from "../support/random-port.ts";
 import { Relay } from "../support/relay.ts";
 import { brewery, findingsOf, topic } from "./network.ts";
-import { anyPort, detailsOf, fail, never, Scene } from "./scene.ts";
+import { expectFailure, expectOk, patience } from "./planted.ts";
+import { anyPort, fail, linesOfFindings, never, Scene } from "./scene.ts";
 
 // They wait most of the time.
-vi.setConfig({ maxConcurrency: 20, testTimeout: 180_000 });
-const patience = { timeout: 80_000 };
+vi.setConfig({ maxConcurrency: 32, testTimeout: 180_000 });
 
 /** A failure of `Scene.line`, or of `Scene.shop`. */
 const onLine = (plant, options) => async (scene) => {
@@ -47,6 +52,72 @@ const bridged = (restart) => async (scene) => {
     await restart(scene, cellar, `pubsub://${hall.address}`);
   };
   return { urls: [cellar.url, office.url], plant };
+};
+
+/** Writes a file that only this user can read, and returns its path for a URL. */
+function keyFile(scene, ...lines) {
+  const folder = mkdtempSync(join(tmpdir(), "plexo-why-"));
+  scene.atEnd(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "key"), lines.join("\n"), { mode: 0o600 });
+  return encodeURIComponent(join(folder, "key"));
+}
+
+/** Starts `cellar`, which sends steadily, or `office`, which listens. */
+async function start(scene, name, ...ways) {
+  const program = await scene.open(name, ways);
+  const Temperature = scene.neuron("Temperature");
+  if (name === "cellar") scene.repeat(() => program.plexus.transmit(Temperature, 11));
+  else program.plexus.react(Temperature, () => {});
+  return program;
+}
+
+/** A pair whose binding end, `cellar`, closes. `replace` gets its address. */
+const replaced = (replace) => async (scene) => {
+  const cellar = await start(scene, "cellar", `pair://127.0.0.1:${randomPort()}?bind`);
+  const url = `pair://${cellar.address}`;
+  await start(scene, "office", url);
+  const plant = async () => {
+    await cellar.plexus.close();
+    await replace(scene, cellar.address);
+  };
+  return { urls: [url], plant };
+};
+
+/** A pair with CURVE. `cellar` restarts with the keys that `change` returns, or without any. */
+const withCurve = (change) => async (scene) => {
+  const [server, client] = [generateCurveKeys(), generateCurveKeys()];
+  const curve = ({ publicKey, secretKey }, peer) => {
+    return `curve=${keyFile(scene, `public-key ${publicKey}`, `secret-key ${secretKey}`, peer)}`;
+  };
+  const pair = `pair://127.0.0.1:${randomPort()}`;
+  const bind = (keys) => {
+    const query = keys ? `&${curve(keys.server, `client ${keys.client.publicKey}`)}` : "";
+    return start(scene, "cellar", `${pair}?bind${query}`);
+  };
+  const cellar = await bind({ server, client });
+  const url = `${pair}?${curve(client, `server ${server.publicKey}`)}`;
+  await start(scene, "office", url);
+  const plant = async () => {
+    await cellar.plexus.close();
+    await bind(change({ server, client }));
+  };
+  return { urls: [url], plant };
+};
+
+/** Encrypted multicast. The program `name` restarts with another key, or without one. */
+const withGroupKey = (name, newKey) => async (scene) => {
+  const group = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const urlOf = (key) => (key ? `${group}&key=${keyFile(scene, key.repeat(32))}` : group);
+  const url = urlOf("07");
+  const programs = {
+    cellar: await start(scene, "cellar", url),
+    office: await start(scene, "office", url),
+  };
+  const plant = async () => {
+    await programs[name].plexus.close();
+    await start(scene, name, urlOf(newKey));
+  };
+  return { urls: [url], plant };
 };
 
 const smallQueue = { queue: { limit: 2, policy: "drop-newest" } };
@@ -91,6 +162,28 @@ const failures = {
       ],
     ]),
   ),
+  "the listener gets an abbreviated name": [
+    relisten((office, scene) => office.react(scene.neuron("Temp"), () => {})),
+    /^unseen other-name: .*office listens to dev\.brewery\.Temp\.json/,
+  ],
+  "the listener changes to another type of the namespace": [
+    relisten((office, scene) => office.react(scene.neuron("Milk"), () => {})),
+    /^wrong nobody-listens/,
+  ],
+  "the peer of a pair changes to another type": [
+    async (scene) => {
+      const cellar = await start(scene, "cellar", "pair://127.0.0.1:0?bind");
+      const url = `pair://${cellar.address}`;
+      const { plexus } = await scene.open("office", [url]);
+      const subscription = plexus.react(scene.neuron("Temperature"), () => {});
+      const plant = () => {
+        subscription.unsubscribe();
+        plexus.react(scene.neuron("Press"), () => {});
+      };
+      return { urls: [url], plant };
+    },
+    /^wrong nobody-listens/,
+  ],
   "the sender is renamed": [
     async (scene) => {
       const hall = await scene.open("hall", [anyPort]);
@@ -184,6 +277,56 @@ const failures = {
     }),
     /^wrong filter/,
   ],
+  "the sender gets a filter": [
+    async (scene) => {
+      const url = `pubsub://127.0.0.1:${randomPort()}`;
+      const cellar = await start(scene, "cellar", url);
+      const office = await start(scene, "office", `${anyPort}?peers=${cellar.address}`);
+      const urls = [office.url];
+      const plant = async () => {
+        await cellar.plexus.close();
+        // Only a transport without the filter shows that cellar sends the type.
+        urls.push((await start(scene, "cellar", anyPort, [url, { ignored: [topic] }])).url);
+      };
+      return { urls, plant };
+    },
+    /^wrong filter: office does not hear cellar/,
+  ],
+  "the listener gets another sender's address": [
+    onLine(async ({ office, urls }, scene) => {
+      await office.plexus.close();
+      const attic = await scene.open("attic", [anyPort]);
+      await start(scene, "office", attic.url);
+      urls.push(attic.url);
+    }),
+    /^wrong connection: office does not hear cellar: they are not connected.* → name the sender's/,
+  ],
+  "nothing listens at the address": [replaced(() => {}), /^wrong connection: .*ECONNREFUSED/],
+  "another transport listens at the address": [
+    replaced((scene, address) => start(scene, "cellar", `pubsub://${address}`)),
+    /^wrong connection: .*(PUB|PAIR)/,
+  ],
+  "the CURVE server gets new keys": [
+    withCurve((keys) => ({ ...keys, server: generateCurveKeys() })),
+    /^wrong connection: .*before its WELCOME.*public key/,
+  ],
+  "the CURVE server revokes the client's key": [
+    withCurve((keys) => ({ ...keys, client: generateCurveKeys() })),
+    /^wrong connection: .*refused the connection.*key/,
+  ],
+  "the server stops using CURVE": [withCurve(() => {}), /^wrong connection: .*NULL/],
+  ...Object.fromEntries(
+    ["cellar", "office"].flatMap((name) => [
+      [
+        `${name} gets another multicast key`,
+        [withGroupKey(name, "08"), /^wrong connection: .*group key/],
+      ],
+      [
+        `${name} loses its multicast key`,
+        [withGroupKey(name), /^wrong connection: .*not encrypted/],
+      ],
+    ]),
+  ),
   "the listener hides": [
     onLine(async ({ office, cellar, Temperature }, scene) => {
       await office.plexus.close();
@@ -329,20 +472,62 @@ const cases = [
 
 for (const { name, when, setUp, wanted } of cases) {
   test.concurrent(`${when}, ${name}`, async (context) => {
-    const { expect } = context;
     const { urls, plant } = await setUp(new Scene(context));
-    const run = () => findingsOf(topic, ...urls);
-    if (when === "after success") {
-      await expect.poll(run, patience).toContainEqual(expect.objectContaining({ state: "ok" }));
-    }
+    if (when === "after success") await expectOk(context, urls);
     await plant();
-    const states = new Set();
-    const lines = async () => {
-      const findings = await run();
-      for (const { state } of findings) states.add(state);
-      return detailsOf(findings);
-    };
-    await expect.poll(lines, patience).toContainEqual(expect.stringMatching(wanted));
-    expect([...states]).not.toContain("ok");
+    await expectFailure(context, urls, wanted);
   });
 }
+
+test.concurrent("after success, one of two listeners gets a misspelt name", async (context) => {
+  const { expect } = context;
+  const scene = new Scene(context);
+  const { urls, Temperature } = await scene.line();
+  const logs = await scene.open("logs", urls);
+  logs.plexus.react(Temperature, () => {});
+  const run = async () => linesOfFindings(await findingsOf(topic, ...urls)).toSorted();
+  const arrives = (name) => `ok arrives: ${name} gets ${topic} from cellar`;
+  await expect.poll(run, patience).toEqual([arrives("logs"), arrives("office")]);
+  await logs.plexus.close();
+  const Misspelt = scene.neuron("Temprature");
+  (await scene.open("logs", urls)).plexus.react(Misspelt, () => {});
+  await expect
+    .poll(run, patience)
+    .toEqual([
+      `note other-name: logs listens to ${Misspelt.name}, which nobody sends`,
+      arrives("office"),
+    ]);
+});
+
+// Some messages still arrive, so "ok" remains beside the finding.
+test.concurrent("after success, a slow peer fills the sender's queue", async (context) => {
+  const scene = new Scene(context);
+  const cellar = await scene.open("cellar", [["pair://127.0.0.1:0?bind", smallQueue]]);
+  const urls = [`pair://${cellar.address}`];
+  const office = await scene.open("office", urls);
+  const Temperature = scene.neuron("Temperature");
+  let isSlow = false;
+  office.plexus.react(Temperature, () => isSlow && sleep(200), { queue: { limit: 1 } });
+  await cellar.plexus.ready(topic);
+  scene.repeat(() => cellar.plexus.transmit(Temperature, isSlow ? "x".repeat(500_000) : 11));
+  await expectOk(context, urls);
+  isSlow = true;
+  const { expect } = context;
+  await expect
+    .poll(async () => linesOfFindings(await findingsOf(topic, ...urls)), patience)
+    .toContainEqual(expect.stringMatching(/^(note|wrong) queue: A queue at cellar is full/));
+});
+
+test.concurrent("after one message, the sender gets another multicast key", async (context) => {
+  const scene = new Scene(context);
+  const group = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const [url, other] = ["07", "08"].map((key) => `${group}&key=${keyFile(scene, key.repeat(32))}`);
+  const { plexus: office } = await start(scene, "office", url);
+  const { plexus: cellar } = await scene.open("cellar", [url]);
+  await cellar.ready(topic);
+  await cellar.transmit(scene.neuron("Temperature"), 11);
+  await vi.waitUntil(() => office.statsOf(topic).received > 0, patience);
+  await cellar.close();
+  await start(scene, "cellar", other);
+  await expectFailure(context, [url], /^wrong connection: .*group key/);
+});

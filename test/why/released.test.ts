@@ -6,10 +6,10 @@ import { afterAll, beforeAll, test, vi } from "vitest";
 import { linesOf } from "../cli/shell.ts";
 import { ReleasedPackage } from "../support/released-package.ts";
 import { findingsOf, topic } from "./network.ts";
+import { expectFailure, expectOk, patience } from "./planted.ts";
 import { anyPort, detailsOf, fail, never, Scene } from "./scene.ts";
 
 vi.setConfig({ maxConcurrency: 20, testTimeout: 180_000 });
-const patience = { timeout: 80_000 };
 let released;
 let api;
 
@@ -68,6 +68,53 @@ test.concurrent("the patterns of a released bridge are called unknown", async (c
         remedy: `check that hall calls adapt with a pattern that matches ${topic}`,
       },
     ]);
+});
+
+test.concurrent("after success, a released bridge gets another pattern", async (context) => {
+  const [scene, releasedScene] = [new Scene(context), new Scene(context, api)];
+  const cellar = await scene.open("cellar", [anyPort]);
+  const hall = await releasedScene.open("hall", [cellar.url, anyPort]);
+  await hall.plexus.adapt("dev.>");
+  const Temperature = scene.neuron("Temperature");
+  (await scene.open("office", [hall.url])).plexus.react(Temperature, () => {});
+  scene.repeat(() => cellar.plexus.transmit(Temperature, 11));
+  await expectOk(context, [cellar.url]);
+  await hall.plexus.close();
+  const again = await releasedScene.open("hall", [cellar.url, `pubsub://${hall.address}`]);
+  await again.plexus.adapt("dev.garden.>");
+  await expectFailure(context, [cellar.url], /^wrong .* → check that hall calls adapt with a/);
+});
+
+test.concurrent("after success, another released program takes the pair", async (context) => {
+  const scene = new Scene(context, api);
+  const Temperature = scene.neuron("Temperature");
+  const cellar = await scene.open("cellar", ["pair://127.0.0.1:0?bind"]);
+  const urls = [`pair://${cellar.address}`];
+  const office = await scene.open("office", urls);
+  office.plexus.react(Temperature, () => {});
+  scene.repeat(() => cellar.plexus.transmit(Temperature, 11));
+  await expectOk(context, urls);
+  await office.plexus.close();
+  await (await scene.open("logs", urls)).plexus.ready(topic);
+  (await scene.open("office", urls)).plexus.react(Temperature, () => {});
+  await expectFailure(context, urls, /^wrong connection: cellar has refused .* → a pair has two/);
+});
+
+test.concurrent("after success, a program of 0.1 replaces the listener", async (context) => {
+  const scene = new Scene(context);
+  const first = new ReleasedPackage();
+  scene.atEnd(() => first.remove());
+  const { Plexus } = await first.load("index");
+  const { PubSubGanglion } = await first.load("ganglion/pubsub");
+  const { cellar, office, urls } = await scene.line();
+  await expectOk(context, urls);
+  await office.plexus.close();
+  const peers = [cellar.ganglia[0].address];
+  const plexus = new Plexus({ ganglia: [new PubSubGanglion({ peers })] });
+  plexus.on("incident", () => {});
+  scene.atEnd(() => plexus.close());
+  plexus.reactRaw("dev.brewery.Press.bytes", () => {});
+  await expectFailure(context, urls, /^unseen stranger: cellar is connected to plexo 0\.1\.0/);
 });
 
 test.concurrent.for([
