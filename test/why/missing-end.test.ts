@@ -14,10 +14,12 @@ test("another type of the same namespace is no misspelt one", async () => {
   const [Eggs, Milk] = ["Eggs", "Milk"].map(neuronOf);
   (await openMember("office", url)).react(Milk, () => {});
   await cellar.transmit(Eggs, 11);
-  expect(await findingsOf(Milk.name, url)).toMatchObject([
-    { cause: "nobody-sends", state: "wrong" },
-    { cause: "elsewhere", state: "unseen" },
-  ]);
+  await expect
+    .poll(() => findingsOf(Milk.name, url))
+    .toMatchObject([
+      { cause: "nobody-sends", state: "wrong" },
+      { cause: "elsewhere", state: "unseen" },
+    ]);
 });
 
 test("an abbreviated name may be another type", async () => {
