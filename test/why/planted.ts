@@ -1,7 +1,7 @@
-/** Checks what `plexo why` reports before and after a test plants a failure. */
+/** Starts programs, and checks what `plexo why` reports before and after a test plants a failure. */
 import type { TestContext } from "vitest";
 import { findingsOf, topic } from "./network.ts";
-import { detailsOf } from "./scene.ts";
+import { detailsOf, type Scene } from "./scene.ts";
 
 export const patience = { timeout: 80_000 };
 
@@ -25,4 +25,13 @@ export async function expectFailure(
   };
   await expect.poll(lines, patience).toContainEqual(expect.stringMatching(wanted));
   expect([...states]).not.toContain("ok");
+}
+
+/** Starts `cellar`, which sends steadily, or `office`, which listens. */
+export async function start(scene: Scene, name: string, ...ways: Parameters<Scene["open"]>[1]) {
+  const program = await scene.open(name, ways);
+  const Temperature = scene.neuron("Temperature");
+  if (name === "cellar") scene.repeat(() => program.plexus.transmit(Temperature, 11));
+  else program.plexus.react(Temperature, () => {});
+  return program;
 }
