@@ -3,24 +3,19 @@
  * What `plexo why` says of two programs on hosts of their own, which are network namespaces, with a fault in
  * the network between them. Needs Linux and root.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import process from "node:process";
-import { text } from "node:stream/consumers";
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import type { Finding } from "../../src/network/why/finding.ts";
+import type { Finding } from "plexo/network";
+import { afterAll, beforeAll, describe, type TestContext, test } from "vitest";
 import { BuiltCommand } from "../cli/command.ts";
-import { linesOf } from "../cli/shell.ts";
-import { type Host, Lan } from "../interop/epgm/lan.ts";
+import type { Host } from "../interop/epgm/lan.ts";
 import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
 import { MissingPeer, peersArePromised } from "../support/set-up/missing-peer.ts";
+import { multicast, Site } from "./site.ts";
 
-const topic = "dev.brewery.Temperature.json";
+const publisher = "pubsub://*:5570";
+const options = { concurrent: true, timeout: 180_000 };
+const patiently = { timeout: 60_000 };
 let command: BuiltCommand | undefined;
 let missing: MissingPeer | undefined;
-let lan: Lan;
-let [cellar, office]: readonly Host[] = [];
-let running: ChildProcess[] = [];
 
 beforeAll(async () => {
   try {
@@ -34,116 +29,143 @@ beforeAll(async () => {
 
 afterAll(() => command?.remove());
 
-beforeEach(async ({ skip }) => {
-  if (missing !== undefined) skip(missing.message);
-  lan = await Lan.open({ near: ["cellar", "office"] });
-  [cellar, office] = ["cellar", "office"].map((name) => lan.host(name));
-  for (const host of lan.hosts) await host.ip("route", "add", "default", "dev", "eth0");
-  return async () => {
-    for (const child of running.splice(0)) {
-      const closed = once(child, "close");
-      child.kill("SIGKILL");
-      await closed;
-    }
-    await lan[Symbol.asyncDispose]();
-  };
-});
-
-function start(host: Host | undefined, ...args: readonly string[]): ChildProcess {
-  return startNode(host, command?.main ?? "", ...args);
+function openSite(context: TestContext): Promise<Site> {
+  if (command === undefined) return context.skip(missing?.message);
+  return Site.open(context, command.main);
 }
 
-function startNode(host: Host | undefined, ...args: readonly string[]): ChildProcess {
-  if (host === undefined) throw new Error("there is no host");
-  const [file, ...rest] = host.command([process.execPath, ...args]);
-  const child = spawn(file, rest, { stdio: ["pipe", "pipe", "inherit"] });
-  running.push(child);
-  return child;
+interface Failure {
+  readonly plant: (host: Host) => Promise<unknown>;
+  /** What `why` reports on that host. */
+  readonly finding: Pick<Finding, "cause" | "state" | "text">;
+  /** Matches the evidence of that finding, followed by its remedy. */
+  readonly details: RegExp;
+  /** Default: multicast. */
+  readonly isTcp?: boolean;
 }
 
-async function findingsAt(
-  host: Host | undefined,
-  ...via: readonly string[]
-): Promise<readonly Finding[]> {
-  const child = start(host, "why", topic, ...via);
-  const printed = text(child.stdout as NonNullable<typeof child.stdout>);
-  await once(child, "close");
-  running = running.filter((each) => each !== child);
-  return linesOf(await printed) as unknown as Finding[];
+async function addChain(host: Host, hook: string, policy: string, rule: string): Promise<void> {
+  const chain = `chain c { type filter hook ${hook} priority 0; policy ${policy}; ${rule}; }`;
+  await host.nft(`table inet f { ${chain}; }`);
 }
 
-/** A program that goes on sending: each line is a message. */
-function startSender(host: Host | undefined, ...via: readonly string[]): void {
-  const child = start(host, "send", topic, "--wait", "0", "--quiet", ...via);
-  // It is killed while it is written to.
-  child.stdin?.on("error", () => {});
-  const timer = setInterval(() => child.stdin?.write("11\n"), 100);
-  child.once("close", () => clearInterval(timer));
-}
-
-test("without a fault both see who sends", async () => {
-  startSender(cellar);
-  for (const host of [cellar, office]) {
-    await expect
-      .poll(async () => (await findingsAt(host))[0]?.evidence)
-      .toMatch(/^plexo send sends it/);
-  }
-});
-
-test.each([
-  ["input", "The firewall drops incoming UDP to port 5560 on eth0"],
-  ["output", "Multicast does not work on eth0"],
-])("a firewall that drops multicast at its %s is named", async (hook, name) => {
-  startSender(cellar);
-  await office?.nft("add table inet f");
-  await office?.nft(`add chain inet f c { type filter hook ${hook} priority 0; policy drop; }`);
-  await office?.nft("add rule inet f c iifname lo accept");
-  const finding = (await findingsAt(office)).find(({ text: each }) => each === name);
-  expect(finding).toMatchObject({
+const inputPolicy: Failure = {
+  plant: (host) => addChain(host, "input", "drop", "iifname lo accept"),
+  finding: {
     cause: "machine",
     state: "wrong",
-    remedy: expect.stringMatching(/5560,? (?:accept|in the firewall)/),
+    text: "The firewall drops incoming UDP to port 5560 on eth0",
+  },
+  details: /^the policy of chain c .*5560 accept/,
+};
+
+const inputRule: Failure = {
+  plant: (host) => addChain(host, "input", "accept", "iifname eth0 udp dport 5560 drop"),
+  finding: inputPolicy.finding,
+  details: /^a rule in chain c .*5560 accept/,
+};
+
+const outputPolicy: Failure = {
+  plant: (host) => addChain(host, "output", "drop", "oifname lo accept"),
+  finding: { cause: "machine", state: "wrong", text: "Multicast does not work on eth0" },
+  details: /5560, in the firewall/,
+};
+
+const tcpRule: Failure = {
+  plant: (host) => addChain(host, "input", "accept", "iifname eth0 tcp dport 5570 drop"),
+  finding: {
+    cause: "machine",
+    state: "wrong",
+    text: "The firewall drops incoming TCP to port 5570 on eth0",
+  },
+  details: /^a rule in chain c .*5570 accept/,
+  isTcp: true,
+};
+
+const lostInterface: Failure = {
+  plant: (host) => host.ip("link", "set", "eth0", "down"),
+  finding: {
+    cause: "machine",
+    // Programs on one host still reach each other.
+    state: "unseen",
+    text: "Multicast stays on this machine: it uses lo (127.0.0.1)",
+  },
+  details: /down or have no address: .*eth0/,
+};
+
+/** Repeats `why` until it names the failure. No run may report "ok". */
+async function expectNamed(
+  { expect }: TestContext,
+  { finding, details }: Failure,
+  why: () => Promise<readonly Finding[]>,
+): Promise<void> {
+  const all: Finding[] = [];
+  const collect = async (): Promise<readonly Finding[]> => {
+    all.push(...(await why()));
+    return all;
+  };
+  await expect.poll(collect, patiently).toContainEqual(expect.objectContaining(finding));
+  const named = all.find(({ text }) => text === finding.text);
+  expect(`${named?.evidence} ${named?.remedy}`).toMatch(details);
+  expect(all.filter(({ state }) => state === "ok")).toEqual([]);
+}
+
+describe("after messages have arrived", options, () => {
+  test.for([
+    ["an input policy of the subscriber's firewall", inputPolicy, "office"],
+    ["an input rule of the subscriber's firewall", inputRule, "office"],
+    ["an output policy of the subscriber's firewall", outputPolicy, "office"],
+    ["an output policy of the sender's firewall", outputPolicy, "cellar"],
+    ["a TCP rule of the publisher's firewall", tcpRule, "cellar"],
+    ["a lost interface of the subscriber", lostInterface, "office"],
+    ["a lost interface of the sender", lostInterface, "cellar"],
+  ] as const)("%s is named, and neither host reports ok", async ([, failure, at], context) => {
+    const { expect } = context;
+    const site = await openSite(context);
+    const urls = failure.isTcp
+      ? { cellar: publisher, office: `pubsub://?peers=${site.cellar.address}:5570` }
+      : { cellar: multicast, office: multicast };
+    const whyAt = (name: typeof at) => site.findingsAt(site[name], urls[name]);
+    site.startSender(urls.cellar);
+    await site.startSubscriber(urls.office);
+    await expect
+      .poll(() => whyAt(at), patiently)
+      .toMatchObject([{ cause: "arrives", state: "ok" }]);
+
+    await failure.plant(site[at]);
+
+    const [remote] = await Promise.all([
+      whyAt(at === "cellar" ? "office" : "cellar"),
+      expectNamed(context, failure, () => whyAt(at)),
+    ]);
+    // The other host cannot see the cause, and reports "unseen" until it misses its peer.
+    const states = remote.map(({ state }) => state);
+    expect(states).not.toEqual([]);
+    expect(states).not.toContain("ok");
   });
 });
 
-test("a firewall that comes after messages have arrived is named", async () => {
-  startSender(cellar);
-  const listener = `
-    import { openGanglion, Plexus } from "plexo";
-    const plexus = new Plexus({ name: "office", ganglia: [await openGanglion("multicast://")] });
-    plexus.on("incident", () => {});
-    plexus.reactRaw("${topic}", () => {});`;
-  startNode(office, "--input-type=module", "-e", listener);
-  await expect.poll(() => findingsAt(office)).toMatchObject([{ state: "ok" }]);
-  await office?.nft("add table inet f");
-  await office?.nft("add chain inet f c { type filter hook input priority 0; }");
-  await office?.nft("add rule inet f c iifname eth0 udp dport 5560 drop");
-  const findings = await findingsAt(office);
-  expect(findings.map(({ state }) => state)).not.toContain("ok");
-  expect(findings).toContainEqual(expect.objectContaining({ cause: "machine", state: "wrong" }));
-});
+describe("before any message has arrived", options, () => {
+  test("without a fault both hosts see the sender", async (context) => {
+    const site = await openSite(context);
+    site.startSender();
+    for (const host of [site.cellar, site.office]) {
+      await context.expect
+        .poll(async () => (await site.findingsAt(host))[0]?.evidence, patiently)
+        .toMatch(/^plexo send sends it/);
+    }
+  });
 
-test("a firewall before a publisher is named on its host", async () => {
-  const via = ["--via", "pubsub://*:5570"];
-  startSender(cellar, ...via);
-  await cellar?.nft("add table inet f");
-  await cellar?.nft("add chain inet f c { type filter hook input priority 0; }");
-  await cellar?.nft("add rule inet f c iifname eth0 tcp dport 5570 drop");
-  await expect
-    .poll(() => findingsAt(cellar, ...via))
-    .toContainEqual(
-      expect.objectContaining({
-        cause: "machine",
-        state: "wrong",
-        text: "The firewall drops incoming TCP to port 5570 on eth0",
-      }),
-    );
-});
-
-test("an interface that is gone is named", async () => {
-  startSender(cellar);
-  await office?.ip("link", "set", "eth0", "down");
-  const finding = (await findingsAt(office)).find(({ cause }) => cause === "machine");
-  expect(finding?.text).toBe("Multicast stays on this machine: it uses lo (127.0.0.1)");
-  expect(finding?.evidence).toMatch(/eth0/);
+  test.for([
+    ["an input policy of the firewall", inputPolicy, "office"],
+    ["an output policy of the firewall", outputPolicy, "office"],
+    ["a TCP rule of the publisher's firewall", tcpRule, "cellar"],
+    ["a lost interface", lostInterface, "office"],
+  ] as const)("%s is named", async ([, failure, at], context) => {
+    const site = await openSite(context);
+    const url = failure.isTcp ? publisher : multicast;
+    site.startSender(url);
+    await failure.plant(site[at]);
+    await expectNamed(context, failure, () => site.findingsAt(site[at], url));
+  });
 });
