@@ -143,6 +143,15 @@ describe("after messages have arrived", options, () => {
     expect(states).not.toEqual([]);
     expect(states).not.toContain("ok");
   });
+
+  // The longest pause is not known yet, so the next message never becomes overdue.
+  test("a lost interface is named after only a few messages", async (context) => {
+    const site = await openSite(context);
+    site.startSender();
+    await site.startSubscriber();
+    await lostInterface.plant(site.office);
+    await expectNamed(context, lostInterface, () => site.findingsAt(site.office));
+  });
 });
 
 describe("before any message has arrived", options, () => {
