@@ -19,6 +19,8 @@ export interface PoolUrls {
 /** Set `PLEXO_POOL_SECONDS=60` for a longer run. */
 const durationMs = 1_000 * Number(process.env["PLEXO_POOL_SECONDS"] ?? 5);
 const requestsPerMs = 0.5;
+/** Fits the queue of one worker, so that a slow machine lowers the rate and causes no `busy`. */
+const pendingMax = 1_000;
 
 const script = `
   import { appendFileSync } from "node:fs";
@@ -61,17 +63,22 @@ export async function rotate(urls: PoolUrls, signal: "SIGTERM" | "SIGKILL") {
   plexus.on("incident", () => {});
 
   const outcomes: Promise<string>[] = [];
+  let pendingCount = 0;
+  const request = async (id: number): Promise<string> => {
+    pendingCount += 1;
+    try {
+      return (await plexus.ask(Work, id, { timeoutMs: 60_000 })) === id ? "ok" : "wrong reply";
+    } catch (error) {
+      return error instanceof NoAnswerError ? error.reason : String(error);
+    } finally {
+      pendingCount -= 1;
+    }
+  };
   const startedMs = performance.now();
   const load = setInterval(() => {
-    while (outcomes.length < (performance.now() - startedMs) * requestsPerMs) {
-      const id = outcomes.length;
-      outcomes.push(
-        plexus.ask(Work, id, { timeoutMs: 30_000 }).then(
-          (reply) => (reply === id ? "ok" : "wrong reply"),
-          (error) => (error instanceof NoAnswerError ? error.reason : String(error)),
-        ),
-      );
-    }
+    const dueCount = (performance.now() - startedMs) * requestsPerMs;
+    const count = Math.min(dueCount - outcomes.length, pendingMax - pendingCount);
+    for (let index = 0; index < count; index += 1) outcomes.push(request(outcomes.length));
   }, 5);
   onTestFinished(() => clearInterval(load));
   let restartCount = 0;

@@ -3,6 +3,7 @@
  * What `plexo why` says of two programs on hosts of their own, which are network namespaces, with a fault in
  * the network between them. Needs Linux and root.
  */
+import { setTimeout } from "node:timers/promises";
 import type { Finding } from "plexo/network";
 import { afterAll, beforeAll, describe, type TestContext, test } from "vitest";
 import { BuiltCommand } from "../cli/command.ts";
@@ -14,6 +15,8 @@ import { multicast, Site } from "./site.ts";
 const publisher = "pubsub://*:5570";
 const options = { concurrent: true, timeout: 180_000 };
 const patiently = { timeout: 60_000 };
+/** For this long after a message, `why` may rightly report that messages arrive. */
+const recentMs = 1_500;
 let command: BuiltCommand | undefined;
 let missing: MissingPeer | undefined;
 
@@ -133,6 +136,7 @@ describe("after messages have arrived", options, () => {
       .toMatchObject([{ cause: "arrives", state: "ok" }]);
 
     await failure.plant(site[at]);
+    await setTimeout(recentMs);
 
     const [remote] = await Promise.all([
       whyAt(at === "cellar" ? "office" : "cellar"),
@@ -150,6 +154,7 @@ describe("after messages have arrived", options, () => {
     site.startSender();
     await site.startSubscriber();
     await lostInterface.plant(site.office);
+    await setTimeout(recentMs);
     await expectNamed(context, lostInterface, () => site.findingsAt(site.office));
   });
 });
