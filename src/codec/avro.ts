@@ -5,9 +5,8 @@
  * "single-object encoding"). A reader can therefore understand senders with other versions, if it
  * knows their schemas.
  *
- * Records are plain objects, bytes are Uint8Arrays. A field that is undefined gets its default.
- * Values that the schema does not accept are refused, rather than changed. So are fields that it
- * does not name.
+ * Records are plain objects, and bytes are Uint8Arrays. An undefined field gets its default. The
+ * codec rejects values that do not match the schema, and unknown fields; it never changes a value.
  */
 
 import { checkChoice } from "../checks/choice.ts";
@@ -32,7 +31,8 @@ export type { AvroSchema };
 /** Options of `avroCodec`. */
 export interface AvroOptions extends DepthOptions {
   /**
-   * Schemas of other versions whose messages are accepted as well, by Avro's rules. Default: none.
+   * Other versions of the schema whose messages are also accepted, by Avro's schema resolution.
+   * Default: none.
    */
   readonly writers?: readonly AvroSchema[] | undefined;
   /**
@@ -48,13 +48,15 @@ const optionTable: OptionTable<AvroOptions> = {
   int64: "a string",
 };
 
-/** The mark of the encoding, and the fingerprint. */
+/**
+ * The two marker bytes of the single-object encoding. With the fingerprint, they form the header.
+ */
 const mark = [0xc3, 0x01] as const;
 const headBytes = 10;
 
 /** A schema that messages may be written with. */
 interface Version {
-  /** How its messages begin. The first of these follows the specification. */
+  /** The accepted headers. The first one follows the specification. */
   readonly heads: readonly Uint8Array[];
   readonly read: Read;
 }
@@ -168,7 +170,7 @@ function schemaOf(avsc: Avsc, type: AvroType): Schema {
     text: JSON.stringify(type.schema({ exportAttrs: true }), undefined, 2),
     obstaclesFrom(writer) {
       try {
-        // By its text, because it may come from another copy of this package.
+        // Parse the text, because the schema may come from another copy of plexo.
         const other = typeOf(avsc, JSON.parse(writer.text) as AvroSchema);
         return readingOf(type, other, "bigint").gaps.map((reason) => ({ path: "", reason }));
       } catch (cause) {

@@ -6,9 +6,9 @@
  * implementation. It reads any valid unpacked message: in several segments, and from an older or
  * newer schema. Packed messages are refused.
  *
- * The generated class provides the layout and the types. Values are plain data, not views into a
- * message or instances of the class. So you can compare, print and keep them, reading a field never
- * fails, and you write a value to send as an object.
+ * The generated class provides the layout and the types. Values are plain objects, not views into a
+ * message or instances of the class. You can compare, print and store them, reading a field never
+ * fails, and you send object literals.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -78,7 +78,7 @@ export function capnpCodec(
       try {
         return new ValueWriter(place).root(layout, value);
       } catch (cause) {
-        // The cause may also be an error from a getter in the user's value.
+        // The cause may also come from a getter in the user's value.
         throw place.misfit("value", cause);
       }
     },

@@ -1,13 +1,13 @@
 /**
  * "plexo/cbor": a CBOR codec. The topic ends in `cbor`. Needs the package `cbor-x`.
  *
- * It carries what JSON does, and also NaN and infinities, `bigint`s of up to 1024 bits, `Date` and
- * `Uint8Array`. Other values are refused, rather than changed, as in "plexo/json". That includes
- * `Map`: send an object instead. Integers up to 2^53 are written as integers, -0 as 0. Any other
+ * It supports all JSON values, plus NaN, infinities, `bigint`s of up to 1024 bits, `Date` and
+ * `Uint8Array`. Like "plexo/json", it rejects other values instead of changing them. That includes
+ * `Map`: send an object. Integers up to 2^53 are written as integers, and -0 as 0. Any CBOR
  * implementation can read the result, because it contains no records or other tags of cbor-x.
  *
- * It reads any single data item of RFC 8949 that has text or integer keys; integer keys become
- * text. Tags are accepted if they stand for a number, bytes, text or a date: `cbor/tags.ts`.
+ * It reads any single RFC 8949 data item with string or integer keys; integer keys become strings.
+ * It accepts tags that represent a number, bytes, a string or a date.
  */
 import type { BinaryLibrary } from "./binary/binary-codec.ts";
 import {
@@ -49,7 +49,7 @@ interface CborX {
 export const cborCodec: BinaryCodecMaker = codecMaker("cborCodec", openLibrary);
 
 function openLibrary(): BinaryLibrary {
-  // Without native code, and with a table of tags of its own: see msgpack.ts.
+  // This build has no native code, and a separate tag table; see msgpack.ts.
   const { Encoder } = loadOptional(
     { name: "cbor-x", version: "1", neededBy: "cborCodec" },
     "cbor-x/index-no-eval",

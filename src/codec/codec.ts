@@ -1,4 +1,4 @@
-/** Codec (plain term: serializer): turns a value into bytes and back. */
+/** The interface of a codec (serializer), which converts a value to bytes and back. */
 import type { Schema } from "../schema.ts";
 
 /** Encodes and decodes the values of a neuron. */
@@ -12,7 +12,7 @@ export interface Codec<T> {
 
   /**
    * Encodes `value`. The codec keeps no reference to the returned bytes.
-   * @throws {CodecError} if the value does not fit.
+   * @throws {CodecError} if the value is invalid for this codec.
    */
   encode(value: T): Uint8Array;
 
@@ -22,10 +22,10 @@ export interface Codec<T> {
    */
   decode(bytes: Uint8Array): T;
 
-  /** Describes the values as data; absent if the codec does not know. */
+  /** The schema of the values; absent if the codec has none. */
   readonly schema?: Schema | undefined;
 
-  /** True if only those who have a key can read the bytes. The schema is then kept secret, too. */
+  /** True if the payload is encrypted. The schema is then not announced either. */
   readonly isSecret?: boolean | undefined;
 }
 

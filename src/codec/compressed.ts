@@ -23,8 +23,8 @@ export interface CompressedOptions {
   /** Messages with fewer bytes are sent uncompressed. Default: 512. */
   readonly thresholdBytes?: number | undefined;
   /**
-   * Maximum size of a message when it is not compressed, on encode and decode. The decoded value can
-   * take 20 to 160 times as much memory, and a sender needs only a few bytes for it. Default: 1 MiB.
+   * Maximum uncompressed size of a message, on encode and decode. A few compressed bytes can reach
+   * this size, and the decoded value can take 20 to 160 times as much memory. Default: 1 MiB.
    */
   readonly bytesMax?: number | undefined;
   /**
@@ -53,7 +53,7 @@ const forms = { asItIs: 0, compressed: 1 } as const;
 interface Method {
   readonly levels: readonly [byDefault: number, min: number, max: number];
   readonly compress: (bytes: Uint8Array, level: number) => Uint8Array;
-  /** Also returns how much of `bytes` was read, because there may be more after the compressed data. */
+  /** Also returns how many bytes it consumed, so that trailing data is detected. */
   readonly decompress: (bytes: Uint8Array, options: UnpackOptions) => unknown;
 }
 
@@ -62,13 +62,13 @@ interface UnpackOptions {
   readonly info: true;
 }
 
-/** What Node returns with `info`. Its types do not include this. */
+/** What zlib returns with `info: true`. Node's type declarations lack it. */
 interface Unpacked {
   readonly buffer: Uint8Array;
   readonly engine: { readonly bytesWritten: number };
 }
 
-/** Newer than the types that the sources are compiled with, and than Node 20. */
+/** Missing from Node 20 and its type declarations. */
 interface Zstd {
   readonly zstdCompressSync?: (bytes: Uint8Array, options: object) => Uint8Array;
   readonly zstdDecompressSync?: (bytes: Uint8Array, options: object) => unknown;
@@ -108,7 +108,7 @@ export function compressedCodec<T>(
     return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
   };
 
-  /** The bytes that `codec` has written. Throws an error with the reason if there are none. */
+  /** Returns the payload of the inner codec. Throws if the message is invalid. */
   const unwrap = (bytes: Uint8Array): Uint8Array => {
     const body = bytes.subarray(1);
     if (bytes[0] === forms.compressed) return unpack(body);
@@ -155,7 +155,7 @@ export function compressedCodec<T>(
   };
 }
 
-/** How Node says that there is more than `maxOutputLength`. */
+/** Whether zlib's output exceeded `maxOutputLength`. */
 function isTooLong(cause: unknown): boolean {
   return (cause as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE";
 }

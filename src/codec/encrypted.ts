@@ -36,7 +36,8 @@ const idBytes = 4;
 /**
  * Wraps `codec` so that its bytes are encrypted.
  *
- * A message is not bound to its type: use one key per type where one could pass for another.
+ * The ciphertext is not bound to the message type. Use one key per type if an attacker could pass
+ * one type off as another.
  *
  * @param keys The first key encrypts; all of them decrypt. To change the key while programs run,
  *   add the new key after the old one everywhere, then move it to the front everywhere, then remove
@@ -54,7 +55,7 @@ export function encryptedCodec<T>(
   const name = `${codec.name}_xchacha20-poly1305`;
   const prepare = ({ id, key }: EncryptionKey): Prepared => {
     const head = headOf(id);
-    // Authenticated as well, so that a message of one codec is not accepted by another with the same key.
+    // Authenticate the codec name too, so that another codec with the same key rejects the message.
     const context = Uint8Array.of(...head, ...new TextEncoder().encode(name));
     // A copy, because the caller may change the array afterwards.
     return { head, cipher: cipherOf(Uint8Array.from(key), context) };
@@ -97,7 +98,7 @@ export function encryptedCodec<T>(
 }
 
 function checkKeys(keys: readonly EncryptionKey[]): void {
-  // The keys may be anything if no compiler has checked them.
+  // JavaScript callers may pass anything.
   const isKey = (each: EncryptionKey | undefined): boolean => {
     const { id = -1, key } = each ?? {};
     return Number.isInteger(id) && id >= 0 && id <= idMax && key instanceof Uint8Array;

@@ -33,7 +33,7 @@ export interface AjvOptions extends JsonSchemaOptions {
   readonly ajv?: AjvInstance | undefined;
 }
 
-/** The options with which Ajv changes values. */
+/** The options that make Ajv modify values. */
 const changingOptions = ["coerceTypes", "removeAdditional", "useDefaults"] as const;
 
 const ajvOptionTable: OptionTable<AjvOptions> = { ...jsonSchemaOptionTable, ajv: "an object" };
@@ -51,7 +51,7 @@ export type FromJsonSchema<Schema> =
       ? UnknownIfAny<FromSchema<Schema, { keepDefaultedPropertiesOptional: true }>>
       : unknown;
 
-/** Has `true` in it if an object in `Part`, at any depth, has the key. */
+/** Includes `true` if an object in `Part`, at any depth, has the key. */
 type Mentions<Part, Key extends string> = Part extends object
   ? Key extends keyof Part
     ? true
@@ -120,7 +120,7 @@ function judged(verdict: AjvVerdict, value: unknown, subject: Misfit["subject"])
   try {
     fits = verdict(value);
   } catch (cause) {
-    // Caused by a keyword of the user, or a schema that refers to itself without end.
+    // Caused by a custom keyword, or by infinite recursion in the schema.
     const reason = `the schema threw: ${reasonOf(cause)}`;
     throw misfitError({ subject, pointer: "", reason, cause });
   }

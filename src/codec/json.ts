@@ -9,7 +9,7 @@
  * and extra properties of arrays are ignored.
  *
  * A value is first inspected and then written, so getters and proxies are read twice. They must
- * return the same value both times: what is written is the second one, unchecked.
+ * return the same value both times, because the second one is written unchecked.
  *
  * It reads JSON from any source, with two limits: the depth of nesting (`depthMax`), and numbers.
  * Numbers beyond the largest double are refused, and so are integers that no double holds exactly,

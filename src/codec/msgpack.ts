@@ -1,14 +1,14 @@
 /**
  * "plexo/msgpack": a MessagePack codec. The topic ends in `msgpack`. Needs the package `msgpackr`.
  *
- * It carries what JSON does, and also NaN and infinities, 64-bit `bigint`s, `Date` (as the
- * timestamp extension, to the millisecond) and `Uint8Array`. Other values are refused, rather than
- * changed, as in "plexo/json". That includes `Map`: send an object instead. Integers up to 2^53 are
- * written as integers, -0 as 0. Any other implementation can read the result, because it contains
- * no records or other extensions of msgpackr.
+ * It supports all JSON values, plus NaN, infinities, 64-bit `bigint`s, `Date` (as the timestamp
+ * extension, to the millisecond) and `Uint8Array`. Like "plexo/json", it rejects other values
+ * instead of changing them. That includes `Map`: send an object. Integers up to 2^53 are written as
+ * integers, and -0 as 0. Any MessagePack implementation can read the result, because it contains no
+ * records or other extensions of msgpackr.
  *
- * It reads any single value that follows the specification and has text or integer keys; integer
- * keys become text. Extensions other than the timestamp are refused.
+ * It reads any single value that follows the specification and has string or integer keys; integer
+ * keys become strings. Extensions other than the timestamp are rejected.
  */
 import type { BinaryLibrary } from "./binary/binary-codec.ts";
 import {
@@ -51,8 +51,8 @@ interface Msgpackr {
 export const msgpackCodec: BinaryCodecMaker = codecMaker("msgpackCodec", openLibrary);
 
 function openLibrary(): BinaryLibrary {
-  // The build without native code, which would otherwise be used if it is installed. Its table of
-  // extensions is not the one that the rest of the program adds to.
+  // This build never loads native code. Its extension table is separate from the one that the
+  // application may add to.
   const { Packr } = loadOptional(
     { name: "msgpackr", version: "2", neededBy: "msgpackCodec" },
     "msgpackr/index-no-eval",

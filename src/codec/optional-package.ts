@@ -1,7 +1,6 @@
 /**
- * Optional packages: libraries that a single entry point needs, loaded at its first use. Always by
- * `require`, since codecs are created synchronously, and a program in CommonJS can load no module that
- * awaits an import.
+ * Loads optional peer dependencies on first use. It uses `require`, because codecs are created
+ * synchronously, and a CommonJS program cannot load a module with top-level `await`.
  */
 import { createRequire } from "node:module";
 import { UsageError } from "../errors.ts";
@@ -23,8 +22,8 @@ export type LoadModule = (module: string) => unknown;
 declare const __webpack_require__: unknown;
 
 /**
- * Whether a bundler has made this file, so that its `require("…")` stands for what is in the bundle. An ES
- * module has none, but that of `node --eval` is visible in all modules.
+ * Whether this file is part of a bundle, where `require("…")` resolves to bundled modules. An ES
+ * module has no `require`, but the global one of `node --eval` is visible in all modules.
  */
 export const isBundled: boolean =
   typeof require === "function" &&
@@ -51,13 +50,13 @@ export function loadOptional(
 }
 
 /**
- * Loads modules of a package that belongs in a bundle, because the user's own code imports it, too,
- * and there must be only one copy. It was not found there: it was left out on purpose, or is missing.
+ * Loads a package that was not found in the bundle, because it is external or not installed. Such a
+ * package should be bundled: the user's code imports it too, and there must be only one copy.
  *
- * The caller has tried it first, as bundlers understand it: by a call of `require` or, for webpack,
- * `createRequire(import.meta.url)`, with the name as a literal, directly in a `try`.
+ * The caller must first try the form that bundlers recognize: `require` or, for webpack,
+ * `createRequire(import.meta.url)`, with a literal name, directly in a `try`.
  *
- * @param cause What was thrown then. It is rethrown if it means anything else.
+ * @param cause The error of that attempt. It is rethrown unless it means "not found".
  */
 export function loadLeftOut(
   wanted: OptionalPackage,
@@ -78,12 +77,14 @@ function loadFromHere(module: string): unknown {
   }
 }
 
-/** A function of its own, as webpack replaces `createRequire(import.meta.url)(module)`. */
+/** A separate function, because webpack rewrites `createRequire(import.meta.url)(module)`. */
 function requireHere(): LoadModule {
   return createRequire(import.meta.url);
 }
 
-/** The error that says what to install, and where: a bundle may have been made in another place. */
+/**
+ * The error that says what to install, and where: a bundle may have been built on another machine.
+ */
 function missing({ name, version, neededBy }: OptionalPackage, cause: unknown): UsageError {
   const advice = `npm install ${name}@${version} where the program runs`;
   return new UsageError(`${neededBy} needs the package ${name}: ${advice}`, {

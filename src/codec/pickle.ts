@@ -1,10 +1,10 @@
 /**
- * "plexo/pickle": a codec for Python's pickle format, to exchange class instances with the Python
- * original. The topic ends in `pickle`.
+ * "plexo/pickle": a codec for Python's pickle format, to exchange class instances with pyplexo. The
+ * topic ends in `pickle`.
  *
- * Python's `pickle.loads` executes whatever the bytes say. This codec executes nothing. It reads
- * data and instances of the classes in its shape, and refuses a pickle that names anything else. It
- * writes protocol 4.
+ * Python's `pickle.loads` can execute arbitrary code. This codec executes nothing. It reads data
+ * and instances of the classes in its shape, and rejects a pickle that names any other class or
+ * function. It writes protocol 4.
  *
  * docs/classes.md lists the matching types.
  */
@@ -33,12 +33,12 @@ const protocolHead = [0x80, 4] as const;
 const stop = 0x2e;
 
 /**
- * Shared by all codecs, each of which would otherwise keep a slab. No state is visible from outside,
- * because no byte is used twice. Undefined while one of them encodes.
+ * Shared by all codecs, so that each does not hold its own slab. Results stay valid, because no
+ * byte is reused. Undefined while a codec is encoding.
  */
 let idle: Output | undefined;
 
-/** The names of Python's own classes for which `reader.ts` makes values. */
+/** The standard-library classes that `reader.ts` converts to values. */
 const ownNames = new Set([
   "uuid:UUID",
   "datetime:datetime",

@@ -59,7 +59,7 @@ export function protobufCodec<const Type extends DescMessage>(
   const { keepUnknown = true } = options;
   const depthMax = depthMaxOf({ depthMax: options.depthMax ?? depthMaxDefault }, depthMaxMost);
   const { fromBinary, toBinary } = protobuf();
-  // Its type promises `kind`, but a schema of another library may have been given.
+  // The type promises `kind`, but the caller may have passed another library's schema.
   if ((type as DescMessage | undefined)?.kind !== "message") {
     throw wrongArgument("the type given to protobufCodec", type, "the schema of a message");
   }

@@ -1,6 +1,7 @@
 /**
- * Shape: describes a value for codecs that send class instances to other processes (`plexo/pickle`,
- * `plexo/structured-clone`). Shapes are validated on both sides and determine `T`.
+ * Shapes describe values for the codecs that send class instances (`plexo/pickle`,
+ * `plexo/structured-clone`). Sender and receiver validate against the shape, and the shape
+ * determines `T`.
  *
  * A shape is the name of a scalar ("string", "uuid" …) or consists of other shapes:
  * `listOf("uuid")`, `dataClass(Foo, { message: "string" })`. The same description works for both
@@ -19,7 +20,7 @@ export type Shape = ScalarName | Composite;
 
 /** A shape that consists of other shapes, with values of type `T`. */
 export interface Composite<T = unknown> {
-  /** Its structure. */
+  /** The structure of the shape, which the codecs read. */
   readonly making: Making;
   /** Carries the type; never set. */
   readonly "~type"?: T | undefined;
@@ -44,8 +45,8 @@ type ScalarFor<T> = {
 }[ScalarName];
 
 /**
- * The bytes that arrive are never in shared memory. Since TypeScript 5.7 `slice` returns the type that says
- * so, which `new Uint8Array(16)` has, too.
+ * Decoded bytes are never in shared memory. Since TypeScript 5.7, `slice` returns the type that
+ * expresses this, as does `new Uint8Array(16)`.
  */
 type Exact<T> = T extends Uint8Array ? ReturnType<Uint8Array["slice"]> : T;
 
@@ -94,7 +95,7 @@ export function dataClass<T extends object>(
   fields: Fields<T>,
   options: DataClassOptions = {},
 ): Composite<T> {
-  // An interface does not say that it is a function, which every class is.
+  // The interface `DataClass` does not guarantee a function.
   if (typeof (type as unknown) !== "function") {
     throw wrongArgument("the class given to dataClass", type, "a class");
   }
@@ -151,7 +152,7 @@ export function mapOf<const K extends Shape, const V extends Shape>(
   return { making: { kind: "map", key, value } };
 }
 
-/** A plain object with any keys; in Python a dict with text keys. */
+/** A plain object with any keys; in Python a dict with string keys. */
 export function recordOf<const S extends Shape>(value: S): Composite<Record<string, TypeOf<S>>> {
   checkShape(value, "the value given to recordOf");
   return { making: { kind: "record", value } };
@@ -170,8 +171,8 @@ export function optional<const S extends Shape>(shape: S): Composite<TypeOf<S> |
 }
 
 /**
- * One of these texts. In Python the same text, or with `python` the member of that name of an Enum:
- * `oneOf({ RED: 1, GREEN: 2 }, { python: "paint:Color" })` is "RED" or "GREEN" here.
+ * One of these strings. In Python it is the same string or, with `python`, the Enum member of that
+ * name: `oneOf({ RED: 1, GREEN: 2 }, { python: "paint:Color" })` is "RED" or "GREEN" in TypeScript.
  */
 export function oneOf<const Name extends string>(names: readonly Name[]): Composite<Name>;
 export function oneOf<const Name extends string>(

@@ -1,6 +1,4 @@
-/**
- * The codec for plain text, compatible with the Python original. The topic ends in `string_UTF-8`.
- */
+/** The codec for plain text, compatible with pyplexo. The topic ends in `string_UTF-8`. */
 import { CodecError } from "../errors.ts";
 import type { Codec } from "./codec.ts";
 import { readUtf8, utf8Writer } from "./utf8.ts";
@@ -8,8 +6,8 @@ import { readUtf8, utf8Writer } from "./utf8.ts";
 const surrogateAlone = /\p{Surrogate}/u;
 
 /**
- * Sends text as UTF-8. A byte order mark is kept like any other character. It refuses text with
- * half a surrogate pair, which UTF-8 cannot express, and incoming bytes that are not UTF-8.
+ * Sends a string as UTF-8. A byte order mark is kept like any other character. Rejects strings with
+ * a lone surrogate, which UTF-8 cannot represent, and payloads that are not valid UTF-8.
  */
 export const stringCodec: Codec<string> = {
   name: "string_UTF-8",

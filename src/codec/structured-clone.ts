@@ -60,7 +60,7 @@ export function structuredCloneCodec(
       const trail = new Trail("value", depthMax);
       const arranger = new Arranger({ trail, direction: "to plain", hasReferences: true });
       const bytes = write(() => arranger.arrange(shape, value));
-      // Refuses what the receiver would refuse.
+      // The scan also rejects what the receiver would reject.
       putStacksFirst(bytes, scanClone(bytes, depthMax).causesFirst);
       return bytes;
     },

@@ -3,8 +3,8 @@ import { CodecError } from "../errors.ts";
 import { Utf8Writer } from "../text/utf8-writer.ts";
 
 /**
- * Shared by all codecs: there can be thousands of them, and each writer keeps a buffer. No state is
- * visible from outside, because it never returns a byte twice.
+ * Shared by all codecs, because there can be thousands and each writer holds a buffer. Results stay
+ * valid, because no byte is reused.
  */
 export const utf8Writer: Utf8Writer = new Utf8Writer();
 

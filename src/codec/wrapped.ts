@@ -1,7 +1,7 @@
-/** Wrapped: the common part of codecs that work on the bytes of another codec. */
+/** Checks the argument of a codec that wraps another codec. */
 import { hasFunctions, wrongArgument } from "../checks/given.ts";
 
-/** A codec of any type, as far as it is checked. */
+/** The members of a codec that are checked. */
 interface AnyCodec {
   readonly name: string;
   readonly encode: unknown;
@@ -9,7 +9,7 @@ interface AnyCodec {
 }
 
 /**
- * @param what The function it was given to.
+ * @param what The name of the wrapping function, for error messages.
  * @throws {UsageError} if it is not a codec.
  */
 export function checkCodec(what: string, codec: AnyCodec): void {

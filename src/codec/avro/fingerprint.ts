@@ -1,4 +1,4 @@
-/** Fingerprint: tells a reader with which schema a message was written. */
+/** The schema fingerprint, which identifies the writer's schema in each message. */
 
 const empty = 0xc15d213aa4d7a795n;
 const mask = 0xffff_ffff_ffff_ffffn;

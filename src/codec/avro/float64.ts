@@ -1,6 +1,6 @@
 /**
- * Float64: the eight bytes of a double. Making a DataView or a Buffer for each message takes more time than
- * the rest of it, so they are copied through this one.
+ * Reads and writes floats through one shared DataView. Creating a DataView or Buffer for each
+ * message would take longer than the rest of the encoding.
  */
 const view = new DataView(new ArrayBuffer(8));
 const scratch = new Uint8Array(view.buffer);
@@ -17,7 +17,7 @@ export function writeFloat64(bytes: Uint8Array, start: number, number: number): 
   for (let index = 0; index < 8; index += 1) bytes[start + index] = scratch[index]!;
 }
 
-/** The same with the four bytes of a float. */
+/** Reads the little-endian 32-bit float that begins at `start`. */
 export function readFloat32(bytes: Uint8Array, start: number): number {
   for (let index = 0; index < 4; index += 1) scratch[index] = bytes[start + index]!;
   return view.getFloat32(0, true);

@@ -1,35 +1,37 @@
 /**
- * Foreign form: how other libraries write the canonical form of a schema with logical types. The
- * specification leaves these out, but the fingerprint in a message is that of what its writer has computed.
+ * The non-standard canonical forms that other Avro libraries compute for schemas with logical
+ * types. The specification omits logical types, but a message carries the fingerprint that its
+ * writer computed.
  */
 import type { AvroSchema } from "./library.ts";
 
 type Part = Readonly<Record<string, unknown>>;
 
-/** What is left of a logical type besides its underlying type. */
+/** Returns the attributes of a logical type that a library keeps in the canonical form. */
 type Remains = (given: Part) => object;
 
 const remainsOf: readonly Remains[] = [
-  // Go's hamba/avro 2.31: all of it.
+  // Go's hamba/avro 2.31 keeps all attributes.
   ({ logicalType, precision, scale }) => ({
     logicalType,
     ...(precision === undefined ? {} : { precision }),
     ...(typeof scale === "number" && scale > 0 ? { scale } : {}),
   }),
-  // Rust's apache-avro 0.17 to 0.23: an object around the type, and what a decimal has besides.
+  // Rust's apache-avro 0.17 to 0.23 wraps the type in an object, and keeps a decimal's precision
+  // and scale.
   ({ precision, scale = 0 }) => (precision === undefined ? {} : { precision, scale }),
 ];
 
 /**
  * @param canonical The canonical form of `given`.
- * @returns Nothing if `given` has no logical types.
+ * @returns An empty list if `given` has no logical types.
  */
 export function foreignFormsOf(canonical: unknown, given: AvroSchema): readonly string[] {
   if (!JSON.stringify(given).includes('"logicalType"')) return [];
   return remainsOf.map((remains) => JSON.stringify(formOf(canonical, given, remains)));
 }
 
-/** Goes through both forms of the schema side by side. */
+/** Walks the canonical and the original schema side by side. */
 function formOf(canonical: unknown, given: unknown, remains: Remains): unknown {
   if (Array.isArray(canonical) && Array.isArray(given)) {
     return canonical.map((each, index) => formOf(each, given[index], remains));

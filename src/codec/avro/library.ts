@@ -1,21 +1,21 @@
 /**
- * Library: the parts of avsc that are used. Its own types would force every user of plexo to install
- * it.
+ * Loads avsc, and declares the parts that plexo uses. Importing its own types would force every
+ * user of plexo to install it.
  *
- * It reads schemas and their defaults. Values are read and written here: the library notices the end of
- * the bytes only afterwards, changes some numbers and texts, and does not resolve all that Avro does
- * (5.7.9).
+ * avsc only parses schemas and their defaults. plexo reads and writes values itself, because avsc
+ * 5.7.9 notices truncated input too late, changes some numbers and strings, and lacks parts of
+ * Avro's schema resolution.
  */
 import type { Buffer } from "node:buffer";
 import { loadOptional } from "../optional-package.ts";
 
-/** A schema of Avro: the name of a type, a union, or an object as the specification has it. */
+/** An Avro schema: a type name, a union (array), or an object, as in the specification. */
 export type AvroSchema = string | object;
 
 /** A schema as the library represents it. `typeName` determines which of the other members exist. */
 export interface AvroType {
   readonly typeName: string;
-  /** The full name, of records, enums and `fixed`. */
+  /** The full name of a record, enum or `fixed`. */
   readonly name?: string | undefined;
   readonly aliases?: readonly string[] | undefined;
   /** The name of the type in a value of a union: `{ int: 5 }`. */
@@ -29,9 +29,9 @@ export interface AvroType {
   readonly symbols: readonly string[];
   /** The symbol of an enum that replaces unknown ones. */
   readonly default?: string | undefined;
-  /** In bytes, of `fixed`. */
+  /** The size of a `fixed`, in bytes. */
   readonly size: number;
-  /** In the canonical form, or with all that the schema says. */
+  /** Returns the canonical form or, with `exportAttrs`, the schema with all attributes. */
   schema(options?: { readonly exportAttrs: boolean }): unknown;
   toBuffer(value: unknown): Buffer;
 }
@@ -52,13 +52,16 @@ export function loadAvsc(): Avsc {
   return loadOptional({ name: "avsc", version: "5", neededBy: "avroCodec" }) as Avsc;
 }
 
-/** The kind of a type: `record` for errors, too, which are records. */
+/** The kind of a type. Avro's `error` counts as `record`. */
 export function kindOf({ typeName }: AvroType): string {
   if (typeName === "error") return "record";
   return typeName.startsWith("union:") ? "union" : typeName;
 }
 
-/** Whether values of this union are objects that name their type, as they could be of several. */
+/**
+ * Whether values of this union are wrapped in an object that names their type, because they would
+ * be ambiguous.
+ */
 export function isWrapped({ typeName }: AvroType): boolean {
   return typeName === "union:wrapped";
 }

@@ -1,16 +1,15 @@
 /**
- * Reading: a function for each pair of types, which reads what was written with one as a value of the
- * other.
+ * Builds the function that decodes data of a writer's type as a value of the reader's type.
  *
- * Source: Avro 1.12, "Schema Resolution". What fails only for some values, such as a symbol that the
- * reader's enum lacks, is refused when such a value comes.
+ * Source: Avro 1.12, "Schema Resolution". A mismatch that affects only some values, such as a
+ * symbol missing from the reader's enum, is reported when such a value arrives.
  */
 import { UsageError } from "../../errors.ts";
 import { readUtf8 } from "../utf8.ts";
 import { type AvroField, type AvroType, defaultBytesOf, isWrapped, kindOf } from "./library.ts";
 import { Source } from "./source.ts";
 
-/** Reads a value. What it throws is a CodecError; the source has its place. */
+/** Reads a value. Throws a CodecError; the source's `place` then has the path of the error. */
 export type Read = (source: Source) => unknown;
 
 export interface Reading {
@@ -28,13 +27,13 @@ export function readingOf(reader: AvroType, writer: AvroType, int64: "number" | 
   return { read: resolver.readerOf(reader, writer), gaps: resolver.gaps };
 }
 
-/** Why a type cannot read another one. */
+/** Thrown if the reader's type can read no value of the writer's type. */
 export class Unreadable extends Error {}
 
 class Resolver {
   gaps: string[] = [];
   readonly #int64: "number" | "bigint";
-  /** The pairs of records so far: a record may have fields of its own type. */
+  /** The record pairs resolved so far, because a record may have fields of its own type. */
   readonly #known: { readonly reader: AvroType; readonly writer: AvroType; readonly read: Read }[] =
     [];
 
@@ -87,21 +86,21 @@ class Resolver {
     };
   }
 
-  /** Reads those types of the union that the reader can read. */
+  /** Resolves each branch of the writer's union that the reader supports. */
   #fromUnion(reader: AvroType, writer: AvroType): Read {
     const attempts = writer.types.map((type) => this.#attempt(reader, type));
     const reasons = attempts.flatMap((each) => ("reason" in each ? each.reason : []));
     if (reasons.length === attempts.length) throw new Unreadable(reasons.join("; "));
     this.gaps.push(...reasons, ...attempts.flatMap((each) => ("gaps" in each ? each.gaps : [])));
     return (source) => {
-      // "!": the choice is one of them.
+      // "!": `choice` has checked the index.
       const attempt = attempts[source.choice(attempts.length)]!;
       if ("read" in attempt) return attempt.read(source);
       throw source.refusal(attempt.reason);
     };
   }
 
-  /** Reads as the type of the union that is the same, or else as the first that can read all values. */
+  /** Uses the branch of the same type, or else the first branch that can read all values. */
   #intoUnion(reader: AvroType, writer: AvroType): Read {
     const attempts = reader.types.map((type) => ({ type, ...this.#attempt(type, writer) }));
     const readable = attempts.filter((each) => "read" in each);
@@ -150,7 +149,7 @@ class Resolver {
     try {
       this.#resolveFields(reader, writer, steps, defaults);
     } catch (cause) {
-      // Forgets those within it, too, which may refer to this one.
+      // Also drop the nested records, which may refer to this one.
       this.#known.length = knownCount;
       throw cause;
     }
@@ -180,12 +179,12 @@ class Resolver {
     for (const source of writer.fields) {
       const targets = sources.get(source) ?? [];
       if (targets.length === 0) {
-        // As bigints: a value that no number can hold is no error here.
+        // The value is skipped. Read bigints, so that a long beyond 2^53 is no error.
         const read = new Resolver("bigint").readerOf(source.type, source.type);
         steps.push({ name: source.name, read, index: -1, isAgain: false });
       }
       for (const index of targets) {
-        // "!": it is the index of one of them.
+        // "!": the index comes from `reader.fields`.
         const { name, type } = reader.fields[index]!;
         const read = this.#field(name, type, source.type);
         steps.push({ name, read, index, isAgain: index !== targets[0] });
@@ -193,7 +192,7 @@ class Resolver {
     }
   }
 
-  /** Names the field in the reasons. */
+  /** Resolves a field, and prefixes its name to the error reasons. */
   #field(name: string, reader: AvroType, writer: AvroType): Read {
     const attempt = this.#attempt(reader, writer);
     if ("reason" in attempt) throw new Unreadable(`field ${name}: ${attempt.reason}`);
@@ -202,13 +201,13 @@ class Resolver {
   }
 }
 
-/** What to do with a field of the writer. */
+/** Maps one field of the writer to a field of the reader. */
 interface Step {
   readonly name: string;
   readonly read: Read;
-  /** Which field of the reader it becomes; -1 if there is none. */
+  /** The index of the reader's field; -1 if there is none. */
   readonly index: number;
-  /** Whether it is the same field as in the step before, for another one of the reader. */
+  /** True if the previous step read the same bytes for another field of the reader. */
   readonly isAgain: boolean;
 }
 
@@ -249,8 +248,9 @@ function recordReader(
 }
 
 /**
- * Returns a function that makes an object with these fields. It is compiled, because adding fields one by
- * one takes several times as long; the library does the same. Names in Avro are letters and digits.
+ * Returns a function that creates an object with these fields. The function is generated, as in
+ * avsc, because adding fields one by one takes several times as long. Avro names contain only
+ * letters and digits.
  */
 function makerOf(names: readonly string[]): (values: readonly unknown[]) => object {
   const fields = names.map((name, index) => `${JSON.stringify(name)}: values[${index}]`);
@@ -296,7 +296,7 @@ const readInteger: Read = (source) => source.integer();
 const readText: Read = (source) => source.text();
 const readBytes: Read = (source) => source.bytes();
 
-/** By the kind of the reader, then of the writer. */
+/** Indexed by the reader's kind, then by the writer's. */
 const simpleReaders: Readonly<Record<string, Readers>> = {
   null: { null: () => null },
   boolean: { boolean: (source) => source.boolean() },
@@ -313,7 +313,7 @@ const simpleReaders: Readonly<Record<string, Readers>> = {
   bytes: { bytes: readBytes, string: readBytes },
 };
 
-/** The same for a `long` that is a bigint. */
+/** The readers for a `long` that is decoded as a bigint. */
 const bigints: Readers = {
   int: (source) => BigInt(source.int()),
   long: (source) => source.bigint(),

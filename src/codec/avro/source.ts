@@ -1,15 +1,14 @@
-/** Source: the bytes of a message while it is read. Source: Avro 1.12, "Binary Encoding". */
+/** Reads Avro's primitive values from a payload. Source: Avro 1.12, "Binary Encoding". */
 import { Buffer, isUtf8 } from "node:buffer";
 import { CodecError } from "../../errors.ts";
 import type { Place } from "../data/place.ts";
 import { readFloat32, readFloat64 } from "./float64.ts";
 
 /**
- * The limit for elements without bytes, such as null. More are accepted only if other elements make up
- * for them.
+ * Limits zero-length elements, such as null: a payload may have this many more elements than bytes.
  */
 const emptyElementCountMax = 10_000;
-/** Longer texts are decoded by Node. */
+/** Longer strings are decoded by Node. */
 const shortTextMax = 12;
 
 export class Source {
@@ -25,7 +24,7 @@ export class Source {
     this.#bytes = bytes;
   }
 
-  /** @throws {CodecError} if there is more. */
+  /** @throws {CodecError} if unread bytes remain. */
   end(): void {
     if (this.at < this.#bytes.length) throw this.refusal("more data follows its end");
   }
@@ -50,7 +49,7 @@ export class Source {
     return number;
   }
 
-  /** An integer of 64 bits that a number can hold. */
+  /** Reads a 64-bit integer, which must be a safe integer. */
   long(): number {
     const start = this.at;
     const number = this.integer();
@@ -59,7 +58,7 @@ export class Source {
     throw this.refusal(`no number holds ${this.bigint()}; set int64: "bigint"`);
   }
 
-  /** An integer of 64 bits, as the nearest double. */
+  /** Reads a 64-bit integer as the nearest double. */
   integer(): number {
     const first = this.#bytes[this.at];
     if (first !== undefined && first < 0x80) {
@@ -78,7 +77,7 @@ export class Source {
     return Number(this.bigint());
   }
 
-  /** An integer of 64 bits: zig-zag, with seven bits per byte, the lowest first. */
+  /** Reads a 64-bit zigzag varint: seven bits per byte, least significant first. */
   bigint(): bigint {
     let number = 0n;
     for (let shift = 0n; shift < 70n; shift += 7n) {
@@ -101,11 +100,14 @@ export class Source {
     throw this.refusal("text that is not UTF-8");
   }
 
-  /** The text from `start` to here if it is ASCII: for a few letters faster than Node's functions. */
+  /**
+   * Decodes from `start` to the current position if all bytes are ASCII. For short strings this
+   * beats Node's decoder.
+   */
   #ascii(start: number): string | undefined {
     let text = "";
     for (let index = start; index < this.at; index += 1) {
-      // "!": the caller has checked that they are there.
+      // "!": the caller has checked the bounds.
       const byte = this.#bytes[index]!;
       if (byte > 0x7f) return undefined;
       text += String.fromCharCode(byte);
@@ -126,7 +128,10 @@ export class Source {
     return index;
   }
 
-  /** Elements come in blocks, each with a count. After a negative count stands the size of the block. */
+  /**
+   * Elements come in blocks, each with a count. A negative count is followed by the size of the
+   * block.
+   */
   elements(read: () => void): void {
     this.place.descend();
     for (let count = this.integer(); count !== 0; count = this.integer()) {
@@ -155,7 +160,7 @@ export class Source {
     return byte;
   }
 
-  /** @returns Where it was before. */
+  /** @returns The previous position. */
   #skip(count: number): number {
     const start = this.at;
     if (count < 0 || start + count > this.#bytes.length) throw this.refusal("cut short");

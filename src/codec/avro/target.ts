@@ -1,4 +1,4 @@
-/** Target: the bytes of a message while it is written. Source: Avro 1.12, "Binary Encoding". */
+/** Writes Avro's primitive values into a payload. Source: Avro 1.12, "Binary Encoding". */
 import { Buffer } from "node:buffer";
 import { CodecError } from "../../errors.ts";
 import { describe } from "../../text/describe.ts";
@@ -9,10 +9,13 @@ import { writeFloat32, writeFloat64 } from "./float64.ts";
 const bytesAtFirst = 1_024;
 /** A buffer that has grown beyond this is not kept for the next message. */
 const bytesKeptMax = 65_536;
-/** Below this, a length takes one byte. */
+/** Up to this length, the length prefix takes one byte. */
 const shortTextMax = 63;
 
-/** The buffer that no message uses at the moment. A getter in a value may encode another message. */
+/**
+ * The reusable buffer; undefined while in use, because a getter in a value may encode another
+ * message.
+ */
 let spare: Uint8Array | undefined;
 const encoder = new TextEncoder();
 
@@ -57,7 +60,7 @@ export class Target {
     this.#at += 8;
   }
 
-  /** Writes an integer that is safe, in zig-zag form with seven bits per byte, the lowest first. */
+  /** Writes a safe integer as a zigzag varint: seven bits per byte, least significant first. */
   integer(number: number): void {
     if (number !== (number | 0)) {
       this.bigint(BigInt(number));
@@ -72,7 +75,7 @@ export class Target {
     this.#bytes[this.#at++] = rest;
   }
 
-  /** The same for any integer of 64 bits. */
+  /** Writes any 64-bit integer as a zigzag varint. */
   bigint(number: bigint): void {
     this.#makeRoom(10);
     let rest = BigInt.asUintN(64, (number << 1n) ^ (number >> 63n));
@@ -93,7 +96,7 @@ export class Target {
     this.#at += byteCount;
   }
 
-  /** Writes a short text if it is ASCII, which takes less time than a call of Node's functions. */
+  /** Writes a short string if it is ASCII, which is faster than calling Node's encoder. */
   #ascii(text: string): boolean {
     this.#makeRoom(1 + text.length);
     let at = this.#at;

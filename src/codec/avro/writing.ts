@@ -1,4 +1,4 @@
-/** Writing: a function for each type, which writes its values and refuses others. */
+/** Builds the function that validates and encodes the values of an Avro type. */
 import { CodecError } from "../../errors.ts";
 import { describe } from "../../text/describe.ts";
 import { fieldOf } from "../data/field-of.ts";
@@ -7,7 +7,10 @@ import { inheritedDataOf } from "../data/inherited-data.ts";
 import { type AvroField, type AvroType, defaultBytesOf, isWrapped, kindOf } from "./library.ts";
 import type { Target } from "./target.ts";
 
-/** Writes `value`. What it throws is a CodecError, or comes from the value; the target has its place. */
+/**
+ * Writes `value`. Throws a CodecError, or what a getter of the value throws; the target's `place`
+ * then has the path.
+ */
 export type Write = (target: Target, value: unknown) => void;
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -19,7 +22,7 @@ export function writerOf(type: AvroType, int64: "number" | "bigint"): Write {
 
 class Writing {
   readonly #int64: "number" | "bigint";
-  /** By type: a record may have fields of its own type. */
+  /** The writers built so far, because a record may have fields of its own type. */
   readonly #known = new Map<AvroType, Write>();
 
   constructor(int64: "number" | "bigint") {
@@ -62,7 +65,7 @@ class Writing {
       case "union":
         return isWrapped(type) ? this.#wrappedUnion(type) : this.#union(type);
       default:
-        // "!": these are all the other types.
+        // "!": all remaining kinds are primitives.
         return primitives[kind]!;
     }
   }
@@ -77,7 +80,7 @@ class Writing {
     };
   }
 
-  /** Values are written as they are: the types of the union differ in their form. */
+  /** An unwrapped union: the JavaScript type of the value selects the branch. */
   #union(type: AvroType): Write {
     const writers = new Map(
       type.types.map((each, index) => [
@@ -134,7 +137,7 @@ const primitives: Readonly<Record<string, Write>> = {
     target.integer(value);
   },
   float: (target, value) => {
-    // A larger one would arrive as an infinite one.
+    // A larger number would arrive as Infinity.
     if (typeof value !== "number" || !fitsFloat32(value)) throw unfit(value, "float");
     target.float(value);
   },
@@ -210,7 +213,7 @@ function mapWriter(write: Write): Write {
 
 interface FieldWriter {
   readonly name: string;
-  /** Whether every object inherits something of this name. */
+  /** Whether `Object.prototype` has a property of this name. */
   readonly isInherited: boolean;
   readonly write: Write;
   readonly defaultBytes: Uint8Array | undefined;
@@ -251,7 +254,7 @@ function refuseOthers(target: Target, contents: Fields, fields: readonly FieldWr
   }
 }
 
-/** The fields of an object, unless it has other data, which would be left out. */
+/** Returns the fields of a plain object. Throws for an object with data that would be lost. */
 function plain(value: unknown, typeName: string): Fields {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw unfit(value, typeName);
@@ -270,7 +273,10 @@ function plain(value: unknown, typeName: string): Fields {
   return value as Fields;
 }
 
-/** What values of a type look like. In a union that is not wrapped, no two are alike. */
+/**
+ * The JavaScript type of this type's values. In an unwrapped union, each branch has a different
+ * one.
+ */
 function formOf(type: AvroType, int64: "number" | "bigint"): string {
   const kind = kindOf(type);
   switch (kind) {

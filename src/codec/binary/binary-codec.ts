@@ -1,4 +1,4 @@
-/** Binary codec: everything that plexo/msgpack and plexo/cbor share. */
+/** The codec implementation that plexo/msgpack and plexo/cbor share. */
 
 import { checkChoice } from "../../checks/choice.ts";
 import { reasonOf } from "../../text/cause.ts";
@@ -17,11 +17,11 @@ import { type Notation, writeWholeNumbers } from "./whole-numbers.ts";
 export interface BinaryLibrary {
   /** The codec's name. */
   readonly name: string;
-  /** The format's, for errors. */
+  /** The name of the format, for error messages. */
   readonly format: string;
   readonly integerMin: bigint;
   readonly integerMax: bigint;
-  /** Writes bigints as integers, and never returns a byte twice. */
+  /** Encodes a value, with bigints as integers. Never reuses the memory of a result. */
   readonly write: (value: unknown) => Uint8Array;
   readonly notation: Notation;
   readonly makeReader: (depthMax: number, int64: "auto" | "bigint") => BinaryReader;
@@ -66,7 +66,7 @@ export function makeBinaryCodec(
   };
 }
 
-/** Any other error of the library also means that the value does not fit. */
+/** Reports any error of the library as an invalid value. */
 function written({ write }: BinaryLibrary, value: unknown): Uint8Array {
   try {
     return write(value);

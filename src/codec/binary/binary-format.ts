@@ -1,7 +1,4 @@
-/**
- * Binary format: the values that both MessagePack and CBOR can represent, which are more than those of
- * JSON.
- */
+/** The values that both MessagePack and CBOR can represent: a superset of JSON's. */
 import type { DataFormat } from "../data/data-search.ts";
 import { isWellFormed } from "../data/well-formed.ts";
 import { isSafeBigint, isWideInteger } from "./data-changes.ts";
@@ -15,7 +12,7 @@ export class BinaryFormat implements DataFormat {
   readonly name: string;
   readonly #integers: Integers;
   readonly #int64: "auto" | "bigint";
-  /** True if the last check has met an integer with more than 32 bits. */
+  /** True if the last check found an integer of more than 32 bits. */
   hasWideInteger = false;
 
   /** @param int64 See `BinaryOptions`. */

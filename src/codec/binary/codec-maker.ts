@@ -1,4 +1,4 @@
-/** Codec maker: creates `msgpackCodec` and `cborCodec`, which work with and without a schema. */
+/** Creates the functions `msgpackCodec` and `cborCodec`, which work with and without a schema. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkOptions, type OptionTable } from "../../checks/options.ts";
 import type { Codec } from "../codec.ts";
@@ -20,9 +20,9 @@ export interface BinaryOptions {
   /** How deep arrays and objects may be nested. Default: 512; at most 1000. */
   readonly depthMax?: number | undefined;
   /**
-   * How 64-bit integers arrive. `auto`, the default: numbers, and bigints where no
-   * number holds them. `bigint`: always bigints. A bigint you send then stays one, however small, and a
-   * whole number of more than 32 bits becomes one.
+   * How 64-bit integers are decoded. `auto` (the default): as numbers, and as bigints beyond the
+   * safe range. `bigint`: always as bigints. A bigint that you send then stays a bigint, however
+   * small, and an integer of more than 32 bits becomes one.
    */
   readonly int64?: "auto" | "bigint" | undefined;
 }
@@ -48,7 +48,10 @@ const schemaOptionTable: OptionTable<AnyOptions> = {
 export type PackableSchema<Schema extends StandardSchemaV1> = Schema &
   SameOnTheWire<Schema, Packable<OutputOf<Schema>>>;
 
-/** Makes codecs of one format. Throws a UsageError if its library is absent or an option is wrong. */
+/**
+ * Creates codecs of one format. Throws a UsageError if the library is not installed or an option is
+ * invalid.
+ */
 export interface BinaryCodecMaker {
   /**
    * Creates a codec without a schema. It trusts your type argument and validates nothing. A `T` that
@@ -71,7 +74,7 @@ export interface BinaryCodecMaker {
 }
 
 /**
- * @param name The name it is exported by, for errors.
+ * @param name The exported name, for error messages.
  * @param openLibrary Called for each codec.
  */
 export function codecMaker(name: string, openLibrary: () => BinaryLibrary): BinaryCodecMaker {

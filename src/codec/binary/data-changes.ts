@@ -1,4 +1,7 @@
-/** Data changes: what the libraries would not write the way programs expect. */
+/**
+ * Helpers for values that msgpackr and cbor-x would encode in unexpected ways: large integers and
+ * `undefined`.
+ */
 
 /**
  * Whether `value` is an integer that the libraries would write as a float, as they do with all numbers
@@ -13,12 +16,12 @@ export function isWideInteger(value: unknown): value is number {
   );
 }
 
-/** Whether a number represents this integer exactly, and no other. */
+/** Whether a number can represent this integer unambiguously. */
 export function isSafeBigint(bigint: bigint): boolean {
   return bigint >= Number.MIN_SAFE_INTEGER && bigint <= Number.MAX_SAFE_INTEGER;
 }
 
-/** Returns `value` without undefined properties, as it is written. */
+/** Returns a deep copy of `value` without undefined properties. */
 export function withoutUndefined(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutUndefined);
   if (!isFields(value)) return value;
@@ -26,7 +29,7 @@ export function withoutUndefined(value: unknown): unknown {
   return Object.fromEntries(kept.map(([key, field]) => [key, withoutUndefined(field)]));
 }
 
-/** Whether `value` is a plain object. It has been checked before, or has just been read. */
+/** Whether `value` is a plain object. Assumes a value that was validated or just decoded. */
 function isFields(value: unknown): value is Record<string, unknown> {
   return (
     typeof value === "object" &&

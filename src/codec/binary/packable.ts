@@ -1,9 +1,9 @@
 import type { Carried } from "../data/carried.ts";
 
 /**
- * `T`, or a wider type, if MessagePack and CBOR can restore it: like `Jsonable`, but with `bigint`,
- * `Date` and `Uint8Array`. Otherwise there is another type at the place that they cannot restore,
- * whose text is the reason.
+ * Checks at compile time that `T` survives a round trip through MessagePack or CBOR: like
+ * `Jsonable`, but also allows `bigint`, `Date` and `Uint8Array`. An unsupported part is replaced by
+ * a string literal type that gives the reason.
  */
 export type Packable<T> = Carried<
   T,

@@ -1,16 +1,16 @@
 /**
- * Reader: what MessagePack and CBOR have in common for reading.
+ * The base of the MessagePack and CBOR decoders.
  *
- * The libraries only write. When they read, they accept more than their format: records, for whose keys
- * they compile readers, references, errors and regular expressions. They also change values: a byte order
- * mark at the start of a text is lost, invalid UTF-8 becomes U+FFFD, and a time is rounded up into the
- * next day.
+ * plexo uses the libraries only to encode. Their decoders accept more than the formats define:
+ * records, for whose keys they compile readers, references, errors and regular expressions. They
+ * also change values: they drop a leading byte order mark, turn invalid UTF-8 into U+FFFD, and can
+ * round a time up into the next day.
  */
 import { misfitError } from "../data/misfit.ts";
 import { readUtf8 } from "../utf8.ts";
 import { isSafeBigint } from "./data-changes.ts";
 
-/** Longer text is left to the decoder, which is faster, but takes time to start. */
+/** Longer strings go to TextDecoder, which is faster per byte but has a fixed cost. */
 const asciiBytesMax = 64;
 const noBytes = new Uint8Array(0);
 const noView = new DataView(noBytes.buffer);
@@ -28,7 +28,7 @@ export abstract class BinaryReader {
     this.#int64 = int64;
   }
 
-  /** @throws {CodecError} unless `bytes` are one value of the format and nothing else. */
+  /** @throws {CodecError} unless `bytes` hold exactly one value. */
   read(bytes: Uint8Array): unknown {
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -44,11 +44,9 @@ export abstract class BinaryReader {
     }
   }
 
-  /**
-   * Reads the value that begins here. An undefined field is omitted; elsewhere undefined is refused.
-   */
+  /** Reads the next value. An undefined field is omitted; undefined is rejected anywhere else. */
   protected abstract value(levelsLeft: number): unknown;
-  /** The same for the name of a field. */
+  /** Reads the next map key. */
   protected abstract key(): unknown;
 
   #present(levelsLeft: number): unknown {
@@ -106,12 +104,12 @@ export abstract class BinaryReader {
     return byteCount === 4 ? this.#view.getFloat32(at) : this.#view.getFloat64(at);
   }
 
-  /** An integer that was written in 64 bits or more, as the option `int64` says. */
+  /** Converts an integer encoded in 64 bits or more according to the option `int64`. */
   protected wide(integer: bigint): number | bigint {
     return this.#int64 === "auto" && isSafeBigint(integer) ? Number(integer) : integer;
   }
 
-  /** A copy; not by `slice`, which of a Buffer gives a view. */
+  /** Returns a copy. `slice` would return a view for a Buffer. */
   protected bytes(byteCount: number): Uint8Array {
     const start = this.pass(byteCount);
     return new Uint8Array(this.#bytes.subarray(start, start + byteCount));
@@ -181,10 +179,10 @@ export abstract class BinaryReader {
 /** The fields of an object that is being read. */
 export class Fields {
   readonly object: Record<string, unknown> = {};
-  /** The names that were integers; undefined until there is one. */
+  /** The keys that were integers; undefined until there is one. */
   #integers: Set<string> | undefined;
 
-  /** Whether a key of the other kind, text or integer, has the same name. */
+  /** Whether an integer key and a string key collide under this name. */
   isTaken(key: unknown, name: string): boolean {
     if (typeof key === "string") return this.#integers?.has(name) === true;
     this.#integers ??= new Set();

@@ -1,26 +1,26 @@
 /**
- * Whole numbers: written as integers. The libraries write those of more than 32 bits as floats, which
- * programs in other languages would not accept as integers.
+ * Rewrites large integers in an encoded payload. The libraries encode integers of more than 32 bits
+ * as floats, which programs in other languages would not accept as integers.
  *
- * They are changed after writing, where both forms have nine bytes. Giving the libraries bigints instead
+ * Both forms have nine bytes, so the payload is patched in place. Passing bigints to the libraries
  * would need a copy of the whole value, and take four times as long.
  */
 import { isWideInteger } from "./data-changes.ts";
 
-/** How a format writes what is needed here. */
+/** The parts of a format's byte layout that patching needs. */
 export interface Notation {
   /** The first byte of a float of 64 bits. */
   readonly float: number;
   /**
-   * How many bytes there are from `at` to the next value, key or element. An array or map is skipped
-   * only up to its first part.
+   * The number of bytes from `at` to the next value, key or element. For an array or map, only its
+   * header counts.
    */
   readonly sizeAt: (bytes: Uint8Array, at: number) => number;
-  /** The first byte of an integer of 64 bits, and what comes after it. */
+  /** The first byte of a 64-bit integer, and the number that follows that byte. */
   readonly integer: (whole: number) => readonly [first: number, rest: number];
 }
 
-/** Changes `bytes`, which the library has written. */
+/** Patches the library's output in place. */
 export function writeWholeNumbers(
   bytes: Uint8Array,
   { float, sizeAt, integer }: Notation,

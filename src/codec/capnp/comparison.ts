@@ -1,4 +1,7 @@
-/** Comparison: whether a struct can read everything that another version of its schema writes. */
+/**
+ * Checks whether a Cap'n Proto struct can read everything that another version of its schema
+ * writes.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { PlexoError } from "../../errors.ts";
 import type { Obstacle } from "../../schema.ts";
@@ -10,20 +13,20 @@ import { collide, type Leaf, leavesOf } from "./leaves.ts";
 import { nameOfType } from "./type-name.ts";
 import { ValueReader } from "./value-reader.ts";
 
-/** For defaults, which are written by hand. */
+/** Generous, because defaults come from the schema and not from the network. */
 const depthMax = 1_000;
 
 type Path = readonly string[];
 
-/** What a writer's struct has. */
+/** The fields and unions of the writer's struct. */
 interface Written {
   readonly leaves: readonly Leaf[];
   readonly unions: Unions;
 }
 
 /**
- * Follows Cap'n Proto's rules for changing a schema: the position identifies a field, not its name. So
- * moving a name to another position is an obstacle, and a new name for a position is not.
+ * Follows Cap'n Proto's rules for schema evolution: a field is identified by its position, not by
+ * its name. Moving a field is incompatible; renaming one is not.
  */
 export class Comparison {
   /** Pairs that were compared, or are being compared. A struct may contain itself. */
@@ -85,8 +88,8 @@ function hasNameOf(one: Leaf, other: Leaf): boolean {
 }
 
 /**
- * Whether the reader may take a message that has the field `written` for one of another member of its
- * union. A writer without that union leaves the number of its member at 0.
+ * Whether the reader may mistake a message with the field `written` for another member of its
+ * union. A writer without that union leaves the discriminant at 0.
  */
 function mayBeHidden({ selected }: Leaf, written: Leaf, writerUnions: Unions): boolean {
   return [...selected].some(
@@ -105,8 +108,8 @@ function nameOfPointer(type: PointerType | ElementType): string {
 }
 
 /**
- * The default of `field`, decoded as `reader` does it. Two versions of a struct have the same default
- * in different bytes.
+ * The default of `field`, decoded as `reader` would decode it. Two versions of a struct can encode
+ * the same default differently.
  */
 function whereAbsent(field: Leaf["field"], reader: Leaf["field"]): unknown {
   if (field.kind !== "pointer") return defaultOf(field);
@@ -116,7 +119,7 @@ function whereAbsent(field: Leaf["field"], reader: Leaf["field"]): unknown {
   try {
     return new ValueReader(defaults, new Place(depthMax)).rootPointer(to, index);
   } catch (error) {
-    // The reader cannot have this value, so it equals none of its defaults.
+    // The reader cannot decode this value, so it differs from the reader's default.
     if (error instanceof PlexoError) return error;
     throw error;
   }
@@ -143,7 +146,9 @@ function unknownMembers(
 
 type Unions = Map<number, Map<number, Path>>;
 
-/** The unions, keyed by the position of their number, with the names of their members by number. */
+/**
+ * The unions by the offset of their discriminant, each with its member names by discriminant value.
+ */
 function unionsOf({ union, fields }: StructLayout, path: Path = [], found: Unions = new Map()) {
   for (const field of fields) {
     const here = [...path, field.name];

@@ -2,7 +2,7 @@ import type { Field } from "./layout.ts";
 
 const zeros = new DataView(new ArrayBuffer(8));
 
-/** The value of a field that the writer did not know. */
+/** The default value of a field that is missing from the writer's schema. */
 export function defaultOf(
   field: Extract<Field, { kind: "boolean" | "number" }>,
 ): boolean | number | bigint {

@@ -1,4 +1,7 @@
-/** Finds the position of a field in a struct's data, by setting the data and calling the field's getter. */
+/**
+ * Finds the offset of a field, by writing test patterns into a struct's data and calling the
+ * field's getter.
+ */
 import { type NumberKind, numberKinds } from "./number.ts";
 
 export interface NumberPlace {
@@ -8,8 +11,8 @@ export interface NumberPlace {
 }
 
 /**
- * In these patterns together, no two positions have the same bytes, and each bit is 0 in one and 1 in
- * another. So only one kind of number at one position explains all results.
+ * Across these patterns, no two offsets have the same bytes, and each bit is 0 in one pattern and 1
+ * in another. So only one number type at one offset explains all results.
  */
 const patterns: readonly ((index: number) => number)[] = [
   (index) => index,

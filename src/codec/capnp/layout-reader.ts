@@ -1,4 +1,4 @@
-/** Layout reader: restores the layout of a struct from the text that `CapnpSchema` made of it. */
+/** Parses the text of a `CapnpSchema` back into a struct layout. */
 import type { CapnpStructSize } from "../../protocol/capnp/writer.ts";
 import type { NumberPlace } from "./find-place.ts";
 import type { ElementType, Field, FieldType, PointerType, StructLayout } from "./layout.ts";
@@ -12,7 +12,7 @@ interface Draft extends StructLayout {
 
 interface Scope {
   readonly layout: Draft;
-  /** How many members of the union have been read, within one. */
+  /** The number of union members read so far; undefined outside a union. */
   memberCount: number | undefined;
 }
 
@@ -108,7 +108,7 @@ function numberWith(number: NumberKind, value: string | undefined): NumberKind {
   if (value === undefined) return number;
   const bytes = new DataView(new ArrayBuffer(8));
   const given = number.name.endsWith("Int64") ? BigInt(value) : Number(value);
-  // "never": which of both it takes is known here only.
+  // "never": whether the type takes a number or a bigint is only known at run time.
   number.write(bytes, 0, given as never);
   return withDefault(number, bytes);
 }

@@ -4,17 +4,17 @@ import type { NumberPlace } from "./find-place.ts";
 import type { NumberKind } from "./number.ts";
 
 export interface StructLayout {
-  /** As the schema has it. A group has that of the struct it is in. */
+  /** The name in the schema. A group has the name of its enclosing struct. */
   readonly name: string;
   readonly size: CapnpStructSize;
-  /** If the struct has a union: the position of the number that selects its member. */
+  /** The position of the union's discriminant, if the struct has a union. */
   readonly union: NumberPlace | undefined;
   readonly fields: readonly Field[];
 }
 
 export type Field = {
   readonly name: string;
-  /** Its number among the members of the struct's union, if it is one. */
+  /** The discriminant value, if the field is a union member. */
   readonly member: number | undefined;
 } & FieldType;
 

@@ -1,13 +1,16 @@
-/** Leaves: the fields of a struct that have their own position in a message, including those in groups. */
+/**
+ * Flattens a struct into its leaf fields: those with their own position in a message, including
+ * fields of groups.
+ */
 import type { Field, StructLayout } from "./layout.ts";
 
 export interface Leaf {
-  /** The names that lead there. */
+  /** The field names from the struct to this field. */
   readonly path: readonly string[];
   readonly field: Extract<Field, { kind: "boolean" | "number" | "pointer" }>;
   /**
-   * The union members that must be selected for the field to exist, by the position of the union's
-   * number.
+   * The union members that must be selected for the field to exist, by the offset of the
+   * discriminant.
    */
   readonly selected: ReadonlyMap<number, number>;
 }
@@ -29,7 +32,7 @@ export function leavesOf(
     return [{ path: here, field, selected: then }];
   });
   if (union === undefined) return leaves;
-  // It is on the wire, too, and read in every message.
+  // The discriminant is also on the wire, and is read in every message.
   const which = { name: "which", member: undefined, kind: "number", ...union } as const;
   return [{ path: [...path, which.name], field: which, selected }, ...leaves];
 }
@@ -43,7 +46,7 @@ export function collide(one: Leaf, other: Leaf): boolean {
   return here.section === there.section && here.from < there.to && there.from < here.to;
 }
 
-/** In bits of the data section, or in pointers. */
+/** The range that a field occupies: bits of the data section, or pointer indexes. */
 function extentOf({ field }: Leaf): { section: "data" | "pointers"; from: number; to: number } {
   switch (field.kind) {
     case "boolean":

@@ -1,4 +1,4 @@
-/** Library: capnp-es, of which there must be one copy, the one that generated classes import. */
+/** Loads capnp-es. It must be the same copy that the generated classes import. */
 import { createRequire } from "node:module";
 import type * as library from "capnp-es";
 import { isBundled, loadLeftOut } from "../optional-package.ts";

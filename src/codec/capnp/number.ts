@@ -1,4 +1,4 @@
-/** The kinds of numbers that Cap'n Proto has: how each is read and written, and its range. */
+/** Cap'n Proto's number types: how to read and write each, and its range. */
 import type { CapnpBitCount } from "../../protocol/capnp/writer.ts";
 import { fitsFloat32 } from "../data/float32.ts";
 
@@ -95,7 +95,10 @@ function whole(
   };
 }
 
-/** The same with a default: on the wire its bits are XORed with these, so that zeros stand for it. */
+/**
+ * Adds a default to a number type. Values are XORed with the default on the wire, so that zeros
+ * mean the default.
+ */
 export function withDefault(number: NumberKind, defaultBytes: DataView): NumberKind {
   const plain = new DataView(new ArrayBuffer(8));
   const xor = (from: DataView, fromAt: number, to: DataView, toAt: number): void => {

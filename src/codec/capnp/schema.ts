@@ -1,4 +1,4 @@
-/** Schema: the structs of a codec as text, in the words of Cap'n Proto. */
+/** Prints the structs of a codec in Cap'n Proto's schema syntax. */
 import type { Obstacle, Schema } from "../../schema.ts";
 import { reasonOf } from "../../text/cause.ts";
 import { Comparison } from "./comparison.ts";
@@ -25,7 +25,7 @@ export class CapnpSchema implements Schema {
 
   obstaclesFrom(writer: Schema): readonly Obstacle[] {
     try {
-      // Without a root, it has come as text from another program.
+      // A schema without `root` was received as text from another program.
       const { root = readLayout(writer.text) } = writer as Partial<CapnpSchema> & Schema;
       return new Comparison().structs(this.root, root);
     } catch (cause) {
@@ -34,7 +34,7 @@ export class CapnpSchema implements Schema {
   }
 }
 
-/** The struct, and all that its fields need, each once. */
+/** The struct and all structs that its fields refer to, each once. */
 function structsIn(layout: StructLayout, known = new Set<StructLayout>()): Set<StructLayout> {
   known.add(layout);
   for (const struct of layout.fields.flatMap(structsOf)) {
@@ -59,7 +59,7 @@ function textOfStruct(layout: StructLayout): string {
 function linesOf({ fields, union }: StructLayout, indent: string): readonly string[] {
   const lines = fields.filter(({ member }) => member === undefined).flatMap(lineOf(indent));
   if (union === undefined) return lines;
-  // In the order of their numbers.
+  // Sorted by discriminant value.
   const members = fields
     .filter(({ member }) => member !== undefined)
     .sort((one, other) => Number(one.member) - Number(other.member))

@@ -1,6 +1,6 @@
 import type { ElementType, FieldType } from "./layout.ts";
 
-/** As a schema names it; an enum is the number that it is on the wire. */
+/** The name of a type in schema syntax. An enum appears as its integer type. */
 export function nameOfType(type: FieldType | ElementType): string {
   switch (type.kind) {
     case "void":

@@ -13,14 +13,14 @@ const zeros = new DataView(new ArrayBuffer(8));
 /** A message of one segment, whose root has no words. */
 const emptyStruct = Uint8Array.of(0, 0, 0, 0, 1, 0, 0, 0, 0xfc, 0xff, 0xff, 0xff, 0, 0, 0, 0);
 
-/** Reads one message. What it throws is PeerError or CodecError; `place` then says where it was. */
+/** Reads one message. Throws PeerError or CodecError; `place` then has the path of the error. */
 export class ValueReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #place: Place;
   /**
-   * Writers never let two pointers lead to the same object. So reading more words than the message has
-   * means that its pointers form a circle, or lead to one object again and again.
+   * The traversal limit. Writers never point to the same object twice, so reading more words than
+   * the message has means a pointer cycle or an amplification attack.
    */
   #wordsLeft: number;
 
@@ -35,7 +35,7 @@ export class ValueReader {
     return this.#struct(layout, readCapnpRoot(this.#bytes));
   }
 
-  /** What the pointer `index` of the root leads to; undefined for a null pointer. */
+  /** Reads the target of the root's pointer `index`; undefined for a null pointer. */
   rootPointer(to: PointerType, index: number): unknown {
     return this.#pointer(to, readCapnpRoot(this.#bytes), index);
   }
@@ -57,7 +57,7 @@ export class ValueReader {
       }
       this.#place.enter(field.name);
       const content = this.#field(field, source, data);
-      // A null struct gets no key, like in a value written by hand.
+      // Omit the key of a null struct, as an object literal would.
       if (content !== undefined) value[field.name] = content;
       this.#place.leave();
     }

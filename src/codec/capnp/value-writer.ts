@@ -9,7 +9,7 @@ import { stringCodec } from "../string.ts";
 import type { ElementType, Field, PointerType, StructLayout } from "./layout.ts";
 import type { NumberKind } from "./number.ts";
 
-/** Writes one message. What it throws is UsageError or CodecError; `place` then says where it was. */
+/** Writes one message. Throws UsageError or CodecError; `place` then has the path of the error. */
 export class ValueWriter {
   readonly #place: Place;
 
@@ -101,7 +101,7 @@ export class ValueWriter {
     }
   }
 
-  /** Makes room for the elements. @returns What writes one of them. */
+  /** Allocates the list. @returns A function that writes one element. */
   #elementWriter(
     of: ElementType,
     target: CapnpStructWriter,
@@ -125,7 +125,7 @@ export class ValueWriter {
       }
       case "struct": {
         const structs = target.structs(index, count, of.layout.size);
-        // "!": there are as many as elements.
+        // "!": there is one struct for each element.
         return (element, at) => this.#fields(of.layout, structs[at]!, element);
       }
       default: {
@@ -147,7 +147,7 @@ function checkBoolean(content: unknown): asserts content is boolean {
 
 function writeNumber(number: NumberKind, view: DataView, at: number, content: unknown): void {
   if (!number.fits(content)) throw unfit(content, number.range);
-  // What fits is what it takes.
+  // "never": `fits` has checked the type.
   number.write(view, at, content as never);
 }
 

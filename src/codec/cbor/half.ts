@@ -1,4 +1,4 @@
-/** A float of 16 bits. Source: RFC 8949, appendix D. */
+/** Decodes a half-precision (16-bit) float. Source: RFC 8949, appendix D. */
 export function floatFromHalf(half: number): number {
   const exponent = (half >> 10) & 0x1f;
   const digits = half & 0x3ff;

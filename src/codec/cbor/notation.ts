@@ -1,4 +1,4 @@
-/** Notation: how cbor-x writes values, as far as `writeWholeNumbers` needs it. */
+/** The byte layout of cbor-x's output, as far as `patchLargeIntegers` needs it. */
 import { type Notation, uintAt } from "../binary/whole-numbers.ts";
 
 const date = 0xc1;
@@ -11,7 +11,7 @@ export const cborNotation: Notation = {
 
 function sizeAt(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0;
-  // Its seconds stay a float, which every reader of dates takes.
+  // The seconds of a date stay a float, which every decoder accepts.
   if (first === date) return 1 + sizeAt(bytes, at + 1);
   const info = first & 0x1f;
   const argumentBytes = info < 24 ? 0 : 1 << (info - 24);

@@ -1,7 +1,8 @@
 /**
- * Reader of CBOR.
+ * The CBOR decoder.
  *
- * Source: RFC 8949, section 3: three bits of major type, five that say how long the argument is.
+ * Source: RFC 8949, section 3: three bits of major type, then five bits for the length of the
+ * argument.
  */
 import { BinaryReader, Fields } from "../binary/reader.ts";
 import { floatFromHalf } from "./half.ts";
@@ -70,7 +71,7 @@ export class CborReader extends BinaryReader {
     }
   }
 
-  /** The pieces up to a break, which are all of this major type. */
+  /** Reads the chunks of an indefinite-length string, which must all have this major type. */
   #pieces<Piece>(major: number, read: (byteCount: number) => Piece): Piece[] {
     const pieces: Piece[] = [];
     while (!this.#passBreak()) {

@@ -1,8 +1,8 @@
 /**
- * Tags: what a tag of CBOR makes of its content.
+ * The supported CBOR tags: those that represent a number, bytes, a string or a date.
  *
- * Source: RFC 8949, section 3.4; the registry of IANA for 37 (UUID), RFC 8746 for 64 and RFC 8943 for
- * 100 and 1004. Only those are here that make a number, bytes, text or a date.
+ * Source: RFC 8949, section 3.4; the IANA registry for 37 (UUID), RFC 8746 for 64, and RFC 8943 for
+ * 100 and 1004.
  */
 import { uuidFrom } from "../pickle/uuid.ts";
 import { scalarFault } from "../shape/scalar.ts";
@@ -10,9 +10,12 @@ import { scalarFault } from "../shape/scalar.ts";
 /** Returns undefined if the content does not fit the tag. */
 type Meaning = (content: unknown) => unknown;
 
-/** Longer integers take time by the square of their length. */
+/** Decoding time grows with the square of an integer's length. */
 export const bignumBytesMax = 128;
-/** The least exponent of a decimal fraction. The largest number of digits makes less than 1e-700 of it. */
+/**
+ * The smallest exponent of a decimal fraction. Even with the most digits, the value is then below
+ * 1e-700.
+ */
 const decimalsMin = -1_000;
 const uuidBytes = 16;
 const msPerDay = 86_400_000;
@@ -39,7 +42,7 @@ export const meanings: ReadonlyMap<number, Meaning> = new Map<number, Meaning>([
     },
   ],
   [4, decimalFrom],
-  // Hints how to show bytes in JSON.
+  // Hints for converting bytes to JSON.
   [21, asItIs],
   [22, asItIs],
   [23, asItIs],
@@ -69,12 +72,14 @@ function isNumeric(content: unknown): content is number | bigint {
 }
 
 /**
- * The date `seconds` after 1970, to the millisecond; the rest is cut off, so that the last moment of a
- * day belongs to it. A whole number of milliseconds stays the same, though its seconds are no exact float.
+ * Converts seconds since 1970 to a Date. Truncates to milliseconds, so that the last moment of a
+ * day stays in that day. A whole number of milliseconds is preserved even if its seconds are not an
+ * exact float.
  */
 function dateFrom(seconds: number): Date {
   const whole = Math.trunc(seconds);
-  // Apart, because 140,000 years from 1970 the product of both at once is half a millisecond off.
+  // Multiply the parts separately: 140,000 years from 1970, a single product is half a millisecond
+  // off.
   const nearest = whole * 1_000 + Math.round((seconds - whole) * 1_000);
   return new Date(nearest / 1_000 > seconds ? nearest - 1 : nearest);
 }
@@ -87,8 +92,9 @@ function bignumFrom(content: unknown): bigint | undefined {
 }
 
 /**
- * A decimal fraction: the nearest number, or a bigint if it is whole and no number holds it. A number just
- * below a whole one stays below it, because Java writes times so, in seconds.
+ * Decodes a decimal fraction as the nearest number, or as a bigint if it is an integer beyond the
+ * safe range. A value just below an integer stays below it, because Java encodes times this way, in
+ * seconds.
  */
 function decimalFrom(content: unknown): number | bigint | undefined {
   if (!Array.isArray(content) || content.length !== 2) return undefined;

@@ -1,6 +1,6 @@
-/** `T` as far as a format carries it, for the compiler to compare with `T`. */
+/** A compile-time check that a format can serialize and restore a type. */
 
-/** What a format says of types it does not carry: the text that the compiler shows. */
+/** The compiler messages for types that a format does not support. */
 interface Refusals {
   readonly primitive: string;
   readonly function: string;
@@ -8,14 +8,14 @@ interface Refusals {
 }
 
 /**
- * `T`, or a wider type, if a format with the single values `Leaf` can restore it. Otherwise there is
- * another type at the place that cannot be restored, so that `T extends Carried<T, …>` fails there. The
- * text of that type is the reason.
+ * `T`, or a wider type, if a format with the scalar types `Leaf` can restore `T`. An unsupported
+ * part is replaced by a string literal type that gives the reason, so that
+ * `T extends Serializable<T, …>` fails there.
  *
  * A property may be `undefined`: it is omitted, and reads as undefined. An element may not. `any` and
  * `unknown` are accepted; their values are checked when they are sent.
  */
-// The brackets keep it from being distributive: a constraint of T must not ask for T's constraint.
+// The brackets prevent distribution: a constraint of T must not depend on T's constraint.
 export type Carried<T, Leaf, Why extends Refusals> = [T] extends [AnyFunction]
   ? Why["function"]
   : [T] extends [Leaf]
@@ -48,8 +48,8 @@ type CarriedPart<T, Leaf, Why extends Refusals> = unknown extends T
             ? CarriedParts<T, Leaf, Why>
             : Why["primitive"];
 
-// Arrays are not mapped, because a mapped type looks into its elements at once, which never ends for
-// types that contain arrays of themselves. Tuples are, because only mapping keeps optional elements.
+// Arrays are not mapped, because a mapped type evaluates its elements eagerly, which never ends for
+// recursive types. Tuples are mapped, because only mapping keeps optional elements.
 type CarriedElements<
   T extends readonly unknown[],
   Leaf,

@@ -1,5 +1,5 @@
 /**
- * Data search: finds the parts of a value that a format cannot represent, before a library changes
+ * Finds the parts of a value that a format cannot represent, before a library silently changes
  * them.
  */
 import { reasonOf } from "../../text/cause.ts";
@@ -8,25 +8,25 @@ import { misfitError, pointerOf } from "./misfit.ts";
 
 /** What a format can represent besides booleans, null, arrays and plain objects. */
 export interface DataFormat {
-  /** As users know it: `JSON`. */
+  /** The name for error messages, such as `JSON`. */
   readonly name: string;
-  /** Why it cannot carry a text; left out where it carries any. */
+  /** Why the format cannot encode this string. Absent if it can encode all strings. */
   faultInText?(text: string): string | undefined;
-  /** The same of the name of a field. */
+  /** Why the format cannot encode this key. */
   faultInKey?(key: string): string | undefined;
-  /** Why it cannot carry a number; undefined if it can. */
+  /** Why the format cannot encode this number; undefined if it can. */
   faultInNumber(number: number): string | undefined;
   faultInBigint(bigint: bigint): string | undefined;
-  /**
-   * Whether an instance of a class is a value of its own, such as a Date, and not an object of
-   * fields.
-   */
+  /** Whether the format has a scalar type for this instance, such as a Date. */
   isValue?(object: object): boolean;
-  /** Why it cannot carry such a value. */
+  /** Why the format cannot encode this scalar instance. */
   faultInValue?(object: object): string | undefined;
 }
 
-/** Why a value is not plain data. The path is written leaf first, as the search returns. */
+/**
+ * Why a value is not plain data. The path is in reverse order, because it is built while the
+ * recursion unwinds.
+ */
 interface Fault {
   readonly reason: string;
   readonly path: PropertyKey[];
@@ -49,7 +49,7 @@ export class DataSearch {
 
   /**
    * Whether `value` has undefined properties. These are omitted, because no format can represent them.
-   * @throws {CodecError} that names the place, if reading the value back would give something else.
+   * @throws {CodecError} with the path, if the value would not survive a round trip.
    */
   hasUndefined(value: unknown): boolean {
     let fault: Fault | undefined;
@@ -116,7 +116,7 @@ export class DataSearch {
     // `for in` is twice as fast as Object.keys here. It also returns inherited keys, which are handled
     // at the end.
     for (const key in object) {
-      // Every key may be asked of an object; what is not there is undefined.
+      // "as": any key can be read from an object.
       const field = (object as Record<string, unknown>)[key];
       if (field === undefined) {
         this.#leavesOut = true;

@@ -1,4 +1,4 @@
-/** Depth: how far arrays and objects may be nested, in every format that has them. */
+/** The option `depthMax`, which limits the nesting of arrays and objects. */
 import { checkRange } from "../../checks/ranges.ts";
 
 export interface DepthOptions {
@@ -13,7 +13,7 @@ const depthMaxDefault = 512;
 const depthMaxMost = 2_000;
 
 /**
- * @param most The most levels for which the recursive code of this format has enough stack.
+ * @param most The deepest nesting that this format's recursive code can handle.
  * @throws {UsageError} if `depthMax` is not an integer from 1 to `most`.
  */
 export function depthMaxOf(options: DepthOptions, most: number = depthMaxMost): number {

@@ -1,6 +1,6 @@
 /**
- * Whether `number` stays what it is in a float of 32 bits, apart from its last digits. A large one would
- * become infinite.
+ * Whether a 32-bit float can hold `number`, apart from rounding. A larger number would become
+ * Infinity.
  */
 export function fitsFloat32(number: number): boolean {
   return Number.isFinite(Math.fround(number)) || !Number.isFinite(number);

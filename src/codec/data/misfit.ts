@@ -1,19 +1,19 @@
-/** The common error for a value that a format or its schema does not accept. */
+/** The error that all codecs throw for an invalid value or payload. */
 import { CodecError } from "../../errors.ts";
 
-/** Foreign text (keys, validators' messages) can be as long as the message; errors are not. */
+/** Keys and validator messages can be as long as the payload, so errors truncate them. */
 const textUnitsMax = 200;
 
 export interface Misfit {
-  /** What was looked at: a value about to be sent, or a payload that arrived. */
+  /** What is invalid: an outgoing value, or an incoming payload. */
   readonly subject: "value" | "payload";
-  /** Where in it, as a JSON pointer (RFC 6901); empty for the whole. */
+  /** The location as a JSON pointer (RFC 6901); empty for the root. */
   readonly pointer: string;
   readonly reason: string;
   readonly cause?: unknown;
 }
 
-/** Says what, where and why; `details` has the same three. */
+/** Creates an error with subject, location and reason, both in its message and in `details`. */
 export function misfitError(misfit: Misfit): CodecError {
   const { subject } = misfit;
   const pointer = clip(misfit.pointer);

@@ -1,10 +1,10 @@
-/** Place: the current position in a value, for errors, and a limit for its depth. */
+/** Tracks the path within a value for error messages, and limits the nesting depth. */
 import { CodecError } from "../../errors.ts";
 import { reasonOf } from "../../text/cause.ts";
 import { type Misfit, misfitError, pointerOf } from "./misfit.ts";
 
 export class Place {
-  /** The names of fields and the indexes of elements that lead there. */
+  /** The field names and element indexes from the root to the current position. */
   readonly path: (string | number)[] = [];
   readonly #depthMax: number;
   #depth = 0;
@@ -22,15 +22,15 @@ export class Place {
   }
 
   /**
-   * Adds what surrounds the place while an error is on its way out: for code that is called so often
-   * that `enter` and `leave` would count.
+   * Prepends a key while an error propagates. For hot code, where `enter` and `leave` would cost
+   * too much.
    */
   surround(key: string | number): void {
     this.path.unshift(key);
   }
 
   /**
-   * Runs `act` one level deeper. If it throws, the place stays as it is, for the error.
+   * Runs `act` one level deeper. If it throws, the path is kept for the error message.
    * @throws {CodecError} if this is too deep.
    */
   deeper<T>(act: () => T): T {
@@ -41,8 +41,8 @@ export class Place {
   }
 
   /**
-   * Goes one level deeper, until `ascend`: for code that is called so often that a function for each
-   * level would count.
+   * Goes one level deeper, until `ascend`. For hot code, where a closure for each level would cost
+   * too much.
    * @throws {CodecError} if this is too deep.
    */
   descend(): void {
@@ -56,7 +56,7 @@ export class Place {
     this.#depth -= 1;
   }
 
-  /** The error for `cause`, which was thrown at this place. */
+  /** Wraps `cause` in an error that names the current path. */
   misfit(subject: Misfit["subject"], cause: unknown): CodecError {
     const pointer = pointerOf(this.path);
     return misfitError({ subject, pointer, reason: reasonOf(cause), cause });

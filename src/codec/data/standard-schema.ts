@@ -1,18 +1,18 @@
-/** Validates with a Standard Schema (zod, valibot, arktype …), which has to do so synchronously. */
+/** Validates with a Standard Schema (zod, valibot, arktype …). Validation must be synchronous. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { reasonOf } from "../../text/cause.ts";
 import { describe } from "../../text/describe.ts";
 import { type Misfit, misfitError, pointerOf } from "./misfit.ts";
 
-/** What the schema made of a value, or why it refused it. */
+/** The schema's output, or the reason why it rejected the value. */
 type Verdict = { readonly value: unknown } | Refusal;
 type Refusal = Pick<Misfit, "pointer" | "reason">;
 
 /**
- * What the schema makes of `value`.
- * @param classAdvice What to add if the schema refuses an instance of a class, such as a Date, or a
- *   bigint: a schema may return these, but its input is what is sent.
- * @throws {CodecError} if the schema refuses it, throws, or answers with a promise or with nothing.
+ * Validates `value`, and returns the schema's output.
+ * @param classAdvice A hint to append if the schema rejects a bigint or a class instance such as a
+ *   Date: a schema may output these, but its input is what is sent.
+ * @throws {CodecError} if the schema rejects the value, throws, or returns a promise or nothing.
  */
 export function judge(
   schema: StandardSchemaV1,
@@ -34,17 +34,17 @@ export function judge(
   throw misfitError({ subject, ...verdict });
 }
 
-/** Checks the whole answer, because schemas of any origin may return anything. */
+/** Checks the result carefully, because a third-party schema may return anything. */
 function verdictOf(
   answer: ReturnType<StandardSchemaV1["~standard"]["validate"]>,
   advise: (path: readonly PropertyKey[]) => string,
 ): Verdict {
-  // By its type it is an object, but a check may forget to return one.
+  // The type says object, but a custom validator may forget to return one.
   if (typeof (answer as unknown) !== "object" || (answer as unknown) === null) {
     return { pointer: "", reason: `the schema answered with ${describe(answer)}, not a result` };
   }
   if ("then" in answer) {
-    // Nobody awaits this promise, so its rejection must not become an unhandled one.
+    // This promise is never awaited, so prevent an unhandled rejection.
     answer.then(undefined, () => undefined);
     return {
       pointer: "",

@@ -1,4 +1,6 @@
-/** Steps: how a schema checks and converts values on both sides, in any format. */
+/**
+ * The validation and conversion steps that a schema adds to encoding and decoding, in any format.
+ */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkChoice } from "../../checks/choice.ts";
 import { UsageError } from "../../errors.ts";
@@ -10,15 +12,15 @@ import type { BinaryValues } from "../json-schema/library.ts";
 import { misfitError } from "./misfit.ts";
 import { judge } from "./standard-schema.ts";
 
-/** What happens to a value between the program and the format. Each throws only CodecError. */
+/** The steps between the program's value and the format's data. Each throws only CodecError. */
 export interface CodecSteps<T> {
-  /** What to write for `value`. */
+  /** Converts a value to the data to encode. */
   readonly toWire: (value: T) => unknown;
   /** Throws unless the receiver would accept `wire`. */
   readonly checkWire?: ((wire: unknown) => void) | undefined;
-  /** The value for what was read. */
+  /** Validates decoded data, and converts it to a value. */
   readonly fromWire: (wire: unknown) => T;
-  /** The schema of what is sent, if it is known; called only when somebody wants to see it. */
+  /** The schema of the payload, if known. Computed only on demand. */
   readonly schema?: ((binary?: BinaryValues) => KnownSchema | undefined) | undefined;
 }
 
@@ -33,13 +35,16 @@ export interface ValidateOptions {
 
 /** Options for a schema whose output differs from what is sent. */
 export interface ToWireOptions<Input, Output> {
-  /** Only the schema makes the output, so `none` is not among the choices. */
+  /** `none` is not allowed, because only the schema can produce the output. */
   readonly validate?: "both" | "receive" | undefined;
-  /** The way back: returns what to send for a value. The schema must accept it as its input. */
+  /**
+   * The inverse of the schema's transform: returns the data to send for a value. The schema must
+   * accept that data as input.
+   */
   readonly toWire: (value: Output) => DeepReadonly<Input>;
 }
 
-/** The same options once their types have been checked, or if nothing checks them. */
+/** The same options without type parameters. */
 export interface AnyStepOptions extends ValidateOptions {
   readonly toWire?: ((value: unknown) => unknown) | undefined;
 }
@@ -51,7 +56,7 @@ export type InputOf<Schema extends StandardSchemaV1> = StandardSchemaV1.InferInp
  * The input of a schema, which does not modify it. Its arrays may be mutable where those of the
  * output are readonly, as with valibot's `readonly`.
  */
-// Arrays are written as such, not mapped, for the reason that `Carried` has.
+// Arrays are not mapped, for the same reason as in `Serializable`.
 type DeepReadonly<T> = unknown extends T
   ? T
   : T extends readonly unknown[]
@@ -68,7 +73,7 @@ type ReadonlyParts<T> = { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
  * `unknown`, which requires nothing, if every output of the schema can be sent as it is. This includes
  * schemas with brands and defaults, whose input type is wider than their output type.
  *
- * `Carried` is that output, as far as the format can represent it.
+ * `Carried` is the output type as far as the format can represent it.
  */
 export type SameOnTheWire<Schema extends StandardSchemaV1, Carried> = [OutputOf<Schema>] extends [
   DeepReadonly<InputOf<Schema>>,
@@ -87,9 +92,9 @@ export function asItIs<T>(value: T): T {
 export const noSteps: CodecSteps<unknown> = { toWire: asItIs, fromWire: asItIs };
 
 /**
- * The steps that `schema` makes.
+ * Returns the steps for a Standard Schema.
  *
- * @param codec The function that it was given to, for errors.
+ * @param codec The name of the codec function, for error messages.
  * @throws {UsageError} if it is not a schema, or the options contradict each other.
  */
 export function stepsWith(

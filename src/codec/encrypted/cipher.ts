@@ -1,4 +1,4 @@
-/** Cipher: XChaCha20-Poly1305 with a random nonce for each message, which precedes the ciphertext. */
+/** XChaCha20-Poly1305 with a random nonce for each message, which precedes the ciphertext. */
 import { createRequire } from "node:module";
 import type * as chacha from "@noble/ciphers/chacha.js";
 import type * as utils from "@noble/ciphers/utils.js";
@@ -15,7 +15,7 @@ export interface Cipher {
 const wanted = { name: "@noble/ciphers", version: "2", neededBy: "encryptedCodec" };
 
 /**
- * Returns the function that makes ciphers. Its `context` is authenticated, but not part of what is
+ * Returns the function that creates ciphers. `context` is associated data: authenticated, but not
  * encrypted.
  *
  * @throws {UsageError} if the package is not installed.

@@ -1,4 +1,4 @@
-/** Comparison: whether one JSON Schema accepts everything that another one lets its writer send. */
+/** Checks whether a reader's JSON Schema accepts every value that a writer's schema allows. */
 
 import type { Obstacle } from "../../schema.ts";
 import { pointerOf } from "../data/misfit.ts";
@@ -25,7 +25,7 @@ import {
 import { isSameData } from "./same-data.ts";
 import { includes, isAmong, TooIntricate, typesIn, valuesIn, type Way, waysOf } from "./ways.ts";
 
-/** Keywords that are compared below, or are only remarks for people. */
+/** Keywords that are compared below, or are only annotations. */
 const understood: ReadonlySet<string> = new Set(
   `$ref $defs definitions $schema $id $anchor $comment title description default examples deprecated
   readOnly writeOnly contentEncoding contentMediaType contentSchema allOf anyOf oneOf type enum const
@@ -38,13 +38,13 @@ const judgementsMax = 100_000;
 /** Schemas nested deeper than this refer to themselves without a value in between. */
 const depthMax = 500;
 
-/** Make a new one for each direction, because it remembers what it has compared. */
+/** Use a new instance for each direction, because it remembers the pairs that it has compared. */
 export class Comparison {
   readonly #reader: Part;
   readonly #writer: Part;
   #depth = 0;
   #judgementCount = 0;
-  /** Pairs that were compared, or are being compared. A type that contains itself comes back to them. */
+  /** Pairs that were or are being compared. A recursive type returns to them. */
   readonly #seen = new Set<string>();
   /** The same pairs in the order of comparison. */
   readonly #seenInOrder: string[] = [];
@@ -77,7 +77,7 @@ export class Comparison {
     );
   }
 
-  /** The reasons why `reader` refuses values of `way`. */
+  /** The reasons why `reader` rejects values of this variant. */
   #judge(reader: Part, way: Way, path: readonly string[]): readonly Obstacle[] {
     this.#depth += 1;
     this.#judgementCount += 1;
@@ -110,7 +110,10 @@ export class Comparison {
     ];
   }
 
-  /** A single branch has to accept the whole way. Partial matches of several branches are not combined. */
+  /**
+   * A single branch must accept the whole variant. Partial matches of several branches are not
+   * combined.
+   */
   #judgeChoice(
     branches: readonly Part[] | undefined,
     way: Way,
@@ -226,7 +229,10 @@ function isSentUnnamed(part: Part, { parts }: Way): boolean {
   return !isOpen(part) || !parts.some((each) => "properties" in each);
 }
 
-/** Properties with a single possible value, which tell the types in a union apart quickly. */
+/**
+ * The discriminators: properties with a single possible value, which quickly identify a branch of a
+ * union.
+ */
 function tagsIn(part: Keywords): (readonly [name: string, value: unknown])[] {
   return [...partsByName(part, "properties")].flatMap(([name, each]) => {
     const values = typeof each === "object" ? valuesIn(each) : undefined;
@@ -241,8 +247,8 @@ function onlyTags(branch: Part): Part {
 }
 
 /**
- * Whether types and tags allow a match. A quick check, because hundreds of branches may meet as many
- * ways.
+ * Whether types and discriminators allow a match. A fast filter, because hundreds of branches may
+ * be compared with as many variants.
  */
 function isLikely(branch: Part, { type }: Way, sent: ReadonlyMap<string, unknown>): boolean {
   if (typeof branch === "boolean") return branch;
@@ -252,7 +258,7 @@ function isLikely(branch: Part, { type }: Way, sent: ReadonlyMap<string, unknown
   );
 }
 
-/** Reports a part that cannot be read as a doubt, and continues with the rest. */
+/** Reports an unsupported part as an uncertain obstacle, and continues with the rest. */
 function orDoubt(path: readonly string[], judge: () => readonly Obstacle[]): readonly Obstacle[] {
   try {
     return judge();
@@ -271,7 +277,10 @@ function constantObstacles(reader: Keywords, { constant, type }: Way): readonly 
   return [`the reader takes only ${shown}, not ${sent}`];
 }
 
-/** Keywords that only a validator understands are accepted if the writer has to follow the same ones. */
+/**
+ * Keywords that this comparison does not interpret are accepted only if the writer has the same
+ * ones.
+ */
 function doubts(reader: Keywords, { parts, type, constant }: Way): readonly string[] {
   return Object.entries(reader).flatMap(([keyword, value]) => {
     if (keyword === "$comment" && String(value).includes(hints.stricter)) {
@@ -293,7 +302,7 @@ function requiredIn({ required }: Keywords): readonly string[] {
   return Array.isArray(required) ? (required as readonly string[]) : [];
 }
 
-/** Returns a single part unchanged, so that it is recognised again. */
+/** Returns a single part unchanged, so that recursion is detected. */
 function allOf(parts: readonly Part[]): Part {
   const telling = parts.filter((part) => !isOpen(part));
   const [only = true, ...others] = telling;

@@ -1,4 +1,4 @@
-/** Document: a JSON Schema as the schema of a codec. */
+/** Wraps a JSON Schema document as the `Schema` of a codec. */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
 import type { Obstacle, Schema } from "../../schema.ts";
 import { Comparison } from "./comparison.ts";
@@ -17,13 +17,13 @@ export function jsonSchemaDocument(definition: object): Schema {
       return JSON.stringify(definition, undefined, 2);
     },
     obstaclesFrom(writer): readonly Obstacle[] {
-      // By its text, because it may come from another copy of this package.
+      // Parse the text, because the schema may come from another copy of plexo.
       return new Comparison(definition as Part, JSON.parse(writer.text) as Part).obstacles();
     },
   };
 }
 
-/** The same for a program that accepts values which `definition` refuses. */
+/** Like `jsonSchemaDocument`, for a program that also accepts values which `definition` rejects. */
 export function lenientDocument(definition: object): Schema {
   const copy = { ...definition };
   addHint(copy, "lenient");

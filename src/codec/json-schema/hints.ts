@@ -1,6 +1,7 @@
 /**
- * Hints: what a program does beyond its JSON Schema. They are sentences in `$comment`, so validators
- * and older versions of plexo ignore them. Other programs read these texts: never change one.
+ * Hints about what a program accepts beyond its JSON Schema. They are sentences in `$comment`, so
+ * validators and older versions of plexo ignore them. Other programs match these texts: never
+ * change one.
  */
 
 export const hints = {
@@ -18,7 +19,7 @@ export const hints = {
 
 export type Hint = keyof typeof hints;
 
-/** A schema that a library is writing. */
+/** A JSON Schema that a validation library is still generating. */
 export type Draft = Record<string, unknown>;
 
 export function addHint(schema: Draft, hint: Hint): void {

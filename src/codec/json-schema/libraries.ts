@@ -1,4 +1,7 @@
-/** Libraries: the options for each vendor of Standard Schemas. None of them is imported. */
+/**
+ * The JSON Schema conversion options for zod, arktype and valibot. None of these libraries is
+ * imported.
+ */
 /* oxlint-disable no-underscore-dangle -- `_zod` is where zod shows its schemas to libraries. */
 import { addHint, type Draft } from "./hints.ts";
 import { type Conversion, instanceOf, type Library, noteFlags } from "./library.ts";
@@ -83,7 +86,7 @@ interface ArkGap {
 }
 
 const arktype: Library = (schema, conversion) => {
-  // "as": the vendor says so.
+  // "as": the vendor is arktype.
   const nodes = (schema as ArkType).internal?.references;
   if (nodes === undefined) conversion.hasFlags = true;
   for (const { flags } of nodes ?? []) noteFlags(conversion, flags);
@@ -138,7 +141,7 @@ const valibot: Library = (_, conversion) => ({
     for (const [name, entry] of Object.entries(entries)) {
       noteFallback(entry, jsonSchema.properties?.[name]);
     }
-    // JSON has no text for it.
+    // JSON cannot represent a bigint.
     if (typeof jsonSchema["default"] === "bigint") delete jsonSchema["default"];
   },
   overrideAction({ valibotAction: { kind, type, requirement }, jsonSchema }: ValibotStep) {

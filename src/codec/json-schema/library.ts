@@ -1,8 +1,8 @@
-/** Library: what plexo needs to get a true JSON Schema from zod, arktype or valibot. */
+/** Shared types and helpers for getting an accurate JSON Schema from zod, arktype or valibot. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { addHint, type Draft } from "./hints.ts";
 
-/** What a format carries besides the values of JSON: dates, bytes and bigints. */
+/** Present for binary formats, which also support dates, bytes and bigints. */
 export interface BinaryValues {
   readonly int64: "auto" | "bigint";
 }
@@ -16,8 +16,8 @@ export interface Conversion {
 }
 
 /**
- * Returns the `libraryOptions` with which a library writes what it can, rather than throw, and reports
- * what it leaves out. A version that does not know an option ignores it.
+ * Returns the `libraryOptions` that make a library convert what it can instead of throwing, and
+ * record what it omits. A version that does not know an option ignores it.
  */
 export type Library = (schema: StandardSchemaV1, conversion: Conversion) => Draft;
 

@@ -1,4 +1,4 @@
-/** Limits: compares a reader's limits for sizes and numbers with what a writer may send. */
+/** Compares the reader's bounds for lengths and numbers with the writer's. */
 import type { Keywords } from "./part.ts";
 import type { ValueType, Way } from "./ways.ts";
 
@@ -14,7 +14,7 @@ const countLimits: Readonly<Partial<Record<ValueType, CountLimit>>> = {
   object: { least: "minProperties", most: "maxProperties", of: "properties" },
 };
 
-/** Why a value of `way` may be too small or too large for `reader`. */
+/** Why a value of this variant may be too small or too large for `reader`. */
 export function limitObstacles(reader: Keywords, way: Way): readonly string[] {
   const counted = countLimits[way.type];
   if (counted !== undefined) return countObstacles(reader, way, counted);
@@ -57,7 +57,7 @@ function numberObstacles(reader: Keywords, way: Way): string[] {
   return obstacles;
 }
 
-/** The end of a range of numbers; `isOpen` if it is not itself in the range. */
+/** A bound of a numeric range; `isOpen` if it is exclusive. */
 interface Bound {
   readonly value: number;
   readonly isOpen: boolean;
@@ -87,7 +87,7 @@ function highest(parts: readonly Keywords[], type: ValueType): Bound {
   return negative(lowest(mirrored, type));
 }
 
-/** The least integer of the range, so that `> 0` and `>= 1` are one. */
+/** The smallest integer in the range, so that `> 0` equals `>= 1`. */
 function closedFrom(value: number, isOpen: boolean): Bound {
   return { value: isOpen ? Math.floor(value) + 1 : Math.ceil(value), isOpen: false };
 }

@@ -1,8 +1,8 @@
-/** Members: the properties of objects and the elements of arrays, as a schema names them. */
+/** Reads the schemas of object properties and array elements from a JSON Schema. */
 import { reasonOf } from "../../text/cause.ts";
 import { type Keywords, type Part, partsByName, partsIn, Unclear } from "./part.ts";
 
-/** The schema of elements: those that stand at their place, then that of all others. */
+/** The schemas of an array's positional elements, and the schema of all further ones. */
 export interface Elements {
   readonly placed: readonly Part[];
   readonly others: Part;
@@ -12,7 +12,8 @@ export interface Elements {
 export function elementsOf(part: Keywords, side: "reader" | "writer"): Elements {
   const placed = partsIn(part, "prefixItems") ?? partsIn(part, "items") ?? [];
   const others = Array.isArray(part["items"]) ? part["additionalItems"] : part["items"];
-  // A writer that names the element at each place is assumed to send no more, but a validator accepts more.
+  // A writer with a tuple schema is assumed to send no further elements, although a validator
+  // accepts them.
   const unnamed = side === "reader" || placed.length === 0;
   return { placed, others: (others as Part | undefined) ?? unnamed };
 }

@@ -1,6 +1,6 @@
-/** Part: a JSON Schema, or one inside it, and the targets of its `$ref`. */
+/** Helpers for reading a JSON Schema or subschema, and for resolving `$ref`. */
 
-/** Reports a part that a comparison cannot read. The message says why. */
+/** Thrown for a subschema that the comparison does not support. The message says why. */
 export class Unclear extends Error {}
 
 /** An object of keywords; or true, which accepts any value, or false, which accepts none. */
@@ -10,19 +10,19 @@ export interface Keywords {
   readonly [keyword: string]: unknown;
 }
 
-/** The keywords of `part` but those named. */
+/** The keywords of `part`, except the named ones. */
 export function without(part: Keywords, ...names: readonly string[]): Keywords {
   return Object.fromEntries(Object.entries(part).filter(([name]) => !names.includes(name)));
 }
 
-/** The parts under `keyword`: none if it is absent or not an array. */
+/** The subschemas under `keyword`; undefined if it is absent or not an array. */
 export function partsIn(part: Keywords, keyword: string): readonly Part[] | undefined {
   const parts = part[keyword];
   // "as": ajv has checked the schema, or a library has made it, so these are schemas.
   return Array.isArray(parts) ? (parts as readonly Part[]) : undefined;
 }
 
-/** Parts by name, as under `properties`. */
+/** Subschemas by name, as under `properties`. */
 export function partsByName(part: Keywords, keyword: string): ReadonlyMap<string, Part> {
   const parts = part[keyword];
   return new Map(
@@ -52,7 +52,7 @@ export function lookUp(root: Part, reference: string): Part | undefined {
   return typeof found === "object" || typeof found === "boolean" ? (found as Part) : undefined;
 }
 
-/** Zod writes ids into references as they are, such as `50%`, which is no encoding of anything. */
+/** Zod does not percent-encode ids in references, so a step such as `50%` is used as it is. */
 function decodedStep(step: string): string {
   try {
     return decodeURIComponent(step);

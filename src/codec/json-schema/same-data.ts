@@ -1,6 +1,6 @@
 /**
- * Whether two pieces of JSON are the same, in whatever order their objects have their properties. As
- * `isDeepStrictEqual` of `node:util`, but that module loads sockets (Node 22).
+ * Deep equality of JSON values, ignoring property order. `isDeepStrictEqual` would import
+ * `node:util`, which loads socket modules (Node 22).
  */
 export function isSameData(one: unknown, other: unknown): boolean {
   if (!isContainer(one) || !isContainer(other)) return Object.is(one, other);

@@ -1,13 +1,15 @@
-/** Ways: the kinds of values that a schema lets its writer send. A way contains no further choice. */
+/**
+ * Expands a JSON Schema into variants: alternatives of a single type that contain no further union.
+ */
 import { type Keywords, type Part, partsIn, resolve, without } from "./part.ts";
 import { isSameData } from "./same-data.ts";
 
-/** Ends a comparison that would take too long. */
+/** Aborts a comparison that would take too long. */
 export class TooIntricate extends Error {}
 
 export type ValueType = "null" | "boolean" | "number" | "integer" | "string" | "array" | "object";
 
-/** Values of one type that follow all of `parts`. */
+/** The values of one type that match all of `parts`. */
 export interface Way {
   readonly type: ValueType;
   /** The only allowed value, if there is just one. */
@@ -22,7 +24,7 @@ const combinationsMax = 20_000;
 /** A longer chain means that a schema refers to itself without a value in between. */
 const stepsMax = 200;
 
-/** @throws {TooIntricate} if there are too many, or no end of them. */
+/** @throws {TooComplex} if there are too many variants, or infinitely many. */
 export function waysOf(part: Part, root: Part): readonly Way[] {
   const ways: Way[] = [];
   let combinationCount = 0;
@@ -40,7 +42,7 @@ interface Walk {
   readonly stepCount: number;
 }
 
-/** Combines one branch of every choice with one of every other, in all possible ways. */
+/** Yields every combination of one branch from each union. */
 function* combinations(walk: Walk, root: Part): Generator<readonly Keywords[]> {
   const { pending, parts } = walk;
   const [part, ...rest] = pending;
@@ -83,8 +85,8 @@ export function includes(wide: unknown, narrow: ValueType): boolean {
 }
 
 /**
- * What the keyword `type` allows; undefined where it says nothing. `nullable` adds null to it: it comes
- * from OpenAPI, and ajv follows it.
+ * The types that the keyword `type` allows; undefined if it is absent. OpenAPI's `nullable` adds
+ * null, as it does in ajv.
  */
 export function typesIn({ type, nullable }: Keywords): readonly unknown[] | undefined {
   if (type === undefined) return undefined;
@@ -105,7 +107,7 @@ function typesOf(parts: readonly Keywords[]): readonly ValueType[] {
   return types;
 }
 
-/** What `enum` and `const` leave; undefined where neither says anything. */
+/** The values that `enum` and `const` of all parts allow; undefined if neither occurs. */
 function constantsOf(parts: readonly Keywords[]): readonly unknown[] | undefined {
   let constants: readonly unknown[] | undefined;
   for (const part of parts) {

@@ -6,7 +6,7 @@ import { type LoadModule, loadOptional } from "../optional-package.ts";
 
 /** What plexo needs of an instance of `Ajv` or `Ajv2020`, version 8. */
 export interface AjvInstance {
-  /** The options it was made with; these change values. */
+  /** The instance's options; these three modify values. */
   readonly opts: {
     readonly coerceTypes?: unknown;
     readonly removeAdditional?: unknown;
@@ -31,7 +31,7 @@ export interface AjvVerdict {
     | undefined;
 }
 
-/** An own instance, which can also judge schemas. */
+/** An instance that plexo creates, which also validates schemas. */
 interface OwnAjv extends AjvInstance {
   readonly errors?: unknown;
   validateSchema(schema: object): unknown;
@@ -52,7 +52,7 @@ const moduleOf: ReadonlyMap<unknown, string> = new Map([
 ]);
 
 const ownOptions = {
-  // Misspelt keywords are errors, because they would be ignored otherwise. Remarks are not printed.
+  // Unknown keywords are errors, so that a typo is not silently ignored. Nothing is logged.
   strictSchema: true,
   logger: false,
   // Every object inherits a `constructor` and a `toString`, which are not data.
@@ -113,7 +113,7 @@ export function compileIn(
   return verdict;
 }
 
-/** How to make an Ajv of the user accept what the default instances refuse. */
+/** Advice on configuring a custom Ajv to accept what the default instance rejects. */
 function adviceFor(reason: string): string {
   if (reason.startsWith("unknown format")) {
     return "; formats are in the package ajv-formats: add them to an Ajv, and give it as the option ajv";

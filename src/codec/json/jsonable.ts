@@ -1,9 +1,9 @@
 import type { Carried } from "../data/carried.ts";
 
 /**
- * `T`, or a wider type, if JSON can restore it. Otherwise there is another type at the place that it
- * cannot restore, so that `T extends Jsonable<T>` fails there. The text of that type is the reason. A
- * property may be `undefined`, because it is omitted; an element may not.
+ * Checks at compile time that `T` survives a round trip through JSON. An unsupported part is
+ * replaced by a string literal type that gives the reason, so that `T extends Jsonable<T>` fails
+ * there. A property may be `undefined`, because it is omitted; an array element may not.
  */
 export type Jsonable<T> = Carried<T, string | number | boolean | null, NotJson>;
 

@@ -5,13 +5,13 @@ import { reasonOf } from "../../text/cause.ts";
 import { misfitError } from "../data/misfit.ts";
 import { readUtf8 } from "../utf8.ts";
 
-/** A literal is quoted up to here; 1.8e308 has 309 digits. */
+/** Error messages truncate longer literals; 1.8e308 has 309 digits. */
 const literalUnitsMax = 40;
 
 /**
- * The value of `bytes`, which must be strict JSON (RFC 8259) in UTF-8. A byte order mark at the start
- * is ignored, as the RFC allows and the Python original does. Of equal keys the last one counts;
- * `__proto__` is a key like any other.
+ * Parses `bytes`, which must be strict JSON (RFC 8259) in UTF-8. A leading byte order mark is
+ * ignored, as the RFC allows and pyplexo does. The last of duplicate keys wins; `__proto__` is an
+ * ordinary key.
  *
  * @throws {CodecError} if they are invalid, if arrays and objects are nested more than `depthMax`
  *   levels deep, or if a number in it has no double: beyond 1.8e308, or an integer with more digits
@@ -20,8 +20,8 @@ const literalUnitsMax = 40;
 export function readJson(bytes: Uint8Array, depthMax: number): unknown {
   const text = readUtf8(bytes, "omit");
   const value = parse(text);
-  // Searching the value takes a tenth of the time of JSON.parse. The text, which is longer, is searched
-  // only if the value gives a reason.
+  // Walking the value takes a tenth of the time of JSON.parse. Scanning the text is slower, so it
+  // happens only if the value has a suspicious number.
   if (hasDoubtfulNumber(value, depthMax, depthMax)) refuseChangedNumbers(text);
   return value;
 }
@@ -103,9 +103,9 @@ function isDigit(character: string): boolean {
 }
 
 /**
- * An integer passes if a double holds it exactly, or if it is how JavaScript writes that double
- * (2^63 as 9223372036854776000): then it most likely was one. A point or an exponent makes a
- * literal a measured value, which may be rounded.
+ * Accepts an integer if a double holds it exactly, or if JavaScript prints that double this way
+ * (2^63 as 9223372036854776000), because then it most likely was a double. A literal with a point
+ * or an exponent may be rounded.
  */
 function refuseChangedNumber(text: string, start: number, end: number): void {
   const literal = text.slice(start, end);

@@ -13,9 +13,9 @@ const json: DataFormat = {
 /**
  * One per codec.
  *
- * The value is searched before it is written: that adds an eighth to the cost of `JSON.stringify`
- * (65 to 150 bytes, Node 20). Looking for `null` in its output, to search only then, would cost
- * as much and miss functions, maps and dates; a replacer function doubles the cost.
+ * The value is checked before it is written, which adds an eighth to the cost of `JSON.stringify`
+ * (65 to 150 bytes, Node 20). Checking only if the output contains `null` would cost as much, and
+ * miss functions, maps and dates. A replacer function doubles the cost.
  */
 export class JsonWriter {
   readonly #search: DataSearch;
@@ -29,7 +29,7 @@ export class JsonWriter {
    *
    * @param checkKept Called with the rest of the value if undefined properties were omitted. May
    *   throw.
-   * @throws {CodecError} naming the place, if reading it back would give something else.
+   * @throws {CodecError} with the path, if the value would not survive a round trip.
    */
   write(value: unknown, checkKept?: (kept: unknown) => void): Uint8Array {
     const leavesOut = this.#search.hasUndefined(value);

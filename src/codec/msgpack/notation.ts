@@ -1,11 +1,11 @@
-/** Notation: how msgpackr writes values, as far as `writeWholeNumbers` needs it. */
+/** The byte layout of msgpackr's output, as far as `patchLargeIntegers` needs it. */
 import { type Notation, uintAt } from "../binary/whole-numbers.ts";
 
-/** For the first bytes 0xc0 to 0xdf: how many bytes follow at least, */
+/** For the first bytes 0xc0 to 0xdf: the fixed number of bytes that follow. */
 const rest = [
   0, 0, 0, 0, 1, 2, 4, 2, 3, 5, 4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 2, 3, 5, 9, 17, 1, 2, 4, 2, 4, 2, 4,
 ];
-/** and how many of these say how many more there are. */
+/** How many of those bytes are a length prefix for further bytes. */
 const lengths = [
   0, 0, 0, 0, 1, 2, 4, 1, 2, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 4, 0, 0, 0, 0,
 ];

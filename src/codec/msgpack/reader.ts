@@ -1,5 +1,5 @@
 /**
- * Reader of MessagePack.
+ * The MessagePack decoder.
  *
  * Source: the specification of MessagePack, "Formats": what each first byte means, and the
  * extension type -1, a timestamp of 4, 8 or 12 bytes.
@@ -73,7 +73,7 @@ export class MessagePackReader extends BinaryReader {
 
   #extension(byteCount: number): Date | undefined {
     const type = this.uint(1);
-    // So msgpackr writes undefined.
+    // msgpackr encodes undefined this way.
     if (type === 0 && byteCount === 1 && this.uint(1) === 0) return undefined;
     if (type !== timestampType) {
       this.refuse(

@@ -1,4 +1,4 @@
-/** Budget: limits what is made of a pickle, in which one byte can repeat a megabyte. */
+/** Limits how far a pickle may expand, because a few bytes can repeat a megabyte. */
 import { CodecError } from "../../errors.ts";
 
 // A value costs one, and text or bytes cost one more for each 16 units. So a pickle without references
@@ -16,7 +16,7 @@ export class Budget {
     this.#left = costAlways + byteCount * costPerByte;
   }
 
-  /** @throws {CodecError} if it is spent. */
+  /** @throws {CodecError} if the budget is exhausted. */
   spend(unitCount: number): void {
     this.#left -= 1 + unitCount / unitsPerCost;
     if (this.#left >= 0) return;

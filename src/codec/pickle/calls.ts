@@ -1,6 +1,6 @@
 /**
- * Replaces the Python functions that pickles of protocols 0 to 3 call for plain data: bytes, sets, and
- * classes inside classes. Taken from what CPython 3.11 writes.
+ * Emulates the Python functions that pickles of protocols 0 to 3 call for plain data: bytes, sets
+ * and nested classes. Source: the output of CPython 3.11.
  */
 import type { Budget } from "./budget.ts";
 import { Dict, Global, Instance, PythonSet } from "./python-values.ts";
@@ -26,7 +26,7 @@ export const callsOfData: ReadonlyMap<string, Call> = new Map<string, Call>([
         : undefined,
   ],
   ["builtins:object.__setattr__", (parameters) => setAttribute(parameters)],
-  // The class of all classes, the second parameter of the next one.
+  // Only appears as the second parameter of `_reconstructor`.
   ["builtins:object", () => undefined],
   [
     "copyreg:_reconstructor",

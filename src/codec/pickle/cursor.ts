@@ -1,4 +1,4 @@
-/** Cursor: reads the arguments of a pickle's opcodes. Integers are little-endian. */
+/** Reads the arguments of a pickle's opcodes. Integers are little-endian. */
 import { CodecError } from "../../errors.ts";
 import { readUtf8 } from "../utf8.ts";
 
@@ -40,12 +40,12 @@ export class Cursor {
     return this.uint32() + this.uint32() * 2 ** 32;
   }
 
-  /** Big-endian, as only this one is. */
+  /** Floats are the only big-endian values. */
   double(): number {
     return this.#view.getFloat64(this.#skip(8));
   }
 
-  /** A copy; not by `slice`, which of a Buffer gives a view. */
+  /** Returns a copy. `slice` would return a view for a Buffer. */
   bytes(count: number): Uint8Array {
     const start = this.#skip(count);
     return new Uint8Array(this.#bytes.subarray(start, start + count));
@@ -56,7 +56,7 @@ export class Cursor {
     return readUtf8(this.#bytes.subarray(start, start + count), "keep");
   }
 
-  /** Up to the next newline, each byte a character. */
+  /** Reads Latin-1 text up to the next newline. */
   line(): string {
     const end = this.#bytes.indexOf(newline, this.#at);
     if (end === -1) throw this.refusal("a line without an end");
@@ -81,7 +81,7 @@ export class Cursor {
     });
   }
 
-  /** Where the next `count` bytes begin. */
+  /** Skips `count` bytes, and returns their offset. */
   #skip(count: number): number {
     const start = this.#at;
     const left = this.#bytes.length - start;

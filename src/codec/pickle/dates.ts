@@ -48,7 +48,7 @@ export function instantFrom([bytes, zone]: readonly unknown[]): Date | string {
   return isSame === true ? new Date(local.getTime() - offsetMs) : "an invalid datetime";
 }
 
-/** The day of a `datetime.date` as "2026-12-18"; undefined if it is none. */
+/** Formats a `datetime.date` as "2026-12-18"; undefined if it is malformed. */
 export function dayFrom([bytes]: readonly unknown[]): string | undefined {
   if (!(bytes instanceof Uint8Array) || bytes.length !== dayBytes) return undefined;
   const [high = 0, low = 0, month = 0, day = 0] = bytes;
@@ -59,7 +59,7 @@ export function dayFrom([bytes]: readonly unknown[]): string | undefined {
   ].join("-");
 }
 
-/** Undefined for years that Python does not have: it has those from 1 to 9999. */
+/** Undefined outside Python's years, 1 to 9999. */
 export function bytesOfInstant(date: Date): Uint8Array | undefined {
   const ms = date.getTime();
   if (!(ms >= firstMs && ms < endMs)) return undefined;
@@ -99,7 +99,7 @@ function offsetOf(zone: unknown): number | undefined {
   return Math.abs(offsetMs) < msPerDay ? offsetMs : undefined;
 }
 
-/** Not by Date.UTC, which reads the year 99 as 1999. */
+/** Avoids Date.UTC, which reads the year 99 as 1999. */
 function utc([year, month, day, hour, minute, second, ms]: Parts): number {
   const date = new Date(0);
   date.setUTCFullYear(year, month - 1, day);

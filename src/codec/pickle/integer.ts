@@ -1,28 +1,28 @@
-/** Integers of any size, as pickles have them: two's complement, little-endian. */
+/** Pickle's arbitrary-size integers: two's complement, little-endian. */
 
 const pairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
-/** A number where one holds it exactly, else a bigint. */
+/** Returns a number if the integer is safe, else a bigint. */
 export function integerFrom(bytes: Uint8Array): number | bigint {
   if (bytes.length === 0) return 0;
   return smallest(BigInt.asIntN(bytes.length * 8, BigInt(`0x${reversedHex(bytes)}`)));
 }
 
-/** As a number, where one holds it exactly. */
+/** Converts a safe integer to a number. */
 export function smallest(integer: bigint): number | bigint {
   const number = Number(integer);
   return Number.isSafeInteger(number) ? number : integer;
 }
 
-/** As short as can be. */
+/** Returns the shortest encoding. */
 export function bytesOfInteger(integer: bigint): Uint8Array {
-  // Without the sign, which takes one bit more.
+  // The magnitude; the sign takes one more bit.
   const digits = (integer < 0n ? ~integer : integer).toString(16);
   const byteCount = Math.floor(bitCountOf(digits) / 8) + 1;
   return reversedBytes(BigInt.asUintN(byteCount * 8, integer).toString(16), byteCount);
 }
 
-/** The bytes of hexadecimal digits, the last ones first, and as many zeros as are missing. */
+/** Converts hexadecimal digits to little-endian bytes, padded with zeros. */
 export function reversedBytes(digits: string, byteCount: number): Uint8Array {
   const bytes = new Uint8Array(byteCount);
   for (let index = 0, end = digits.length; end > 0; index += 1, end -= 2) {

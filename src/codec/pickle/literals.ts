@@ -5,7 +5,7 @@ import { Dict, PythonSet, Tuple } from "./python-values.ts";
 
 /** Longer integers are refused, because the time for them grows faster than their length. */
 const integerBytesMax = 2_048;
-/** As Python itself reads of an integer in decimal digits. */
+/** 4,300 digits is Python's own limit for decimal integers. */
 const decimalInteger = /^([+-]?\d{1,4300})L?$/;
 const decimalFloat = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 const floats: ReadonlyMap<string, number> = new Map([
@@ -104,7 +104,7 @@ function readQuoted(cursor: Cursor, line: string): string {
   return asciiOnly(cursor, text);
 }
 
-/** As Python 3 reads the str of Python 2, whose encoding nobody knows. */
+/** Python 2 strings have no known encoding, so accept only ASCII, as Python 3 does. */
 function asciiOnly(cursor: Cursor, text: string): string {
   for (let index = 0; index < text.length; index += 1) {
     if (text.charCodeAt(index) > 0x7f) throw cursor.refusal("a str of Python 2 that is not ASCII");

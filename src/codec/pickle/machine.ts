@@ -14,7 +14,7 @@ import { Dict, Global, Instance, PythonSet, Tuple } from "./python-values.ts";
 
 const protocolMax = 5;
 
-/** @param knows Tells which names a pickle may contain. */
+/** @param knows Whether a pickle may contain a class name. */
 export function readPickle(
   bytes: Uint8Array,
   knows: (name: string) => boolean,
@@ -28,7 +28,7 @@ class Machine {
   readonly #knows: (name: string) => boolean;
   readonly #budget: Budget;
   readonly #stack: unknown[] = [];
-  /** How high the stack was at each mark. */
+  /** The stack height at each mark. */
   readonly #marks: number[] = [];
   readonly #memo = new Map<number, unknown>();
 

@@ -1,9 +1,12 @@
-/** Names: the classes of Python that a codec knows, found in its shape. */
+/** Collects the Python classes that a codec accepts from its shape. */
 import { UsageError } from "../../errors.ts";
 import { type ClassShape, type EnumShape, shapeOf } from "../shape/making.ts";
 import type { Shape } from "../shape.ts";
 
-/** Keyed by "module:Class"; an Enum by "module:Class.MEMBER", too, as which some versions write it. */
+/**
+ * Keyed by "module:Class". An Enum is also keyed by "module:Class.MEMBER", which some Python
+ * versions write.
+ */
 export type Names = ReadonlyMap<string, ClassShape | EnumShape>;
 
 /** @throws {UsageError} if a class has no name in Python, or two have the same. */

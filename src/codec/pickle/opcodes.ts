@@ -1,4 +1,4 @@
-/** The opcodes that are written, of protocol 4. `machine.ts` and `literals.ts` read all there are. */
+/** The protocol 4 opcodes that plexo writes. `machine.ts` and `literals.ts` read all opcodes. */
 
 export const op = {
   mark: 0x28,

@@ -1,6 +1,6 @@
 /**
- * Output: collects the bytes of pickles in a slab, from which each message is cut, because separate
- * memory costs a short message more than its encoding. No byte is used twice.
+ * The output buffer for pickles. Each message is a slice of a shared slab, because an allocation
+ * would cost more than encoding a short message. No byte is reused.
  */
 
 const slabBytes = 16_384;
@@ -39,7 +39,7 @@ export class Output {
   }
 
   /**
-   * The text after one of two opcodes, and its length in one byte or in four.
+   * Writes the short or long opcode, the length in one or four bytes, and the text.
    * @returns How many bytes the text has.
    */
   text(text: string, shortOpcode: number, longOpcode: number): number {
@@ -55,7 +55,7 @@ export class Output {
     return written;
   }
 
-  /** Begins a pickle; forgets one that was not taken. */
+  /** Starts a pickle, and discards an unfinished one. */
   begin(): void {
     // A large slab is not reused, because keeping a short message would keep all of it in memory.
     if (this.#slab.length > slabBytes) this.#move(new Uint8Array(slabBytes));
@@ -69,7 +69,7 @@ export class Output {
     return bytes;
   }
 
-  /** Makes room for `count` bytes more, and says where they begin. */
+  /** Reserves `count` more bytes, and returns their offset. */
   #extend(count: number): number {
     if (this.#end + count > this.#slab.length) {
       const written = this.#slab.subarray(this.#start, this.#end);

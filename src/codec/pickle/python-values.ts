@@ -1,6 +1,6 @@
 /**
- * The content of a pickle before its meaning is known: simple objects for Python's. Text, bytes,
- * booleans, null, numbers and lists (arrays) represent themselves; an int beyond 2^53 is a bigint.
+ * The Python values in a parsed pickle, before a shape is applied. Strings, bytes, booleans, null,
+ * numbers and lists (arrays) are plain JavaScript values; an int beyond 2^53 is a bigint.
  */
 
 export class Tuple {
@@ -38,7 +38,7 @@ export class Global {
 export class Instance {
   readonly name: string;
   readonly parameters: readonly unknown[];
-  /** What its attributes are to be; undefined until it is said. */
+  /** The attributes; undefined until the pickle sets them. */
   state: unknown;
   constructor(name: string, parameters: readonly unknown[]) {
     this.name = name;

@@ -1,4 +1,4 @@
-/** Reader: turns the content of a pickle into the values that a shape describes. */
+/** Converts a parsed pickle into the value that a shape describes. */
 import { describe } from "../../text/describe.ts";
 import { emptyInstance, fillFields, setProperty } from "../shape/fields.ts";
 import type { ClassShape, EnumShape, Making } from "../shape/making.ts";
@@ -22,7 +22,7 @@ export class Reader {
     this.#trail = new Trail("payload", depthMax);
   }
 
-  /** @throws {CodecError} if `said` has another shape. */
+  /** @throws {CodecError} if the parsed value does not match the shape. */
   read(shape: Shape, said: unknown): unknown {
     this.#budget.spend(typeof said === "string" || said instanceof Uint8Array ? said.length : 0);
     return typeof shape === "string" ? this.#scalar(shape, said) : this.#made(shape.making, said);

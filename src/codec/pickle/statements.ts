@@ -1,4 +1,4 @@
-/** Statements: writes the opcodes of protocol 4 for text, numbers, dates … and classes. */
+/** Writes the protocol 4 opcodes for strings, numbers, dates and classes. */
 import type { Trail } from "../shape/trail.ts";
 import { bytesOfDay, bytesOfInstant } from "./dates.ts";
 import { bytesOfInteger } from "./integer.ts";
@@ -11,7 +11,7 @@ const surrogateAlone = /\p{Surrogate}/u;
 export class Statements {
   readonly #output: Output;
   readonly #trail: Trail;
-  /** The positions at which Python stores names and classes, so that two bytes can repeat them. */
+  /** The memo indexes of names and classes, so that two bytes can repeat them. */
   readonly #names = new Map<string, number>();
   readonly #classes = new Map<string, number>();
   #keptCount = 0;
@@ -21,7 +21,7 @@ export class Statements {
     this.#trail = trail;
   }
 
-  /** Opcodes that stand for themselves. */
+  /** Writes opcodes without arguments. */
   put(...opcodes: readonly number[]): void {
     this.#output.uint8(...opcodes);
   }
@@ -38,7 +38,7 @@ export class Statements {
     this.#sized(bytes, op.shortBinbytes, op.binbytes);
   }
 
-  /** An int where it can be one, else a float. */
+  /** Writes an int if possible, else a float. */
   number(value: number): void {
     if (!Number.isSafeInteger(value) || Object.is(value, -0)) this.float(value);
     else if (value >= 0 && value <= 0xff) this.#output.uint8(op.binint1, value);
@@ -60,7 +60,7 @@ export class Statements {
     this.#sized(bytesOfInteger(value), op.long1, op.long4);
   }
 
-  /** Written like Python does it, which does not call the constructor either. */
+  /** Writes a UUID as Python does, without calling its constructor. */
   uuid(uuid: string): void {
     this.instance("uuid:UUID");
     this.#output.uint8(op.emptyDict, op.mark);
@@ -94,13 +94,13 @@ export class Statements {
     this.#output.uint8(op.emptyTuple, op.newobj);
   }
 
-  /** Stores what was written last. Returns its number, for `recall`. */
+  /** Memoizes the last written object. Returns its index, for `recall`. */
   keep(): number {
     this.#output.uint8(op.memoize);
     return this.#keptCount++;
   }
 
-  /** Repeats what was stored. */
+  /** Repeats a memoized object. */
   recall(index: number): void {
     if (index <= 0xff) this.#output.uint8(op.binget, index);
     else {
@@ -109,7 +109,7 @@ export class Statements {
     }
   }
 
-  /** A text that is likely to come again. */
+  /** Writes and memoizes a string that is likely to recur. */
   name(text: string): void {
     const kept = this.#names.get(text);
     if (kept !== undefined) return this.recall(kept);

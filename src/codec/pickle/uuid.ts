@@ -1,10 +1,10 @@
-/** UUIDs: text here, in Python an instance that holds an integer of 128 bits. */
+/** Converts UUIDs between a string and the 128-bit integer that Python's `UUID` holds. */
 import { reversedBytes } from "./integer.ts";
 
 const digitCount = 32;
 const digitsOnly = /^[0-9a-f]{32}$/;
 
-/** Undefined if it is no integer of 128 bits. */
+/** Undefined if the value is not a 128-bit integer. */
 export function uuidFrom(integer: unknown): string | undefined {
   if (typeof integer !== "bigint" && typeof integer !== "number") return undefined;
   const digits = integer.toString(16).padStart(digitCount, "0");
@@ -15,7 +15,7 @@ export function uuidFrom(integer: unknown): string | undefined {
   );
 }
 
-/** Its integer as a pickle has it; the last byte is there for the sign. */
+/** The UUID as a pickle integer; the last byte holds the sign. */
 export function integerBytesOf(uuid: string): Uint8Array {
   return reversedBytes(uuid.replaceAll("-", ""), digitCount / 2 + 1);
 }

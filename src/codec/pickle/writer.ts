@@ -1,6 +1,6 @@
 /**
- * Writer: a value as a pickle of protocol 4, which every Python since 3.4 reads, and which makes there
- * what the shape says. Opcodes: see `machine.ts`.
+ * Encodes a value by its shape as a pickle of protocol 4, which Python reads since 3.4. For the
+ * opcodes, see `machine.ts`.
  */
 import { types } from "node:util";
 import { describe } from "../../text/describe.ts";
@@ -35,7 +35,7 @@ export class Writer {
     const fault = scalarFault(name, value);
     if (fault !== undefined) throw this.#trail.misfit(fault);
     switch (name) {
-      // What they are is known from here on.
+      // "as": the check above has established the types.
       case "uuid":
         return this.#pickle.uuid(value as string);
       case "float":
@@ -149,7 +149,7 @@ export class Writer {
   #record(record: object, shape: Shape): void {
     this.#pickle.put(op.emptyDict, op.mark);
     for (const [key, value] of Object.entries(record)) {
-      // As the other codecs do.
+      // Omit undefined properties, as the other codecs do.
       if (value === undefined && shape === "any") continue;
       this.#pickle.name(key);
       this.#part(key, shape, value);
@@ -159,7 +159,7 @@ export class Writer {
 
   /** The fields become attributes, as pickle.loads sets them: without a call of `__init__`. */
   #instance(making: ClassShape, instance: unknown): void {
-    // pickleCodec has seen that there is one.
+    // pickleCodec has checked that the name exists.
     this.#pickle.instance(making.python ?? "");
     if (making.slots) return this.#slots(making, instance);
     this.#pickle.put(op.emptyDict, op.mark);
@@ -185,7 +185,7 @@ export class Writer {
     });
   }
 
-  /** Every attribute is there in Python, so a field of any data may be undefined. */
+  /** Python needs every attribute, so an undefined field of shape "any" becomes None. */
   #attribute(name: string, shape: Shape, field: unknown): void {
     if (field === undefined && shape === "any") this.#pickle.put(op.none);
     else this.#part(name, shape, field);

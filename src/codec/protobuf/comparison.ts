@@ -1,4 +1,4 @@
-/** Comparison: what prevents a reader with one definition from reading messages written with another. */
+/** Checks whether a reader's Protobuf schema can read messages written with another version. */
 import type { Obstacle } from "../../schema.ts";
 import { pointerOf } from "../data/misfit.ts";
 import type { Definition, Field } from "./definition-reader.ts";
@@ -43,7 +43,7 @@ export class Comparison {
     const readerFields = this.#reader.messages.get(reader);
     const writerFields = this.#writer.messages.get(writer);
     if (readerFields === undefined || writerFields === undefined) {
-      // One of Google's common types, which do not change.
+      // A well-known type, which never changes.
       if (reader !== writer) this.#tell(`the writer's is a ${writer}, the reader's a ${reader}`);
       return;
     }
@@ -126,8 +126,8 @@ export class Comparison {
 }
 
 /**
- * What a field is if nothing was sent, in the form that is the same for all types that read each other:
- * undefined for zero, false and what is empty.
+ * The default of a field, normalized so that compatible types can be compared: undefined for zero,
+ * false and empty.
  */
 function whereAbsent({ type, defaultValue }: Field, { enums }: Definition): string | undefined {
   const numbers = enums.get(type)?.numbers;
@@ -138,7 +138,10 @@ function whereAbsent({ type, defaultValue }: Field, { enums }: Definition): stri
   return value === "0" || value === "false" ? undefined : value;
 }
 
-/** `message`, `enum`, or the scalar itself. Only names of types have dots, or are defined. */
+/**
+ * `message`, `enum`, or the name of a scalar. Only messages and enums are defined or have a dot in
+ * their name.
+ */
 function kindOf(type: string, { messages, enums }: Definition): string {
   if (enums.has(type)) return "enum";
   return messages.has(type) || type.includes(".") ? "message" : type;

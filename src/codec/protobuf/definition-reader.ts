@@ -1,7 +1,7 @@
-/** Definition reader: extracts what a comparison needs from the text of a definition. */
+/** Parses the `.proto` text of a schema, as far as a comparison needs it. */
 
 export interface Definition {
-  /** The full name of the type that it is the definition of. */
+  /** The full name of the root message. */
   readonly root: string;
   /** Fields by their numbers, by the full names of messages. */
   readonly messages: ReadonlyMap<string, ReadonlyMap<number, Field>>;
@@ -10,7 +10,7 @@ export interface Definition {
 
 export interface Field {
   readonly name: string;
-  /** A scalar, or the full name of a message or an enum; of a map that of its values. */
+  /** A scalar, or the full name of a message or enum. For a map, the type of its values. */
   readonly type: string;
   readonly label: "" | "optional" | "required" | "repeated" | "map";
   /** The type of the keys, for a map. */
@@ -18,7 +18,7 @@ export interface Field {
   readonly oneof: string | undefined;
   /** As it is written in the definition. */
   readonly defaultValue: string | undefined;
-  /** Whether a message is sent between marks, and not behind its length. */
+  /** Whether a message is enclosed in group tags instead of length-prefixed. */
   readonly isDelimited: boolean;
 }
 
@@ -73,7 +73,10 @@ export function readDefinition(text: string): Definition {
   return { root: head.exec(lines[0] ?? "")?.[1] ?? "", messages, enums };
 }
 
-/** A group is a field and its message in one. This is the line of the field alone, for `replace`. */
+/**
+ * A group declares a field and a message at once. Returns a replacer that yields only the field's
+ * line.
+ */
 function fieldOfGroup({ name: outer }: Scope) {
   return (_: string, label: string, name: string, number: string): string =>
     `${label}${outer}.${name} ${name.toLowerCase()} = ${number} [features.message_encoding = DELIMITED];`;
@@ -109,7 +112,7 @@ function readInner(line: string, scope: Scope): void {
   scope.fields.set(Number(number), {
     name,
     type,
-    // The pattern takes no other labels.
+    // "as": the pattern matches no other labels.
     label: keyType === undefined ? (isRequired ? "required" : (label as Field["label"])) : "map",
     keyType,
     oneof: /^oneof (.+)$/.exec(scope.kind)?.[1],

@@ -1,4 +1,4 @@
-/** Definition schema: a definition of Protocol Buffers as the schema of a codec. */
+/** Wraps a Protobuf definition as the `Schema` of a codec. */
 import type { DescMessage } from "@bufbuild/protobuf";
 import type { Schema } from "../../schema.ts";
 import { Comparison } from "./comparison.ts";
@@ -20,7 +20,7 @@ export function definitionSchema(text: string): Schema {
     notation: "protobuf",
     text,
     obstaclesFrom: (writer) =>
-      // By its text: it may have come from another copy of this package.
+      // Parse the text, because the schema may come from another copy of plexo.
       new Comparison(readDefinition(text), readDefinition(writer.text)).obstacles(),
   };
 }

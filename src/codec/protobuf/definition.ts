@@ -1,4 +1,4 @@
-/** Definition: restores the text of a Protocol Buffers schema from the descriptors in generated code. */
+/** Prints `.proto` text from the descriptors in generated code. */
 import type {
   DescEnum,
   DescField,
@@ -10,8 +10,8 @@ import type {
 import { protobuf } from "./library.ts";
 
 /**
- * The files that define `type` and what it is made of, its own first; those of Google's common types
- * are imported only. The first line names the type.
+ * Prints the file of `type`, then the files that it depends on. Well-known types are only imported.
+ * The first line names the type.
  */
 export function definitionOf(type: DescMessage): string {
   const files = [...reachedFrom(type.file, new Set())];
@@ -90,7 +90,10 @@ function* linesOfField(field: DescField): Generator<string> {
   }
 }
 
-/** Whether the field defines its message, too: the form that proto2 has for the encoding DELIMITED. */
+/**
+ * Whether the field is a proto2 group, which declares its message inline and has the encoding
+ * DELIMITED.
+ */
 function isGroup(field: DescField): field is DescField & { readonly message: DescMessage } {
   return isDelimited(field) && !hasFeatures(field.parent.file);
 }
@@ -118,13 +121,13 @@ function labelOf(field: DescField): string {
   return isProto2 || isMarked ? "optional " : "";
 }
 
-/** Whether features say what labels said before. */
+/** Whether the file uses editions, where features replace labels. */
 function hasFeatures({ edition }: DescFile): boolean {
   const { Edition } = protobuf();
   return edition !== Edition.EDITION_PROTO2 && edition !== Edition.EDITION_PROTO3;
 }
 
-/** The default stands last: as a text it may contain anything. */
+/** The default comes last, because a string default may contain anything. */
 function* optionsOf(field: DescField): Generator<string> {
   const { FeatureSet_FieldPresence: Presence } = protobuf();
   if (hasFeatures(field.parent.file)) {
@@ -138,7 +141,7 @@ function* optionsOf(field: DescField): Generator<string> {
   if (defaultValue !== "") yield `default = ${literalOf(field.scalar, defaultValue)}`;
 }
 
-/** In descriptors, bytes are escaped already, and texts are not. */
+/** In descriptors, bytes are already escaped, but strings are not. */
 function literalOf(type: ScalarType | undefined, value: string): string {
   const { ScalarType } = protobuf();
   if (type === ScalarType.STRING) return JSON.stringify(value);

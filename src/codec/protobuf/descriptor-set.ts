@@ -1,4 +1,4 @@
-/** Descriptor set: writes the schema of a message as a `google.protobuf.FileDescriptorSet`. */
+/** Writes the schema of a message as a `google.protobuf.FileDescriptorSet`. */
 import type { DescEnum, DescExtension, DescField, DescFile, DescMessage } from "@bufbuild/protobuf";
 import type { FileDescriptorProto } from "@bufbuild/protobuf/wkt";
 import { protobuf } from "./library.ts";

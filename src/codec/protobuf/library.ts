@@ -1,4 +1,4 @@
-/** Library: `@bufbuild/protobuf`, loaded for the first codec. */
+/** Loads `@bufbuild/protobuf` when the first codec is created. */
 import { createRequire } from "node:module";
 import type * as core from "@bufbuild/protobuf";
 import type * as commonTypes from "@bufbuild/protobuf/wkt";

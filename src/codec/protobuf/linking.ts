@@ -1,4 +1,4 @@
-/** Linking: finds a message in file descriptors, in whatever order they come. */
+/** Links file descriptors, in any order, and finds a message type in them. */
 import type { DescFile, DescMessage } from "@bufbuild/protobuf";
 import type { DescriptorProto, FileDescriptorProto } from "@bufbuild/protobuf/wkt";
 import { wrongArgument } from "../../checks/given.ts";
@@ -75,11 +75,11 @@ export function linkedMessage(
 /** The files of Google's well-known types, which come with the library. */
 export function commonFiles(): readonly DescFile[] {
   const files = Object.entries(protobuf()).filter(([name]) => name.startsWith("file_google_"));
-  // Their names say what they are.
+  // "as": exports with this prefix are file descriptors.
   return files.map(([, file]) => file as DescFile);
 }
 
-/** Some tools leave them out. As protoc makes them: `wide_count` becomes `wideCount`. */
+/** Adds the JSON names that some tools omit, as protoc would: `wide_count` becomes `wideCount`. */
 function addJsonNames({ field: fields, nestedType }: DescriptorProto): void {
   for (const field of fields) {
     field.jsonName ||= field.name.replace(/_+(.?)/g, (_, next: string) => next.toUpperCase());

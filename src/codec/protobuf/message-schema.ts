@@ -1,4 +1,4 @@
-/** Message schema: restores the descriptor of a message from the text that `definitionOf` made of it. */
+/** Parses the `.proto` text from `definitionOf` back into a message descriptor. */
 import type { DescFile, DescMessage, MessageInitShape } from "@bufbuild/protobuf";
 import type {
   DescriptorProtoSchema,
@@ -39,7 +39,7 @@ interface FileParts {
   readonly enumType: EnumParts[];
 }
 
-/** What lines are in: a message, an enum, or a oneof of a message. */
+/** The block that is being parsed: a message, an enum or a oneof. */
 interface Scope {
   readonly fullName: string;
   readonly message?: MessageParts;
@@ -102,7 +102,7 @@ class DefinitionFiles {
       field.type ??= this.#enums.has(field.typeName ?? "") ? Type.ENUM : Type.MESSAGE;
     }
     return this.#files.map(({ edition, ...file }) => {
-      // The names of its members are those of the editions, see definition.ts.
+      // The members of `Edition` are named after the editions; see proto-printer.ts.
       const number = Edition[`EDITION_${edition}` as keyof typeof Edition];
       return create(FileDescriptorProtoSchema, {
         ...file,
@@ -271,7 +271,7 @@ function featuresOf(text: string): object {
   };
 }
 
-/** In descriptors, bytes are escaped, and texts are not. */
+/** In descriptors, bytes are escaped, but strings are not. */
 function defaultOf(type: string, literal: string): string {
   if (type === "string") return JSON.parse(literal) as string;
   return type === "bytes" ? literal.slice(1, -1) : literal;

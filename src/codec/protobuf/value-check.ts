@@ -1,4 +1,4 @@
-/** Value check: finds parts of a message that the library would change or omit. */
+/** Rejects parts of a message that the library would silently change or omit. */
 import type { DescEnum, DescField, DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { CodecError } from "../../errors.ts";
 import { describe } from "../../text/describe.ts";
@@ -11,16 +11,16 @@ type Fields = Readonly<Record<string, unknown>>;
 export class ValueCheck {
   readonly #place: Place;
 
-  /** @param place Says where it is when it throws. */
+  /** @param place Holds the path of the error after a throw. */
   constructor(place: Place) {
     this.#place = place;
   }
 
-  /** @throws {CodecError} if `value` is no message of this type, whole and of the right types. */
+  /** @throws {CodecError} unless `value` is a complete, well-typed message of this type. */
   message(type: DescMessage, value: unknown): void {
     const { FeatureSet_FieldPresence: Presence, isMessage } = protobuf();
     if (!isMessage(value, type)) throw wrong(value, `a ${type.typeName}, as create() makes it`);
-    // Every name may be asked of an object.
+    // "as": any key can be read from an object.
     const fields = value as unknown as Fields;
     this.#place.deeper(() => {
       for (const member of type.members) {
@@ -98,7 +98,7 @@ export class ValueCheck {
   /** JSON in a `Struct`, where each value is a message, and each list and object one more. */
   #json(value: unknown): void {
     this.#place.deeper(() => {
-      // Of numbers also those that JSON lacks: others send them, so they arrive.
+      // Also accept NaN and infinities, because other programs can send them.
       if (value === null || typeof value === "boolean" || typeof value === "number") return;
       if (typeof value === "string") checkScalar(protobuf().ScalarType.STRING, value);
       else if (Array.isArray(value)) {
@@ -110,7 +110,7 @@ export class ValueCheck {
     });
   }
 
-  /** If `act` throws, the place stays as it is, for the error. */
+  /** If `act` throws, the path is kept for the error message. */
   #at(key: string | number, act: () => void): void {
     this.#place.enter(key);
     act();
@@ -131,7 +131,7 @@ function isKey(type: ScalarType, key: string): boolean {
   return /^(0|-?[1-9]\d*)$/.test(key);
 }
 
-/** Readers of a closed enum, which proto2 has, do not take a number that it does not name. */
+/** Readers of a closed enum, as in proto2, reject unknown numbers. */
 function checkEnum(type: DescEnum, value: unknown): void {
   checkScalar(protobuf().ScalarType.INT32, value);
   if (type.open || type.values.some(({ number }) => number === value)) return;

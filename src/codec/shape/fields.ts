@@ -1,9 +1,9 @@
-/** Fields: which fields of an instance are sent, and how they are set on arrival. */
+/** Reads the fields of a class instance for sending, and sets them on a received instance. */
 import type { Shape } from "../shape.ts";
 import { type ClassShape, shapeOf } from "./making.ts";
 import type { Trail } from "./trail.ts";
 
-/** One field, with the name and the shape that it has. */
+/** A callback for one field, with its name and shape. */
 type FieldUse<Result> = (name: string, shape: Shape) => Result;
 
 /**
@@ -29,8 +29,8 @@ export function eachField(
 }
 
 /**
- * Returns an instance without fields, made without its constructor. `fillFields` sets them. Before
- * that, the fields' own values can already refer to the instance.
+ * Creates an empty instance without calling its constructor. `fillFields` sets the fields
+ * afterwards, so that their values can refer to the instance.
  */
 export function emptyInstance({ type }: ClassShape): Record<string, unknown> {
   // "as": `fillFields` sets these properties.
@@ -46,7 +46,7 @@ export function fillFields(
 ): void {
   for (const [name, field] of fields) {
     const shape = shapeOf(field);
-    // No property of the prototype has this name: dataClass sees to it.
+    // dataClass has checked that the prototype has no property of this name.
     if (!has(name) && !isOptional(shape)) throw trail.misfit(`${className} without ${name}`);
     // A missing optional field is set to undefined, as if the class had declared it.
     instance[name] = has(name) ? read(name, shape) : undefined;

@@ -1,4 +1,4 @@
-/** Making: the structure of a shape, as the codecs read it. */
+/** The structure of a composite shape, as the codecs read it. */
 import type { DataClass, Shape } from "../shape.ts";
 
 export type Making =
@@ -24,13 +24,13 @@ export interface ClassShape {
 
 export interface EnumShape {
   readonly kind: "enum";
-  /** Values in Python by the names that are the values here. */
+  /** The Python value of each member name. */
   readonly members: ReadonlyMap<string, string | number>;
-  /** The Enum; undefined where the text itself is sent. */
+  /** The name of the Python Enum; undefined if the string itself is sent. */
   readonly python: string | undefined;
 }
 
-/** The shape of a field, which may be said later. */
+/** Resolves the shape of a field, which may be given lazily as a function. */
 export function shapeOf(field: Shape | (() => Shape)): Shape {
   return typeof field === "function" ? field() : field;
 }

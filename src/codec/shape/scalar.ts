@@ -1,8 +1,8 @@
-/** Scalars: the shapes that are made of no others, with what each takes. */
+/** The scalar shapes, and the values that each accepts. */
 import { types } from "node:util";
 import { describe } from "../../text/describe.ts";
 
-/** What each scalar is in TypeScript; docs/classes.md says what it is in Python. */
+/** The TypeScript type of each scalar. docs/classes.md lists the Python types. */
 export interface Scalars {
   readonly string: string;
   /** In lower case with hyphens, as `crypto.randomUUID()` gives it. */
@@ -58,7 +58,7 @@ const kinds: Readonly<Record<ScalarName, Kind>> = {
   any: { takes: () => true, words: "anything" },
 };
 
-// Its keys are these, which the compiler does not say.
+// "as": `Object.keys` loses the key type.
 export const scalarNames = Object.keys(kinds) as readonly ScalarName[];
 
 /** Why `value` is not such a scalar; undefined if it is one. */

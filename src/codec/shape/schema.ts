@@ -1,5 +1,5 @@
 /**
- * Schema: a shape as JSON Schema, to show it and to compare it with another version.
+ * Converts a shape to JSON Schema, to display it and to compare it with another version.
  *
  * Types that JSON lacks are objects with the keyword `instanceOf`, which names their class. Validators
  * ignore it. In a comparison, both sides must have the same.
@@ -11,8 +11,8 @@ import { type ClassShape, type EnumShape, type Making, shapeOf } from "./making.
 import type { ScalarName } from "./scalar.ts";
 
 /**
- * The language whose names are used in messages. In JavaScript, instances are plain objects there, and
- * enums are text.
+ * The language whose class names appear in payloads. JavaScript payloads have plain objects for
+ * instances, and strings for enums.
  */
 type Language = "JavaScript" | "Python";
 
@@ -34,14 +34,14 @@ const scalars: Readonly<Record<ScalarName, Part>> = {
   any: true,
 };
 
-/** Undefined for "any", of which nothing is known. */
+/** Undefined for "any", which has no schema. */
 export function schemaOfShape(shape: Shape, language: Language): Schema | undefined {
   return shape === "any" ? undefined : jsonSchemaDocument(new Description(language).of(shape));
 }
 
 class Description {
   readonly #language: Language;
-  /** Classes are kept apart from the rest, because one may contain itself. */
+  /** Classes go into `$defs`, because they may be recursive. */
   readonly #classes: Record<string, Part> = {};
   readonly #references = new Map<ClassShape, Part>();
 
@@ -115,7 +115,7 @@ class Description {
   }
 }
 
-/** What a field holds where it is there. */
+/** Unwraps `optional(shape)`. */
 function withoutAbsence(shape: Shape): Shape {
   if (typeof shape === "string" || shape.making.kind !== "or") return shape;
   return shape.making.absent === undefined ? shape.making.shape : shape;

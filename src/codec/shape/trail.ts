@@ -1,4 +1,4 @@
-/** Trail: the current position in a value, for errors, and a limit for its depth. */
+/** Tracks the path within a shaped value for error messages, and limits the nesting depth. */
 
 import type { CodecError } from "../../errors.ts";
 import { describe } from "../../text/describe.ts";

@@ -1,6 +1,6 @@
 /**
- * Arranger: replaces instances of classes by plain objects, which V8 can serialize, and back. In both
- * directions it checks the shape and makes copies. Shared references and cycles are kept.
+ * Converts class instances to plain objects, which V8 can serialize, and back. Both directions
+ * validate the shape and copy the value. Shared references and cycles are preserved.
  */
 
 import { types } from "node:util";
@@ -146,8 +146,8 @@ export class Arranger {
 }
 
 /**
- * Within Jest, V8 makes objects of another realm than the program's, for which `instanceof Date` is false.
- * What "any" holds stays as it is.
+ * In Jest, V8 creates objects in a different realm, where `instanceof Date` is false. Converts
+ * dates and bytes, except within "any".
  */
 function ofThisRealm(name: ScalarName, value: unknown): unknown {
   if (name === "date" && !(value instanceof Date)) return new Date((value as Date).getTime());

@@ -1,6 +1,6 @@
 /**
- * Error order: puts the stack of an error before its cause. Node 20 writes it after the cause, where V8
- * of Node 22 and later refuses it. All of them read it before the cause.
+ * Moves the stack of a serialized error before its cause. Node 20 writes the stack after the cause,
+ * which Node 22 and later reject. All versions accept the stack first.
  */
 
 /** A cause, and the stack that follows it. */
@@ -10,10 +10,10 @@ export interface CauseFirst {
   readonly end: number;
 }
 
-/** Changes `bytes`. An error within a cause comes before the one around it in `errors`. */
+/** Patches `bytes` in place. `errors` lists a nested error before the one that contains it. */
 export function putStacksFirst(bytes: Uint8Array, errors: readonly CauseFirst[]): void {
   for (const { causeAt, stackAt, end } of errors) {
-    // A copy; not by `slice`, which of a Buffer gives a view.
+    // Copy, because `slice` would return a view for a Buffer.
     const stack = new Uint8Array(bytes.subarray(stackAt, end));
     bytes.copyWithin(causeAt + stack.length, causeAt, stackAt);
     bytes.set(stack, causeAt);

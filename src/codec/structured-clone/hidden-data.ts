@@ -1,6 +1,6 @@
 /**
- * Hidden data: finds objects that V8 would write as `{}`, because their data is not in properties of
- * their own: a URL, Headers, an Event, and instances of classes with private fields only.
+ * Finds objects that V8 would serialize as `{}`, because their data is not in own properties: a
+ * URL, Headers, an Event, and class instances with only private fields.
  */
 import { types } from "node:util";
 import { describe } from "../../text/describe.ts";
@@ -8,7 +8,7 @@ import { inheritedDataOf } from "../data/inherited-data.ts";
 import { isObjectPrototype } from "../shape/fields.ts";
 import type { Trail } from "../shape/trail.ts";
 
-/** More than the receiver accepts. */
+/** The receiver rejects arrays with more holes, so the search can stop there. */
 const holeCountMax = 10_000;
 
 export class HiddenDataSearch {
@@ -66,7 +66,7 @@ export class HiddenDataSearch {
   }
 }
 
-/** Whether V8 writes more of it than its properties. */
+/** Whether V8 serializes the object's internal data, not only its properties. */
 function isWritten(object: object): boolean {
   return (
     ArrayBuffer.isView(object) ||
@@ -80,6 +80,6 @@ function isWritten(object: object): boolean {
 function hidesData(object: object): boolean {
   const prototype = Reflect.getPrototypeOf(object);
   if (prototype === null || isObjectPrototype(prototype)) return false;
-  // Classes of the Web have a name by Symbol.toStringTag; some of them have methods only.
+  // Web API classes have a Symbol.toStringTag; some of them have only methods.
   return Symbol.toStringTag in object || inheritedDataOf(prototype) !== undefined;
 }

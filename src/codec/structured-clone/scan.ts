@@ -11,7 +11,7 @@ import { CodecError } from "../../errors.ts";
 import type { CauseFirst } from "./error-order.ts";
 
 const formatVersion = 15;
-/** The oldest that Node 20 reads with the tags as they are here. */
+/** The oldest version that Node 20 reads with these tags. */
 const formatVersionMin = 13;
 
 /**
@@ -20,10 +20,7 @@ const formatVersionMin = 13;
  */
 const holeCountMax = 10_000;
 
-/**
- * Objects that begin with their tag and continue with values up to the end tag, and the count of
- * numbers after that.
- */
+/** The container tags, each with its end tag and the count of numbers after the end tag. */
 const ends: Readonly<Record<string, { readonly tag: string; readonly numbers: number }>> = {
   o: { tag: "{", numbers: 1 },
   A: { tag: "$", numbers: 2 },
@@ -40,7 +37,7 @@ const arrayIndex = /^\d{1,10}$/;
 const errorClasses = "EFRSTU";
 const errorParts = "msc";
 
-/** An object that has begun, and not ended yet. */
+/** A container whose end tag has not been read yet. */
 interface Open {
   readonly tag: string;
   /** The announced length of an array. */
@@ -50,11 +47,11 @@ interface Open {
    * and then names and values alternate. Infinite for everything else, whose names need no check.
    */
   untilName: number;
-  /** Where the cause of an error begins, if it has come. */
+  /** The offset of an error's cause, once it has been read. */
   causeAt?: number;
 }
 
-/** What is known of a payload that V8 may read. */
+/** The result of scanning a valid payload. */
 export interface Scan {
   /** Whether something in it is referred to from a second place. */
   readonly hasReferences: boolean;
@@ -64,7 +61,7 @@ export interface Scan {
   readonly causesFirst: readonly CauseFirst[];
 }
 
-/** @throws {CodecError} if V8 is not to read them. */
+/** @throws {CodecError} if the bytes are not safe to pass to V8. */
 export function scanClone(bytes: Uint8Array, depthMax: number): Scan {
   return new Scanner(bytes, depthMax).scan();
 }
@@ -171,7 +168,7 @@ class Scanner {
       case "B":
         this.#skip(this.#number());
         return;
-      // String objects and regular expressions: a text, of these with flags.
+      // String objects contain a string; regular expressions contain a string and flags.
       case "s":
         this.#value(this.#tag());
         return;
@@ -183,7 +180,7 @@ class Scanner {
         this.#number();
         this.#hasReferences = true;
         return;
-      // Node writes views of buffers so: their type, their length, their bytes.
+      // Node writes a buffer view as its type, length and bytes.
       case "\\":
         this.#number();
         this.#skip(this.#number());
@@ -193,7 +190,7 @@ class Scanner {
       case "a": {
         const length = this.#number();
         this.#announceElements(length);
-        // One with holes has a name before each element.
+        // A sparse array has a key before each element.
         this.#enter({ tag, length, untilName: tag === "A" ? length : 0 });
         return;
       }
@@ -256,7 +253,7 @@ class Scanner {
     return String.fromCharCode(tag);
   }
 
-  /** Seven bits a byte, the lowest first. */
+  /** Reads a varint: seven bits per byte, least significant first. */
   #number(): number {
     let number = 0;
     for (let scale = 1; scale <= 2 ** 28; scale *= 128) {
