@@ -14,17 +14,17 @@ import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { type CodecError, UsageError } from "../errors.ts";
 import type { Schema } from "../schema.ts";
 import { reasonOf } from "../text/cause.ts";
+import { AvroReader } from "./avro/avro-reader.ts";
+import { AvroWriter } from "./avro/avro-writer.ts";
 import { fingerprintOf } from "./avro/fingerprint.ts";
-import { foreignFormsOf } from "./avro/foreign-form.ts";
 import { type AvroSchema, type AvroType, type Avsc, loadAvsc } from "./avro/library.ts";
-import { type Read, readingOf, Unreadable } from "./avro/reading.ts";
-import { Source } from "./avro/source.ts";
-import { Target } from "./avro/target.ts";
-import { writerOf } from "./avro/writing.ts";
+import { nonStandardFormsOf } from "./avro/non-standard-forms.ts";
+import { type Read, resolveTypes, Unreadable } from "./avro/schema-resolution.ts";
+import { writerOf } from "./avro/value-encoder.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
-import { misfitError } from "./data/misfit.ts";
-import { Place } from "./data/place.ts";
+import { validationError } from "./data/validation-error.ts";
+import { ValuePath } from "./data/value-path.ts";
 
 export type { AvroSchema };
 
@@ -88,30 +88,30 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
     name: "avro",
 
     encode(value) {
-      const place = new Place(depthMax);
+      const place = new ValuePath(depthMax);
       try {
-        const target = new Target(place);
+        const target = new AvroWriter(place);
         target.raw(head);
         write(target, value);
         return target.finish();
       } catch (cause) {
-        throw place.misfit("value", cause);
+        throw place.error("value", cause);
       }
     },
 
     decode(bytes) {
       const version = versions.find(({ heads }) => heads.some((each) => beginsWith(bytes, each)));
       if (version === undefined) throw unknownWriter(bytes);
-      const place = new Place(depthMax);
+      const place = new ValuePath(depthMax);
       try {
-        const source = new Source(bytes, place);
+        const source = new AvroReader(bytes, place);
         source.at = headBytes;
         const value = version.read(source);
         source.end();
         // "as": the schema determines the value, and the caller its TypeScript type.
         return value as T;
       } catch (cause) {
-        throw place.misfit("payload", cause);
+        throw place.error("payload", cause);
       }
     },
 
@@ -132,7 +132,7 @@ function typeOf(avsc: Avsc, schema: AvroSchema): AvroType {
 
 function readerFor(reader: AvroType, writer: AvroType, int64: "number" | "bigint"): Read {
   try {
-    return readingOf(reader, writer, int64).read;
+    return resolveTypes(reader, writer, int64).read;
   } catch (cause) {
     if (!(cause instanceof Unreadable)) throw cause;
     const reason = `the schema cannot read one of writers: ${cause.message}`;
@@ -143,7 +143,7 @@ function readerFor(reader: AvroType, writer: AvroType, int64: "number" | "bigint
 function headsOf(type: AvroType, given: AvroSchema): readonly [Uint8Array, ...Uint8Array[]] {
   const canonical = type.schema();
   const headOf = (form: string): Uint8Array => Uint8Array.of(...mark, ...fingerprintOf(form));
-  return [headOf(JSON.stringify(canonical)), ...foreignFormsOf(canonical, given).map(headOf)];
+  return [headOf(JSON.stringify(canonical)), ...nonStandardFormsOf(canonical, given).map(headOf)];
 }
 
 function beginsWith(bytes: Uint8Array, head: Uint8Array): boolean {
@@ -161,7 +161,7 @@ function unknownWriter(bytes: Uint8Array): CodecError {
   const reason = isMarked
     ? `written with a schema that is not among writers (fingerprint ${fingerprint})`
     : "it is not in Avro's single-object encoding";
-  return misfitError({ subject: "payload", pointer: "", reason });
+  return validationError({ subject: "payload", pointer: "", reason });
 }
 
 function schemaOf(avsc: Avsc, type: AvroType): Schema {
@@ -172,7 +172,7 @@ function schemaOf(avsc: Avsc, type: AvroType): Schema {
       try {
         // Parse the text, because the schema may come from another copy of plexo.
         const other = typeOf(avsc, JSON.parse(writer.text) as AvroSchema);
-        return readingOf(type, other, "bigint").gaps.map((reason) => ({ path: "", reason }));
+        return resolveTypes(type, other, "bigint").gaps.map((reason) => ({ path: "", reason }));
       } catch (cause) {
         return [{ path: "", reason: reasonOf(cause) }];
       }

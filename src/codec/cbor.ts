@@ -17,9 +17,9 @@ import {
   type BinaryTransformOptions,
   codecMaker,
   type PackableSchema,
-} from "./binary/codec-maker.ts";
+} from "./binary/codec-factory.ts";
 import type { Packable } from "./binary/packable.ts";
-import { cborNotation } from "./cbor/notation.ts";
+import { cborByteLayout } from "./cbor/byte-layout.ts";
 import { CborReader } from "./cbor/reader.ts";
 import { bignumBytesMax } from "./cbor/tags.ts";
 import { loadOptional } from "./optional-package.ts";
@@ -66,7 +66,7 @@ function openLibrary(): BinaryLibrary {
     integerMin: -1n - integerMax,
     integerMax,
     write: (value) => encoder.encode(value),
-    notation: cborNotation,
+    byteLayout: cborByteLayout,
     makeReader: (depthMax, int64) => new CborReader(depthMax, int64),
   };
 }

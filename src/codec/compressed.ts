@@ -11,9 +11,9 @@ import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { checkRange } from "../checks/ranges.ts";
 import { UsageError } from "../errors.ts";
 import { reasonOf } from "../text/cause.ts";
+import { checkCodec } from "./check-codec.ts";
 import type { Codec } from "./codec.ts";
-import { misfitError } from "./data/misfit.ts";
-import { checkCodec } from "./wrapped.ts";
+import { validationError } from "./data/validation-error.ts";
 
 /** The algorithm. `zstd` needs Node 22.15 or later. */
 export type Compression = "brotli" | "gzip" | "zstd";
@@ -45,7 +45,7 @@ const thresholdBytesDefault = 512;
  * for a pickle.
  */
 const bytesMaxDefault = 2 ** 20;
-const bytesMaxMost = 2 ** 31 - 1;
+const bytesMaxLimit = 2 ** 31 - 1;
 
 /** The first byte of a message. */
 const forms = { asItIs: 0, compressed: 1 } as const;
@@ -93,8 +93,8 @@ export function compressedCodec<T>(
   const [levelDefault, levelMin, levelMax] = levels;
   const { thresholdBytes = thresholdBytesDefault, bytesMax = bytesMaxDefault } = options;
   const { level = levelDefault } = options;
-  checkRange("thresholdBytes", thresholdBytes, 0, bytesMaxMost);
-  checkRange("bytesMax", bytesMax, 1, bytesMaxMost);
+  checkRange("thresholdBytes", thresholdBytes, 0, bytesMaxLimit);
+  checkRange("bytesMax", bytesMax, 1, bytesMaxLimit);
   checkRange("level", level, levelMin, levelMax);
   const limit = `at most ${bytesMax} are accepted (bytesMax)`;
 
@@ -125,7 +125,7 @@ export function compressedCodec<T>(
       const bytes = codec.encode(value);
       if (bytes.length > bytesMax) {
         const reason = `${bytes.length} bytes, ${limit}`;
-        throw misfitError({ subject: "value", pointer: "", reason });
+        throw validationError({ subject: "value", pointer: "", reason });
       }
       if (bytes.length >= thresholdBytes) {
         const packed = compress(bytes, level);
@@ -142,7 +142,7 @@ export function compressedCodec<T>(
         const reason = isTooLong(cause)
           ? `too many bytes when unpacked, ${limit}`
           : reasonOf(cause);
-        throw misfitError({ subject: "payload", pointer: "", reason, cause });
+        throw validationError({ subject: "payload", pointer: "", reason, cause });
       }
       return codec.decode(unwrapped);
     },

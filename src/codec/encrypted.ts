@@ -11,9 +11,9 @@
  * more.
  */
 import { CodecError, UsageError } from "../errors.ts";
+import { checkCodec } from "./check-codec.ts";
 import type { Codec } from "./codec.ts";
 import { type Cipher, loadCipher } from "./encrypted/cipher.ts";
-import { checkCodec } from "./wrapped.ts";
 
 /** A key with the number that identifies it in messages. */
 export interface EncryptionKey {

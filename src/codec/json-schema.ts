@@ -11,8 +11,8 @@ import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { UsageError } from "../errors.ts";
 import { reasonOf } from "../text/cause.ts";
 import type { Codec, Validate } from "./codec.ts";
-import { type Misfit, misfitError } from "./data/misfit.ts";
-import { asItIs, validateOf } from "./data/steps.ts";
+import { type ValidationFailure, validationError } from "./data/validation-error.ts";
+import { identity, validateOf } from "./data/validation-steps.ts";
 import { type AjvInstance, type AjvVerdict, compileAlone, compileIn } from "./json/ajv.ts";
 import {
   type JsonSchemaOptions,
@@ -88,14 +88,14 @@ export function jsonSchemaCodec(schema: object, options: AjvOptions = {}): Codec
   checkOptions("jsonSchemaCodec", options, ajvOptionTable);
   const validate = validateOf(options);
   const { ajv } = options;
-  if (ajv !== undefined) checkOnlyJudges(ajv, validate);
-  const verdict = ajv === undefined ? compileAlone(schema) : compileIn(ajv, schema);
+  if (ajv !== undefined) checkNotModifying(ajv, validate);
+  const validator = ajv === undefined ? compileAlone(schema) : compileIn(ajv, schema);
   const isLenient = validate === "none" || changingOptions.some((option) => ajv?.opts[option]);
   return makeJsonCodec<unknown>(
     {
-      toWire: asItIs,
-      checkWire: validate === "both" ? (wire) => judged(verdict, wire, "value") : undefined,
-      fromWire: validate === "none" ? asItIs : (wire) => judged(verdict, wire, "payload"),
+      toWire: identity,
+      checkWire: validate === "both" ? (wire) => validated(validator, wire, "value") : undefined,
+      fromWire: validate === "none" ? identity : (wire) => validated(validator, wire, "payload"),
       schema: () => (isLenient ? lenientDocument(schema) : jsonSchemaDocument(schema)),
     },
     options,
@@ -103,7 +103,7 @@ export function jsonSchemaCodec(schema: object, options: AjvOptions = {}): Codec
 }
 
 /** Refuses options that change values: on encode the value belongs to the sender. */
-function checkOnlyJudges(ajv: AjvInstance, validate: Validate): void {
+function checkNotModifying(ajv: AjvInstance, validate: Validate): void {
   if (validate !== "both") return;
   for (const option of changingOptions) {
     if (!ajv.opts[option]) continue;
@@ -115,18 +115,22 @@ function checkOnlyJudges(ajv: AjvInstance, validate: Validate): void {
   }
 }
 
-function judged(verdict: AjvVerdict, value: unknown, subject: Misfit["subject"]): unknown {
+function validated(
+  validator: AjvVerdict,
+  value: unknown,
+  subject: ValidationFailure["subject"],
+): unknown {
   let fits: unknown;
   try {
-    fits = verdict(value);
+    fits = validator(value);
   } catch (cause) {
     // Caused by a custom keyword, or by infinite recursion in the schema.
     const reason = `the schema threw: ${reasonOf(cause)}`;
-    throw misfitError({ subject, pointer: "", reason, cause });
+    throw validationError({ subject, pointer: "", reason, cause });
   }
   if (fits === true) return value;
-  const error = verdict.errors?.[0];
-  throw misfitError({
+  const error = validator.errors?.[0];
+  throw validationError({
     subject,
     pointer: error?.instancePath ?? "",
     reason: error?.message ?? "the schema gives no reason",

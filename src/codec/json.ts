@@ -27,7 +27,7 @@ import {
   type SameOnTheWire,
   stepsWith,
   type ToWireOptions,
-} from "./data/steps.ts";
+} from "./data/validation-steps.ts";
 import {
   type JsonOptions,
   type JsonSchemaOptions,

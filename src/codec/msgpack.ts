@@ -18,9 +18,9 @@ import {
   type BinaryTransformOptions,
   codecMaker,
   type PackableSchema,
-} from "./binary/codec-maker.ts";
+} from "./binary/codec-factory.ts";
 import type { Packable } from "./binary/packable.ts";
-import { messagePackNotation } from "./msgpack/notation.ts";
+import { messagePackByteLayout } from "./msgpack/byte-layout.ts";
 import { MessagePackReader } from "./msgpack/reader.ts";
 import { loadOptional } from "./optional-package.ts";
 
@@ -64,7 +64,7 @@ function openLibrary(): BinaryLibrary {
     integerMin: -(2n ** 63n),
     integerMax: 2n ** 64n - 1n,
     write: (value) => packr.pack(value),
-    notation: messagePackNotation,
+    byteLayout: messagePackByteLayout,
     makeReader: (depthMax, int64) => new MessagePackReader(depthMax, int64),
   };
 }

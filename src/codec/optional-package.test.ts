@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { UsageError } from "../errors.ts";
-import { loadLeftOut, loadOptional } from "./optional-package.ts";
+import { loadOptional, loadUnbundled } from "./optional-package.ts";
 
 const ajv = { name: "ajv", version: "8", neededBy: "jsonSchemaCodec" };
 const loadFromNowhere = createRequire(join(tmpdir(), "nowhere.js"));
@@ -35,10 +35,10 @@ test.each([
   new Error('Dynamic require of "ajv" is not supported'), // esbuild 0.28
   new Error("Cannot require module ajv"), // Bun 1.5
 ])("a package that is not in the bundle is loaded from beside it: %s", (cause) => {
-  expect(loadLeftOut(ajv, ["ajv", "ajv/dist/2020.js"], cause)).toHaveProperty("Ajv2020");
+  expect(loadUnbundled(ajv, ["ajv", "ajv/dist/2020.js"], cause)).toHaveProperty("Ajv2020");
 });
 
 test("an error while a package in the bundle is loaded is thrown as it is", () => {
   const cause = new SyntaxError("broken file");
-  expect(() => loadLeftOut(ajv, ["ajv"], cause)).toThrow(cause);
+  expect(() => loadUnbundled(ajv, ["ajv"], cause)).toThrow(cause);
 });

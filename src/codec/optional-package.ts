@@ -58,7 +58,7 @@ export function loadOptional(
  *
  * @param cause The error of that attempt. It is rethrown unless it means "not found".
  */
-export function loadLeftOut(
+export function loadUnbundled(
   wanted: OptionalPackage,
   modules: readonly string[],
   cause: unknown,

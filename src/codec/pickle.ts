@@ -11,15 +11,15 @@
 import { checkOptions, type OptionTable } from "../checks/options.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
-import { Budget } from "./pickle/budget.ts";
+import { namesIn } from "./pickle/class-names.ts";
+import { Budget } from "./pickle/expansion-budget.ts";
 import { readPickle } from "./pickle/machine.ts";
-import { namesIn } from "./pickle/names.ts";
-import { Output } from "./pickle/output.ts";
+import { Output } from "./pickle/output-buffer.ts";
 import { Reader } from "./pickle/reader.ts";
 import { Writer } from "./pickle/writer.ts";
-import type { ClassShape } from "./shape/making.ts";
 import { schemaOfShape } from "./shape/schema.ts";
-import { Trail } from "./shape/trail.ts";
+import { ShapePath } from "./shape/shape-path.ts";
+import type { ClassShape } from "./shape/structure.ts";
 import { checkShape, type Shape, type TypeOf } from "./shape.ts";
 
 export * from "./shape.ts";
@@ -69,8 +69,8 @@ export function pickleCodec(shape: Shape = "any", options: PickleOptions = {}): 
   const knows = (name: string): boolean => names.has(name) || ownNames.has(name);
   const classes = new Map(
     [...names.values()]
-      .filter((making): making is ClassShape => making.kind === "class")
-      .map((making) => [making.type.prototype, making]),
+      .filter((structure): structure is ClassShape => structure.kind === "class")
+      .map((structure) => [structure.type.prototype, structure]),
   );
   return {
     name: "pickle",
@@ -80,15 +80,15 @@ export function pickleCodec(shape: Shape = "any", options: PickleOptions = {}): 
       idle = undefined;
       output.begin();
       output.uint8(...protocolHead);
-      new Writer(output, classes, new Trail("value", depthMax)).write(shape, value);
+      new Writer(output, classes, new ShapePath("value", depthMax)).write(shape, value);
       output.uint8(stop);
       idle = output;
       return output.take();
     },
     decode(bytes) {
       const budget = new Budget(bytes.length);
-      const said = readPickle(bytes, knows, budget);
-      return new Reader(names, depthMax, budget).read(shape, said);
+      const parsed = readPickle(bytes, knows, budget);
+      return new Reader(names, depthMax, budget).read(shape, parsed);
     },
     get schema() {
       return schemaOfShape(shape, "Python");

@@ -13,12 +13,12 @@ import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { reasonOf } from "../text/cause.ts";
 import type { Codec } from "./codec.ts";
 import { depthMaxOf } from "./data/depth.ts";
-import { misfitError } from "./data/misfit.ts";
-import { Place } from "./data/place.ts";
+import { validationError } from "./data/validation-error.ts";
+import { ValuePath } from "./data/value-path.ts";
 import { schemaOfMessage } from "./protobuf/definition-schema.ts";
+import { messageDescriptor } from "./protobuf/descriptor-from-proto.ts";
 import { protobuf } from "./protobuf/library.ts";
 import { type MessageDescriptors, messageInSet } from "./protobuf/linking.ts";
-import { messageDescriptor } from "./protobuf/message-schema.ts";
 import { ValueCheck } from "./protobuf/value-check.ts";
 
 export type { MessageDescriptors };
@@ -42,7 +42,7 @@ const optionTable: OptionTable<ProtobufOptions> = {
   keepUnknown: "a boolean",
 };
 const depthMaxDefault = 100;
-const depthMaxMost = 500;
+const depthMaxLimit = 500;
 
 /**
  * Creates a codec for the message that `type` describes, such as `ReadingSchema`. `T` is the
@@ -57,7 +57,7 @@ export function protobufCodec<const Type extends DescMessage>(
 ): Codec<MessageShape<Type>> {
   checkOptions("protobufCodec", options, optionTable);
   const { keepUnknown = true } = options;
-  const depthMax = depthMaxOf({ depthMax: options.depthMax ?? depthMaxDefault }, depthMaxMost);
+  const depthMax = depthMaxOf({ depthMax: options.depthMax ?? depthMaxDefault }, depthMaxLimit);
   const { fromBinary, toBinary } = protobuf();
   // The type promises `kind`, but the caller may have passed another library's schema.
   if ((type as DescMessage | undefined)?.kind !== "message") {
@@ -67,12 +67,12 @@ export function protobufCodec<const Type extends DescMessage>(
     name: "protobuf",
 
     encode(value) {
-      const place = new Place(depthMax);
+      const place = new ValuePath(depthMax);
       try {
         new ValueCheck(place).message(type, value);
         return toBinary(type, value, { writeUnknownFields: keepUnknown });
       } catch (cause) {
-        throw place.misfit("value", cause);
+        throw place.error("value", cause);
       }
     },
 
@@ -84,7 +84,7 @@ export function protobufCodec<const Type extends DescMessage>(
           recursionLimit: depthMax,
         });
       } catch (cause) {
-        throw misfitError({ subject: "payload", pointer: "", reason: reasonOf(cause), cause });
+        throw validationError({ subject: "payload", pointer: "", reason: reasonOf(cause), cause });
       }
     },
 

@@ -10,8 +10,8 @@
 
 import { wrongArgument } from "../checks/given.ts";
 import { UsageError } from "../errors.ts";
-import type { EnumShape, Making } from "./shape/making.ts";
 import { type ScalarName, type Scalars, scalarNames } from "./shape/scalar.ts";
+import type { EnumShape, ShapeStructure } from "./shape/structure.ts";
 
 export type { ScalarName, Scalars };
 
@@ -21,7 +21,7 @@ export type Shape = ScalarName | Composite;
 /** A shape that consists of other shapes, with values of type `T`. */
 export interface Composite<T = unknown> {
   /** The structure of the shape, which the codecs read. */
-  readonly making: Making;
+  readonly making: ShapeStructure;
   /** Carries the type; never set. */
   readonly "~type"?: T | undefined;
 }

@@ -14,11 +14,11 @@ import { reasonOf } from "../text/cause.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { schemaOfShape } from "./shape/schema.ts";
-import { Trail } from "./shape/trail.ts";
+import { ShapePath } from "./shape/shape-path.ts";
 import { checkShape, type Shape, type TypeOf } from "./shape.ts";
-import { Arranger } from "./structured-clone/arranger.ts";
 import { putStacksFirst } from "./structured-clone/error-order.ts";
-import { type Scan, scanClone } from "./structured-clone/scan.ts";
+import { InstanceConverter } from "./structured-clone/instance-converter.ts";
+import { type Scan, scanClone } from "./structured-clone/payload-scan.ts";
 
 export * from "./shape.ts";
 
@@ -57,19 +57,23 @@ export function structuredCloneCodec(
   return {
     name: "structured-clone",
     encode(value) {
-      const trail = new Trail("value", depthMax);
-      const arranger = new Arranger({ trail, direction: "to plain", hasReferences: true });
-      const bytes = write(() => arranger.arrange(shape, value));
+      const trail = new ShapePath("value", depthMax);
+      const converter = new InstanceConverter({
+        trail,
+        direction: "to plain",
+        hasReferences: true,
+      });
+      const bytes = write(() => converter.convert(shape, value));
       // The scan also rejects what the receiver would reject.
       putStacksFirst(bytes, scanClone(bytes, depthMax).causesFirst);
       return bytes;
     },
     decode(bytes) {
       const scan = scanClone(bytes, depthMax);
-      const trail = new Trail("payload", depthMax);
+      const trail = new ShapePath("payload", depthMax);
       const { hasReferences } = scan;
-      const arranger = new Arranger({ trail, direction: "to instances", hasReferences });
-      return arranger.arrange(shape, read(bytes, scan));
+      const converter = new InstanceConverter({ trail, direction: "to instances", hasReferences });
+      return converter.convert(shape, read(bytes, scan));
     },
     get schema() {
       return schemaOfShape(shape, "JavaScript");
@@ -77,9 +81,9 @@ export function structuredCloneCodec(
   };
 }
 
-function write(arranged: () => unknown): Uint8Array {
+function write(converted: () => unknown): Uint8Array {
   try {
-    return serialize(arranged());
+    return serialize(converted());
   } catch (cause) {
     if (cause instanceof CodecError) throw cause;
     // V8 throws errors of several classes, and a getter of the value may throw anything.

@@ -3,15 +3,15 @@
 import { checkChoice } from "../../checks/choice.ts";
 import { reasonOf } from "../../text/cause.ts";
 import type { Codec } from "../codec.ts";
-import { DataSearch } from "../data/data-search.ts";
 import { depthMaxOf } from "../data/depth.ts";
-import { misfitError } from "../data/misfit.ts";
-import type { CodecSteps } from "../data/steps.ts";
+import { PlainDataCheck } from "../data/plain-data-check.ts";
+import { validationError } from "../data/validation-error.ts";
+import type { CodecSteps } from "../data/validation-steps.ts";
 import { BinaryFormat } from "./binary-format.ts";
-import type { BinaryOptions } from "./codec-maker.ts";
-import { withoutUndefined } from "./data-changes.ts";
+import type { BinaryOptions } from "./codec-factory.ts";
+import { type ByteLayout, patchLargeIntegers } from "./large-integers.ts";
 import type { BinaryReader } from "./reader.ts";
-import { type Notation, writeWholeNumbers } from "./whole-numbers.ts";
+import { withoutUndefined } from "./value-helpers.ts";
 
 /** A format, and the library that writes it. */
 export interface BinaryLibrary {
@@ -23,12 +23,12 @@ export interface BinaryLibrary {
   readonly integerMax: bigint;
   /** Encodes a value, with bigints as integers. Never reuses the memory of a result. */
   readonly write: (value: unknown) => Uint8Array;
-  readonly notation: Notation;
+  readonly byteLayout: ByteLayout;
   readonly makeReader: (depthMax: number, int64: "auto" | "bigint") => BinaryReader;
 }
 
 /** The libraries use twice as much stack per level as plexo does. */
-const depthMaxMost = 1_000;
+const depthMaxLimit = 1_000;
 
 /** @throws {UsageError} if an option is out of range. */
 export function makeBinaryCodec(
@@ -36,10 +36,10 @@ export function makeBinaryCodec(
   { toWire, checkWire, fromWire, schema }: CodecSteps<unknown>,
   options: BinaryOptions,
 ): Codec<unknown> {
-  const depthMax = depthMaxOf(options, depthMaxMost);
+  const depthMax = depthMaxOf(options, depthMaxLimit);
   const int64 = checkChoice("int64", options.int64 ?? "auto", ["auto", "bigint"]);
   const format = new BinaryFormat(library, int64);
-  const search = new DataSearch(format, depthMax);
+  const search = new PlainDataCheck(format, depthMax);
   const reader = library.makeReader(depthMax, int64);
   return {
     name: library.name,
@@ -53,7 +53,7 @@ export function makeBinaryCodec(
         checkWire?.(wire);
       }
       const bytes = written(library, wire);
-      return format.hasWideInteger ? writeWholeNumbers(bytes, library.notation) : bytes;
+      return format.hasWideInteger ? patchLargeIntegers(bytes, library.byteLayout) : bytes;
     },
 
     decode(bytes) {
@@ -71,6 +71,6 @@ function written({ write }: BinaryLibrary, value: unknown): Uint8Array {
   try {
     return write(value);
   } catch (cause) {
-    throw misfitError({ subject: "value", pointer: "", reason: reasonOf(cause), cause });
+    throw validationError({ subject: "value", pointer: "", reason: reasonOf(cause), cause });
   }
 }

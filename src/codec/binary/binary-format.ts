@@ -1,7 +1,7 @@
 /** The values that both MessagePack and CBOR can represent: a superset of JSON's. */
-import type { DataFormat } from "../data/data-search.ts";
+import type { DataFormat } from "../data/plain-data-check.ts";
 import { isWellFormed } from "../data/well-formed.ts";
-import { isSafeBigint, isWideInteger } from "./data-changes.ts";
+import { isSafeBigint, isWideInteger } from "./value-helpers.ts";
 
 interface Integers {
   readonly integerMin: bigint;

@@ -1,11 +1,11 @@
-import type { Carried } from "../data/carried.ts";
+import type { Serializable } from "../data/serializable.ts";
 
 /**
  * Checks at compile time that `T` survives a round trip through MessagePack or CBOR: like
  * `Jsonable`, but also allows `bigint`, `Date` and `Uint8Array`. An unsupported part is replaced by
  * a string literal type that gives the reason.
  */
-export type Packable<T> = Carried<
+export type Packable<T> = Serializable<
   T,
   string | number | boolean | null | bigint | Date | Uint8Array,
   NotPackable

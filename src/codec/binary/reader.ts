@@ -6,9 +6,9 @@
  * also change values: they drop a leading byte order mark, turn invalid UTF-8 into U+FFFD, and can
  * round a time up into the next day.
  */
-import { misfitError } from "../data/misfit.ts";
+import { validationError } from "../data/validation-error.ts";
 import { readUtf8 } from "../utf8.ts";
-import { isSafeBigint } from "./data-changes.ts";
+import { isSafeBigint } from "./value-helpers.ts";
 
 /** Longer strings go to TextDecoder, which is faster per byte but has a fixed cost. */
 const asciiBytesMax = 64;
@@ -56,7 +56,7 @@ export abstract class BinaryReader {
 
   protected refuse(reason: string): never {
     const at = this.#at;
-    throw misfitError({ subject: "payload", pointer: "", reason: `${reason}, at byte ${at}` });
+    throw validationError({ subject: "payload", pointer: "", reason: `${reason}, at byte ${at}` });
   }
 
   protected peek(): number {
@@ -64,7 +64,7 @@ export abstract class BinaryReader {
   }
 
   /** Skips `count` bytes. Returns where they begin. */
-  protected pass(count: number): number {
+  protected skip(count: number): number {
     const start = this.#at;
     if (count > this.#bytes.length - start) {
       this.refuse(`it ends too early: ${count} bytes are announced`);
@@ -75,7 +75,7 @@ export abstract class BinaryReader {
 
   /** An unsigned integer of 1, 2, 4 or 8 bytes; rounded beyond 2^53. */
   protected uint(byteCount: number): number {
-    const at = this.pass(byteCount);
+    const at = this.skip(byteCount);
     switch (byteCount) {
       case 1:
         return this.#view.getUint8(at);
@@ -95,12 +95,12 @@ export abstract class BinaryReader {
   }
 
   protected uint64(): bigint {
-    return this.#view.getBigUint64(this.pass(8));
+    return this.#view.getBigUint64(this.skip(8));
   }
 
   /** A float of 4 or 8 bytes. */
   protected float(byteCount: number): number {
-    const at = this.pass(byteCount);
+    const at = this.skip(byteCount);
     return byteCount === 4 ? this.#view.getFloat32(at) : this.#view.getFloat64(at);
   }
 
@@ -111,12 +111,12 @@ export abstract class BinaryReader {
 
   /** Returns a copy. `slice` would return a view for a Buffer. */
   protected bytes(byteCount: number): Uint8Array {
-    const start = this.pass(byteCount);
+    const start = this.skip(byteCount);
     return new Uint8Array(this.#bytes.subarray(start, start + byteCount));
   }
 
   protected text(byteCount: number): string {
-    const start = this.pass(byteCount);
+    const start = this.skip(byteCount);
     if (byteCount <= asciiBytesMax) {
       let text = "";
       let index = start;

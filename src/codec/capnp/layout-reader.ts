@@ -1,12 +1,12 @@
 /** Parses the text of a `CapnpSchema` back into a struct layout. */
 import type { CapnpStructSize } from "../../protocol/capnp/writer.ts";
-import type { NumberPlace } from "./find-place.ts";
+import type { NumberPosition } from "./find-offset.ts";
 import type { ElementType, Field, FieldType, PointerType, StructLayout } from "./layout.ts";
 import { type NumberKind, numberKinds, withDefault } from "./number.ts";
 
 /** A layout whose fields are still being read. */
 interface Draft extends StructLayout {
-  union: NumberPlace | undefined;
+  union: NumberPosition | undefined;
   readonly fields: Field[];
 }
 

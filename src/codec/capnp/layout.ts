@@ -1,6 +1,6 @@
 /** The positions of a struct's fields in a message. */
 import type { CapnpStructSize } from "../../protocol/capnp/writer.ts";
-import type { NumberPlace } from "./find-place.ts";
+import type { NumberPosition } from "./find-offset.ts";
 import type { NumberKind } from "./number.ts";
 
 export interface StructLayout {
@@ -8,7 +8,7 @@ export interface StructLayout {
   readonly name: string;
   readonly size: CapnpStructSize;
   /** The position of the union's discriminant, if the struct has a union. */
-  readonly union: NumberPlace | undefined;
+  readonly union: NumberPosition | undefined;
   readonly fields: readonly Field[];
 }
 
@@ -21,7 +21,7 @@ export type Field = {
 export type FieldType =
   | { readonly kind: "void" }
   | { readonly kind: "boolean"; readonly bitIndex: number; readonly defaultValue: boolean }
-  | ({ readonly kind: "number" } & NumberPlace)
+  | ({ readonly kind: "number" } & NumberPosition)
   | { readonly kind: "group"; readonly layout: StructLayout }
   | {
       readonly kind: "pointer";

@@ -1,7 +1,7 @@
 /** Loads capnp-es. It must be the same copy that the generated classes import. */
 import { createRequire } from "node:module";
 import type * as library from "capnp-es";
-import { isBundled, loadLeftOut } from "../optional-package.ts";
+import { isBundled, loadUnbundled } from "../optional-package.ts";
 
 const wanted = { name: "capnp-es", version: "~0.0.16", neededBy: "capnpCodec" };
 
@@ -14,7 +14,7 @@ export function capnp(): typeof library {
       isBundled ? require("capnp-es") : createRequire(import.meta.url)("capnp-es")
     ) as typeof library;
   } catch (cause) {
-    loaded = loadLeftOut(wanted, ["capnp-es"], cause) as typeof library;
+    loaded = loadUnbundled(wanted, ["capnp-es"], cause) as typeof library;
   }
   return loaded;
 }

@@ -1,8 +1,8 @@
 /** Prints the structs of a codec in Cap'n Proto's schema syntax. */
 import type { Obstacle, Schema } from "../../schema.ts";
 import { reasonOf } from "../../text/cause.ts";
-import { Comparison } from "./comparison.ts";
-import { defaultOf } from "./default.ts";
+import { Comparison } from "./compatibility.ts";
+import { defaultOf } from "./field-default.ts";
 import type { ElementType, Field, FieldType, StructLayout } from "./layout.ts";
 import { readLayout } from "./layout-reader.ts";
 import { nameOfType } from "./type-name.ts";

@@ -1,9 +1,9 @@
 /** Reads plain values from a message, by the layout of its root. */
 import { CodecError } from "../../errors.ts";
 import { type ByteRange, type CapnpStruct, readCapnpRoot } from "../../protocol/capnp/reader.ts";
-import type { Place } from "../data/place.ts";
+import type { ValuePath } from "../data/value-path.ts";
 import { stringCodec } from "../string.ts";
-import type { NumberPlace } from "./find-place.ts";
+import type { NumberPosition } from "./find-offset.ts";
 import type { ElementType, Field, PointerType, StructLayout } from "./layout.ts";
 
 /** The limit for elements without content, which take no bytes. */
@@ -17,14 +17,14 @@ const emptyStruct = Uint8Array.of(0, 0, 0, 0, 1, 0, 0, 0, 0xfc, 0xff, 0xff, 0xff
 export class ValueReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
-  readonly #place: Place;
+  readonly #place: ValuePath;
   /**
    * The traversal limit. Writers never point to the same object twice, so reading more words than
    * the message has means a pointer cycle or an amplification attack.
    */
   #wordsLeft: number;
 
-  constructor(bytes: Uint8Array, place: Place) {
+  constructor(bytes: Uint8Array, place: ValuePath) {
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#place = place;
@@ -91,7 +91,7 @@ export class ValueReader {
   }
 
   /** Reads a number; its default if the writer's version did not have it. */
-  #number({ number, start }: NumberPlace, data: ByteRange): number | bigint {
+  #number({ number, start }: NumberPosition, data: ByteRange): number | bigint {
     const at = data.start + start;
     return at < data.end ? number.read(this.#view, at) : number.read(zeros, 0);
   }

@@ -4,16 +4,16 @@ import { CodecError } from "../../errors.ts";
 import { type CapnpStructWriter, CapnpWriter } from "../../protocol/capnp/writer.ts";
 import { describe } from "../../text/describe.ts";
 import { fieldOf } from "../data/field-of.ts";
-import type { Place } from "../data/place.ts";
+import type { ValuePath } from "../data/value-path.ts";
 import { stringCodec } from "../string.ts";
 import type { ElementType, Field, PointerType, StructLayout } from "./layout.ts";
 import type { NumberKind } from "./number.ts";
 
 /** Writes one message. Throws UsageError or CodecError; `place` then has the path of the error. */
 export class ValueWriter {
-  readonly #place: Place;
+  readonly #place: ValuePath;
 
-  constructor(place: Place) {
+  constructor(place: ValuePath) {
     this.#place = place;
   }
 
@@ -25,7 +25,7 @@ export class ValueWriter {
 
   #fields(layout: StructLayout, target: CapnpStructWriter, value: unknown): void {
     if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      throw unfit(value, "an object");
+      throw typeError(value, "an object");
     }
     const { union, fields } = layout;
     let selected: Field | undefined;
@@ -48,7 +48,7 @@ export class ValueWriter {
   #field(field: Field, target: CapnpStructWriter, content: unknown): void {
     switch (field.kind) {
       case "void":
-        if (content !== true) throw unfit(content, "true");
+        if (content !== true) throw typeError(content, "true");
         return;
       case "boolean":
         checkBoolean(content);
@@ -69,11 +69,11 @@ export class ValueWriter {
   #pointer(to: PointerType, target: CapnpStructWriter, index: number, content: unknown): void {
     switch (to.kind) {
       case "text":
-        if (typeof content !== "string") throw unfit(content, "a string");
+        if (typeof content !== "string") throw typeError(content, "a string");
         target.text(index, stringCodec.encode(content));
         return;
       case "data":
-        if (!(content instanceof Uint8Array)) throw unfit(content, "a Uint8Array");
+        if (!(content instanceof Uint8Array)) throw typeError(content, "a Uint8Array");
         target.data(index, content);
         return;
       case "struct":
@@ -82,7 +82,7 @@ export class ValueWriter {
         );
         return;
       case "list":
-        if (!Array.isArray(content)) throw unfit(content, "an array");
+        if (!Array.isArray(content)) throw typeError(content, "an array");
         this.#place.deeper(() => this.#list(to.of, target, index, content));
     }
   }
@@ -142,16 +142,16 @@ function setBit(view: DataView, start: number, bitIndex: number): void {
 }
 
 function checkBoolean(content: unknown): asserts content is boolean {
-  if (typeof content !== "boolean") throw unfit(content, "a boolean");
+  if (typeof content !== "boolean") throw typeError(content, "a boolean");
 }
 
 function writeNumber(number: NumberKind, view: DataView, at: number, content: unknown): void {
-  if (!number.fits(content)) throw unfit(content, number.range);
+  if (!number.fits(content)) throw typeError(content, number.range);
   // "never": `fits` has checked the type.
   number.write(view, at, content as never);
 }
 
-function unfit(content: unknown, expected: string): CodecError {
+function typeError(content: unknown, expected: string): CodecError {
   return new CodecError(`${describe(content)}, where ${expected} belongs`);
 }
 

@@ -5,8 +5,8 @@
  * argument.
  */
 import { BinaryReader, Fields } from "../binary/reader.ts";
-import { floatFromHalf } from "./half.ts";
-import { meanings } from "./tags.ts";
+import { floatFromHalf } from "./float16.ts";
+import { tagDecoders } from "./tags.ts";
 
 const indefinite = 31;
 const breakByte = 0xff;
@@ -84,7 +84,7 @@ export class CborReader extends BinaryReader {
 
   #passBreak(): boolean {
     if (this.peek() !== breakByte) return false;
-    this.pass(1);
+    this.skip(1);
     return true;
   }
 
@@ -104,8 +104,8 @@ export class CborReader extends BinaryReader {
 
   #tagged(tag: number, levelsLeft: number): unknown {
     this.checkDepth(levelsLeft);
-    const meaning = meanings.get(tag) ?? this.refuse(`tag ${tag}, which is not supported`);
-    const value = meaning(this.value(levelsLeft - 1));
+    const decodeTag = tagDecoders.get(tag) ?? this.refuse(`tag ${tag}, which is not supported`);
+    const value = decodeTag(this.value(levelsLeft - 1));
     if (value === undefined) this.refuse(`tag ${tag} with invalid content`);
     if (value instanceof Date) return this.date(value.getTime());
     return typeof value === "bigint" ? this.wide(value) : value;

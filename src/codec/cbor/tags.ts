@@ -8,7 +8,7 @@ import { uuidFrom } from "../pickle/uuid.ts";
 import { scalarFault } from "../shape/scalar.ts";
 
 /** Returns undefined if the content does not fit the tag. */
-type Meaning = (content: unknown) => unknown;
+type TagDecoder = (content: unknown) => unknown;
 
 /** Decoding time grows with the square of an integer's length. */
 export const bignumBytesMax = 128;
@@ -22,11 +22,11 @@ const msPerDay = 86_400_000;
 /** Source: RFC 3339, section 5.6. */
 const dateText = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
 
-const asItIs: Meaning = (content) => content;
-const bytes: Meaning = (content) => (content instanceof Uint8Array ? content : undefined);
-const text: Meaning = (content) => (typeof content === "string" ? content : undefined);
+const identity: TagDecoder = (content) => content;
+const bytes: TagDecoder = (content) => (content instanceof Uint8Array ? content : undefined);
+const text: TagDecoder = (content) => (typeof content === "string" ? content : undefined);
 
-export const meanings: ReadonlyMap<number, Meaning> = new Map<number, Meaning>([
+export const tagDecoders: ReadonlyMap<number, TagDecoder> = new Map<number, TagDecoder>([
   [
     0,
     (content) =>
@@ -43,9 +43,9 @@ export const meanings: ReadonlyMap<number, Meaning> = new Map<number, Meaning>([
   ],
   [4, decimalFrom],
   // Hints for converting bytes to JSON.
-  [21, asItIs],
-  [22, asItIs],
-  [23, asItIs],
+  [21, identity],
+  [22, identity],
+  [23, identity],
   // CBOR within bytes.
   [24, bytes],
   // A URI, base64url, base64, a MIME message.
@@ -64,7 +64,7 @@ export const meanings: ReadonlyMap<number, Meaning> = new Map<number, Meaning>([
   [100, (content) => (isNumeric(content) ? dayAfter1970(Number(content)) : undefined)],
   [1_004, (content) => (scalarFault("day", content) === undefined ? content : undefined)],
   // Marks the data as CBOR.
-  [55_799, asItIs],
+  [55_799, identity],
 ]);
 
 function isNumeric(content: unknown): content is number | bigint {

@@ -10,12 +10,12 @@ export interface DepthOptions {
 }
 
 const depthMaxDefault = 512;
-const depthMaxMost = 2_000;
+const depthMaxLimit = 2_000;
 
 /**
  * @param most The deepest nesting that this format's recursive code can handle.
  * @throws {UsageError} if `depthMax` is not an integer from 1 to `most`.
  */
-export function depthMaxOf(options: DepthOptions, most: number = depthMaxMost): number {
+export function depthMaxOf(options: DepthOptions, most: number = depthMaxLimit): number {
   return checkRange("depthMax", options.depthMax ?? depthMaxDefault, 1, most);
 }

@@ -2,11 +2,11 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { reasonOf } from "../../text/cause.ts";
 import { describe } from "../../text/describe.ts";
-import { type Misfit, misfitError, pointerOf } from "./misfit.ts";
+import { pointerOf, type ValidationFailure, validationError } from "./validation-error.ts";
 
 /** The schema's output, or the reason why it rejected the value. */
-type Verdict = { readonly value: unknown } | Refusal;
-type Refusal = Pick<Misfit, "pointer" | "reason">;
+type ValidationResult = { readonly value: unknown } | Refusal;
+type Refusal = Pick<ValidationFailure, "pointer" | "reason">;
 
 /**
  * Validates `value`, and returns the schema's output.
@@ -14,38 +14,38 @@ type Refusal = Pick<Misfit, "pointer" | "reason">;
  *   Date: a schema may output these, but its input is what is sent.
  * @throws {CodecError} if the schema rejects the value, throws, or returns a promise or nothing.
  */
-export function judge(
+export function validateWith(
   schema: StandardSchemaV1,
   value: unknown,
-  subject: Misfit["subject"],
+  subject: ValidationFailure["subject"],
   classAdvice?: string,
 ): unknown {
-  let verdict: Verdict;
+  let result: ValidationResult;
   try {
-    const answer = schema["~standard"].validate(value);
-    verdict = verdictOf(answer, (path) =>
+    const returned = schema["~standard"].validate(value);
+    result = resultOf(returned, (path) =>
       classAdvice !== undefined && isOfClass(partAt(value, path)) ? `; ${classAdvice}` : "",
     );
   } catch (cause) {
     const reason = `the schema threw: ${reasonOf(cause)}`;
-    throw misfitError({ subject, pointer: "", reason, cause });
+    throw validationError({ subject, pointer: "", reason, cause });
   }
-  if ("value" in verdict) return verdict.value;
-  throw misfitError({ subject, ...verdict });
+  if ("value" in result) return result.value;
+  throw validationError({ subject, ...result });
 }
 
 /** Checks the result carefully, because a third-party schema may return anything. */
-function verdictOf(
-  answer: ReturnType<StandardSchemaV1["~standard"]["validate"]>,
+function resultOf(
+  returned: ReturnType<StandardSchemaV1["~standard"]["validate"]>,
   advise: (path: readonly PropertyKey[]) => string,
-): Verdict {
+): ValidationResult {
   // The type says object, but a custom validator may forget to return one.
-  if (typeof (answer as unknown) !== "object" || (answer as unknown) === null) {
-    return { pointer: "", reason: `the schema answered with ${describe(answer)}, not a result` };
+  if (typeof (returned as unknown) !== "object" || (returned as unknown) === null) {
+    return { pointer: "", reason: `the schema answered with ${describe(returned)}, not a result` };
   }
-  if ("then" in answer) {
+  if ("then" in returned) {
     // This promise is never awaited, so prevent an unhandled rejection.
-    answer.then(undefined, () => undefined);
+    returned.then(undefined, () => undefined);
     return {
       pointer: "",
       // zod also returns a promise if a check of the user throws, and only the promise has the error.
@@ -54,7 +54,7 @@ function verdictOf(
         "With zod it can also mean that a check threw an error",
     };
   }
-  return answer.issues ? refusalBy(answer.issues, advise) : { value: answer.value };
+  return returned.issues ? refusalBy(returned.issues, advise) : { value: returned.value };
 }
 
 function refusalBy(

@@ -2,7 +2,7 @@
 import { createRequire } from "node:module";
 import type * as chacha from "@noble/ciphers/chacha.js";
 import type * as utils from "@noble/ciphers/utils.js";
-import { isBundled, loadLeftOut } from "../optional-package.ts";
+import { isBundled, loadUnbundled } from "../optional-package.ts";
 
 type Library = typeof chacha & typeof utils;
 
@@ -37,6 +37,6 @@ function load(): Library {
     ) as Library;
   } catch (cause) {
     const modules = ["@noble/ciphers/chacha.js", "@noble/ciphers/utils.js"];
-    return loadLeftOut(wanted, modules, cause) as Library;
+    return loadUnbundled(wanted, modules, cause) as Library;
   }
 }

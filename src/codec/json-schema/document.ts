@@ -1,11 +1,11 @@
 /** Wraps a JSON Schema document as the `Schema` of a codec. */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
 import type { Obstacle, Schema } from "../../schema.ts";
-import { Comparison } from "./comparison.ts";
+import { Comparison } from "./compatibility.ts";
+import type { BinaryValues } from "./conversion.ts";
 import { addHint } from "./hints.ts";
-import { libraries } from "./libraries.ts";
-import type { BinaryValues } from "./library.ts";
 import type { Part } from "./part.ts";
+import { libraries } from "./vendor-options.ts";
 
 const notation = "json-schema";
 

@@ -1,6 +1,6 @@
 /** Compares the reader's bounds for lengths and numbers with the writer's. */
 import type { Keywords } from "./part.ts";
-import type { ValueType, Way } from "./ways.ts";
+import type { ValueType, Variant } from "./variants.ts";
 
 interface CountLimit {
   readonly least: string;
@@ -15,21 +15,27 @@ const countLimits: Readonly<Partial<Record<ValueType, CountLimit>>> = {
 };
 
 /** Why a value of this variant may be too small or too large for `reader`. */
-export function limitObstacles(reader: Keywords, way: Way): readonly string[] {
-  const counted = countLimits[way.type];
-  if (counted !== undefined) return countObstacles(reader, way, counted);
-  return way.type === "number" || way.type === "integer" ? numberObstacles(reader, way) : [];
+export function limitObstacles(reader: Keywords, variant: Variant): readonly string[] {
+  const counted = countLimits[variant.type];
+  if (counted !== undefined) return countObstacles(reader, variant, counted);
+  return variant.type === "number" || variant.type === "integer"
+    ? numberObstacles(reader, variant)
+    : [];
 }
 
-function countObstacles(reader: Keywords, way: Way, { least, most, of }: CountLimit): string[] {
+function countObstacles(
+  reader: Keywords,
+  variant: Variant,
+  { least, most, of }: CountLimit,
+): string[] {
   const obstacles: string[] = [];
   const readerLeast = numberIn(reader, least) ?? 0;
-  const writerLeast = Math.max(0, ...numbersIn(way, least));
+  const writerLeast = Math.max(0, ...numbersIn(variant, least));
   if (writerLeast < readerLeast) {
     obstacles.push(`the reader takes at least ${readerLeast} ${of}, there may be ${writerLeast}`);
   }
   const readerMost = numberIn(reader, most) ?? Number.POSITIVE_INFINITY;
-  const writerMost = Math.min(...numbersIn(way, most));
+  const writerMost = Math.min(...numbersIn(variant, most));
   if (writerMost > readerMost) {
     const sent = writerMost === Number.POSITIVE_INFINITY ? "more" : writerMost;
     obstacles.push(`the reader takes at most ${readerMost} ${of}, there may be ${sent}`);
@@ -37,20 +43,26 @@ function countObstacles(reader: Keywords, way: Way, { least, most, of }: CountLi
   return obstacles;
 }
 
-function numberObstacles(reader: Keywords, way: Way): string[] {
+function numberObstacles(reader: Keywords, variant: Variant): string[] {
   const obstacles: string[] = [];
-  const [readerFrom, writerFrom] = [lowest([reader], way.type), lowest(way.parts, way.type)];
+  const [readerFrom, writerFrom] = [
+    lowest([reader], variant.type),
+    lowest(variant.parts, variant.type),
+  ];
   if (isBelow(writerFrom, readerFrom)) {
     obstacles.push(`the reader takes numbers ${inWords(readerFrom, "from", "above")} only`);
   }
-  const [readerTo, writerTo] = [highest([reader], way.type), highest(way.parts, way.type)];
+  const [readerTo, writerTo] = [
+    highest([reader], variant.type),
+    highest(variant.parts, variant.type),
+  ];
   if (isBelow(negative(writerTo), negative(readerTo))) {
     obstacles.push(`the reader takes numbers ${inWords(readerTo, "up to", "below")} only`);
   }
   const step = numberIn(reader, "multipleOf");
-  if (step !== undefined && !numbersIn(way, "multipleOf").some((each) => each % step === 0)) {
+  if (step !== undefined && !numbersIn(variant, "multipleOf").some((each) => each % step === 0)) {
     // Every integer is a multiple of 1.
-    if (way.type !== "integer" || 1 % step !== 0) {
+    if (variant.type !== "integer" || 1 % step !== 0) {
       obstacles.push(`the reader takes multiples of ${step} only`);
     }
   }
@@ -114,6 +126,6 @@ function numberIn(part: Keywords, keyword: string): number | undefined {
   return typeof value === "number" ? value : undefined;
 }
 
-function numbersIn({ parts }: Way, keyword: string): number[] {
+function numbersIn({ parts }: Variant, keyword: string): number[] {
   return parts.flatMap((part) => numberIn(part, keyword) ?? []);
 }

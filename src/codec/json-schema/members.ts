@@ -1,6 +1,6 @@
 /** Reads the schemas of object properties and array elements from a JSON Schema. */
 import { reasonOf } from "../../text/cause.ts";
-import { type Keywords, type Part, partsByName, partsIn, Unclear } from "./part.ts";
+import { type Keywords, type Part, partsByName, partsIn, UnsupportedSchema } from "./part.ts";
 
 /** The schemas of an array's positional elements, and the schema of all further ones. */
 export interface Elements {
@@ -46,13 +46,13 @@ export function propertyAt({ named, patterned, others }: Properties, name: strin
   return found.length === 0 && others !== undefined ? [others] : found;
 }
 
-/** @throws {Unclear} if `pattern` is invalid in JSON Schema, even though a validator may accept it. */
+/** @throws {UnsupportedSchema} if `pattern` is invalid in JSON Schema, even though a validator may accept it. */
 export function matches(text: string, pattern: string): boolean {
   let expression: RegExp;
   try {
     expression = new RegExp(pattern, "u");
   } catch (error) {
-    throw new Unclear(reasonOf(error));
+    throw new UnsupportedSchema(reasonOf(error));
   }
   return expression.test(text);
 }

@@ -1,7 +1,7 @@
 /** Helpers for reading a JSON Schema or subschema, and for resolving `$ref`. */
 
 /** Thrown for a subschema that the comparison does not support. The message says why. */
-export class Unclear extends Error {}
+export class UnsupportedSchema extends Error {}
 
 /** An object of keywords; or true, which accepts any value, or false, which accepts none. */
 export type Part = boolean | Keywords;
@@ -32,12 +32,12 @@ export function partsByName(part: Keywords, keyword: string): ReadonlyMap<string
 
 /**
  * What `reference` names in `root`: `#`, or a JSON pointer after it.
- * @throws {Unclear} if it names nothing there, like a reference by `$id` or to another document.
+ * @throws {UnsupportedSchema} if it names nothing there, like a reference by `$id` or to another document.
  */
 export function resolve(root: Part, reference: string): Part {
   const found = lookUp(root, reference);
   if (found !== undefined) return found;
-  throw new Unclear(`$ref ${JSON.stringify(reference)} is not followed, only "#/..." is`);
+  throw new UnsupportedSchema(`$ref ${JSON.stringify(reference)} is not followed, only "#/..." is`);
 }
 
 /** As `resolve`, but undefined if it names nothing. */

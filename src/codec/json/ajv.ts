@@ -66,7 +66,7 @@ const ownOptions = {
  * Instances that validate schemas, by module. They are kept, because loading the rules for schemas
  * takes ajv 30 to 100 ms, and compiling a schema only 1 ms. They contain no data of users.
  */
-const schemaJudges = new Map<string, OwnAjv>();
+const schemaValidators = new Map<string, OwnAjv>();
 
 /**
  * Compiles `schema` in its own instance, by the draft that its `$schema` names; 07 if it names none.
@@ -79,13 +79,13 @@ export function compileAlone(schema: object, load?: LoadModule): AjvVerdict {
   // This is how ajv 8 exports its class. Its types are not used, because plexo's users would need
   // them, too.
   const { default: Ajv } = loadOptional(ajvPackage, module, load) as AjvModule;
-  let schemaJudge = schemaJudges.get(module);
-  if (schemaJudge === undefined) {
-    schemaJudge = new Ajv(ownOptions);
-    schemaJudges.set(module, schemaJudge);
+  let schemaValidator = schemaValidators.get(module);
+  if (schemaValidator === undefined) {
+    schemaValidator = new Ajv(ownOptions);
+    schemaValidators.set(module, schemaValidator);
   }
-  if (schemaJudge.validateSchema(schema) !== true) {
-    throw schemaError(schemaJudge.errorsText(schemaJudge.errors, { dataVar: "schema" }));
+  if (schemaValidator.validateSchema(schema) !== true) {
+    throw schemaError(schemaValidator.errorsText(schemaValidator.errors, { dataVar: "schema" }));
   }
   return compileIn(new Ajv({ ...ownOptions, validateSchema: false }), schema, adviceFor);
 }
@@ -99,18 +99,18 @@ export function compileIn(
   schema: object,
   advise: (reason: string) => string = () => "",
 ): AjvVerdict {
-  let verdict: AjvVerdict;
+  let validator: AjvVerdict;
   try {
     // See AjvInstance: it takes any schema.
-    verdict = ajv.compile(schema as never);
+    validator = ajv.compile(schema as never);
   } catch (cause) {
     const reason = reasonOf(cause);
     throw schemaError(`${reason}${advise(reason)}`, cause);
   }
-  if (verdict.$async === true) {
+  if (validator.$async === true) {
     throw schemaError("it has $async, and codecs are synchronous");
   }
-  return verdict;
+  return validator;
 }
 
 /** Advice on configuring a custom Ajv to accept what the default instance rejects. */

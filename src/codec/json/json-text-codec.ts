@@ -2,7 +2,7 @@
 import type { OptionTable } from "../../checks/options.ts";
 import type { Codec } from "../codec.ts";
 import { type DepthOptions, depthMaxOf } from "../data/depth.ts";
-import type { CodecSteps, ValidateOptions } from "../data/steps.ts";
+import type { CodecSteps, ValidateOptions } from "../data/validation-steps.ts";
 import { readJson } from "./reader.ts";
 import { JsonWriter } from "./writer.ts";
 

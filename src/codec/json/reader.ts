@@ -2,7 +2,7 @@
 
 import { CodecError } from "../../errors.ts";
 import { reasonOf } from "../../text/cause.ts";
-import { misfitError } from "../data/misfit.ts";
+import { validationError } from "../data/validation-error.ts";
 import { readUtf8 } from "../utf8.ts";
 
 /** Error messages truncate longer literals; 1.8e308 has 309 digits. */
@@ -30,7 +30,7 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw misfitError({
+    throw validationError({
       subject: "payload",
       pointer: "",
       reason: `not JSON: ${reasonOf(cause)}`,
@@ -49,7 +49,7 @@ function hasDoubtfulNumber(value: unknown, levelsLeft: number, depthMax: number)
   if (typeof value !== "object" || value === null) return false;
   if (levelsLeft === 0) {
     const reason = `nested more than ${depthMax} levels (depthMax)`;
-    throw misfitError({ subject: "payload", pointer: "", reason });
+    throw validationError({ subject: "payload", pointer: "", reason });
   }
   let doubtful = false;
   if (Array.isArray(value)) {

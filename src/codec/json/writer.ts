@@ -1,7 +1,7 @@
 /** Writes a value as JSON, and refuses values that `JSON.stringify` would silently change. */
 import { reasonOf } from "../../text/cause.ts";
-import { type DataFormat, DataSearch } from "../data/data-search.ts";
-import { misfitError } from "../data/misfit.ts";
+import { type DataFormat, PlainDataCheck } from "../data/plain-data-check.ts";
+import { validationError } from "../data/validation-error.ts";
 import { utf8Writer } from "../utf8.ts";
 
 const json: DataFormat = {
@@ -18,10 +18,10 @@ const json: DataFormat = {
  * miss functions, maps and dates. A replacer function doubles the cost.
  */
 export class JsonWriter {
-  readonly #search: DataSearch;
+  readonly #search: PlainDataCheck;
 
   constructor(depthMax: number) {
-    this.#search = new DataSearch(json, depthMax);
+    this.#search = new PlainDataCheck(json, depthMax);
   }
 
   /**
@@ -44,6 +44,6 @@ function stringify(value: unknown): string {
     return JSON.stringify(value);
   } catch (cause) {
     // A getter that throws only the second time, or text longer than a string can be.
-    throw misfitError({ subject: "value", pointer: "", reason: reasonOf(cause), cause });
+    throw validationError({ subject: "value", pointer: "", reason: reasonOf(cause), cause });
   }
 }

@@ -6,9 +6,10 @@
  *
  * Source: the pickletools of CPython 3.11, protocols 0 to 5.
  */
-import type { Budget } from "./budget.ts";
-import { type Call, callsOfData, moduleOfPython3 } from "./calls.ts";
+
+import { type Call, callsOfData, moduleOfPython3 } from "./builtin-calls.ts";
 import { Cursor } from "./cursor.ts";
+import type { Budget } from "./expansion-budget.ts";
 import { literals } from "./literals.ts";
 import { Dict, Global, Instance, PythonSet, Tuple } from "./python-values.ts";
 
@@ -146,18 +147,18 @@ class Machine {
         return;
       case "i": {
         const global = this.#global(cursor.line(), cursor.line());
-        stack.push(this.#made(global, new Tuple(this.#popToMark())));
+        stack.push(this.#call(global, new Tuple(this.#popToMark())));
         return;
       }
       case "o": {
         const [global, ...parameters] = this.#popToMark();
-        stack.push(this.#made(global, new Tuple(parameters)));
+        stack.push(this.#call(global, new Tuple(parameters)));
         return;
       }
       case "R":
       case "\x81": {
         const [global, parameters] = this.#popSome(2);
-        stack.push(this.#made(global, parameters));
+        stack.push(this.#call(global, parameters));
         return;
       }
       case "b":
@@ -243,7 +244,7 @@ class Machine {
     return this.#stack.some((item) => item instanceof Global && item.name === "datetime:datetime");
   }
 
-  #made(global: unknown, parameters: unknown): unknown {
+  #call(global: unknown, parameters: unknown): unknown {
     if (!(global instanceof Global) || !(parameters instanceof Tuple)) {
       throw this.#cursor.refusal(
         "it calls something that is not a class, or with invalid parameters",

@@ -1,65 +1,69 @@
 /** Converts a parsed pickle into the value that a shape describes. */
 import { describe } from "../../text/describe.ts";
 import { emptyInstance, fillFields, setProperty } from "../shape/fields.ts";
-import type { ClassShape, EnumShape, Making } from "../shape/making.ts";
 import { type ScalarName, scalarFault } from "../shape/scalar.ts";
-import { Trail } from "../shape/trail.ts";
+import { ShapePath } from "../shape/shape-path.ts";
+import type { ClassShape, EnumShape, ShapeStructure } from "../shape/structure.ts";
 import type { Shape } from "../shape.ts";
-import type { Budget } from "./budget.ts";
+import type { Names } from "./class-names.ts";
 import { dayFrom, instantFrom } from "./dates.ts";
-import type { Names } from "./names.ts";
+import type { Budget } from "./expansion-budget.ts";
 import { Dict, Global, Instance, PythonSet, Tuple } from "./python-values.ts";
 import { uuidFrom } from "./uuid.ts";
 
 export class Reader {
   readonly #names: Names;
   readonly #budget: Budget;
-  readonly #trail: Trail;
+  readonly #trail: ShapePath;
 
   constructor(names: Names, depthMax: number, budget: Budget) {
     this.#names = names;
     this.#budget = budget;
-    this.#trail = new Trail("payload", depthMax);
+    this.#trail = new ShapePath("payload", depthMax);
   }
 
   /** @throws {CodecError} if the parsed value does not match the shape. */
-  read(shape: Shape, said: unknown): unknown {
-    this.#budget.spend(typeof said === "string" || said instanceof Uint8Array ? said.length : 0);
-    return typeof shape === "string" ? this.#scalar(shape, said) : this.#made(shape.making, said);
+  read(shape: Shape, parsed: unknown): unknown {
+    this.#budget.spend(
+      typeof parsed === "string" || parsed instanceof Uint8Array ? parsed.length : 0,
+    );
+    return typeof shape === "string"
+      ? this.#scalar(shape, parsed)
+      : this.#composite(shape.making, parsed);
   }
 
-  #scalar(name: ScalarName, said: unknown): unknown {
-    const value = this.#plain(said);
+  #scalar(name: ScalarName, parsed: unknown): unknown {
+    const value = this.#plain(parsed);
     if (name === "any") return value;
     const wanted =
       name === "bigint" && Number.isSafeInteger(value) ? BigInt(value as number) : value;
     const fault = scalarFault(name, wanted);
-    if (fault !== undefined) throw this.#trail.misfit(fault);
+    if (fault !== undefined) throw this.#trail.error(fault);
     return wanted;
   }
 
   /** Returns plain data, for a part without a shape. */
-  #plain(said: unknown): unknown {
-    if (Array.isArray(said)) return this.#elements(said);
-    if (said instanceof Tuple) return this.#elements(said.items);
-    if (said instanceof PythonSet) return new Set(this.#elements(said.members));
-    if (said instanceof Dict) return this.#dict(said);
-    if (said instanceof Instance) return this.#instance(said);
-    if (said instanceof Global) {
-      const known = this.#names.get(said.name);
-      if (known?.kind === "enum") return this.#member(known, said);
-      throw this.#trail.misfit(`${said.name} itself, where an instance belongs`);
+  #plain(parsed: unknown): unknown {
+    if (Array.isArray(parsed)) return this.#elements(parsed);
+    if (parsed instanceof Tuple) return this.#elements(parsed.items);
+    if (parsed instanceof PythonSet) return new Set(this.#elements(parsed.members));
+    if (parsed instanceof Dict) return this.#dict(parsed);
+    if (parsed instanceof Instance) return this.#instance(parsed);
+    if (parsed instanceof Global) {
+      const known = this.#names.get(parsed.name);
+      if (known?.kind === "enum") return this.#member(known, parsed);
+      throw this.#trail.error(`${parsed.name} itself, where an instance belongs`);
     }
-    return said;
+    return parsed;
   }
 
   #elements(items: readonly unknown[], shape: Shape = "any"): unknown[] {
     return items.map((item, index) => this.#part(index, shape, item));
   }
 
-  #part(key: string | number, shape: Shape, said: unknown): unknown {
+  #part(key: string | number, shape: Shape, parsed: unknown): unknown {
     this.#trail.enter(key);
-    const value = this.read(shape, said);
+    const value = this.read(shape, parsed);
     this.#trail.leave();
     return value;
   }
@@ -84,7 +88,7 @@ export class Reader {
     for (let index = 0; index < items.length; index += 2) {
       const key = items[index];
       if (typeof key !== "string")
-        throw this.#trail.misfit(`a key that is ${saidAs(key)}, not text`);
+        throw this.#trail.error(`a key that is ${describeParsed(key)}, not text`);
       setProperty(record, key, this.#part(key, shape, items[index + 1]));
     }
     return record;
@@ -92,19 +96,19 @@ export class Reader {
 
   #instance(instance: Instance): unknown {
     const known = this.#names.get(instance.name);
-    if (known !== undefined) return this.#made(known, instance);
+    if (known !== undefined) return this.#composite(known, instance);
     switch (instance.name) {
       case "uuid:UUID":
         return this.#uuid(instance);
       case "datetime:datetime": {
         const instant = instantFrom(instance.parameters);
-        if (typeof instant === "string") throw this.#trail.misfit(instant);
+        if (typeof instant === "string") throw this.#trail.error(instant);
         return instant;
       }
       case "datetime:date":
         return dayFrom(instance.parameters);
       default:
-        throw this.#trail.misfit(`${saidAs(instance)}, which is not a value by itself`);
+        throw this.#trail.error(`${describeParsed(instance)}, which is not a value by itself`);
     }
   }
 
@@ -113,78 +117,78 @@ export class Reader {
     // Counted, because many objects may share one state.
     this.#budget.spend(items.length);
     const uuid = uuidFrom(items[items.indexOf("int") + 1]);
-    if (uuid === undefined) throw this.#trail.misfit("an invalid UUID");
+    if (uuid === undefined) throw this.#trail.error("an invalid UUID");
     return uuid;
   }
 
-  #made(making: Making, said: unknown): unknown {
-    switch (making.kind) {
+  #composite(structure: ShapeStructure, parsed: unknown): unknown {
+    switch (structure.kind) {
       case "class":
-        return this.#object(making, said);
+        return this.#object(structure, parsed);
       case "enum":
-        return this.#member(making, said);
+        return this.#member(structure, parsed);
       case "or":
-        return said === null ? making.absent : this.read(making.shape, said);
+        return parsed === null ? structure.absent : this.read(structure.shape, parsed);
       case "list":
-        return this.#elements(this.#itemsOf(said), making.element);
+        return this.#elements(this.#itemsOf(parsed), structure.element);
       case "tuple": {
-        const items = this.#itemsOf(said);
-        const { elements } = making;
+        const items = this.#itemsOf(parsed);
+        const { elements } = structure;
         if (items.length !== elements.length) {
-          throw this.#trail.misfit(`${items.length} elements where ${elements.length} belong`);
+          throw this.#trail.error(`${items.length} elements where ${elements.length} belong`);
         }
         return elements.map((element, index) => this.#part(index, element, items[index]));
       }
       case "set":
-        if (!(said instanceof PythonSet)) throw this.#wrong(said, "a set");
-        return new Set(this.#elements(said.members, making.element));
+        if (!(parsed instanceof PythonSet)) throw this.#wrong(parsed, "a set");
+        return new Set(this.#elements(parsed.members, structure.element));
       case "map":
-        if (!(said instanceof Dict)) throw this.#wrong(said, "a dict");
-        return this.#map(said.items, making.key, making.value);
+        if (!(parsed instanceof Dict)) throw this.#wrong(parsed, "a dict");
+        return this.#map(parsed.items, structure.key, structure.value);
       case "record":
-        if (!(said instanceof Dict)) throw this.#wrong(said, "a dict");
-        return this.#record(said.items, making.value);
+        if (!(parsed instanceof Dict)) throw this.#wrong(parsed, "a dict");
+        return this.#record(parsed.items, structure.value);
     }
   }
 
-  #itemsOf(said: unknown): readonly unknown[] {
-    if (Array.isArray(said)) return said;
-    if (said instanceof Tuple) return said.items;
-    throw this.#wrong(said, "a list");
+  #itemsOf(parsed: unknown): readonly unknown[] {
+    if (Array.isArray(parsed)) return parsed;
+    if (parsed instanceof Tuple) return parsed.items;
+    throw this.#wrong(parsed, "a list");
   }
 
-  #member({ python, members }: EnumShape, said: unknown): string {
+  #member({ python, members }: EnumShape, parsed: unknown): string {
     if (python === undefined) {
-      if (typeof said === "string" && members.has(said)) return said;
-      throw this.#wrong(said, `one of ${[...members.keys()].join(", ")}`);
+      if (typeof parsed === "string" && members.has(parsed)) return parsed;
+      throw this.#wrong(parsed, `one of ${[...members.keys()].join(", ")}`);
     }
     // Some versions of Python write the value of an Enum, others the name.
-    if (said instanceof Global && said.name.startsWith(`${python}.`)) {
-      const name = said.name.slice(python.length + 1);
+    if (parsed instanceof Global && parsed.name.startsWith(`${python}.`)) {
+      const name = parsed.name.slice(python.length + 1);
       if (members.has(name)) return name;
     }
-    if (said instanceof Instance && said.name === python) {
-      for (const [name, value] of members) if (said.parameters[0] === value) return name;
+    if (parsed instanceof Instance && parsed.name === python) {
+      for (const [name, value] of members) if (parsed.parameters[0] === value) return name;
     }
-    throw this.#wrong(said, `a member of ${python}`);
+    throw this.#wrong(parsed, `a member of ${python}`);
   }
 
-  #object(making: ClassShape, said: unknown): object {
-    if (!(said instanceof Instance) || said.name !== making.python) {
-      throw this.#wrong(said, `an instance of ${making.python}`);
+  #object(structure: ClassShape, parsed: unknown): object {
+    if (!(parsed instanceof Instance) || parsed.name !== structure.python) {
+      throw this.#wrong(parsed, `an instance of ${structure.python}`);
     }
-    const attributes = attributesOf(said.state, making, this.#budget);
-    if (attributes === undefined) throw this.#trail.misfit("a state that gives no attributes");
-    const instance = emptyInstance(making);
-    fillFields(instance, making, this.#trail, {
+    const attributes = attributesOf(parsed.state, structure, this.#budget);
+    if (attributes === undefined) throw this.#trail.error("a state that gives no attributes");
+    const instance = emptyInstance(structure);
+    fillFields(instance, structure, this.#trail, {
       has: (name) => attributes.has(name),
       read: (name, shape) => this.#part(name, shape, attributes.get(name)),
     });
     return instance;
   }
 
-  #wrong(said: unknown, wanted: string): Error {
-    return this.#trail.misfit(`${saidAs(said)}, where ${wanted} belongs`);
+  #wrong(parsed: unknown, wanted: string): Error {
+    return this.#trail.error(`${describeParsed(parsed)}, where ${wanted} belongs`);
   }
 }
 
@@ -219,11 +223,11 @@ function attributesOf(
   return attributes;
 }
 
-function saidAs(said: unknown): string {
-  if (said === null) return "None";
-  if (said instanceof Instance || said instanceof Global) return said.name;
-  if (said instanceof Tuple) return "a tuple";
-  if (said instanceof Dict) return "a dict";
-  if (said instanceof PythonSet) return "a set";
-  return Array.isArray(said) ? "a list" : describe(said);
+function describeParsed(parsed: unknown): string {
+  if (parsed === null) return "None";
+  if (parsed instanceof Instance || parsed instanceof Global) return parsed.name;
+  if (parsed instanceof Tuple) return "a tuple";
+  if (parsed instanceof Dict) return "a dict";
+  if (parsed instanceof PythonSet) return "a set";
+  return Array.isArray(parsed) ? "a list" : describe(parsed);
 }

@@ -5,22 +5,22 @@
 import { types } from "node:util";
 import { describe } from "../../text/describe.ts";
 import { eachField, isPlainObject } from "../shape/fields.ts";
-import type { ClassShape, EnumShape, Making } from "../shape/making.ts";
 import { type ScalarName, scalarFault } from "../shape/scalar.ts";
-import type { Trail } from "../shape/trail.ts";
+import type { ShapePath } from "../shape/shape-path.ts";
+import type { ClassShape, EnumShape, ShapeStructure } from "../shape/structure.ts";
 import type { Shape } from "../shape.ts";
+import { OpcodeWriter } from "./opcode-writer.ts";
 import { op } from "./opcodes.ts";
-import type { Output } from "./output.ts";
-import { Statements } from "./statements.ts";
+import type { Output } from "./output-buffer.ts";
 
 export class Writer {
-  readonly #pickle: Statements;
-  readonly #trail: Trail;
+  readonly #pickle: OpcodeWriter;
+  readonly #trail: ShapePath;
   /** Keyed by the prototype of their instances. */
   readonly #classes: ReadonlyMap<object, ClassShape>;
 
-  constructor(output: Output, classes: ReadonlyMap<object, ClassShape>, trail: Trail) {
-    this.#pickle = new Statements(output, trail);
+  constructor(output: Output, classes: ReadonlyMap<object, ClassShape>, trail: ShapePath) {
+    this.#pickle = new OpcodeWriter(output, trail);
     this.#classes = classes;
     this.#trail = trail;
   }
@@ -28,12 +28,12 @@ export class Writer {
   /** @throws {CodecError} if `value` has another shape. */
   write(shape: Shape, value: unknown): void {
     if (typeof shape === "string") this.#scalar(shape, value);
-    else this.#made(shape.making, value);
+    else this.#composite(shape.making, value);
   }
 
   #scalar(name: ScalarName, value: unknown): void {
     const fault = scalarFault(name, value);
-    if (fault !== undefined) throw this.#trail.misfit(fault);
+    if (fault !== undefined) throw this.#trail.error(fault);
     switch (name) {
       // "as": the check above has established the types.
       case "uuid":
@@ -59,13 +59,13 @@ export class Writer {
         this.#pickle.put(value ? op.true : op.false);
         return;
       case "undefined":
-        throw this.#trail.misfit("undefined, which Python does not have; give null");
+        throw this.#trail.error("undefined, which Python does not have; give null");
       case "object":
         if (value === null) this.#pickle.put(op.none);
         else this.#object(value);
         return;
       default:
-        throw this.#trail.misfit(`${describe(value)} is not data`);
+        throw this.#trail.error(`${describe(value)} is not data`);
     }
   }
 
@@ -78,35 +78,35 @@ export class Writer {
     if (isPlainObject(value)) return this.#record(value, "any");
     const known = this.#classes.get(Reflect.getPrototypeOf(value) ?? value);
     if (known !== undefined) return this.#instance(known, value);
-    throw this.#trail.misfit(`${describe(value)}, whose class was not given to pickleCodec`);
+    throw this.#trail.error(`${describe(value)}, whose class was not given to pickleCodec`);
   }
 
-  #made(making: Making, value: unknown): void {
-    switch (making.kind) {
+  #composite(structure: ShapeStructure, value: unknown): void {
+    switch (structure.kind) {
       case "class":
-        return this.#instance(making, value);
+        return this.#instance(structure, value);
       case "enum":
-        return this.#member(making, value);
+        return this.#member(structure, value);
       case "or":
-        if (value === making.absent) return this.#pickle.put(op.none);
-        return this.write(making.shape, value);
+        if (value === structure.absent) return this.#pickle.put(op.none);
+        return this.write(structure.shape, value);
       case "list":
-        if (!Array.isArray(value)) throw this.#trail.wrong(value, "an array");
-        return this.#list(value, making.element);
+        if (!Array.isArray(value)) throw this.#trail.typeError(value, "an array");
+        return this.#list(value, structure.element);
       case "tuple":
-        if (!Array.isArray(value) || value.length !== making.elements.length) {
-          throw this.#trail.wrong(value, `an array of ${making.elements.length}`);
+        if (!Array.isArray(value) || value.length !== structure.elements.length) {
+          throw this.#trail.typeError(value, `an array of ${structure.elements.length}`);
         }
-        return this.#tuple(value, making.elements);
+        return this.#tuple(value, structure.elements);
       case "set":
-        if (!types.isSet(value)) throw this.#trail.wrong(value, "a Set");
-        return this.#set(value, making.element);
+        if (!types.isSet(value)) throw this.#trail.typeError(value, "a Set");
+        return this.#set(value, structure.element);
       case "map":
-        if (!types.isMap(value)) throw this.#trail.wrong(value, "a Map");
-        return this.#map(value, making.key, making.value);
+        if (!types.isMap(value)) throw this.#trail.typeError(value, "a Map");
+        return this.#map(value, structure.key, structure.value);
       case "record":
-        if (!isPlainObject(value)) throw this.#trail.wrong(value, "a plain object");
-        return this.#record(value, making.value);
+        if (!isPlainObject(value)) throw this.#trail.typeError(value, "a plain object");
+        return this.#record(value, structure.value);
     }
   }
 
@@ -158,12 +158,12 @@ export class Writer {
   }
 
   /** The fields become attributes, as pickle.loads sets them: without a call of `__init__`. */
-  #instance(making: ClassShape, instance: unknown): void {
+  #instance(structure: ClassShape, instance: unknown): void {
     // pickleCodec has checked that the name exists.
-    this.#pickle.instance(making.python ?? "");
-    if (making.slots) return this.#slots(making, instance);
+    this.#pickle.instance(structure.python ?? "");
+    if (structure.slots) return this.#slots(structure, instance);
     this.#pickle.put(op.emptyDict, op.mark);
-    eachField(making, instance, this.#trail, (name, shape, field) => {
+    eachField(structure, instance, this.#trail, (name, shape, field) => {
       this.#pickle.name(name);
       this.#attribute(name, shape, field);
     });
@@ -174,9 +174,9 @@ export class Writer {
    * Sets the attributes one by one. Python's own pickles have one state for all, in a form that depends
    * on whether the class is frozen; a wrong one assigns wrong values without an error.
    */
-  #slots(making: ClassShape, instance: unknown): void {
-    const kept = this.#pickle.keep();
-    eachField(making, instance, this.#trail, (name, shape, field) => {
+  #slots(structure: ClassShape, instance: unknown): void {
+    const kept = this.#pickle.memoize();
+    eachField(structure, instance, this.#trail, (name, shape, field) => {
       this.#pickle.class("builtins:object.__setattr__");
       this.#pickle.recall(kept);
       this.#pickle.name(name);
@@ -194,7 +194,7 @@ export class Writer {
   #member({ members, python }: EnumShape, value: unknown): void {
     const member = typeof value === "string" ? members.get(value) : undefined;
     if (member === undefined)
-      throw this.#trail.wrong(value, `one of ${[...members.keys()].join(", ")}`);
+      throw this.#trail.typeError(value, `one of ${[...members.keys()].join(", ")}`);
     if (python === undefined) return this.#plain(value);
     this.#pickle.class(python);
     this.#plain(member);

@@ -1,10 +1,10 @@
 /** Wraps a Protobuf definition as the `Schema` of a codec. */
 import type { DescMessage } from "@bufbuild/protobuf";
 import type { Schema } from "../../schema.ts";
-import { Comparison } from "./comparison.ts";
-import { definitionOf } from "./definition.ts";
-import { readDefinition } from "./definition-reader.ts";
+import { Comparison } from "./compatibility.ts";
 import { descriptorSetOf } from "./descriptor-set.ts";
+import { readDefinition } from "./proto-parser.ts";
+import { definitionOf } from "./proto-printer.ts";
 
 export function schemaOfMessage(type: DescMessage): Schema {
   return {

@@ -2,7 +2,7 @@
 import { createRequire } from "node:module";
 import type * as core from "@bufbuild/protobuf";
 import type * as commonTypes from "@bufbuild/protobuf/wkt";
-import { isBundled, loadLeftOut } from "../optional-package.ts";
+import { isBundled, loadUnbundled } from "../optional-package.ts";
 
 type Library = typeof core & typeof commonTypes;
 
@@ -27,6 +27,6 @@ function load(): Library {
     ) as Library;
   } catch (cause) {
     const modules = ["@bufbuild/protobuf", "@bufbuild/protobuf/wkt"];
-    return loadLeftOut(wanted, modules, cause) as Library;
+    return loadUnbundled(wanted, modules, cause) as Library;
   }
 }

@@ -50,7 +50,7 @@ export function linkedMessage(
   typeName: string,
 ): DescMessage | undefined {
   const { create, createFileRegistry, createRegistry, FileDescriptorSetSchema } = protobuf();
-  const common = commonFiles();
+  const common = wellKnownFiles();
   const byName = new Map([...common.map(({ proto }) => proto), ...files].map((f) => [f.name, f]));
   for (const file of files) {
     // A missing import matters only if one of its types is used, which the library reports.
@@ -73,7 +73,7 @@ export function linkedMessage(
 }
 
 /** The files of Google's well-known types, which come with the library. */
-export function commonFiles(): readonly DescFile[] {
+export function wellKnownFiles(): readonly DescFile[] {
   const files = Object.entries(protobuf()).filter(([name]) => name.startsWith("file_google_"));
   // "as": exports with this prefix are file descriptors.
   return files.map(([, file]) => file as DescFile);

@@ -2,17 +2,17 @@
 import type { DescEnum, DescField, DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { CodecError } from "../../errors.ts";
 import { describe } from "../../text/describe.ts";
-import type { Place } from "../data/place.ts";
+import type { ValuePath } from "../data/value-path.ts";
 import { isWellFormed } from "../data/well-formed.ts";
 import { protobuf } from "./library.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
 export class ValueCheck {
-  readonly #place: Place;
+  readonly #place: ValuePath;
 
   /** @param place Holds the path of the error after a throw. */
-  constructor(place: Place) {
+  constructor(place: ValuePath) {
     this.#place = place;
   }
 

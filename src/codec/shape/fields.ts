@@ -1,7 +1,7 @@
 /** Reads the fields of a class instance for sending, and sets them on a received instance. */
 import type { Shape } from "../shape.ts";
-import { type ClassShape, shapeOf } from "./making.ts";
-import type { Trail } from "./trail.ts";
+import type { ShapePath } from "./shape-path.ts";
+import { type ClassShape, shapeOf } from "./structure.ts";
 
 /** A callback for one field, with its name and shape. */
 type FieldUse<Result> = (name: string, shape: Shape) => Result;
@@ -14,15 +14,15 @@ type FieldUse<Result> = (name: string, shape: Shape) => Result;
 export function eachField(
   { type, name: className, fields }: ClassShape,
   value: unknown,
-  trail: Trail,
+  trail: ShapePath,
   use: (name: string, shape: Shape, field: unknown) => void,
 ): void {
   if (!isOfPrototype(value, type.prototype)) {
-    throw trail.wrong(value, `an instance of ${className} itself`);
+    throw trail.typeError(value, `an instance of ${className} itself`);
   }
   for (const name of Object.keys(value)) {
     if (!fields.has(name)) {
-      throw trail.misfit(`${className} has the field ${name}, which was not given to dataClass`);
+      throw trail.error(`${className} has the field ${name}, which was not given to dataClass`);
     }
   }
   for (const [name, field] of fields) use(name, shapeOf(field), value[name]);
@@ -41,13 +41,13 @@ export function emptyInstance({ type }: ClassShape): Record<string, unknown> {
 export function fillFields(
   instance: Record<string, unknown>,
   { name: className, fields }: ClassShape,
-  trail: Trail,
+  trail: ShapePath,
   { has, read }: { readonly has: (name: string) => boolean; readonly read: FieldUse<unknown> },
 ): void {
   for (const [name, field] of fields) {
     const shape = shapeOf(field);
     // dataClass has checked that the prototype has no property of this name.
-    if (!has(name) && !isOptional(shape)) throw trail.misfit(`${className} without ${name}`);
+    if (!has(name) && !isOptional(shape)) throw trail.error(`${className} without ${name}`);
     // A missing optional field is set to undefined, as if the class had declared it.
     instance[name] = has(name) ? read(name, shape) : undefined;
   }

@@ -7,8 +7,8 @@
 import type { Schema } from "../../schema.ts";
 import { jsonSchemaDocument } from "../json-schema/document.ts";
 import type { Shape } from "../shape.ts";
-import { type ClassShape, type EnumShape, type Making, shapeOf } from "./making.ts";
 import type { ScalarName } from "./scalar.ts";
+import { type ClassShape, type EnumShape, type ShapeStructure, shapeOf } from "./structure.ts";
 
 /**
  * The language whose class names appear in payloads. JavaScript payloads have plain objects for
@@ -56,47 +56,47 @@ class Description {
   }
 
   #part(shape: Shape): Part {
-    return typeof shape === "string" ? scalars[shape] : this.#made(shape.making);
+    return typeof shape === "string" ? scalars[shape] : this.#composite(shape.making);
   }
 
-  #made(making: Making): Part {
-    switch (making.kind) {
+  #composite(structure: ShapeStructure): Part {
+    switch (structure.kind) {
       case "class":
-        return this.#references.get(making) ?? this.#class(making);
+        return this.#references.get(structure) ?? this.#class(structure);
       case "enum": {
-        const name = { enum: [...making.members.keys()] };
-        const className = this.#nameOf(making);
+        const name = { enum: [...structure.members.keys()] };
+        const className = this.#nameOf(structure);
         return className === undefined ? name : instance(className, { properties: { name } });
       }
       case "list":
-        return { type: "array", items: this.#part(making.element) };
+        return { type: "array", items: this.#part(structure.element) };
       case "tuple": {
-        const prefixItems = making.elements.map((element) => this.#part(element));
+        const prefixItems = structure.elements.map((element) => this.#part(element));
         return { type: "array", prefixItems, items: false, minItems: prefixItems.length };
       }
       case "set":
-        return instance("Set", { additionalProperties: this.#part(making.element) });
+        return instance("Set", { additionalProperties: this.#part(structure.element) });
       case "map":
         return instance("Map", {
-          propertyNames: this.#part(making.key),
-          additionalProperties: this.#part(making.value),
+          propertyNames: this.#part(structure.key),
+          additionalProperties: this.#part(structure.value),
         });
       case "record":
-        return instance("Object", { additionalProperties: this.#part(making.value) });
+        return instance("Object", { additionalProperties: this.#part(structure.value) });
       case "or": {
-        const absent = making.absent === null ? { type: "null" } : instance("undefined");
-        return { anyOf: [this.#part(making.shape), absent] };
+        const absent = structure.absent === null ? { type: "null" } : instance("undefined");
+        return { anyOf: [this.#part(structure.shape), absent] };
       }
     }
   }
 
-  #class(making: ClassShape): Part {
-    const { name, fields } = making;
+  #class(structure: ClassShape): Part {
+    const { name, fields } = structure;
     const isTaken = Object.hasOwn(this.#classes, name);
     const key = isTaken ? `${name}-${this.#references.size}` : name;
     const reference = { $ref: `#/$defs/${encodeURIComponent(key)}` };
     // Stored before the fields are read, because they may contain the class itself.
-    this.#references.set(making, reference);
+    this.#references.set(structure, reference);
     this.#classes[key] = true;
     const properties: Record<string, Part> = {};
     const required: string[] = [];
@@ -106,7 +106,7 @@ class Description {
       properties[field] = this.#part(held);
       if (held === shape) required.push(field);
     }
-    this.#classes[key] = instance(this.#nameOf(making) ?? "Object", { properties, required });
+    this.#classes[key] = instance(this.#nameOf(structure) ?? "Object", { properties, required });
     return reference;
   }
 

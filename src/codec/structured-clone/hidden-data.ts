@@ -6,16 +6,16 @@ import { types } from "node:util";
 import { describe } from "../../text/describe.ts";
 import { inheritedDataOf } from "../data/inherited-data.ts";
 import { isObjectPrototype } from "../shape/fields.ts";
-import type { Trail } from "../shape/trail.ts";
+import type { ShapePath } from "../shape/shape-path.ts";
 
 /** The receiver rejects arrays with more holes, so the search can stop there. */
 const holeCountMax = 10_000;
 
 export class HiddenDataSearch {
-  readonly #trail: Trail;
+  readonly #trail: ShapePath;
   readonly #seen = new Set<object>();
 
-  constructor(trail: Trail) {
+  constructor(trail: ShapePath) {
     this.#trail = trail;
   }
 
@@ -51,7 +51,7 @@ export class HiddenDataSearch {
   #fields(object: object): void {
     const keys = Object.keys(object);
     if (keys.length === 0 && hidesData(object)) {
-      throw this.#trail.misfit(
+      throw this.#trail.error(
         `${describe(object)} would arrive as {}; send its data as text or in a plain object`,
       );
     }

@@ -1,0 +1,162 @@
+/**
+ * Checks whether a Cap'n Proto struct can read everything that another version of its schema
+ * writes.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { PlexoError } from "../../errors.ts";
+import type { Obstacle } from "../../schema.ts";
+import { pointerOf } from "../data/validation-error.ts";
+import { ValuePath } from "../data/value-path.ts";
+import { defaultOf } from "./field-default.ts";
+import type { ElementType, PointerType, StructLayout } from "./layout.ts";
+import { collide, type Leaf, leavesOf } from "./leaf-fields.ts";
+import { nameOfType } from "./type-name.ts";
+import { ValueReader } from "./value-reader.ts";
+
+/** Generous, because defaults come from the schema and not from the network. */
+const depthMax = 1_000;
+
+type Path = readonly string[];
+
+/** The fields and unions of the writer's struct. */
+interface Written {
+  readonly leaves: readonly Leaf[];
+  readonly unions: Unions;
+}
+
+/**
+ * Follows Cap'n Proto's rules for schema evolution: a field is identified by its position, not by
+ * its name. Moving a field is incompatible; renaming one is not.
+ */
+export class Comparison {
+  /** Pairs that were compared, or are being compared. A struct may contain itself. */
+  readonly #compared = new Map<StructLayout, Set<StructLayout>>();
+
+  structs(reader: StructLayout, writer: StructLayout, path: Path = []): readonly Obstacle[] {
+    const compared = this.#compared.get(reader) ?? new Set();
+    if (compared.has(writer)) return [];
+    this.#compared.set(reader, compared.add(writer));
+    const written = { leaves: leavesOf(writer), unions: unionsOf(writer) };
+    return [
+      ...leavesOf(reader).flatMap((leaf) => this.#leaf(leaf, written, path)),
+      ...unknownMembers(reader, writer, path),
+    ];
+  }
+
+  #leaf(leaf: Leaf, { leaves, unions }: Written, path: Path): readonly Obstacle[] {
+    const here = [...path, ...leaf.path];
+    const others = leaves.filter((each) => collide(leaf, each));
+    const moved = leaves.find((each) => !others.includes(each) && hasNameOf(each, leaf));
+    if (moved !== undefined) {
+      return [{ path: pointerOf(here), reason: "the writer has it in another place" }];
+    }
+    if (others.some((other) => mayBeHidden(leaf, other, unions))) {
+      const reason = "the writer may send it while the reader's union holds another member";
+      return [{ path: pointerOf(here), reason }];
+    }
+    return others.flatMap((other) => this.#fields(leaf, other, here));
+  }
+
+  #fields({ field }: Leaf, other: Leaf, path: Path): readonly Obstacle[] {
+    const { field: written } = other;
+    const at = (reason: string): readonly Obstacle[] => [{ path: pointerOf(path), reason }];
+    if (nameOfKind(field) !== nameOfKind(written)) {
+      const [takes, comes] = [nameOfType(field), nameOfType(written)];
+      return at(
+        `the reader takes ${takes} where the writer has ${comes} (${other.path.join(".")})`,
+      );
+    }
+    if (!isDeepStrictEqual(decodedDefault(field, field), decodedDefault(written, field))) {
+      return at("the writer has another default, which it does not send");
+    }
+    if (field.kind !== "pointer" || written.kind !== "pointer") return [];
+    return this.#elements(field.to, written.to, path);
+  }
+
+  /** Compares elements of the same kind, down to the contents of lists. */
+  #elements(reader: ElementType, writer: ElementType, path: Path): readonly Obstacle[] {
+    if (reader.kind === "list" && writer.kind === "list") {
+      return this.#elements(reader.of, writer.of, [...path, "*"]);
+    }
+    if (reader.kind !== "struct" || writer.kind !== "struct") return [];
+    return this.structs(reader.layout, writer.layout, path);
+  }
+}
+
+function hasNameOf(one: Leaf, other: Leaf): boolean {
+  return isDeepStrictEqual(one.path, other.path);
+}
+
+/**
+ * Whether the reader may mistake a message with the field `written` for another member of its
+ * union. A writer without that union leaves the discriminant at 0.
+ */
+function mayBeHidden({ selected }: Leaf, written: Leaf, writerUnions: Unions): boolean {
+  return [...selected].some(
+    ([union, member]) => !written.selected.has(union) && (member !== 0 || writerUnions.has(union)),
+  );
+}
+
+/** Structs are compared by their fields, so their names do not matter. */
+function nameOfKind(field: Leaf["field"]): string {
+  return field.kind === "pointer" ? nameOfPointer(field.to) : nameOfType(field);
+}
+
+function nameOfPointer(type: PointerType | ElementType): string {
+  if (type.kind === "list") return `List(${nameOfPointer(type.of)})`;
+  return type.kind === "struct" ? "struct" : nameOfType(type);
+}
+
+/**
+ * The default of `field`, decoded as `reader` would decode it. Two versions of a struct can encode
+ * the same default differently.
+ */
+function decodedDefault(field: Leaf["field"], reader: Leaf["field"]): unknown {
+  if (field.kind !== "pointer") return defaultOf(field);
+  const { defaults, index } = field;
+  if (defaults === undefined) return undefined;
+  const { to } = reader.kind === "pointer" ? reader : field;
+  try {
+    return new ValueReader(defaults, new ValuePath(depthMax)).rootPointer(to, index);
+  } catch (error) {
+    // The reader cannot decode this value, so it differs from the reader's default.
+    if (error instanceof PlexoError) return error;
+    throw error;
+  }
+}
+
+/** Members that the writer's union may contain, but the reader does not know. */
+function unknownMembers(
+  reader: StructLayout,
+  writer: StructLayout,
+  path: Path,
+): readonly Obstacle[] {
+  const unions = unionsOf(reader);
+  return [...unionsOf(writer)].flatMap(([start, members]) => {
+    const known = unions.get(start);
+    if (known === undefined) return [];
+    return [...members]
+      .filter(([member]) => !known.has(member))
+      .map(([, name]) => {
+        const reason = "the writer's union may hold it, but the reader's does not know it";
+        return { path: pointerOf([...path, ...name]), reason };
+      });
+  });
+}
+
+type Unions = Map<number, Map<number, Path>>;
+
+/**
+ * The unions by the offset of their discriminant, each with its member names by discriminant value.
+ */
+function unionsOf({ union, fields }: StructLayout, path: Path = [], found: Unions = new Map()) {
+  for (const field of fields) {
+    const here = [...path, field.name];
+    if (union !== undefined && field.member !== undefined) {
+      const members = found.get(union.start) ?? new Map<number, Path>();
+      found.set(union.start, members.set(field.member, here));
+    }
+    if (field.kind === "group") unionsOf(field.layout, here, found);
+  }
+  return found;
+}
