@@ -222,7 +222,7 @@ const steps = [
     {
       name: "kept",
       proves: "programs know what others keep, also after some were killed, stopped and restarted",
-      command: "npm run kept -- --seed 1",
+      command: "npm run kept -- --seed 1 --seconds 60",
       minutesMax: 8,
       report: { path: keptReportPath, read: readReport },
       isPlayed: true,

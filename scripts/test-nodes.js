@@ -27,6 +27,8 @@ const sameOnAll = [
     "simulation",
     "simulation-epgm",
     "transcripts",
+    "types-file",
+    "why",
     "zmtp",
   ].map((name) => `test/${name}/**`),
   "scripts/**",
