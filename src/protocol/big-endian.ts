@@ -1,4 +1,4 @@
-/** Words of 16 and 32 bits in network byte order, as ZMTP and PGM use them. */
+/** Reads and writes 16-bit and 32-bit integers in network byte order, for ZMTP and PGM. */
 
 /** Writes the low 16 bits of the integer `word` at `offset`. The caller makes sure that there is room. */
 export function writeUint16(target: Uint8Array, offset: number, word: number): void {

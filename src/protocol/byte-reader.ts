@@ -1,11 +1,11 @@
-/** ByteReader: reads a message from its first byte to its last. */
+/** Reads bytes, varints and text sequentially from a message. */
 import { PeerError } from "../errors.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
 /** A varint of 2^53-1 has this many bytes. */
 const varintBytesMax = 8;
 
-/** Each method throws a `PeerError` if the message ends too early, or has something else there. */
+/** Each method throws a `PeerError` if the message is truncated or the value is malformed. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #at = 0;
@@ -24,7 +24,7 @@ export class ByteReader {
   }
 
   byte(): number {
-    // "as": `skip` has checked that it is there.
+    // "as": `skip` has checked the bounds.
     return this.#bytes[this.skip(1)] as number;
   }
 
@@ -46,7 +46,7 @@ export class ByteReader {
     return this.#bytes.subarray(start, this.#at);
   }
 
-  /** A view of bytes that are preceded by their length. */
+  /** Reads length-prefixed bytes, and returns a view. */
   block(): Uint8Array {
     return this.bytes(this.varint());
   }

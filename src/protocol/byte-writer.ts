@@ -1,4 +1,4 @@
-/** ByteWriter: writes a message of unknown length, piece by piece. */
+/** Writes bytes, varints and text sequentially into a growing buffer. */
 import { Chunk } from "./chunk.ts";
 import { varintByteCount, writeVarint } from "./compact/varint.ts";
 import { encodeUtf8 } from "./utf8.ts";
@@ -22,24 +22,24 @@ export class ByteWriter {
     writeVarint(this.#chunk.bytes, at, value);
   }
 
-  /** Without their length. */
+  /** Writes bytes without a length prefix. */
   bytes(bytes: Uint8Array): void {
     const at = this.#reserve(bytes.length);
     this.#chunk.put(bytes, at);
   }
 
-  /** With their length before them. */
+  /** Writes bytes with a length prefix. */
   block(bytes: Uint8Array): void {
     this.varint(bytes.length);
     this.bytes(bytes);
   }
 
-  /** In UTF-8, with its length before it. */
+  /** Writes text in UTF-8, with a length prefix. */
   text(text: string): void {
     this.block(encodeUtf8(text));
   }
 
-  /** Returns all that was written. Write nothing more. */
+  /** Returns everything written. Do not write afterwards. */
   finish(): Uint8Array {
     return this.#chunk.cut(0, this.#length);
   }

@@ -1,4 +1,4 @@
-/** Checks of limits and times that are options of a core. */
+/** Validates that a limit or timeout in the options of a protocol is positive. */
 import { UsageError } from "../errors.ts";
 
 /** @throws {UsageError} if `value` is neither undefined nor above 0. */

@@ -1,13 +1,13 @@
-/** Chunk: a byte array whose parts are read and written without making a view of each. */
-// Looked up once: to find it anew on each array is a quarter of what a short copy takes.
+/** A byte array whose parts can be read and written without allocating a view for each. */
+// Cached: looking the method up on each array costs a quarter of the time of a short copy.
 // oxlint-disable-next-line typescript/unbound-method
 const { set } = Uint8Array.prototype;
 
 export class Chunk {
   readonly bytes: Uint8Array;
-  /** The same bytes: reads and writes 32-bit words at once. */
+  /** A view of the same bytes, to read and write whole 32-bit words. */
   readonly view: DataView;
-  // Stored, because reading it from the array takes as long as making a view.
+  // Cached, because reading `buffer` from the array takes as long as creating a view.
   readonly #buffer: ArrayBufferLike;
   readonly #byteOffset: number;
 

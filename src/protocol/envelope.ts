@@ -1,11 +1,11 @@
 /**
- * Envelope: the form of a message in the single frame that a TCP pair sends for it, or in the single
- * piece of a custom transport: topic, payload and, between plexo peers, id and optional fields.
+ * Reads and writes envelopes. An envelope is a message in a single frame, as a TCP pair or a custom
+ * transport sends it: topic, payload and, between plexo peers, id and optional fields.
  *
- * It is pyplexo's Cap'n Proto struct PlexoMessage (file 0xeed5242d4faed181), unpacked, `typeName @0
- * :Text; payload @1 :Data`, to which ours adds `origin @2 :UInt64; sequence @3 :UInt64; hops @4
- * :UInt8; fields @5 :Data`. Readers that know only the first ones ignore the others. The fields are
- * those of the compact form, with their length.
+ * It is pyplexo's Cap'n Proto struct PlexoMessage (file 0xeed5242d4faed181), unpacked:
+ * `typeName @0 :Text; payload @1 :Data`. plexo adds `origin @2 :UInt64; sequence @3 :UInt64`,
+ * `hops @4 :UInt8` and `fields @5 :Data`, which pyplexo ignores. The fields are those of the
+ * compact form, with their length prefix.
  */
 import { UsageError } from "../errors.ts";
 import { wordCountOf } from "./capnp/bytes.ts";
@@ -22,13 +22,13 @@ import { Span } from "./span.ts";
 /** Cap'n Proto counts the elements of a list, and so the bytes of a text or a payload, in 29 bits. */
 const listBytesMax = 2 ** 29 - 1;
 
-/** The envelopes of one topic. What all of them share is made once. */
+/** Writes the envelopes of one topic. The bytes that they all share are prepared once. */
 export class EnvelopeTopic {
   readonly #topic: Uint8Array;
   readonly #heads: UsualHeads;
 
   /**
-   * @param topic In UTF-8, without a NUL, and not empty: nobody would accept such an envelope.
+   * @param topic In UTF-8, without a NUL, and not empty: receivers refuse an empty topic.
    * @throws {UsageError} if it is too long for an envelope.
    */
   constructor(topic: Uint8Array) {
@@ -87,12 +87,12 @@ export class EnvelopeTopic {
 }
 
 /**
- * Reads one envelope after the other. The properties describe the last one until the next `read`;
- * they keep the chunk it was read from in memory. Reading an envelope in the usual layout allocates
- * nothing; `payload` makes a view at each call.
+ * Reads envelopes one at a time. The properties describe the last envelope until the next `read`,
+ * and keep its chunk in memory. Reading an envelope in the usual layout allocates nothing;
+ * `payload` creates a view on each call.
  *
- * The topic is neither made a string nor checked: its bytes are enough for a look-up among known
- * topics, which are all valid.
+ * The reader neither decodes nor validates the topic: its bytes are enough for a lookup among the
+ * known topics, which are all valid.
  */
 export class EnvelopeReader implements Label {
   readonly #fields: EnvelopeFields = noFields();

@@ -1,5 +1,5 @@
 /**
- * Impulse id frame: an impulse's id in a frame of its own, the third of a pub/sub message between
+ * Reads and writes the frame with a message's id: the third frame of a pub/sub message between
  * plexo peers. An envelope carries the same fields.
  *
  * ```
@@ -22,10 +22,10 @@ const sequenceAt = 8;
 const hopsAt = 16;
 const highUnit = 2 ** 32;
 
-/** An id that is overwritten by the next one, so that no object is made for each message. */
+/** A mutable id that readers reuse, to avoid allocating an object for each message. */
 export type ImpulseIdFields = { -readonly [Part in keyof Label]: Label[Part] };
 
-/** The fields before anything was read. */
+/** Returns an empty id to read into. */
 export function noImpulseId(): ImpulseIdFields {
   return { originHigh: 0, originLow: 0, sequence: 0, hops: 0 };
 }
@@ -46,7 +46,7 @@ export function writeImpulseId(target: DataView, offset: number, id: Label): voi
 
 /**
  * Reads an id from the body of its frame.
- * @throws {PeerError} if it is not an id. `id` then stays as it was.
+ * @throws {PeerError} if the body is not a valid id. `id` then stays unchanged.
  */
 export function readImpulseId(body: Span, id: ImpulseIdFields): void {
   const { byteCount, start } = body;

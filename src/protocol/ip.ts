@@ -1,4 +1,7 @@
-/** IP addresses as text: RFC 1123's four numbers, and RFC 4291 (section 2.2) and RFC 5952 for IPv6. */
+/**
+ * Parses and formats IP addresses: RFC 1123's dotted decimal for IPv4, and RFC 4291 (section 2.2)
+ * and RFC 5952 for IPv6.
+ */
 import { readUint16 } from "./big-endian.ts";
 
 /** @returns 4 or 16 bytes, undefined if the text is not an address. */
@@ -22,7 +25,10 @@ export function formatIp(bytes: Uint8Array): string {
   return `${left}::${right}`;
 }
 
-/** RFC 5771, section 3: 224.0.0.0/4. RFC 4291, section 2.7: ff00::/8. @param bytes 4 or 16. */
+/**
+ * Whether an address is in 224.0.0.0/4 (RFC 5771, section 3) or ff00::/8 (RFC 4291, section 2.7).
+ * @param bytes 4 or 16 bytes.
+ */
 export function isMulticastIp(bytes: Uint8Array): boolean {
   const first = bytes[0] ?? 0;
   return bytes.length === 4 ? first >> 4 === 0xe : first === 0xff;

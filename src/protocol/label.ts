@@ -1,4 +1,6 @@
-/** Label: the id of a message, as it is used internally and sent to other processes. */
+/**
+ * The id of a message, called its label, in the form used internally and sent to other processes.
+ */
 import { UsageError } from "../errors.ts";
 
 /**
@@ -29,8 +31,8 @@ export function isId({ originHigh, originLow, sequence, hops }: Label): boolean 
 }
 
 /**
- * Joins the halves of a sequence, which are unsigned integers of 32 bits. V8 allocates memory for a
- * product with 2^32. Nearly all sequences are small enough to avoid that.
+ * Joins the unsigned 32-bit halves of a sequence number. V8 allocates memory for a product with
+ * 2^32; nearly all sequence numbers are small enough to avoid the multiplication.
  */
 export function sequenceOf(high: number, low: number): number {
   return high === 0 ? low : high * 2 ** 32 + low;
@@ -41,7 +43,7 @@ export function checkId(id: Label): void {
   if (isId(id)) return;
   const { originHigh, originLow, sequence, hops } = id;
   throw new UsageError(
-    `id of origin ${originHigh}:${originLow}, sequence ${sequence}, hops ${hops}; take an origin ` +
+    `id of origin ${originHigh}:${originLow}, sequence ${sequence}, hops ${hops}; use an origin ` +
       "other than 0 (which stands for no id), a sequence from 0 to 2^53-1, and hops from 0 to 255",
     { details: { originHigh, originLow, sequence, hops } },
   );

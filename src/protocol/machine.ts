@@ -1,11 +1,19 @@
-/** A protocol without sockets, clocks or dice. Equal inputs in equal order give equal outputs. */
+/**
+ * A protocol as a deterministic state machine, without sockets, clocks or its own source of
+ * randomness (sans-I/O). The same inputs in the same order give the same outputs.
+ */
 export interface Machine<Input, Output> {
-  /** Takes what arrived at `nowMs` (monotonic milliseconds, origin chosen by the caller). */
+  /**
+   * Handles an input that arrived at `nowMs` (monotonic milliseconds, origin chosen by the caller).
+   */
   receive(input: Input, nowMs: number): void;
-  /** Takes the passing of time. Calls that come early or twice change nothing. */
+  /** Runs the timers that are due at `nowMs`. Early or repeated calls have no effect. */
   wake(nowMs: number): void;
-  /** Removes and returns what is to be done, oldest first. Call it after every `receive` and `wake`. */
+  /**
+   * Removes and returns the pending outputs, oldest first. Call it after every `receive` and
+   * `wake`.
+   */
   drain(): Output[];
-  /** When `wake` is next wanted, undefined while nothing waits. */
+  /** When to call `wake` next; undefined while no timer is pending. */
   readonly deadlineMs: number | undefined;
 }

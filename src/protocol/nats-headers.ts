@@ -1,6 +1,6 @@
 /**
- * Headers of a NATS message, as far as an impulse's id is in them: the bytes of its frame
- * (`impulse-id-frame.ts`) in hexadecimal digits.
+ * Reads and writes the NATS headers that carry a message's id: the bytes of the id frame
+ * (`impulse-id-frame.ts`) in hexadecimal.
  *
  * ```
  * NATS/1.0
@@ -8,12 +8,13 @@
  * Plexo-Topic-Hash: 0badcafe
  * ```
  *
- * An id is unique only within its topic. Other clients copy the headers of a message to one of
- * another topic, to keep a trace; the hash lets a receiver notice that. plexo 0.2 sends no hash.
+ * An id is unique only within its topic. Other clients copy a message's headers to a message of
+ * another topic, to propagate a trace; the hash lets a receiver detect that. plexo 0.2 sends no
+ * hash.
  *
- * Nearly always that is the whole block, which then has a fixed length: it is written and read
- * without making a string of it. Source: NATS ADR-4, "NATS Message Headers": a line for the version,
- * lines of name, colon and value, an empty line.
+ * These headers are nearly always the whole block, which then has a fixed length and is written and
+ * read without creating a string. Source: NATS ADR-4, "NATS Message Headers": a version line, lines
+ * of name, colon and value, and an empty line.
  */
 import { PeerError } from "../errors.ts";
 import { fnv1a } from "./hash.ts";
@@ -45,7 +46,7 @@ export function topicHashOf(topic: string): number {
   return fnv1a(encodeUtf8(topic)) | 0;
 }
 
-/** The value of the header. */
+/** Formats the value of the topic hash header. */
 export function topicHashTextOf(topicHash: number): string {
   return (topicHash >>> 0).toString(16).padStart(hashDigitCount, "0");
 }
@@ -73,7 +74,7 @@ export function writeIdBlock(
   writeDigits(target, offset + hashAt, hashDigitCount, topicHash);
 }
 
-/** An id as it arrived. */
+/** A received id, with the hash of the topic for which it is valid. */
 export interface BoundId extends Label {
   /** Undefined if the block has only the id. */
   readonly topicHash: number | undefined;
@@ -135,7 +136,7 @@ function hasDigits(source: Uint8Array, offset: number, count: number): boolean {
   return true;
 }
 
-/** The value of the header, for a block with other headers. */
+/** Formats the value of the id header, for a block that also has other headers. */
 export function idTextOf(id: Label): string {
   const block = new Uint8Array(idBlockByteCount);
   writeIdBlock(block, 0, id, 0);
@@ -155,7 +156,7 @@ export function idFromText(text: string): Label {
     return { originHigh, originLow, sequence, hops };
   }
   throw new PeerError(
-    `${idHeaderName} of ${text.length} characters that are no impulse id: it has ${digitCount} digits, ` +
+    `${idHeaderName} of ${text.length} characters is not an impulse id: expected ${digitCount} digits, ` +
       "an origin that is not 0, and a sequence of at most 2^53-1",
     { details: { header: idHeaderName, length: text.length } },
   );

@@ -1,7 +1,8 @@
 /**
- * How a NATS service describes itself. Source: NATS ADR-32,
- * "Service API": every service answers `$SRV.PING`, `$SRV.INFO` and `$SRV.STATS` with JSON. A name
- * and an id after that address only some. An error is an answer with two headers.
+ * The wire formats of a NATS service: its discovery responses and error headers. Source: NATS
+ * ADR-32, "Service API". Every service replies to `$SRV.PING`, `$SRV.INFO` and `$SRV.STATS` with
+ * JSON. A name and an id appended to the subject address a subset of the services. An error is a
+ * reply with two headers.
  */
 
 import { decodeUtf8 } from "./utf8.ts";
@@ -9,7 +10,7 @@ import { decodeUtf8 } from "./utf8.ts";
 export const serviceVerbs = ["PING", "INFO", "STATS"] as const;
 export type ServiceVerb = (typeof serviceVerbs)[number];
 
-/** One program of a service. */
+/** One instance of a service. */
 export interface Service {
   readonly name: string;
   readonly id: string;
@@ -21,7 +22,7 @@ export interface Service {
   readonly endpoints: Iterable<Endpoint>;
 }
 
-/** One subject whose requests it answers. */
+/** One subject on which a service handles requests. */
 export interface Endpoint {
   readonly name: string;
   readonly subject: string;
@@ -31,7 +32,7 @@ export interface Endpoint {
   readonly processingMs: number;
 }
 
-/** Each request goes to one of the programs of a service. */
+/** With this queue group, each request goes to one instance of a service. */
 export const serviceQueueGroup = "q";
 /** Marks plexo's own services in their metadata. */
 const plexoMark = "plexo";
@@ -74,7 +75,7 @@ const confirmationMembers = new Set([
   "count",
 ]);
 
-/** True for the acknowledgement of a stream that it has stored a message: that is not a reply. */
+/** Whether the bytes are a JetStream acknowledgement of a stored message, and thus not a reply. */
 export function isStreamConfirmation(reply: Uint8Array): boolean {
   if (reply.length > streamConfirmationBytesMax) return false;
   const members = objectIn(reply);
@@ -96,10 +97,10 @@ function objectIn(json: Uint8Array): Readonly<Record<string, unknown>> {
 
 export const errorHeaderName = "Nats-Service-Error";
 export const errorCodeHeaderName = "Nats-Service-Error-Code";
-/** Added by a plexus that has not started its handler. */
+/** A plexus adds this header when it refuses a request without starting the handler. */
 export const refusalHeaderName = "Plexo-Refusal";
 
-/** The headers of an answer that is an error. Its message becomes one line. */
+/** Returns the headers of an error reply. The message is flattened to one line. */
 export function errorHeaders(code: number, message: string, refusal?: string): string {
   const line = message.replaceAll(/\p{Cc}+/gu, " ");
   const lines = ["NATS/1.0", `${errorHeaderName}: ${line}`, `${errorCodeHeaderName}: ${code}`];

@@ -1,11 +1,11 @@
 /**
- * Span: a part of a chunk, without a view of it. Frames are read in place: a view for each (13 ns, Node
- * 20, and 25 by `subarray`), and another for its payload, took a fifth of the time to receive a short
- * message.
+ * A range of bytes in a chunk, which needs no view. Frames are read in place: a view for each frame
+ * (13 ns in Node 20, or 25 ns with `subarray`) and another for its payload took a fifth of the time
+ * to receive a short message.
  */
 import { Chunk, noChunk } from "./chunk.ts";
 
-/** A span is moved from one part to the next, so keep a copy of the bytes, not the span. */
+/** Readers reuse a span for the next range, so keep a copy of the bytes, not the span. */
 export class Span {
   chunk: Chunk = noChunk;
   /** The index of the first byte in the chunk. */
@@ -21,8 +21,8 @@ export class Span {
   }
 
   move(chunk: Chunk, start: number, end: number): void {
-    // Mostly it is the same chunk, and storing a new object in an old one costs time in the garbage
-    // collector.
+    // The chunk is usually the same, and storing a new object in an old one costs garbage-collector
+    // time.
     if (this.chunk !== chunk) this.chunk = chunk;
     this.start = start;
     this.end = end;

@@ -1,15 +1,15 @@
 /**
- * TopicNumbers: finds the number of a topic by its bytes. All known topics are in one array, to which a
- * table of integers leads. If thousands are in use, the time depends on how many places in memory a
- * message touches, and an object for each topic would add several.
+ * A hash table that finds the number of a topic by its bytes. All topics are in one array, indexed
+ * by a table of integers. With thousands of topics in use, the lookup time depends on how many
+ * memory locations a message touches, and an object per topic would add several.
  */
 import type { Span } from "./span.ts";
 
-// Compared in words: byte by byte, that took as long as reading the envelope around the topic.
+// Topics are compared by words: a bytewise comparison took as long as reading the whole envelope.
 const wordByteCount = 4;
 /** 2^32 divided by the golden ratio. It spreads words that differ in a few bits. */
 const hashFactor = 0x9e37_79b1;
-/** How many slots are tried for a topic. Only topics made to have the same hash need more. */
+/** How many slots are probed for a topic. Only topics crafted to collide need more. */
 const probesMax = 32;
 const free = -1;
 
@@ -53,7 +53,7 @@ export class TopicNumbers {
    * @returns Its number, starting with 0. Undefined if all slots for its hash are taken.
    */
   add(topic: Span): number | undefined {
-    // Half of the slots stay free, so that few topics are far from theirs.
+    // Half of the slots stay free, to keep probe sequences short.
     if (2 * this.#count >= this.#slots.length) this.#growSlots();
     const hash = topicHashOf(topic);
     const entry = this.#end;
@@ -97,7 +97,7 @@ export class TopicNumbers {
   #growSlots(): void {
     const entries = this.#slots.filter((entry) => entry !== free);
     this.#slots = new Int32Array(2 * this.#slots.length).fill(free);
-    // A topic that finds no slot any more is forgotten.
+    // A topic that no longer finds a slot is dropped.
     for (const entry of entries) this.#place(entry, this.#entries[entry + hashAt] as number);
   }
 

@@ -1,4 +1,4 @@
-/** Topic text: turns the bytes of a topic into a string. */
+/** Decodes the bytes of a received topic into a string. */
 import { PeerError } from "../errors.ts";
 import type { Span } from "./span.ts";
 import { decodeUtf8 } from "./utf8.ts";

@@ -1,4 +1,7 @@
-/** UTF-8, with the two classes of the WHATWG Encoding Standard that every platform has. */
+/**
+ * Encodes and decodes UTF-8 with the classes of the WHATWG Encoding Standard, which every platform
+ * has.
+ */
 
 // Declared here, because this folder is compiled without the types of any platform. A declaration file
 // would conflict with the platform's types elsewhere.

@@ -1,4 +1,4 @@
-/** Fields: the optional parts of a message, in the compact form and in envelopes. */
+/** Encodes and decodes the optional fields of a message, in the compact form and in envelopes. */
 import { PeerError } from "../../errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { asciiBytes, asciiText } from "../zmtp/ascii.ts";
@@ -26,7 +26,7 @@ const fieldKeys = {
 const traceBytesMin = 26;
 const traceLengthMin = 55;
 
-/** Returns the fields with their length, as in a message. */
+/** Encodes the fields with a length prefix, as they appear in a message. */
 export function encodeFields(given: MessageFields): Uint8Array {
   const { traceparent, tracestate, sentAtMs, call } = given;
   const fields: Uint8Array[] = [];
@@ -43,19 +43,19 @@ export function encodeFields(given: MessageFields): Uint8Array {
 
 /**
  * Reads what `encodeFields` returns.
- * @throws {PeerError} if it is malformed, or anything follows.
+ * @throws {PeerError} if the fields are malformed, or followed by more bytes.
  */
 export function decodeFields(bytes: Uint8Array): MessageFields {
   const reader = new ByteReader(bytes);
   const fields = reader.block();
   if (reader.isAtEnd) return readFields(fields);
-  throw new PeerError(`fields of ${fields.length} bytes, and more behind them`, {
+  throw new PeerError(`fields of ${fields.length} bytes, followed by unexpected bytes`, {
     details: { fieldsByteCount: fields.length, byteCount: bytes.length },
   });
 }
 
 /**
- * Reads fields without the length before them. Unknown ones are ignored.
+ * Reads fields that have no length prefix. Ignores unknown fields.
  * @throws {PeerError} if they are malformed.
  */
 export function readFields(bytes: Uint8Array): MessageFields {
@@ -80,7 +80,10 @@ function varintOf(value: number): Uint8Array {
   return bytes;
 }
 
-/** In half the bytes of the text. What a later version has after the flags follows as it is. */
+/**
+ * Packs a traceparent into half the bytes of its text. Anything that a later version adds after the
+ * flags is copied unchanged.
+ */
 function traceBytesOf(traceparent: string): Uint8Array {
   const digits = traceparent.slice(0, traceLengthMin).replaceAll("-", "");
   const bytes = new Uint8Array(traceBytesMin);

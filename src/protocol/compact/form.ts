@@ -1,5 +1,5 @@
 /**
- * The compact form: one message between plexo peers that both announce it, in a single frame.
+ * The compact form: the single-frame layout of a message between plexo peers that both announce it.
  *
  * ```
  * flags    1 byte, see `compactFlags`
@@ -15,11 +15,11 @@
  */
 
 export const compactFlags = {
-  /** The topic's name is given. With a number, it has this number from now on. */
+  /** The topic's name is included. If the number is not 0, it stands for this topic from now on. */
   named: 0x01,
   /** The message has an id. */
   labelled: 0x02,
-  /** The id's origin is not the home of the topic, and is given. */
+  /** The id's origin is included, because it differs from the topic's home (default) origin. */
   foreign: 0x04,
   /** The message has crossed a transport before this one. */
   hopped: 0x08,
@@ -27,7 +27,7 @@ export const compactFlags = {
   fields: 0x10,
 } as const;
 
-/** The highest version of this form that this end speaks. It is announced in READY. */
+/** The highest version of the compact form that this node supports. It is announced in READY. */
 export const compactVersion = 2;
 
 /**
@@ -36,14 +36,14 @@ export const compactVersion = 2;
  */
 export const callsVersion = 2;
 
-/** The highest number of a topic: the last that has two bytes. */
+/** The highest topic number: the largest varint of two bytes. */
 export const topicNumberMax: number = 2 ** 14 - 1;
 
 /** Topics with a longer name get no number, so that a reader's table is bounded. */
 export const numberedNameBytesMax = 255;
 
 /**
- * How much longer than its payload a message may be. Receivers take frames longer by this than the limit
- * that they announce.
+ * The maximum size of a message without its payload. Receivers accept frames that exceed their
+ * announced limit by this much.
  */
 export const compactHeadBytesMax: number = 16 * 1024;

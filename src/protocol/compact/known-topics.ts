@@ -1,6 +1,6 @@
 /**
- * KnownTopics: the topics that a peer has given numbers, with their homes. All are in a few arrays,
- * because a peer may number thousands.
+ * The receiver's table of the topics that a peer has numbered, each with its home (default) origin.
+ * It uses a few flat arrays, because a peer may number thousands of topics.
  */
 import { PeerError } from "../../errors.ts";
 import { Chunk, noChunk } from "../chunk.ts";
@@ -15,23 +15,23 @@ const lowAt = 3;
 const entryLength = 4;
 
 /**
- * A topic has a place besides its number: places are given one after the other, while a subscriber may
- * learn the highest number first.
+ * A topic has a slot in addition to its number. Slots are assigned consecutively, whereas a
+ * subscriber may learn the highest number first.
  */
 export class KnownTopics {
-  /** The places, by number. 0 if a number is not known. */
+  /** The slots, by topic number; 0 for an unknown number. */
   #places = new Uint16Array(0);
   #count = 0;
   #entries = new Int32Array(0);
   #names: Chunk = noChunk;
   #namesEnd = 0;
 
-  /** The place of a topic, from 1; 0 or undefined if the number is not known. */
+  /** The slot of a topic, from 1; 0 or undefined if the number is unknown. */
   placeOf(number: number): number | undefined {
     return this.#places[number];
   }
 
-  /** The upper half of the home of the topic at this place. */
+  /** The upper half of the home origin of the topic in this slot. */
   homeHigh(place: number): number {
     return this.#entries[place * entryLength + highAt] as number;
   }
@@ -41,7 +41,7 @@ export class KnownTopics {
     return this.#entries[place * entryLength + lowAt] as number;
   }
 
-  /** Moves `span` to the name of the topic at this place. */
+  /** Points `span` at the name of the topic in this slot. */
   locate(place: number, span: Span): void {
     const entry = place * entryLength;
     const start = this.#entries[entry + startAt] as number;
@@ -66,7 +66,7 @@ export class KnownTopics {
     }
   }
 
-  /** Adds a topic that `check` has accepted, and returns its place. Its name is copied. */
+  /** Adds a topic that `check` has accepted, and returns its slot. Copies the name. */
   add(number: number, name: Span, homeHigh: number, homeLow: number): number {
     const start = this.#namesEnd;
     const end = start + name.byteCount;

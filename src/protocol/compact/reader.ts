@@ -1,4 +1,4 @@
-/** CompactReader: reads the messages of one connection in the compact form. */
+/** Reads the messages of one connection in the compact form. */
 import { PeerError } from "../../errors.ts";
 import type { Label } from "../label.ts";
 import { Span } from "../span.ts";
@@ -12,14 +12,15 @@ const originByteCount = 8;
 const varintBytesMax = 8;
 
 /**
- * Reads one message after the other. The properties describe the last one until the next `read`;
- * after an error they mean nothing. Reading allocates nothing, except for a topic that gets a number;
- * `payload` makes a view at each call.
+ * Reads messages one at a time. The properties describe the last message until the next `read`;
+ * after an error they are meaningless. Reading allocates nothing, except for a topic that gets a
+ * number; `payload` creates a view on each call.
  */
 export class CompactReader implements Label {
   /**
-   * Which of the numbered topics of this connection it is, from 1, in the order in which they came; 0 if
-   * the topic has no number. A place stands for the same topic until the end of the connection.
+   * The index of the topic among the numbered topics of this connection, from 1, in order of
+   * arrival; 0 if the topic has no number. A slot stands for the same topic until the connection
+   * ends.
    */
   place = 0;
   /** Whether the message has an id. If not, the four parts of the id are 0. */
@@ -32,9 +33,9 @@ export class CompactReader implements Label {
   readonly #topic = new Span();
   readonly #payload = new Span();
   #isNamed = false;
-  /** Where the length of the fields is, which end where the payload begins; 0 if there are none. */
+  /** The position of the fields' length prefix; 0 without fields. The fields end at the payload. */
   #fieldsAt = 0;
-  /** The position of the next byte to read. It may be after the end, which is checked last. */
+  /** The position of the next byte to read. It may be past the end, which `read` checks last. */
   #at = 0;
 
   /**
@@ -130,7 +131,7 @@ export class CompactReader implements Label {
     if ((this.originHigh | this.originLow) === 0) {
       throw new PeerError("a message with an id of origin 0, which stands for no id");
     }
-    // Past the last byte this is undefined; a message that ends too early is noticed later.
+    // Past the last byte this is undefined; `read` detects the truncation later.
     this.hops = (flags & compactFlags.hopped) === 0 ? 0 : (chunk.bytes[this.#at++] as number);
   }
 
@@ -144,7 +145,10 @@ export class CompactReader implements Label {
     this.hops = 0;
   }
 
-  /** Moves on, and returns the position before. @throws {PeerError} if the message ends before. */
+  /**
+   * Skips bytes, and returns the previous position.
+   * @throws {PeerError} if the message is truncated.
+   */
   #skip(byteCount: number, end: number): number {
     const at = this.#at;
     this.#at += byteCount;
@@ -153,7 +157,7 @@ export class CompactReader implements Label {
   }
 
   #readVarint(bytes: Uint8Array): number {
-    // "as": past the last byte it is undefined, which has no bits; see `#at`.
+    // "as": past the last byte this is undefined, which bit operations treat as 0; see `#at`.
     const first = bytes[this.#at++] as number;
     return first < 0x80 ? first : this.#readLongVarint(bytes, first);
   }

@@ -1,10 +1,10 @@
-/** ToldNumbers: the topics whose numbers one peer has received: a bit for each. */
+/** A bit set of the topic numbers that have been announced to one peer. */
 
 export class ToldNumbers {
   #words = new Int32Array(1);
 
   has(number: number): boolean {
-    // Beyond the end is undefined, which has no bits.
+    // Past the end the word is undefined, which bit operations treat as 0.
     return ((this.#words[number >>> 5] as number) & (1 << (number & 31))) !== 0;
   }
 

@@ -1,4 +1,4 @@
-/** CompactTopic: writes the messages of one topic in the compact form. */
+/** Numbers a sender's topics, and writes the messages of each topic in the compact form. */
 import { UsageError } from "../../errors.ts";
 import type { Chunk } from "../chunk.ts";
 import { checkId, type Label } from "../label.ts";
@@ -12,9 +12,11 @@ export class TopicNumbering {
   #count = 0;
 
   /**
-   * Returns the writer for a topic that has none yet. It has a number while there are any.
+   * Returns the writer for a new topic. The topic gets a number unless the numbers have run out or
+   * its name is too long.
    * @param name In UTF-8, and not empty.
-   * @param home The id of its first message. Later ones of the same origin do not repeat the origin.
+   * @param home The id of the topic's first message. Its origin becomes the home (default) origin,
+   *   which later messages omit.
    */
   add(name: Uint8Array, home: Label | undefined): CompactTopic {
     const isNumbered = this.#count < topicNumberMax && name.length <= numberedNameBytesMax;
@@ -23,10 +25,10 @@ export class TopicNumbering {
 }
 
 export class CompactTopic {
-  /** From 1 to `topicNumberMax`; 0 if it has none, and is always named. */
+  /** From 1 to `topicNumberMax`; 0 if the topic has no number, so that every message names it. */
   readonly number: number;
   readonly #name: Uint8Array;
-  // No id has the origin 0, so without a home all origins are given.
+  // No id has origin 0, so without a home every message includes its origin.
   readonly #homeHigh: number;
   readonly #homeLow: number;
 
@@ -81,7 +83,7 @@ export class CompactTopic {
     return at + fields.length;
   }
 
-  /** @param flagsAt Where the flags are, which say what is written. */
+  /** @param flagsAt The position of the flags byte, which records the parts that are written. */
   #writeId(target: Chunk, flagsAt: number, offset: number, id: Label): number {
     const { bytes } = target;
     let flags = (bytes[flagsAt] as number) | compactFlags.labelled;

@@ -1,4 +1,6 @@
-/** Varint: an integer from 0 to 2^53-1 in as few bytes as it needs, 7 bits in each, the lowest first. */
+/**
+ * Writes varints: integers from 0 to 2^53-1 in as few bytes as possible, 7 bits each, lowest first.
+ */
 
 /** From here on, shifts would lose bits. */
 const shiftableMax = 2 ** 31;

@@ -1,14 +1,14 @@
 /**
- * Acceptor: the votes of a node. For each type and epoch it promises only to ballots higher than all it
- * has promised to before, accepts only in ballots not below its promise, and reports the highest ballot
- * in which it has accepted, with the address. ("Promise" and "accept" are terms of Paxos.)
+ * The Paxos acceptor, which holds the votes of this node. For each type and epoch, it promises and
+ * accepts only ballots that are not below its last promise. With a promise, it reports the highest
+ * ballot that it has accepted, and the address in that ballot.
  */
 import { type Ballot, compareBallots, isLegacyId, noBallot } from "./ballot.ts";
 
 /**
- * A promise is forgotten after this time without a message about its type. By then the proposer has
- * given up its ballot, because its view has changed. Accepted addresses stay, because a node that is
- * cut off may have decided on one.
+ * The acceptor forgets a promise after this long without a message about its type. By then the
+ * proposer has abandoned its ballot, because its view has changed. Accepted addresses stay, because
+ * a partitioned node may have decided on one.
  */
 const promiseMs = 600_000;
 
@@ -16,9 +16,9 @@ const promiseMs = 600_000;
 const epochsMax = 8;
 
 /**
- * After forgetting a type, a node begins the proposal ids of all others above those it has used for
- * that one. If somebody has raised them further than this, the type is kept instead: one forged id must
- * not use up the ids of all types.
+ * After forgetting a type, the acceptor starts the proposal ids of all unknown types above the ids
+ * that it used for the forgotten one. If that would raise them by more than this, it keeps the type
+ * instead: one forged id must not use up the ids of all types.
  */
 const leapMax = 2n ** 44n;
 
@@ -52,19 +52,19 @@ export class Acceptor {
   readonly #types = new Map<string, TypeState>();
   readonly #typesMax: number;
   /**
-   * The first proposal id for an unknown type: above all that this node used for types it has
-   * forgotten.
+   * The first proposal id for an unknown type. It is above every id that this node used for the
+   * types it has forgotten.
    */
   #firstProposalId: bigint;
   #sweepMs = Number.POSITIVE_INFINITY;
 
-  /** @param typesMax How many types can have state. */
+  /** @param typesMax The maximum number of types with state. */
   constructor(firstProposalId: bigint, typesMax: number) {
     this.#firstProposalId = firstProposalId;
     this.#typesMax = typesMax;
   }
 
-  /** How many types have state. */
+  /** The number of types with state. */
   get size(): number {
     return this.#types.size;
   }
@@ -74,8 +74,9 @@ export class Acceptor {
   }
 
   /**
-   * Returns a proposal id for a new ballot of this node: higher than any seen for the type, and so
-   * never used before. There is always room for a type that this node itself needs.
+   * Returns a proposal id for a new ballot of this node. The id is higher than any seen for the
+   * type, and therefore unused. The limit on types does not apply to a type that this node itself
+   * needs.
    */
   takeProposalId(typeName: string, nowMs: number): bigint {
     const state = this.#types.get(typeName) ?? this.#add(typeName, nowMs);
@@ -85,7 +86,10 @@ export class Acceptor {
     return state.proposalId;
   }
 
-  /** Notes a proposal id used by any node. @returns false if there is no room for the type. */
+  /**
+   * Records a proposal id that any node has used.
+   * @returns false if there is no room for the type.
+   */
   see(typeName: string, proposalId: bigint, nowMs: number): boolean {
     const state = this.#state(typeName, nowMs);
     if (state === undefined) return false;
@@ -93,7 +97,7 @@ export class Acceptor {
     return true;
   }
 
-  /** The address that this node has accepted, while it knows no decision. */
+  /** The address that this node has accepted in an epoch that is still undecided. */
   acceptedAddress(typeName: string, epoch: bigint): number | undefined {
     return this.#types.get(typeName)?.votes.get(epoch)?.address;
   }
@@ -101,7 +105,7 @@ export class Acceptor {
   prepare(typeName: string, epoch: bigint, ballot: Ballot, nowMs: number): PrepareResult {
     const vote = this.#vote(typeName, epoch, nowMs);
     if (vote === undefined) return { kind: "full" };
-    // An equal ballot is allowed: the proposer asks again because an answer was lost.
+    // An equal ballot is allowed: the proposer retransmits when a promise was lost.
     if (compareBallots(ballot, vote.promised) < 0) {
       return { kind: "rejected", promised: vote.promised };
     }

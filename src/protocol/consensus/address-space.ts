@@ -1,7 +1,7 @@
 /**
- * Address space: the multicast network whose addresses the types get, `239.255.0.0/16` by default. The
- * consensus uses the offset from the network's first address, for IPv4 and IPv6 alike. In a network
- * with more than 2^32 addresses, only the lowest 2^32 are used.
+ * The multicast network from which types get their addresses, `239.255.0.0/16` by default. The
+ * agreement represents an address as its offset from the network's first address, for IPv4 and IPv6
+ * alike. In a network with more than 2^32 addresses, it uses only the lowest 2^32.
  */
 import { PeerError, UsageError } from "../../errors.ts";
 import { formatIp, isMulticastIp, parseIp } from "../ip.ts";
@@ -72,7 +72,11 @@ export class AddressSpace {
     return offset >= reservedCount && offset < this.size && !this.#skipped.has(offset);
   }
 
-  /** @param bytes 4 or 16, in network byte order. @returns undefined if it is outside the network. */
+  /**
+   * Returns the offset of an address.
+   * @param bytes 4 or 16 bytes, in network byte order.
+   * @returns undefined if the address is outside the network.
+   */
   offsetOf(bytes: Uint8Array): number | undefined {
     const base = this.#base;
     if (bytes.length !== base.length) return undefined;
@@ -99,12 +103,15 @@ export class AddressSpace {
     return bytes;
   }
 
-  /** As {@link bytesAt}, but as people write it: `239.255.0.77`. */
+  /** Like {@link bytesAt}, but as text: `239.255.0.77`. */
   textAt(offset: number): string {
     return formatIp(this.bytesAt(offset));
   }
 
-  /** As {@link offsetOf}, for an address that a peer sent. @throws {PeerError} if it is outside. */
+  /**
+   * Like {@link offsetOf}, for an address that a peer sent.
+   * @throws {PeerError} if the address is outside the network.
+   */
   offsetOfPeer(bytes: Uint8Array): number {
     const offset = this.offsetOf(bytes);
     if (offset !== undefined) return offset;

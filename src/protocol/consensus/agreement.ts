@@ -1,10 +1,10 @@
 /**
- * Agreement: how the nodes of a network give each type its own multicast address, without a server or
- * configuration. It is a variant of Paxos among the nodes that hear each other, with one instance per
- * type and epoch.
+ * The state machine by which the nodes of a network give each type its own multicast address,
+ * without a server or configuration. It runs a variant of Paxos among the nodes that can reach each
+ * other, with one instance per type and epoch.
  *
- * This machine passes each message to the part that handles it. docs/protocols/consensus.md explains
- * the rules.
+ * `AddressAgreement` dispatches each message to the component that handles it.
+ * docs/protocols/consensus.md specifies the rules.
  */
 import type { Machine } from "../machine.ts";
 import { Acceptor } from "./acceptor.ts";
@@ -35,21 +35,25 @@ import { Throttle } from "./throttle.ts";
 import { Voting } from "./voting.ts";
 
 /**
- * The longest time that a new voter waits for all nodes that it hears to be voters. Nodes that start
- * together become voters at about the same time, and two must not decide alone.
+ * The longest time that a new voter waits for all nodes in view to become voters. Nodes that start
+ * together become voters at about the same time, and two of them must not each decide alone.
  */
 const firstBallotMs = 50;
 
-/** How soon a node answers a new one. */
+/** A node replies to a new node with a heartbeat within this time. */
 const helloAnswerMs = 30;
 
 /**
- * How many types the votes and the addresses of legacy nodes are kept for, however large the network
- * is.
+ * The maximum number of types with votes, or with addresses of pyplexo nodes, however large the
+ * network is.
  */
 const typesMax = 65_536;
 
-/** - `idle`: not started. - `joining`: listens, but does not vote. - `closed`: accepts nothing more. */
+/**
+ * - `idle`: not started.
+ * - `joining`: receives messages, but does not vote yet.
+ * - `closed`: ignores all input.
+ */
 export type AgreementState = "idle" | "joining" | "voting" | "closed";
 
 /** - `legacyTypes`: types for which pyplexo nodes hold addresses. */
@@ -76,9 +80,9 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   #state: AgreementState = "idle";
   #membershipVersion = 0;
   #view: readonly bigint[];
-  /** True while the first ballots wait for nodes that are about to vote. */
+  /** True while the first ballots wait for nodes that are about to become voters. */
   #waitsForVoters = false;
-  /** Whether this node has joined the group where plexuses talk to each other. */
+  /** Whether this node has joined the group for control messages between plexuses. */
   #talks = false;
   #calls = false;
   readonly #watches: () => boolean;
@@ -101,7 +105,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#joining = new Joining(this.#membership, this.#table);
     this.#pulse = new Pulse(heartbeatIntervalMs, random);
     this.#held = new LegacyAddresses(followedMax);
-    // The options of all parts; each uses some of them.
+    // The options of all components; each component uses some of them.
     const basis = {
       instanceId,
       space,
@@ -145,17 +149,17 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return this.#state;
   }
 
-  /** The voters this node hears, in ascending order, including itself once it votes. */
+  /** The voters in view, in ascending order, including this node once it votes. */
   get voters(): readonly bigint[] {
     return this.#membership.voters;
   }
 
-  /** The other nodes that this one hears. */
+  /** The other nodes in view. */
   get nodes(): Iterable<Readonly<Node>> {
     return this.#membership.nodes;
   }
 
-  /** What this node has refused or ignored, by reason. */
+  /** The number of messages that this node has refused or ignored, by reason. */
   get refusals(): Readonly<Record<string, number>> {
     return this.#refusals.counts;
   }
@@ -168,7 +172,9 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return this.#table.records();
   }
 
-  /** A text that changes whenever a node may begin to listen, or to listen on another address. */
+  /**
+   * A version string that changes whenever a node may start listening, or move to another address.
+   */
   get audience(): string {
     return this.#membership.audience;
   }
@@ -178,7 +184,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return this.#membership.listenedTypes;
   }
 
-  /** Whether this node hears a pyplexo node. */
+  /** Whether a pyplexo node is in view. */
   get hasLegacyNodes(): boolean {
     return this.#membership.legacyCount > 0;
   }
@@ -188,7 +194,10 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return this.#membership.isCompact;
   }
 
-  /** Changes whenever a node that talks comes or goes, or calls others. */
+  /**
+   * Changes whenever a node joins or leaves the group for control messages between plexuses, or
+   * starts or stops inviting peers to it.
+   */
   get talkersVersion(): number {
     return this.#membership.talkersVersion;
   }
@@ -203,7 +212,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return this.#routes.receiverCount(typeName);
   }
 
-  /** How many of these nodes only watch. */
+  /** How many of the type's receivers are passive, so that senders need not wait for them. */
   watcherCount(typeName: string): number {
     return this.#routes.watcherCount(typeName);
   }
@@ -219,7 +228,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     };
   }
 
-  /** Says hello and begins to join. Call it once. */
+  /** Sends the first hello and starts the join phase. Call it once. */
   start(nowMs: number): void {
     if (this.#state !== "idle") return;
     this.#state = "joining";
@@ -228,7 +237,9 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.wake(nowMs);
   }
 
-  /** Notes that this node sends or listens to the type, and gets an address for it if there is none. */
+  /**
+   * Records that this node sends or listens to the type, and gets an address if the type has none.
+   */
   use(typeName: string, use: Use, nowMs: number): void {
     if (this.#state === "closed") return;
     this.#announce(typeName, use.listens, nowMs);
@@ -237,7 +248,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.wake(nowMs);
   }
 
-  /** Notes whether this node listens to all types that match a pattern, future ones included. */
+  /** Sets whether this node listens to all types that match a pattern, including future ones. */
   listenToAll(pattern: string, listens: boolean, nowMs: number): void {
     if (this.#state === "closed") return;
     this.#announce(pattern, listens, nowMs);
@@ -245,21 +256,21 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   }
 
   /**
-   * Notes whether this node can hear a type that it listens to. Senders do not count on a node that
-   * cannot.
-   * @returns Whether this has changed.
+   * Sets whether this node can receive a type that it listens to. Senders do not count a node that
+   * cannot as a receiver.
+   * @returns Whether the setting has changed.
    */
   setHearing(typeName: string, hears: boolean, nowMs: number): boolean {
     if (this.#state === "closed") return false;
     const isNews = this.#announce(unheard(typeName), !hears, nowMs);
-    // Heartbeats that wait to be sent are dropped now, so the names in them have to be sent again.
+    // The caller now drops its queued heartbeats, so the names in them must be announced again.
     if (isNews) this.#listened.tellAll();
     return isNews;
   }
 
   /**
-   * Notes whether this node has joined the group where plexuses talk to each other, and whether it calls
-   * others there. Tells them.
+   * Sets whether this node has joined the group for control messages between plexuses, and whether
+   * it invites its peers to that group. Announces a change in an early heartbeat.
    */
   setTalking(talks: boolean, calls: boolean, nowMs: number): void {
     if (this.#state === "closed" || (this.#talks === talks && this.#calls === calls)) return;
@@ -269,7 +280,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.wake(nowMs);
   }
 
-  /** Notes that this node no longer uses the type. The decision about its address stays. */
+  /** Records that this node no longer uses the type. The decision about its address stays. */
   release(typeName: string, nowMs: number): void {
     if (this.#state === "closed") return;
     this.#announce(typeName, false, nowMs);
@@ -283,7 +294,10 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return isNews;
   }
 
-  /** Says goodbye, so that nobody waits for this node. It accepts nothing afterwards. */
+  /**
+   * Sends a last heartbeat with `leaving`, so that no peer waits for this node. Ignores later
+   * input.
+   */
   close(nowMs: number): void {
     if (this.#state === "joining" || this.#state === "voting") this.#beat(nowMs, true);
     this.#state = "closed";
@@ -291,8 +305,8 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
 
   receive(message: ControlMessage, nowMs: number): void {
     if (this.#state === "idle" || this.#state === "closed") return;
-    // After a long pause of the process, first removes nodes that are gone: votes in an old view must
-    // not count.
+    // The process may have been paused for a long time, so remove expired nodes first: votes in an
+    // outdated view must not count.
     this.#membership.wake(nowMs);
     this.#noticeMembership(nowMs);
     switch (message.kind) {
@@ -394,7 +408,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     else if (voter) this.#exchange.differ(nowMs, this.#heartbeatIntervalMs);
   }
 
-  /** Answers a new node. */
+  /** Replies to a new node, or to a hello. */
   #greet(
     { instanceId, intervalMs, digest, voter }: Heartbeat,
     isNew: boolean,
@@ -438,7 +452,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#voting.takeProposal(proposal, nowMs);
   }
 
-  /** Notes a pyplexo node that asks before its first heartbeat has arrived, which can take 30 s. */
+  /** Adds a pyplexo node whose ballot arrives before its first heartbeat, which can take 30 s. */
   #meet({ proposalId, instanceId }: Ballot, nowMs: number): void {
     const isKnown = instanceId === this.#instanceId || this.#membership.get(instanceId);
     if (!isKnown && isLegacyId(proposalId)) this.#takeHeartbeat(legacyHeartbeat(instanceId), nowMs);

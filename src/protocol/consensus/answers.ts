@@ -1,4 +1,7 @@
-/** Answers: takes what others answer to the ballots of this node, or of a pyplexo node. */
+/**
+ * Dispatches incoming promises, rejections and approvals: to the proposer for ballots of this node,
+ * and to the legacy code for ballots of pyplexo nodes.
+ */
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { proposalIdMax } from "./ballot.ts";

@@ -1,4 +1,4 @@
-/** Ballot run: the state of one of this node's ballots: its view, votes and refusals. */
+/** The state of one running ballot of this node: its view, votes and rejections. */
 import { type Ballot, compareBallots, noBallot } from "./ballot.ts";
 
 export class BallotRun {
@@ -8,7 +8,7 @@ export class BallotRun {
   readonly view: readonly bigint[];
   /** The proposed address; undefined in phase 1. */
   address: number | undefined;
-  /** How many pyplexo nodes have answered. */
+  /** How many pyplexo nodes have replied to the preparation. */
   hintCount = 0;
   readonly #voters: ReadonlySet<bigint>;
   readonly #answered = new Set<bigint>();
@@ -34,17 +34,17 @@ export class BallotRun {
     return this.#votes.size * 2 > this.view.length;
   }
 
-  /** Whether the voters that have not refused are too few for a quorum. */
+  /** Whether so many voters have rejected the ballot that the rest cannot form a quorum. */
   get isRefused(): boolean {
     return (this.view.length - this.#refusals.size) * 2 <= this.view.length;
   }
 
-  /** Whether a voter has promised to a higher ballot. */
+  /** Whether a voter has rejected the ballot, because it has promised a higher one. */
   get hasRefusal(): boolean {
     return this.#refusals.size > 0;
   }
 
-  /** The voters of the view that have neither voted in any phase nor refused. */
+  /** The voters of the view that have neither voted in any phase nor rejected the ballot. */
   get silent(): bigint[] {
     return this.view.filter((voterId) => !this.#answered.has(voterId));
   }
@@ -56,7 +56,7 @@ export class BallotRun {
     this.#acceptedAddress = address;
   }
 
-  /** Begins phase 2, with votes for `address`. */
+  /** Begins phase 2, which collects votes for `address`. */
   propose(address: number): void {
     this.address = address;
     this.#votes = new Set();

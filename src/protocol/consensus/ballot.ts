@@ -1,4 +1,4 @@
-/** Ballot: one attempt of a node to get an address decided. Ballots are ordered. */
+/** A Paxos ballot number. It identifies one attempt of a node to get an address decided. */
 export interface Ballot {
   readonly proposalId: bigint;
   /** The proposer's instance id. */
@@ -12,9 +12,9 @@ export const noBallot: Ballot = { proposalId: 0n, instanceId: 0n };
 export const proposalIdMax: bigint = 2n ** 63n - 1n;
 
 /**
- * pyplexo's proposal ids are the nanoseconds since 1970 from a floating-point number, whose step is
- * 256. Ours are never multiples of this, so a ballot shows who made it before the proposer's heartbeat
- * has arrived.
+ * pyplexo derives its proposal ids, nanoseconds since 1970, from a floating-point number with a
+ * step of 256. plexo never uses a multiple of 256, so a ballot reveals a pyplexo proposer before
+ * that node's first heartbeat arrives.
  */
 const legacyStep = 256n;
 

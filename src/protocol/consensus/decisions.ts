@@ -1,8 +1,9 @@
 /**
- * Decisions: applies records, whatever their source, and finds the types that still need one.
+ * Applies decisions (records) from any source, like a Paxos learner, and passes the types that
+ * still need a decision to the proposer.
  *
- * A type in use needs a first record. If types share an address, all but one have to move, and need a
- * record of the next epoch.
+ * A type in use needs a first record. If types share an address, all but one must move, and each of
+ * those needs a record of the next epoch.
  */
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
@@ -16,10 +17,12 @@ import type { RecordTable } from "./record-table.ts";
 import type { Refusals } from "./refusals.ts";
 import type { Routes } from "./routes.ts";
 
-/** The first node that may move a type does so within this time. */
+/** The first node in line starts moving a type within this time. */
 const moveMsMax = 50;
 
-/** How many nodes get an interval of their own to move a type. All others share the next one. */
+/**
+ * How many nodes get their own heartbeat interval to move a type. All others share the next one.
+ */
 const turnsMax = 4;
 
 export interface DecisionsOptions {
@@ -33,7 +36,7 @@ export interface DecisionsOptions {
   readonly refusals: Refusals;
   readonly random: () => number;
   readonly heartbeatIntervalMs: number;
-  /** The addresses that were offered to pyplexo nodes for other types. */
+  /** Returns the addresses offered to pyplexo nodes for all types except this one. */
   readonly offeredBut: (typeName: string) => Iterable<number>;
   readonly emit: (output: AgreementOutput) => void;
   /** Called when the type has a new record. */
@@ -41,7 +44,7 @@ export interface DecisionsOptions {
 }
 
 export class Decisions {
-  /** Gets addresses decided. */
+  /** Runs the ballots of this node. */
   readonly proposer: Proposer;
   readonly #options: DecisionsOptions;
 
@@ -63,7 +66,10 @@ export class Decisions {
     });
   }
 
-  /** Applies a record if it is greater than the known one. @returns Whether it was. */
+  /**
+   * Applies a record if it is greater than the known one.
+   * @returns Whether the record was applied.
+   */
   adopt(record: AddressRecord, nowMs: number): boolean {
     const { table, acceptor, routes, refusals, emit, changed } = this.#options;
     const { typeName, epoch, address } = record;
@@ -75,30 +81,31 @@ export class Decisions {
     emit({ kind: "record", record });
     acceptor.settle(typeName, epoch);
     routes.update(typeName, nowMs);
-    // The types that the record displaces, or frees, hold one of its addresses before or after the change.
+    // The record may displace or free other types: the holders of its old and new address, before
+    // or after the change.
     const concerned = new Set([typeName, ...holdersBefore, ...this.#holdersAt(addresses)]);
     for (const name of concerned) this.pursue(name, nowMs);
     changed(typeName, nowMs);
     return true;
   }
 
-  /** The epoch of a type that has to be decided; undefined if none. */
+  /** The epoch that must be decided for a type; undefined if the type needs no decision. */
   neededEpoch(typeName: string): bigint | undefined {
     const { table, routes } = this.#options;
     const record = table.get(typeName);
     if (record === undefined) return routes.uses(typeName) ? 0n : undefined;
-    // There is no epoch after the last one, which only a forged record has.
+    // No epoch follows the last one, which only a forged record can have.
     const canMove = table.isDisplaced(typeName) && record.epoch < epochMax;
     return canMove ? record.epoch + 1n : undefined;
   }
 
-  /** Starts or ends a decision for the type, as needed. */
+  /** Starts a ballot if the type needs a decision, and cancels the ballot otherwise. */
   pursue(typeName: string, nowMs: number): void {
     if (this.neededEpoch(typeName) === undefined) this.proposer.drop(typeName, nowMs);
     else this.proposer.want(typeName, nowMs, this.#delayMs(typeName));
   }
 
-  /** An address for the type that no other has or is about to get; undefined if there is none. */
+  /** Chooses an address that no other type has or is about to get; undefined if there is none. */
   choose(typeName: string): number | undefined {
     const { space, table, offeredBut } = this.#options;
     const taken = new Set([...this.proposer.proposedAddresses(), ...offeredBut(typeName)]);
@@ -114,9 +121,9 @@ export class Decisions {
   }
 
   /**
-   * The wait before a decision. A first address is needed at once. Nodes that use a type take turns to
-   * move it, each an interval after the one before: if all began together, they would refuse each other
-   * on a busy machine.
+   * The delay before a ballot. A first address is needed at once. For a move, the nodes that use
+   * the type start one heartbeat interval apart: if all started together on a busy host, they would
+   * preempt each other's ballots.
    */
   #delayMs(typeName: string): number {
     const { table, random, heartbeatIntervalMs } = this.#options;
@@ -125,7 +132,7 @@ export class Decisions {
     return turn === 0 ? random() * moveMsMax : (turn + random()) * heartbeatIntervalMs;
   }
 
-  /** How many nodes may move a type before this one: those with lower ids that listen to it. */
+  /** How many nodes may move a type before this node: the listeners with lower ids. */
   #turnFor(typeName: string): number {
     const { instanceId, membership, routes } = this.#options;
     const listeners = [...membership.listenersTo(typeName)];

@@ -1,5 +1,5 @@
 /**
- * Digest: 64 bits for a set, in any order: the exclusive or of the members' hashes. Nodes with equal
+ * An order-independent 64-bit digest of a set: the XOR of its members' hashes. Nodes with equal
  * digests are assumed to have equal sets. The digest of the empty set is 0.
  */
 import { fnv1a, mix } from "../hash.ts";

@@ -1,18 +1,18 @@
 /**
- * Joining: the wait of a new node before it votes. It first learns which nodes are there and what they
- * have decided, so that it does not decide otherwise.
+ * The join phase, in which a new node does not vote yet. The node first learns its peers and their
+ * decisions, so that it does not contradict them.
  */
 import type { Membership } from "./membership.ts";
 import type { Assignment } from "./messages/message.ts";
 import { bucketCount, type RecordTable } from "./record-table.ts";
 
-/** It ends when no new node has appeared for this time. */
+/** The phase can end once no new node has appeared for this long. */
 const calmMs = 60;
 
-/** The longest wait for nodes, whether or not they would still answer. */
+/** The phase ends after this time, even if replies are still outstanding. */
 const joiningMsMax = 200;
 
-/** How many different sets of records are followed at a time. */
+/** The maximum number of different record sets, by digest, whose arrival is tracked. */
 const digestsMax = 16;
 
 export class Joining {
@@ -36,7 +36,7 @@ export class Joining {
     this.#startedMs = nowMs;
   }
 
-  /** Notes a node that was heard for the first time. */
+  /** Records that a new node has appeared. */
   newFace(nowMs: number): void {
     this.#newFaceMs = nowMs;
   }
@@ -52,7 +52,7 @@ export class Joining {
     for (let bucket = firstBucket; bucket < firstBucket + count; bucket += 1) buckets.add(bucket);
   }
 
-  /** The time when the wait may be over. */
+  /** The earliest time at which the phase can end. */
   get deadlineMs(): number {
     const endMs = this.#startedMs + joiningMsMax;
     if (this.#newFaceMs === undefined) return endMs;
@@ -66,7 +66,7 @@ export class Joining {
   }
 
   /**
-   * Called for each message, but it has to look at all nodes, so the result is cached until something
+   * Runs for every message and has to scan all nodes, so the result is cached until an input
    * changes.
    */
   #hasAllRecords(): boolean {

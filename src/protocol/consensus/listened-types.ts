@@ -1,17 +1,17 @@
 /**
- * Listened types: the types a node listens to, as it announces them in its heartbeats. A heartbeat
- * has room for some names only, and the next one continues.
+ * The types that a node listens to, as it announces them in its heartbeats. One heartbeat holds a
+ * limited number of names, and the next heartbeat continues the list.
  */
 import { encodeUtf8 } from "../utf8.ts";
 import { Digest, halvesOf } from "./digest.ts";
 import { BitSet, type TypeIndex } from "./type-index.ts";
 
-/** When all names have been sent, one of this many heartbeats repeats some. */
+/** Once all names are announced, only one in this many heartbeats repeats some of them. */
 const silentHeartbeats = 8;
 
 /**
- * The mark of a type that a node cannot hear, though it listens to it or to a matching pattern. No
- * topic or pattern begins like this.
+ * Marks a type that a node cannot receive, although it listens to the type or to a matching
+ * pattern. No topic or pattern begins like a marked name.
  */
 export function unheard(typeName: string): string {
   return `${unheardMark}${typeName}`;
@@ -19,12 +19,12 @@ export function unheard(typeName: string): string {
 
 const unheardMark = ">";
 
-/** Whether a name has this mark. The pattern `>` has not. */
+/** Whether a name is marked as unreceivable. The pattern `>` is not. */
 export function isUnheard(typeName: string): boolean {
   return typeName.startsWith(unheardMark) && typeName !== unheardMark;
 }
 
-/** The part of a heartbeat about these types. */
+/** The fields of a heartbeat that announce listened types. */
 export interface Listening {
   readonly listeningDigest: bigint;
   readonly listeningCount: number;
@@ -40,8 +40,8 @@ export class OwnListenedTypes {
   #next = 0;
   #untold = 0;
   /**
-   * How many names in a row still have to be sent. Afterwards the others know all names, and forget the
-   * removed ones.
+   * How many more consecutive names must be sent after a removal. The peers then have the complete
+   * list, and forget the removed names.
    */
   #toldAnew = 0;
   #unheardCount = 0;
@@ -57,7 +57,10 @@ export class OwnListenedTypes {
     return this.#indexes.has(typeName);
   }
 
-  /** Adds or removes a name. @returns Whether that is a change. */
+  /**
+   * Adds or removes a name.
+   * @returns Whether the set has changed.
+   */
   set(typeName: string, isListened: boolean): boolean {
     if (isListened === this.has(typeName)) return false;
     if (typeName.length > 1 && typeName.startsWith(unheardMark)) {
@@ -68,14 +71,14 @@ export class OwnListenedTypes {
     return true;
   }
 
-  /** Sends all names again, because somebody does not know them. */
+  /** Announces all names again, because a peer does not know them. */
   tellAll(): void {
     this.#untold = this.#names.length;
   }
 
   /**
-   * True until the others know which types this node cannot hear. Before that it must not seem to hear
-   * all types that it has records of.
+   * True until this node has announced the types that it cannot receive. Until then, peers must not
+   * conclude that it receives every type for which it has a record.
    */
   get isTellingUnheard(): boolean {
     return this.#unheardCount > 0 && this.hasUntold;
@@ -86,12 +89,12 @@ export class OwnListenedTypes {
     return this.#untold > 0;
   }
 
-  /** Whether there is more to send at once than fits into one heartbeat. */
+  /** Whether names are pending, so that the next heartbeat should follow soon. */
   get isTelling(): boolean {
     return this.hasUntold || this.#toldAnew > 0;
   }
 
-  /** Whether the name has been sent since it was added, or since all had to be sent again. */
+  /** Whether the name has been sent since it was added, or since `announceAll` was last called. */
   hasTold(typeName: string): boolean {
     const index = this.#indexes.get(typeName);
     if (index === undefined || !this.hasUntold) return true;
@@ -100,8 +103,8 @@ export class OwnListenedTypes {
   }
 
   /**
-   * The names for the next heartbeat: those to be sent, or now and then some old ones for nodes that
-   * missed them.
+   * Returns the names for the next heartbeat: the pending ones or, occasionally, old ones for nodes
+   * that missed them.
    */
   tell(): Listening {
     const count = this.#names.length;
@@ -121,9 +124,9 @@ export class OwnListenedTypes {
 
   #add(typeName: string): void {
     this.#indexes.set(typeName, this.#names.length);
-    // Sent next, wherever the current round is.
+    // Send the new name next, wherever the current round is.
     if (this.#untold === 0) this.#next = this.#names.length;
-    // The names between the rest of the round and this one are repeated.
+    // Any names between the pending part of the round and the new name are sent again.
     this.#untold = Math.max(this.#untold, this.#names.length - this.#next) + 1;
     this.#names.push(typeName);
     if (this.#toldAnew > 0) this.#toldAnew = this.#names.length;
@@ -140,13 +143,13 @@ export class OwnListenedTypes {
       this.#indexes.set(last, index);
     }
     this.#digest.toggle(halvesOf(encodeUtf8(typeName)));
-    // The last name has moved to the place of the removed one, which may have been sent already.
+    // The last name has moved to the index of the removed one, which the round may have passed.
     if (this.hasUntold) this.tellAll();
     this.#toldAnew = this.#names.length;
   }
 }
 
-/** The types that another node listens to, as far as it has sent them. */
+/** The types that a peer listens to, as far as it has announced them. */
 export class HeardListenedTypes {
   readonly #index: TypeIndex;
   #types = new BitSet();
@@ -154,25 +157,28 @@ export class HeardListenedTypes {
   #digest = 0n;
   #isComplete = true;
 
-  /** @param index Numbers the type names, for all nodes together. */
+  /** @param index Numbers the type names; shared by all peers. */
   constructor(index: TypeIndex) {
     this.#index = index;
   }
 
-  /** While the node sends changes, this includes what it listened to before. */
+  /**
+   * While the peer is announcing a changed list, this also covers the types of its previous list.
+   */
   has(typeName: string): boolean {
     const index = this.#index.get(typeName);
     return index !== undefined && this.#types.has(index);
   }
 
-  /** The same by the type's number. */
+  /** Like `has`, by the type's number. */
   hasIndex(index: number): boolean {
     return this.#types.has(index);
   }
 
   /**
-   * Names without a number are ignored. The node then never counts as one that has sent all names.
-   * @returns Whether the node may have sent something new.
+   * Merges the names of a heartbeat. A name that gets no number is ignored, and the peer's list
+   * then never counts as complete.
+   * @returns Whether the list may have changed.
    */
   take({ listeningDigest, listeningCount, listening }: Listening): boolean {
     if (listeningDigest === this.#digest && this.#isComplete) return false;
@@ -196,7 +202,9 @@ export class HeardListenedTypes {
     return true;
   }
 
-  /** The node is gone. Frees the numbers of names that no other node has sent. */
+  /**
+   * Call this when the peer is gone. Frees the numbers of names that no other peer has announced.
+   */
   forget(): void {
     this.#release(this.#heard);
     this.#release(this.#types);

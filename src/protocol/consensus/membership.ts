@@ -1,5 +1,5 @@
 /**
- * Membership: the nodes that this one hears, and which of them vote.
+ * Tracks the nodes whose heartbeats this node receives, and which of them vote.
  *
  * A node is in view while its last heartbeat is at most 3.5 of its own announced intervals old.
  */
@@ -8,18 +8,18 @@ import type { Heartbeat } from "./messages/message.ts";
 import { TypeIndex } from "./type-index.ts";
 
 /**
- * How many nodes vote on a ballot: those with the lowest ids. So a ballot costs the same in a network
- * of a thousand nodes as in one of nine.
+ * How many nodes vote on a ballot: those with the lowest ids. A ballot therefore costs the same in
+ * a network of a thousand nodes as in a network of nine.
  */
 const electorsMax = 9;
 
-/** After how many of its intervals without a heartbeat a node is given up. */
+/** A node expires after this many of its intervals without a heartbeat. */
 const intervalsMax = 3.5;
 
-/** For how long heartbeats may still arrive from a node that has said goodbye. */
+/** How long late heartbeats are ignored from a node that has announced that it leaves. */
 const goodbyeMs = 60_000;
 
-/** The limits for announced intervals. Others are moved to the nearer limit. */
+/** Announced intervals are clamped to this range. */
 const intervalBoundsMs = { min: 10, max: 3_600_000 } as const;
 
 /** pyplexo does not announce its interval. This is its default. */
@@ -31,27 +31,27 @@ export interface Node {
   readonly legacy: boolean;
   readonly listened: HeardListenedTypes;
   voter: boolean;
-  /** Whether it reads messages in the compact form. */
+  /** Whether the node reads messages in the compact form. */
   compact: boolean;
-  /** Whether it has joined the group where plexuses talk to each other. */
+  /** Whether the node has joined the group for control messages between plexuses. */
   talks: boolean;
-  /** Whether it wants others there. */
+  /** Whether the node invites its peers to that group. */
   calls: boolean;
-  /** Whether it only watches, so that nobody need wait for it. */
+  /** Whether the node is passive, so that senders need not wait for it. */
   watches: boolean;
   intervalMs: number;
   digest: bigint;
   /** The number of its last heartbeat with a digest other than 0; see `Membership.heartbeatCount`. */
   lastHeartbeat: number;
-  /**
-   * The version of this node's record table when the other node last showed the same records; 0 for
-   * never.
-   */
+  /** The version of the local record table when the peer's digest last matched it; 0 for never. */
   sharedVersion: number;
   expiresMs: number;
 }
 
-/** - `new`: a node that was not there. - `refused`: one node too many, or one that has said goodbye. */
+/**
+ * - `new`: the sender was not in view.
+ * - `refused`: the node limit is reached, or the sender has already left.
+ */
 export type HeardResult = "new" | "known" | "left" | "refused";
 
 export class Membership {
@@ -76,8 +76,7 @@ export class Membership {
 
   /**
    * @param instanceId The id of this node.
-   * @param matches Whether a pattern among the names that a node listens to matches a type. Default:
-   *   never.
+   * @param matches Whether a pattern that a node listens to matches a type. Default: never.
    */
   constructor(
     instanceId: bigint,
@@ -89,7 +88,7 @@ export class Membership {
     this.#matches = matches;
   }
 
-  /** The voters this node hears, in ascending order, including itself once it votes. */
+  /** The voters in view, in ascending order, including this node once it votes. */
   get voters(): readonly bigint[] {
     return this.#voters;
   }
@@ -109,15 +108,15 @@ export class Membership {
   }
 
   /**
-   * Whether this node answers ballots. Nodes that hear slightly different voters may count others among
-   * the lowest, so twice as many answer.
+   * Whether this node responds to ballots. Proposers with slightly different views may count other
+   * voters among the lowest, so twice as many nodes respond as a ballot needs.
    */
   get isElector(): boolean {
     const rank = this.voters.indexOf(this.#instanceId);
     return rank >= 0 && rank < 2 * electorsMax;
   }
 
-  /** Changes whenever a node comes, goes or begins to vote. */
+  /** Changes whenever a node joins, leaves or becomes a voter. */
   get version(): number {
     return this.#version;
   }
@@ -128,15 +127,17 @@ export class Membership {
   }
 
   /**
-   * How many heartbeats with a digest other than 0 have arrived, from all nodes. With 0, a node has no
-   * records, or has not yet sent the names of all types that it cannot hear. The count does not start
-   * again when a node returns.
+   * The number of heartbeats with a nonzero digest received from all nodes. A digest of 0 means
+   * that the sender has no records, or has not yet announced all types that it cannot receive. The
+   * count does not restart when a node returns.
    */
   get heartbeatCount(): number {
     return this.#heartbeatCount;
   }
 
-  /** A text that changes whenever a node may begin to listen to a type, or to listen on another address. */
+  /**
+   * A version string that changes whenever a node may start listening, or move to another address.
+   */
   get audience(): string {
     return `${this.#version} ${this.#digestVersion} ${this.#listeningVersion}`;
   }
@@ -156,7 +157,7 @@ export class Membership {
   }
 
   /**
-   * The nodes that listen to a type, by its name or a pattern, and can hear it, as far as they have
+   * The nodes that listen to a type, by name or by pattern, and can receive it, as far as they have
    * announced.
    */
   *listenersTo(typeName: string): Generator<Node> {
@@ -180,7 +181,10 @@ export class Membership {
     return this.#compactCount > 0 && this.#compactCount === this.#nodes.size;
   }
 
-  /** Changes whenever a node that talks comes or goes, or calls others. */
+  /**
+   * Changes whenever a node joins or leaves the group for control messages between plexuses, or
+   * starts or stops inviting peers to it.
+   */
   get talkersVersion(): number {
     return this.#talkersVersion;
   }
@@ -286,7 +290,7 @@ export class Membership {
     return true;
   }
 
-  /** Keeps the voters sorted. Sorting them again for each change would cost more than everything else. */
+  /** Keeps the voters sorted. A full sort on each change would cost more than all other work. */
   #setVoter(instanceId: bigint, votes: boolean): void {
     this.#version += 1;
     let at = this.#voters.findIndex((voterId) => voterId >= instanceId);

@@ -1,4 +1,4 @@
-/** The options of an agreement. */
+/** The options of the address agreement, with their defaults and ranges. */
 import { UsageError } from "../../errors.ts";
 import type { AddressSpace } from "./address-space.ts";
 
@@ -9,32 +9,37 @@ export interface AgreementOptions {
   /** Returns numbers from 0 to below 1. */
   readonly random: () => number;
   /**
-   * The first proposal id. pyplexo nodes begin with the time in ns since 1970 and refuse lower ids, so
-   * use that if there may be any.
+   * The first proposal id. pyplexo nodes start at the time in ns since 1970 and reject lower ids,
+   * so pass that time if the network may have pyplexo nodes.
    */
   readonly firstProposalId: bigint;
-  /** How often heartbeats are sent, 1,000 by default; with over 100 nodes 10 per node; 10 to 3,600,000. */
+  /**
+   * The interval between heartbeats, from 10 to 3,600,000. Default: 1,000. It grows to 10 ms per
+   * node if that is longer, by default above 100 nodes.
+   */
   readonly heartbeatIntervalMs?: number | undefined;
   /**
    * Whether a pattern matches a type. Nodes listen to patterns as they do to types; patterns contain
    * `*` or `>`. Default: never.
    */
   readonly matches?: (pattern: string, typeName: string) => boolean;
-  /** Whether this node only watches, so that others need not wait for it. Default: never. */
+  /** Whether this node is passive, so that senders need not wait for it. Default: never. */
   readonly watches?: () => boolean;
   readonly limits?: AgreementLimits | undefined;
 }
 
 export interface AgreementLimits {
-  /** How many nodes are followed. Others are ignored. Default: 4,096. */
+  /** The maximum number of tracked nodes. Further nodes are ignored. Default: 4,096. */
   readonly nodesMax?: number | undefined;
-  /** The maximum number of answers to others per second. Default: 5,000. */
+  /** The maximum number of replies to ballots per second. Default: 5,000. */
   readonly answersPerSecondMax?: number | undefined;
-  /** Names of types in one heartbeat. The next one continues. Default: 64. */
+  /**
+   * The maximum number of type names in a heartbeat. The next one continues the list. Default: 64.
+   */
   readonly namesPerHeartbeat?: number | undefined;
 }
 
-/** The range of each number. All have to be whole. */
+/** The range of each option. All must be integers. */
 const bounds = {
   heartbeatIntervalMs: { min: 10, max: 3_600_000 },
   nodesMax: { min: 1, max: 65_536 },
@@ -42,7 +47,7 @@ const bounds = {
   namesPerHeartbeat: { min: 1, max: 256 },
 } as const;
 
-/** @throws {UsageError} if a number is not whole, or not within its limits. */
+/** @throws {UsageError} if an option is not an integer within its range. */
 export function withDefaults({ heartbeatIntervalMs = 1_000, limits = {} }: AgreementOptions): {
   readonly heartbeatIntervalMs: number;
 } & { readonly [name in keyof AgreementLimits]-?: number } {

@@ -1,4 +1,4 @@
-/** The outputs of the agreement: messages to send, and news for its owner. */
+/** The outputs of the address agreement: messages to send, and events for its owner. */
 import type { Ballot } from "./ballot.ts";
 import type { ControlMessage } from "./messages/message.ts";
 import type { AddressRecord } from "./record.ts";
@@ -24,9 +24,9 @@ export interface RecordOutput {
 }
 
 /**
- * The addresses that the messages of a type use from now on. Join new ones before leaving old ones. A
- * stream on an address that is no longer sent to ends with FIN, and the stream on the new address
- * continues it.
+ * The addresses that a type's messages use from now on. Join new addresses before leaving old ones.
+ * When an address is dropped from `send`, its stream ends with FIN, and the stream on the new
+ * address continues it.
  */
 export interface RouteOutput {
   readonly kind: "route";
@@ -40,7 +40,7 @@ export interface RouteOutput {
 /** The voters for ballots of this node have changed. */
 interface ViewOutput {
   readonly kind: "view";
-  /** Instance ids in ascending order: the nine lowest among the voters that this node hears. */
+  /** Instance ids in ascending order: the nine lowest among the voters in view. */
   readonly voters: readonly bigint[];
 }
 
@@ -57,7 +57,7 @@ export interface BallotOutput {
   readonly address: number | undefined;
 }
 
-/** Something that people should know. */
+/** A problem to report to the user. */
 export interface IncidentOutput {
   readonly kind: "incident";
   readonly reason: AgreementIncidentReason;
@@ -67,7 +67,8 @@ export interface IncidentOutput {
 }
 
 /**
- * - `one-way`: a voter is heard, but has not answered this node's ballots for a long time.
+ * - `one-way`: a voter sends heartbeats, but has not replied to this node's ballots for a long
+ *   time.
  * - `addresses-exhausted`: a type needs an address and all are taken.
  * - `proposals-exhausted`: there is no higher proposal id for a type.
  * - `legacy-split`: pyplexo nodes hold different addresses for one type.

@@ -1,6 +1,6 @@
 /**
- * Probe: the preferred addresses of a type, best first. All nodes compute the same ones, so that nodes
- * that cannot hear each other mostly choose the same address.
+ * The probe sequence of a type: its preferred addresses, best first. All nodes compute the same
+ * sequence, so nodes in different partitions usually choose the same address.
  */
 import { fnv1a, fnv1aOfWord, mix } from "../hash.ts";
 import { encodeUtf8 } from "../utf8.ts";
@@ -12,7 +12,7 @@ export const probesRanked = 64;
 /** How many probes are tried before the network is searched address by address. */
 const probesTried = 256;
 
-/** How many addresses are searched, which is the whole default network. */
+/** How many addresses the linear search covers: the size of the default network. */
 const addressesTried = 65_536;
 
 /**
@@ -33,7 +33,10 @@ export function probeIndexOf(typeName: string, address: number, size: number): n
   return Number.POSITIVE_INFINITY;
 }
 
-/** Chooses the address for a type that has none. @returns undefined if no address is free. */
+/**
+ * Chooses the address for a type that has none.
+ * @returns undefined if no address is free.
+ */
 export function chooseAddress(
   typeName: string,
   space: AddressSpace,

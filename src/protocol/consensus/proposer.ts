@@ -1,8 +1,9 @@
 /**
- * Proposer: gets addresses decided, by ballots, for the types that need one.
+ * The Paxos proposer, which runs ballots for the types that need an address.
  *
- * The view of a ballot is fixed at its preparation. If the view changes, the ballot is given up. A
- * refused ballot is followed by a higher one after a random time, which doubles up to 1 s.
+ * A ballot's view is fixed at its preparation. If the view changes, the proposer abandons the
+ * ballot. After a rejection, it starts a higher ballot after a random back-off, which doubles up to
+ * 1 s.
  */
 import type { Acceptor } from "./acceptor.ts";
 import { compareBallots, proposalIdMax } from "./ballot.ts";
@@ -15,62 +16,58 @@ import { Tempo } from "./tempo.ts";
 import { Turns } from "./turns.ts";
 import { Yields } from "./yields.ts";
 
-/** For how many types there can be a ballot at once. The others wait for their turn. */
+/** The maximum number of types with a ballot at the same time. Further types are queued. */
 const attemptsMax = 64;
 
-/**
- * The pause before a type that has waited for its turn. It limits how many types a single node decides
- * in a second.
- */
+/** The pause before a queued type starts. It limits how many types one node decides per second. */
 const turnMs = 10;
 
 /**
- * An unanswered message is repeated after this time, or twice the time that answers take, and then
- * after twice as long each time, up to the limit.
+ * The proposer retransmits an unanswered message after `first`, or after two round trips if that is
+ * longer. The timeout then doubles each time, up to `most`.
  */
 const repeatMs = { first: 40, most: 1_000 } as const;
 
 /**
- * The longest random wait after the first refusal. It doubles with each refusal, up to the limit.
- * Before it, the rival gets the time of two answers, so that it can finish.
+ * The longest random back-off after the first rejection. It doubles with each rejection, up to
+ * `most`. The proposer also waits two round trips, so that the rival can finish.
  */
 const backOffMs = { first: 20, most: 1_000 } as const;
 
-/** A ballot whose view has changed is followed by another within this time. */
+/** After a view change, a new ballot replaces the abandoned one within this time. */
 const renewMsMax = 10;
 
 /**
- * The shortest time that a node gives a rival that it hears before its own ballot. If three answers
- * take longer, it waits that long: a ballot needs two, and its decision has to arrive.
+ * The minimum time for which a node defers to a rival whose ballot starts before its own. It waits
+ * three round trips if that is longer: a ballot needs two, and the decision has to arrive.
  */
 const yieldMsMin = 30;
 
-/**
- * A type that cannot be decided is tried again after this time, and then after twice as long each time,
- * up to the limit.
- */
+/** A type that cannot be decided is retried after `first`. The delay then doubles up to `most`. */
 const retryMs = { first: 10_000, most: 600_000 } as const;
 
 /**
- * A voter that is heard, but has not answered this many messages of a ballot, is assumed to hear
- * nothing.
+ * If a voter in view has not replied to this many transmissions of a ballot, the proposer assumes
+ * that the voter receives nothing from this node.
  */
 const silentSendings = 8;
 
-/** The wait for one type: for its turn, for votes, or for the end of a back-off. */
+/**
+ * The state of one type, which waits for its ballot to start, for votes, or for a back-off to end.
+ */
 interface Attempt {
   readonly typeName: string;
   run: BallotRun | undefined;
-  /** When to begin the attempt, or to repeat its last message. */
+  /** When to start the ballot, or to retransmit its last message. */
   dueMs: number;
   sendings: number;
-  /** When the ballot's preparation, or its proposal, was sent first. */
+  /** When the ballot's preparation, or its proposal, was first sent. */
   askedMs: number;
   backOffMs: number;
   readonly yields: Yields;
   /**
-   * Until when pyplexo nodes may report an address that they hold. The same for all ballots of the
-   * type.
+   * Until when pyplexo nodes may report an address that they hold. All ballots of the attempt share
+   * this deadline.
    */
   hintsUntilMs: number;
 }
@@ -80,7 +77,7 @@ export interface ProposerOptions {
   readonly acceptor: Acceptor;
   readonly membership: Membership;
   readonly random: () => number;
-  /** The epoch of a type that has to be decided; undefined if none. */
+  /** The epoch that must be decided for a type; undefined if the type needs no decision. */
   readonly neededEpoch: (typeName: string) => bigint | undefined;
   /** Chooses a free address for the type; undefined if there is none. */
   readonly choose: (typeName: string) => number | undefined;
@@ -93,9 +90,9 @@ export class Proposer {
   readonly #attempts = new Map<string, Attempt>();
   readonly #turns = new Turns();
   readonly #tempo = new Tempo();
-  /** Types that could not be decided, with the length of the next wait. */
+  /** Types that could not be decided, each with its last retry delay. */
   readonly #failed = new Map<string, number>();
-  /** Voters that were reported because they hear nothing. */
+  /** Voters that have been reported as unreachable. */
   readonly #reported = new Set<bigint>();
   #view: readonly bigint[] = [];
   #startMs = Number.NEGATIVE_INFINITY;
@@ -111,7 +108,7 @@ export class Proposer {
     return deadlineMs;
   }
 
-  /** The number of types that are being decided or wait for it. */
+  /** The number of types that are being decided or are queued. */
   get size(): number {
     return this.#attempts.size + this.#turns.size;
   }
@@ -122,7 +119,7 @@ export class Proposer {
       if (run?.address !== undefined) yield run.address;
   }
 
-  /** This node votes from now on, and its ballots begin at `startMs` or later. Can be called again. */
+  /** Lets ballots start at `startMs` or later, once this node is a voter. Can be called again. */
   startAt(startMs: number): void {
     for (const attempt of this.#attempts.values()) {
       const waits = attempt.dueMs === this.#startMs || attempt.dueMs === Number.POSITIVE_INFINITY;
@@ -132,13 +129,14 @@ export class Proposer {
   }
 
   /**
-   * Gets the type decided, unless another node does.
-   * @param delayMs The wait before the ballot; 0 for a first address, because somebody waits for it.
+   * Gets the type decided, unless another node does so first.
+   * @param delayMs The delay before the ballot; 0 for a first address, which the application is
+   *   waiting for.
    */
   want(typeName: string, nowMs: number, delayMs: number): void {
     const attempt = this.#attempts.get(typeName);
     if (attempt?.run !== undefined && attempt.run.epoch !== this.#options.neededEpoch(typeName)) {
-      // The epoch has been decided meanwhile, so nobody would vote in this ballot.
+      // The epoch has been decided in the meantime, so no acceptor would vote in this ballot.
       this.#giveUp(attempt, nowMs + delayMs);
     }
     if (attempt !== undefined || this.#turns.has(typeName)) return;
@@ -147,7 +145,7 @@ export class Proposer {
     else this.#begin(typeName, nowMs);
   }
 
-  /** Ends the attempt for a type that needs no decision any more. */
+  /** Cancels the attempt for a type that no longer needs a decision. */
   drop(typeName: string, nowMs: number): void {
     this.#turns.delete(typeName);
     this.#failed.delete(typeName);
@@ -157,7 +155,7 @@ export class Proposer {
     this.#end(typeName, nowMs);
   }
 
-  /** The voters for ballots of this node have changed, so current ballots begin anew. */
+  /** Restarts the running ballots, because the voters for this node's ballots have changed. */
   viewChanged(nowMs: number): void {
     this.#view = this.#options.membership.view;
     for (const voterId of this.#reported) {
@@ -168,7 +166,7 @@ export class Proposer {
     }
   }
 
-  /** Another node has begun a ballot for the type. */
+  /** Defers to another node that has started a ballot for the type. */
   rivalPrepared(typeName: string, rivalId: bigint, nowMs: number): void {
     const rival = this.#options.membership.get(rivalId) === undefined ? 0n : rivalId;
     const yieldMs = Math.max(yieldMsMin, 3 * this.#tempo.answerMs);
@@ -188,8 +186,8 @@ export class Proposer {
   }
 
   /**
-   * A pyplexo node has answered a preparation. This is not a vote, but tells whether it holds an
-   * address.
+   * Handles a pyplexo node's reply to a preparation. The reply is not a vote; it only shows whether
+   * the node holds an address.
    */
   takeHint({ typeName, ballot }: PromiseMessage, nowMs: number): void {
     const attempt = this.#attempts.get(typeName);
@@ -276,7 +274,7 @@ export class Proposer {
     }
     const proposalId = acceptor.takeProposalId(typeName, nowMs);
     if (proposalId > proposalIdMax) {
-      const message = `no proposal id below 2^63 is left for ${typeName}; somebody has used the last one`;
+      const message = `no proposal id below 2^63 is left for ${typeName}; a node has used the last one`;
       this.#fail(typeName, "proposals-exhausted", message, nowMs);
       return;
     }
@@ -295,8 +293,8 @@ export class Proposer {
   }
 
   /**
-   * Continues with the next phase or the decision if there are enough votes. @returns Whether there
-   * were.
+   * Moves on to the next phase, or to the decision, if there are enough votes.
+   * @returns Whether the ballot has moved on.
    */
   #proceed(attempt: Attempt, run: BallotRun, nowMs: number): boolean {
     if (!run.hasQuorum) return false;
@@ -347,18 +345,19 @@ export class Proposer {
     this.#options.decide(typeName, run.epoch, address, nowMs);
   }
 
-  /** Repeats the ballot, or begins a higher one, because the votes have not arrived in time. */
+  /** Retransmits the ballot, or starts a higher one, because the votes have not arrived in time. */
   #repeat(attempt: Attempt, run: BallotRun, nowMs: number): void {
     if (attempt.sendings === silentSendings) this.#reportSilent(run);
-    // Nodes that have refused would vote for a higher ballot. The others may never answer this one.
+    // Voters that rejected this ballot would vote for a higher one. The rest may never reply.
     if (run.hasRefusal) {
-      // Counted as an answer that took this long. Otherwise this node would refuse its rivals ever faster.
+      // Count the timeout as a round trip. Otherwise this node would preempt its rivals ever
+      // faster.
       this.#tempo.answered(nowMs - attempt.askedMs);
       this.#backOff(attempt, nowMs);
       return;
     }
     this.#send(attempt, run, nowMs);
-    // With enough votes, it only waits for pyplexo nodes, until their time is over.
+    // With a quorum, the ballot only waits for pyplexo nodes, until their deadline.
     if (run.hasQuorum) attempt.dueMs = Math.min(attempt.dueMs, attempt.hintsUntilMs);
   }
 
@@ -410,7 +409,7 @@ export class Proposer {
       this.#options.emit({
         kind: "incident",
         reason: "one-way",
-        message: `node ${instanceId} is heard but answers nothing; is what this node sends filtered on the way to it?`,
+        message: `node ${instanceId} sends heartbeats but does not reply; does a firewall block this node's packets to it?`,
         typeName: undefined,
         instanceId,
       });

@@ -1,17 +1,17 @@
 /**
- * Pulse: when this node's heartbeats are due. There is one per interval. News are sent at once, but
- * with a pause after the last heartbeat. A joining node sends heartbeats at 0, 40 and 100 ms.
+ * Schedules this node's heartbeats: one per interval, and an early one after a change, with a
+ * minimum pause between two. A joining node sends heartbeats at 0, 40 and 100 ms.
  */
 
-/** When a starting node says hello. */
+/** When a starting node sends its hellos. */
 const helloMs = [0, 40, 100] as const;
 
-/** The pause between heartbeats with news. */
+/** The minimum pause before an early heartbeat. */
 const pauseMs = 20;
 
 /**
- * A heartbeat is early by up to this part of the interval, so that nodes do not send all at the same
- * time.
+ * A heartbeat is early by up to this fraction of the interval, so that nodes do not all send at the
+ * same time.
  */
 const jitter = 0.2;
 
@@ -23,7 +23,7 @@ export class Pulse {
   readonly #random: () => number;
   #dueMs = Number.POSITIVE_INFINITY;
   #sentMs = Number.NEGATIVE_INFINITY;
-  /** When the hellos that are not sent yet are due. */
+  /** When the remaining hellos are due. */
   #hellosMs: readonly number[] = [];
 
   constructor(intervalMs: number, random: () => number) {
@@ -46,15 +46,18 @@ export class Pulse {
   }
 
   /**
-   * Sends the next heartbeat within `withinMs` because there is news, but not too soon after the last
-   * one.
+   * Schedules the next heartbeat within `withinMs` to announce a change, but not too soon after the
+   * last heartbeat.
    */
   hurry(nowMs: number, withinMs = 0): void {
     const dueMs = Math.max(nowMs + this.#random() * withinMs, this.#sentMs + pauseMs);
     this.#dueMs = Math.min(this.#dueMs, dueMs);
   }
 
-  /** Notes that the heartbeat has been sent. @returns Whether it had to be a hello. */
+  /**
+   * Records that a heartbeat is sent.
+   * @returns Whether it must be a hello.
+   */
   sent(nowMs: number, nodeCount: number): boolean {
     this.#sentMs = nowMs;
     const hellosMs = this.#hellosMs.filter((dueMs) => dueMs > nowMs);

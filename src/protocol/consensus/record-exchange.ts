@@ -1,17 +1,17 @@
 /**
- * Record exchange: how all nodes get the same records.
+ * Anti-entropy for records: makes all nodes converge on the same record table.
  *
  * A heartbeat contains a digest of its sender's records. If digests differ, one of the nodes that
- * notice it sends all its records or, if there are many, first the digests of 256 parts. Others with
- * the same records do not repeat that. Nodes that receive records answer with those that the sender
- * lacks.
+ * notice sends all its records or, if it has many, first a summary with the digests of 256 buckets.
+ * Other nodes with the same records suppress their own transmission. A node that receives records
+ * replies with those that the sender lacks.
  */
 import type { Membership } from "./membership.ts";
 import type { Assignment } from "./messages/message.ts";
 import { type AddressRecord, isSameRecord } from "./record.ts";
 import { bucketCount, type RecordTable } from "./record-table.ts";
 
-/** How many records a message contains, or a few more if they are in one bucket. */
+/** The maximum number of records in a message, unless a single bucket has more. */
 const recordsPerMessage = 128;
 
 /** With more records than this, a summary is sent first if possible. */
@@ -21,14 +21,14 @@ const recordsWithoutSummary = 128;
 const burst = { messages: 8, pauseMs: 5 } as const;
 
 /**
- * Three of the nodes that hear a new one send it their records, one after the other, unless another has
- * done so already. The rest do so only if none of the three has.
+ * Three voters are scheduled, one after the other, to send their records to a new node. Each skips
+ * that if another has already done so. The remaining voters send only if none of the three has.
  */
 const greeters = { count: 3, turnMs: 10 } as const;
 
 /**
- * If many nodes could send the same, each waits up to this long for another: per node in view, and at
- * most.
+ * When many nodes could send the same records, each first waits a random time for another to do so:
+ * up to `perNode` for each node in view, and `most` in total.
  */
 const patienceMs = { perNode: 1, most: 200 } as const;
 
@@ -42,9 +42,9 @@ export interface RecordExchangeOptions {
 
 export class RecordExchange {
   readonly #options: RecordExchangeOptions;
-  /** Types whose records are news for others, with the time when to send them. */
+  /** Types whose records must be sent individually, each with its due time. */
   readonly #news = new Map<string, number>();
-  /** Buckets to send as a whole, with the time when to do so. */
+  /** Buckets that must be sent whole, each with its due time. */
   readonly #buckets = new Map<number, number>();
   /** When to offer all records, or a summary. */
   #offerMs = Number.POSITIVE_INFINITY;
@@ -66,17 +66,19 @@ export class RecordExchange {
     return this.#deadlineMs;
   }
 
-  /** Sends the type's record as news. */
+  /** Sends the type's record at once. */
   tell(typeName: string, nowMs: number): void {
     this.#schedule(this.#news, typeName, nowMs);
   }
 
-  /** Sends the type's record to a node that lacks it, unless another node does so before. */
+  /** Sends the type's record for a node that lacks it, unless another node sends it first. */
   answer(typeName: string, nowMs: number): void {
     this.#schedule(this.#news, typeName, nowMs + this.#patience());
   }
 
-  /** Sends all records to a new node, unless another node with the same records does so before. */
+  /**
+   * Sends all records for a new node, unless another node with the same records sends them first.
+   */
   greet(newcomer: bigint, nowMs: number): void {
     if (this.#options.table.size === 0) return;
     const turn = Math.min(this.#rankFor(newcomer), greeters.count);
@@ -85,7 +87,9 @@ export class RecordExchange {
     this.#deadlineMs = undefined;
   }
 
-  /** Another node has different records. `intervalMs` limits how often there is a full exchange. */
+  /**
+   * Schedules a full exchange, at most one per `intervalMs`, because a peer has different records.
+   */
   differ(nowMs: number, intervalMs: number): void {
     if (this.#offerMs !== Number.POSITIVE_INFINITY) return;
     const dueMs = Math.max(nowMs, this.#offeredMs + intervalMs);
@@ -94,12 +98,12 @@ export class RecordExchange {
   }
 
   /**
-   * Takes records of another node, which are merged already. Some have to be answered; some of this
-   * node's need no longer be sent.
+   * Handles a peer's records after they have been merged. Schedules replies to outdated records,
+   * and cancels transmissions that the message has made redundant.
    */
   take(assignment: Assignment, nowMs: number): void {
     const { table } = this.#options;
-    // Everything that one message causes gets the same time, so that it is sent together.
+    // All replies to one message get the same due time, so that they are sent together.
     let answerMs: number | undefined;
     const answer = (typeName: string): void => {
       answerMs ??= nowMs + this.#patience();
@@ -115,7 +119,7 @@ export class RecordExchange {
     if (assignment.bucketDigests.length > 0) this.#takeSummary(assignment, nowMs);
     if (assignment.bucketCount > 0) this.#takeBuckets(assignment, answer);
     if (assignment.digest !== table.digest) return;
-    // Another node with the same records sends to all, or begins to, what this node would have sent.
+    // A peer with the same records is already multicasting what this node would have sent.
     if (assignment.bucketDigests.length > 0) this.#offerMs = Number.POSITIVE_INFINITY;
     if (assignment.bucketCount > 0 && assignment.firstBucket === 0) this.#cancelOffers();
   }
@@ -209,8 +213,8 @@ export class RecordExchange {
   }
 
   /**
-   * Sends records that are missing from the sender's buckets. Buckets that were complete need not be
-   * sent by this node.
+   * Replies with the records that are missing from the sender's buckets. If a bucket was complete,
+   * this node need not send it.
    */
   #takeBuckets(
     { firstBucket, bucketCount: count, records }: Assignment,
@@ -249,7 +253,10 @@ export class RecordExchange {
     this.#deadlineMs = undefined;
   }
 
-  /** How many voters greet a newcomer before this node. The order differs between newcomers. */
+  /**
+   * How many voters come before this node in sending records to a new node. The order differs for
+   * each new node.
+   */
   #rankFor(newcomer: bigint): number {
     const { instanceId, membership } = this.#options;
     const own = instanceId ^ newcomer;

@@ -1,5 +1,5 @@
 /**
- * Record table: the greatest known record of each type.
+ * Holds the greatest known record of each type.
  *
  * Merging is a join: the same records give the same table in any order, also if some arrive twice.
  */
@@ -11,18 +11,18 @@ import { Digest, type Halves, halvesOf } from "./digest.ts";
 import { probeIndexOf } from "./probe.ts";
 import { type AddressRecord, epochMax, isSameRecord } from "./record.ts";
 
-/** The number of parts in which nodes compare their records. */
+/** The number of buckets in which nodes compare their records. */
 export const bucketCount = 256;
 
 /**
- * With 65,504 types, a bucket has about 256. The limit keeps messages small if somebody invents names
- * that fall into one bucket.
+ * With 65,504 types, a bucket has about 256. The limit keeps messages small if an attacker invents
+ * names that fall into one bucket.
  */
 const bucketTypesMax = 2048;
 
 /**
- * How many of them may be types that this node does not use, so that invented records leave room for
- * its own.
+ * The limit per bucket for types that this node does not use, so that forged records leave room for
+ * its own types.
  */
 const bucketUnusedTypesMax = 1024;
 
@@ -48,7 +48,10 @@ interface Bucket {
   readonly entries: Map<string, Entry>;
 }
 
-/** - `adopted`: it is new, or greater than the known one. - `refused`: it breaks a rule or a limit. */
+/**
+ * - `adopted`: the record is new, or greater than the known one.
+ * - `refused`: the record breaks a rule or a limit.
+ */
 export type MergeResult = "adopted" | "known" | "lesser" | "refused";
 
 export class RecordTable {
@@ -106,9 +109,8 @@ export class RecordTable {
   }
 
   /**
-   * Takes a record, unless the known one is at least as great.
-   * @param isUsed Whether this node uses the type. There is room for it even if there is none for
-   *   others.
+   * Stores a record, unless the known one is at least as great.
+   * @param isUsed Whether this node uses the type. Such a type gets room even if others do not.
    */
   merge(record: AddressRecord, isUsed = false): MergeResult {
     const known = this.#entries.get(record.typeName);
@@ -160,7 +162,7 @@ export class RecordTable {
     return this.#places.get(own.record.address)?.holder !== own;
   }
 
-  /** The type with the best claim to an address. It displaces all others that have it. */
+  /** The type with the best claim to an address. It displaces all other types at that address. */
   holderAt(address: number): string | undefined {
     return this.#places.get(address)?.holder.record.typeName;
   }
@@ -209,8 +211,8 @@ export function bucketOf(typeName: string): number {
 }
 
 /**
- * Compares two records of a type. In this order, the greater has: a legacy holder, the higher epoch,
- * the lower probe index, the lower address.
+ * Compares two records of a type. The greater record is, in order of precedence, the one with a
+ * legacy holder, the higher epoch, the lower probe index, or the lower address.
  */
 function compareEntries(
   left: Pick<Entry, "record" | "probeIndex">,

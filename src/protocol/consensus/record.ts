@@ -1,4 +1,4 @@
-/** Record: a decision. In this epoch, the messages of a type go to this address. */
+/** A record is a decision of the agreement: in this epoch, a type's messages go to this address. */
 export interface AddressRecord {
   readonly typeName: string;
   /** 0 for the first address of a type, and one more for each later one. */
@@ -9,7 +9,10 @@ export interface AddressRecord {
   readonly legacy: boolean;
 }
 
-/** As for ballots, so that adding one never exceeds 64 bits. No real network moves a type that often. */
+/**
+ * The same limit as for proposal ids, so that adding one never exceeds 64 bits. No real network
+ * moves a type that often.
+ */
 export const epochMax: bigint = 2n ** 63n - 1n;
 
 /** Whether two records of one type are equal. */

@@ -1,13 +1,13 @@
 /**
- * Refusals: counts messages that a node did not accept.
+ * Counts the messages that a node has refused, by reason.
  *
- * - `node`: a heartbeat from one node too many, or from one that said goodbye.
+ * - `node`: a heartbeat beyond the node limit, or from a node that has left.
  * - `address`: an address that is reserved or skipped.
  * - `proposal-id`: an id of 2^63 or more.
  * - `types`: a ballot for more types than there are addresses, or for too many epochs at once.
- * - `record`: a record with such an address or epoch, or for such a type.
+ * - `record`: a record with an invalid address or epoch, or for a type beyond the limits.
  * - `buckets`: an assignment with invalid buckets.
- * - `throttled`: an answer beyond the limit per second.
+ * - `throttled`: a reply that was not sent because of the rate limit.
  */
 export type RefusalReason =
   | "node"

@@ -1,11 +1,12 @@
 /**
- * Routes: the addresses on which this node sends and listens for each type it uses, and how it moves to
- * another one without losing, repeating or reordering a message.
+ * Decides on which addresses this node sends and listens for each type it uses, and moves a type to
+ * another address without losing, duplicating or reordering a message.
  *
- * The first message waits until all nodes known to listen have shown that they know the address.
+ * A peer acknowledges a record by sending the record itself, or a heartbeat with a matching digest.
+ * A type's first message waits until all known listeners have acknowledged its record.
  *
- * A receiver joins a new address at once and keeps the old one. A sender stays on the old one until
- * every node in view has shown that it knows the new one.
+ * In a move, a receiver joins the new address at once and keeps the old one. A sender stays on the
+ * old address until every node in view has acknowledged the new record.
  */
 import type { Membership, Node } from "./membership.ts";
 import type { RouteOutput } from "./output.ts";
@@ -13,25 +14,25 @@ import type { AddressRecord } from "./record.ts";
 import type { RecordTable } from "./record-table.ts";
 
 /**
- * A receiver leaves an old address this long after everybody it hears has shown the new record. By then
- * everything under way on it is repaired or given up.
+ * A receiver leaves an old address this long after all nodes in view have acknowledged the new
+ * record. By then, all packets in flight on the old address are repaired or given up.
  */
 const leaveMs = 30_000;
 
-/** It leaves after this time in any case. */
+/** A receiver leaves an old address after this time at the latest. */
 const leaveMsMax = 600_000;
 
 /**
- * How many old addresses of one type are kept. Each is a group to listen to, and no real network moves
- * a type more often in this time. If there are more, the first ones are kept, because those are the
- * ones on which somebody sends.
+ * The maximum number of old addresses per type. Each is a group to listen to, and no real network
+ * moves a type more often in this time. Beyond the limit, the earliest addresses are kept, because
+ * senders still use those.
  */
 const oldMax = 8;
 
-/** The longest time that a sender waits for nodes that are heard, but show nothing. */
+/** The longest time that a sender waits for nodes in view that do not acknowledge the record. */
 const switchMsMax = 20_000;
 
-/** The longest time that the first message waits for nodes that listen and are about to join. */
+/** The longest time that the first message waits for listeners that are about to join the group. */
 const beginMsMax = 500;
 
 export interface Use {
@@ -48,9 +49,11 @@ interface Route {
   target: number | undefined;
   /** When that record arrived. */
   targetMs: number;
-  /** The nodes that have shown that record, each with the `heartbeatCount` at that time. */
+  /** The nodes that have sent that record, each with the `heartbeatCount` at the time. */
   shownBy: Map<bigint, number>;
-  /** Further addresses to listen on, with the time when everybody had shown the target, if so. */
+  /**
+   * Old addresses still listened on, each with the time when all nodes had acknowledged the target.
+   */
   readonly old: Map<number, { readonly sinceMs: number; shownMs: number | undefined }>;
 }
 
@@ -85,15 +88,16 @@ export class Routes {
   }
 
   /**
-   * The number of nodes that listen to the type and can hear it. A node that has sent the record may
-   * still have failed to join the group, which its next heartbeat says. So it counts only from that
-   * heartbeat on. The two use different groups, so the record may arrive first.
+   * The number of nodes that listen to the type and can receive it. A node that has sent the record
+   * may still have failed to join the group, which it reports in its next heartbeat, so it counts
+   * only from that heartbeat on. Records and heartbeats use different groups, so the record may
+   * arrive first.
    */
   receiverCount(typeName: string): number {
     return [...this.#receivers(typeName)].length;
   }
 
-  /** How many of them only watch. */
+  /** How many of the type's receivers are passive. */
   watcherCount(typeName: string): number {
     return [...this.#receivers(typeName)].filter(({ watches }) => watches).length;
   }
@@ -114,7 +118,7 @@ export class Routes {
 
   use(typeName: string, use: Use, nowMs: number): void {
     const route = this.#routes.get(typeName) ?? this.#add(typeName, use);
-    // It has not waited for anybody so far.
+    // The wait for listeners starts only now that this node sends.
     if (use.sends && !route.use.sends) route.targetMs = nowMs;
     route.use = use;
     if (!use.sends) route.sendOn = undefined;
@@ -139,7 +143,7 @@ export class Routes {
     this.#proceed(route, nowMs);
   }
 
-  /** A node has shown that it has this record. */
+  /** Records that a node has sent this record, and so acknowledged it. */
   shown(instanceId: bigint, record: AddressRecord, nowMs: number): void {
     const route = this.#routes.get(record.typeName);
     if (route === undefined || record.address !== route.target) return;
@@ -149,7 +153,7 @@ export class Routes {
     if (this.#moving.has(route)) this.#proceed(route, nowMs);
   }
 
-  /** A node has shown that it has all records of this one. */
+  /** Records that a node's digest matches, which acknowledges all records of this node. */
   shownAll(instanceId: bigint, nowMs: number): void {
     const { table, membership } = this.#options;
     const node = membership.get(instanceId);
@@ -157,7 +161,7 @@ export class Routes {
     for (const route of this.#moving) this.#proceed(route, nowMs);
   }
 
-  /** Nodes have come or gone. */
+  /** Call this when nodes have joined or left. */
   viewChanged(nowMs: number): void {
     for (const route of this.#moving) this.#proceed(route, nowMs);
   }
@@ -228,8 +232,9 @@ export class Routes {
   }
 
   /**
-   * Whether every node has shown that it has the record, even nodes that are not known to listen: news
-   * about that may be under way. pyplexo nodes show nothing, and do not move.
+   * Whether every node has acknowledged the record. That includes nodes that are not known to
+   * listen, because their announcement may be in flight. pyplexo nodes never acknowledge, and do
+   * not move.
    */
   #isShownByAll({ typeName }: Route): boolean {
     for (const node of this.#options.membership.nodes) {
@@ -238,15 +243,15 @@ export class Routes {
     return true;
   }
 
-  /** Whether a node has shown, by a record or a digest, that it knows the type's address. */
+  /** Whether a node has acknowledged the type's address, by a record or by a digest. */
   #hasShown(node: Node, typeName: string): boolean {
     const { shownBy } = this.#routes.get(typeName) ?? {};
     return this.#sharesAll(node, typeName) || shownBy?.has(node.instanceId) === true;
   }
 
   /**
-   * Whether a heartbeat has shown that a node knows the type's address. This stays true when other
-   * types get addresses later.
+   * Whether a node's digest has acknowledged the type's address. This stays true when other types
+   * get addresses later.
    */
   #sharesAll({ digest, sharedVersion }: Node, typeName: string): boolean {
     const { table } = this.#options;
@@ -256,8 +261,8 @@ export class Routes {
   #publish({ typeName, use, sendOn, target, old }: Route): void {
     const held = target === undefined ? [] : [...this.#options.heldAddresses(typeName)];
     const send = new Set(sendOn === undefined ? [] : [sendOn]);
-    // Not during a move: listeners hear the old address and the held ones, and would get every message
-    // twice.
+    // Not during a move: listeners receive on both the old and the held addresses, and would get
+    // every message twice.
     if (sendOn === target) for (const address of held) send.add(address);
     const listen = new Set(
       use.listens && target !== undefined ? [target, ...held, ...old.keys()] : [],

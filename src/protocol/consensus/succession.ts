@@ -1,21 +1,21 @@
 /**
- * Succession: joins the streams of one sender at a receiver of one type, when the sender moves to a new
- * address. Messages of the new stream wait until the old one is finished, so that a move reorders
- * nothing. Streams have numbers, because a sender may return to an address.
+ * Keeps a sender's messages of one type in order at a receiver, while the sender moves to a new
+ * address. Messages of the new stream wait until the old stream has finished. Streams are numbered,
+ * because a sender may return to an address.
  */
 
 /** After this time a stream no longer waits for its predecessor, and a gap is reported. */
 const finishMsMax = 2_000;
 
-/** How many messages of one stream are held back. More end the wait, with a gap. */
+/** The maximum number of messages held back per stream. One more ends the wait, with a gap. */
 const heldMax = 65_536;
 
 interface Stream<Message> {
   /** Its number among the streams of its sender. */
   readonly id: number;
-  /** True once `begin` was called. A stream without that was joined late. */
+  /** True once `begin` was called. Otherwise the receiver has joined the stream late. */
   isBegun: boolean;
-  /** Messages that wait for the predecessor; undefined once they are delivered at once. */
+  /** Messages that wait for the predecessor; undefined while messages are delivered immediately. */
   held: Message[] | undefined;
   /** When the wait for the predecessor ends. */
   giveUpMs: number;
@@ -29,9 +29,9 @@ interface Stream<Message> {
 }
 
 export interface SuccessionOptions<Message> {
-  /** Takes the messages of a sender in the order in which they were sent. */
+  /** Receives the messages of a sender in the order in which they were sent. */
   readonly deliver: (sender: bigint, message: Message) => void;
-  /** Something is missing, or came too late to be delivered in order. */
+  /** Called when messages are missing, or arrived too late to be delivered in order. */
   readonly gap: (sender: bigint) => void;
 }
 
@@ -60,8 +60,9 @@ export class StreamSuccession<Message> {
   }
 
   /**
-   * A stream begins. Another call for the same stream changes nothing.
-   * @param continues The number of the stream that it replaces, if this receiver listens to that one.
+   * Starts a stream. A repeated call for the same stream has no effect.
+   * @param continues The number of the stream that it replaces, if this receiver listens to that
+   *   stream.
    */
   begin(sender: bigint, id: number, continues: number | undefined, nowMs: number): void {
     const streams = this.#streamsOf(sender);
@@ -96,7 +97,7 @@ export class StreamSuccession<Message> {
     if (stream.held.length > heldMax) this.#giveUp(stream, sender);
   }
 
-  /** Everything in the stream has arrived. */
+  /** Marks a stream as complete: all its messages have arrived. */
   finish(sender: bigint, id: number): void {
     const stream = this.#stream(this.#streamsOf(sender), id);
     stream.isFinished = true;
@@ -104,7 +105,7 @@ export class StreamSuccession<Message> {
     if (stream.held === undefined) this.#succeed(stream, sender);
   }
 
-  /** Delivers what a sender has left, because it is gone. */
+  /** Delivers the held messages of a sender that is gone, and drops its state. */
   forget(sender: bigint): void {
     for (const [stream, waiting] of this.#waiting) {
       if (waiting === sender) this.#giveUp(stream, sender);
@@ -119,8 +120,8 @@ export class StreamSuccession<Message> {
   }
 
   /**
-   * Ends the wait of a stream. Streams before it that also wait are delivered first, so that nothing is
-   * reordered.
+   * Ends the wait of a stream. Earlier streams that also wait are delivered first, to keep the
+   * order.
    */
   #giveUp(stream: Stream<Message>, sender: bigint): void {
     const { predecessor } = stream;
@@ -141,7 +142,7 @@ export class StreamSuccession<Message> {
     if (stream.isFinished) this.#succeed(stream, sender);
   }
 
-  /** Removes a finished stream once another has followed it. */
+  /** Removes a finished stream once it has a successor, and releases the successor's messages. */
   #succeed(stream: Stream<Message>, sender: bigint): void {
     const { id, successor } = stream;
     if (successor === undefined) return;
@@ -158,7 +159,7 @@ export class StreamSuccession<Message> {
     return streams;
   }
 
-  /** Finds a stream, or makes one that this receiver has joined late. */
+  /** Finds a stream, or creates it if this receiver has joined it late. */
   #stream(streams: Map<number, Stream<Message>>, id: number): Stream<Message> {
     let stream = streams.get(id);
     if (stream === undefined) {
@@ -169,7 +170,7 @@ export class StreamSuccession<Message> {
   }
 }
 
-/** Delivers its messages at once, until it has to wait for another stream. */
+/** A new stream delivers its messages immediately, until `begin` gives it a predecessor. */
 function newStream<Message>(id: number): Stream<Message> {
   return {
     id,

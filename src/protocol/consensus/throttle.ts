@@ -1,4 +1,4 @@
-/** Throttle: limits how often something may happen, both at once and per second. */
+/** A token bucket that limits both the rate of an event and its bursts, to one second's worth. */
 export class Throttle {
   readonly #perSecond: number;
   #tokens: number;
@@ -9,7 +9,10 @@ export class Throttle {
     this.#tokens = perSecond;
   }
 
-  /** @returns Whether it may happen now, in which case it is counted. */
+  /**
+   * Takes a token.
+   * @returns false if there is none.
+   */
   take(nowMs: number): boolean {
     const gained = ((nowMs - (this.#atMs ?? nowMs)) / 1000) * this.#perSecond;
     this.#tokens = Math.min(this.#perSecond, this.#tokens + Math.max(0, gained));

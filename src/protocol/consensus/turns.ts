@@ -1,6 +1,7 @@
 /**
- * Turns: the types that wait for a ballot, of which there can be only a few at a time. First addresses
- * go before moves, because somebody waits for them. A type that is put off keeps no other waiting.
+ * Queues the types that wait for a ballot, because only a limited number of ballots run at a time.
+ * First addresses go before moves, because the application is waiting for them. A delayed type does
+ * not block other types.
  */
 import { Yields } from "./yields.ts";
 
@@ -12,7 +13,7 @@ interface Later {
 export class Turns {
   readonly #firstAddresses = new Set<string>();
   readonly #moves = new Set<string>();
-  /** Types that are put off, and until when. */
+  /** Delayed types, each with the end of its delay. */
   readonly #later = new Map<string, Later>();
   #laterMs = Number.POSITIVE_INFINITY;
 
@@ -20,7 +21,7 @@ export class Turns {
     return this.#firstAddresses.size + this.#moves.size + this.#later.size;
   }
 
-  /** When the next type can have its turn; in the past if one can have it now. */
+  /** When the next type is ready; in the past if one is ready now. */
   get deadlineMs(): number {
     if (this.#firstAddresses.size > 0 || this.#moves.size > 0) return Number.NEGATIVE_INFINITY;
     return this.#laterMs;
@@ -42,7 +43,7 @@ export class Turns {
     this.#laterMs = Math.min(this.#laterMs, fromMs);
   }
 
-  /** Puts off a type until `fromMs` at least, because a rival has begun a ballot for it. */
+  /** Delays a type until at least `fromMs`, because a rival has started a ballot for it. */
   putOff(typeName: string, rival: bigint, fromMs: number): void {
     const later = this.#later.get(typeName);
     if (later === undefined || !later.yields.take(rival)) return;
@@ -55,7 +56,7 @@ export class Turns {
     this.#later.delete(typeName);
   }
 
-  /** Removes and returns the type whose turn it is, if there is one. */
+  /** Removes and returns the next type that is ready, if any. */
   shift(nowMs: number): string | undefined {
     this.#admit(nowMs);
     const queue = this.#firstAddresses.size > 0 ? this.#firstAddresses : this.#moves;

@@ -1,6 +1,6 @@
 /**
- * Type index: gives each type name a small number. To remember whether each of many nodes listens to a
- * type then costs one bit, not a string. A number is reused when no node has its name any more.
+ * Interns type names as small numbers. Remembering that a node listens to a type then costs one bit
+ * instead of a string. A number is reused once no node lists its name.
  */
 
 /** The number of addresses in the default network. Further names get no number, and are ignored. */
@@ -9,7 +9,7 @@ const namesMax = 65_536;
 export class TypeIndex {
   readonly #indexes = new Map<string, number>();
   readonly #patterns = new Map<string, number>();
-  /** The name of each number, and the number of sets that contain it. */
+  /** The name for each number, and its reference count: the number of sets that contain it. */
   readonly #entries: { readonly typeName: string; holderCount: number }[] = [];
   readonly #free: number[] = [];
 
@@ -27,7 +27,7 @@ export class TypeIndex {
     return this.#patterns;
   }
 
-  /** The number of a name, which is new if necessary. Call `hold` to keep it. */
+  /** Returns the number of a name, and assigns one if necessary. Call `hold` to keep it. */
   add(typeName: string): number | undefined {
     const known = this.#indexes.get(typeName);
     if (known !== undefined || this.#indexes.size >= namesMax) return known;
@@ -38,7 +38,7 @@ export class TypeIndex {
     return index;
   }
 
-  /** Counts a set that contains this number. */
+  /** Adds a reference to this number. */
   hold(index: number): void {
     const entry = this.#entries[index];
     if (entry !== undefined) entry.holderCount += 1;
@@ -56,7 +56,7 @@ export class TypeIndex {
   }
 }
 
-/** A name that is marked as unheard also begins with `>`, but is no pattern. */
+/** A name that is marked as unreceivable also begins with `>`, but is not a pattern. */
 function isPattern(typeName: string): boolean {
   return typeName === ">" || /^[^>].*[*>]|^\*/.test(typeName);
 }

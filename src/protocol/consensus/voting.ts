@@ -1,4 +1,4 @@
-/** Voting: answers the ballots of others, with a vote or with a decision that is known already. */
+/** Responds to the ballots of other nodes, with a vote or with an existing decision. */
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { type Ballot, proposalIdMax } from "./ballot.ts";
@@ -18,7 +18,7 @@ export interface VotingOptions {
   readonly exchange: RecordExchange;
   readonly refusals: Refusals;
   readonly legacy: Legacy;
-  /** Sends an answer, unless the limit is reached. */
+  /** Sends a reply, unless the rate limit is reached. */
   readonly answer: (message: ControlMessage, nowMs: number) => void;
 }
 
@@ -92,7 +92,10 @@ export class Voting {
     return instanceId !== own && (membership.isElector || membership.isLegacy(instanceId));
   }
 
-  /** Notes a ballot's proposal id. @returns false if the ballot cannot be answered. */
+  /**
+   * Records a ballot's proposal id.
+   * @returns false if this node cannot respond to the ballot.
+   */
   #notice({ typeName, ballot }: Preparation | Proposal, nowMs: number): boolean {
     const { acceptor, refusals } = this.#options;
     if (ballot.proposalId > proposalIdMax) {
@@ -105,8 +108,9 @@ export class Voting {
   }
 
   /**
-   * Tells the proposer if the type is decided already, instead of voting again. An address that a
-   * pyplexo node holds is valid in every epoch. @returns Whether it is decided.
+   * Sends the record instead of a vote if the type is already decided. An address that a pyplexo
+   * node holds is valid in every epoch.
+   * @returns Whether the type is decided.
    */
   #answerWithRecord({ typeName, epoch }: Preparation | Proposal, nowMs: number): boolean {
     const { table, exchange } = this.#options;

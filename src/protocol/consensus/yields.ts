@@ -1,14 +1,16 @@
-/** Yields: counts how often this node has let a rival go ahead with a type that it wants decided, too. */
+/** Counts how often this node has deferred to each rival proposer for one type. */
 
-/** The limit for each rival: one that never finishes must not stop the type for ever. */
+/** The limit per rival: a rival that never finishes must not block the type forever. */
 const yieldsMax = 3;
 
 export class Yields {
   readonly #counts = new Map<bigint, number>();
 
   /**
-   * @param rival Its instance id if it is heard, else 0, because there may be any number of unknown
-   *   ones.
+   * Counts a deferral.
+   * @param rival Its instance id if it is in view. Otherwise 0, because there may be any number of
+   *   unknown rivals.
+   * @returns false if this node has deferred to the rival too often.
    */
   take(rival: bigint): boolean {
     const count = this.#counts.get(rival) ?? 0;

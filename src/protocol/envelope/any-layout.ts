@@ -1,4 +1,6 @@
-/** Reads envelopes in any layout that Cap'n Proto allows, if they do not have the usual one. */
+/**
+ * The slow path for envelopes without the usual layout: reads any layout that Cap'n Proto allows.
+ */
 import { PeerError } from "../../errors.ts";
 import { type CapnpStruct, readCapnpRoot } from "../capnp/reader.ts";
 import { Chunk } from "../chunk.ts";
@@ -10,10 +12,10 @@ const sequenceMax = BigInt(Number.MAX_SAFE_INTEGER);
 /**
  * Reads `envelope` as the struct PlexoMessage (file 0xeed5242d4faed181):
  * `typeName @0 :Text; payload @1 :Data; origin @2 :UInt64; sequence @3 :UInt64; hops @4 :UInt8`,
- * the last three our own addition. The topic's bytes are not looked at.
- * @returns The struct, which may have more than is looked at here.
- * @throws {PeerError} if they are malformed, have no topic or no payload, or count beyond 2^53-1;
- *   `fields` are then as they were.
+ * of which plexo adds the last three. Does not validate the topic's bytes.
+ * @returns The struct, which may have further fields.
+ * @throws {PeerError} if the envelope is malformed, has no topic or no payload, or has a sequence
+ *   above 2^53-1. `fields` then stays unchanged.
  */
 export function readAnyLayout(envelope: Span, fields: EnvelopeFields): CapnpStruct {
   const { chunk, start, bytes } = envelope;

@@ -1,9 +1,9 @@
-/** What an envelope says, wherever in its bytes it says so. */
+/** The decoded content of an envelope, independent of its layout. */
 import { Span } from "../span.ts";
 
-/** What the reader of a layout fills in: all of it or, if it finds no envelope, nothing. */
+/** The reader of a layout fills in all of these or, if the envelope is invalid, none. */
 export interface EnvelopeFields {
-  /** Where the topic lies, without its NUL. */
+  /** The position of the topic, without its NUL. */
   readonly topic: Span;
   readonly payload: Span;
   /** Whether there is an id. If not, its parts are 0. */
@@ -14,7 +14,7 @@ export interface EnvelopeFields {
   hops: number;
 }
 
-/** The fields before anything was read. */
+/** Returns empty fields. */
 export function noFields(): EnvelopeFields {
   return {
     topic: new Span(),
@@ -27,7 +27,7 @@ export function noFields(): EnvelopeFields {
   };
 }
 
-/** Says that there is no id. */
+/** Marks the envelope as having no id. */
 export function clearId(fields: EnvelopeFields): void {
   fields.labelled = false;
   fields.originHigh = 0;

@@ -1,6 +1,6 @@
 /**
- * The usual layout of an envelope, written by pyplexo, the `capnp` tool and plexo. Nearly every one
- * that arrives has it.
+ * The fast path for the usual layout of an envelope, which pyplexo, the `capnp` tool and plexo
+ * write. Nearly every incoming envelope has this layout.
  *
  * ```
  * at byte  (with id)  bits
@@ -48,14 +48,14 @@ const elementsMask = 0b111;
 const sequenceHighMax = 2 ** 21 - 1;
 
 /**
- * The bytes before the payload, for one topic. Most of them are the same in all messages. They are
- * prepared once, then the rest is filled in, and everything is copied at once.
+ * Writes the bytes before the payload, for one topic. Most of them are the same in all messages, so
+ * the class prepares a template once, fills in the rest, and copies the whole head in one step.
  */
 export class UsualHeads {
   readonly #topic: Uint8Array;
   /** The length of the topic with its NUL, rounded up to a whole word. */
   readonly #topicByteCount: number;
-  // Made at first use: plexo peers get the one with ids, foreign peers the other.
+  // Created on first use: plexo peers get the head with an id, non-plexo peers the plain one.
   #plain: Head | undefined;
   #labelled: Head | undefined;
 
@@ -124,7 +124,7 @@ function makeHead(topic: Uint8Array, start: number, size: number): Head {
 
 /**
  * Reads `envelope` if it is valid and has this layout. Does not check the topic's bytes.
- * @returns false for all others, valid or not. `fields` then stay as they were.
+ * @returns false for any other envelope, valid or not. `fields` then stays unchanged.
  */
 export function readUsualLayout(envelope: Span, fields: EnvelopeFields): boolean {
   const { chunk, start, end } = envelope;
@@ -162,7 +162,7 @@ export function readUsualLayout(envelope: Span, fields: EnvelopeFields): boolean
   return true;
 }
 
-/** @returns false if the sequence is out of its range. `fields` then stay as they were. */
+/** @returns false if the sequence is out of range. `fields` then stays unchanged. */
 function readId(view: DataView, start: number, fields: EnvelopeFields): boolean {
   const originHigh = view.getInt32(start + idAt.originHigh, true);
   const originLow = view.getInt32(start + idAt.originLow, true);

@@ -1,6 +1,6 @@
 /**
- * Writes envelopes with optional fields, which few messages have. After the head come the topic, the
- * payload and the fields, each filled up with zeros to a whole word.
+ * Writes envelopes with optional fields, which few messages have. The topic, the payload and the
+ * fields follow the head, each padded with zeros to a whole word.
  *
  * ```
  * at byte  bits
@@ -48,7 +48,7 @@ export function encodeWithFields({ topic, payload, id, fields }: EnvelopeParts):
   return bytes;
 }
 
-/** Points from `at` to the bytes that begin at `target`. */
+/** Writes a list pointer at `at` to the bytes that begin at `target`. */
 function writePointer(view: DataView, at: number, target: number, byteCount: number): void {
   view.setUint32(at, listAfter((target - at) / 8 - 1), true);
   view.setUint32(at + 4, bytesOf(byteCount), true);

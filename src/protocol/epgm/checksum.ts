@@ -1,7 +1,7 @@
 /**
- * Checksum: the one's complement of the one's complement sum of a packet's 16-bit words, with the
- * checksum field taken as 0 (RFC 3208, section 8, "Checksum"). There is no pseudo-header. If the length
- * is odd, a 0 is added.
+ * The PGM checksum: the one's complement of the one's complement sum of a packet's 16-bit words,
+ * with the checksum field taken as 0 (RFC 3208, section 8, "Checksum"). There is no pseudo-header.
+ * A packet of odd length is padded with a 0.
  */
 import { writeUint16 } from "../big-endian.ts";
 
@@ -16,7 +16,7 @@ export function writeChecksum(packet: Uint8Array): void {
   writeUint16(packet, checksumAt, checksum);
 }
 
-/** - `none`: the sender has left it out, which is not allowed in data packets. */
+/** Returns `none` if the sender has omitted the checksum, which is not allowed in data packets. */
 export function verifyChecksum(packet: Uint8Array): "right" | "wrong" | "none" {
   if (packet[checksumAt] === 0 && packet[checksumAt + 1] === 0) return "none";
   return sumOf(packet) === 0xffff ? "right" : "wrong";

@@ -1,4 +1,4 @@
-/** Datagrams received from sockets and sent to them. */
+/** The types of the datagrams that the EPGM state machines receive and send. */
 
 export interface IncomingDatagram {
   readonly bytes: Uint8Array;

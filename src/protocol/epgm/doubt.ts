@@ -1,8 +1,8 @@
 /**
- * Doubt: packets that contradict what a receiver knows about a source's position. Anybody can forge
- * one, and a window that followed it would ignore the real source. So several such packets have to
- * agree, with no fitting one between them. Then the receiver was wrong: it missed much, or had believed
- * a forged packet.
+ * Decides when a receiver resynchronizes with a source whose packets contradict the receive window.
+ * An attacker can forge such a packet, and a window that followed it would ignore the real source.
+ * So several contradicting packets must agree, with no packet that fits the window between them.
+ * That shows that the receiver is wrong: it has missed many packets, or trusted a forged one.
  */
 import { distance } from "./sequence.ts";
 
@@ -13,10 +13,10 @@ export interface Claim {
   readonly payload: Uint8Array | undefined;
 }
 
-/** How many claims, each near the one before, are believed. */
+/** How many consecutive claims, each near the previous one, trigger a resynchronization. */
 const claimsMin = 3;
 
-/** If the claims may come from late or repeated packets, they have to span this time. */
+/** Claims that may come from late or duplicated packets must span this time. */
 const spanMs = 500;
 
 export class Doubt {
@@ -29,14 +29,15 @@ export class Doubt {
     this.#nearMax = nearMax;
   }
 
-  /** A packet fits, so the contradicting ones were forged or late. */
+  /** Discards the claims: a packet fits the window, so they were forged or late. */
   settle(): void {
     if (this.#claims.length > 0) this.#claims = [];
   }
 
   /**
-   * @param mayBeLate Whether the packet may be a late or repeated one.
-   * @returns The last claims, by sequence number, if they are to be believed now.
+   * Adds the claim of a packet that contradicts the window.
+   * @param mayBeLate Whether the packet may be late or a duplicate.
+   * @returns The latest claims, sorted by sequence number, if the receiver should now trust them.
    */
   add(claim: Claim, nowMs: number, mayBeLate: boolean): readonly Claim[] | undefined {
     const last = this.#claims.at(-1);

@@ -1,6 +1,7 @@
 /**
- * Frames inside the packets, in libzmq's stream framing of ZMTP 1.0: a length byte, which includes the
- * flags byte, or ff and a length of eight bytes; a flags byte; the body.
+ * The framing of messages inside data packets, which is libzmq's stream framing of ZMTP 1.0. A
+ * frame has a length, a flags byte and a body. The length includes the flags byte, and is one byte,
+ * or ff followed by eight bytes.
  */
 import { writeUint32 } from "../big-endian.ts";
 
@@ -14,7 +15,10 @@ export function frameHeadBytes(bodyBytes: number): number {
   return bodyBytes + 1 < longLength ? 2 : 10;
 }
 
-/** Writes the bytes before a body. @returns Where the body begins. */
+/**
+ * Writes the bytes before a body.
+ * @returns Where the body begins.
+ */
 export function writeFrameHead(
   target: Uint8Array,
   at: number,

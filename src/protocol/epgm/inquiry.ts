@@ -1,6 +1,5 @@
 /**
- * Inquiry: the packets that a receiver sends about one source: requests for an SPM and for missing
- * packets.
+ * Sends a receiver's requests to one source: NAKs for missing packets, and SPM requests (SPMRs).
  */
 import type { Missing, RepairTimes } from "./missing.ts";
 import { sequencesPerNak } from "./packet.ts";
@@ -8,8 +7,8 @@ import { writeNak, writeSpmr } from "./packet-writer.ts";
 import { isOwnKind, type Tsi } from "./tsi.ts";
 
 /**
- * For plexo sources, which answer at once. All attempts together take about 10 s, which is the default
- * time for which a source keeps packets.
+ * For plexo sources, which respond at once. All attempts together take about 10 s, which is how
+ * long a source keeps packets by default.
  */
 const ownTimes: RepairTimes = { backOffMs: 10, ncfMs: 50, dataMs: 100, retriesMax: 180 };
 
@@ -17,16 +16,18 @@ const ownTimes: RepairTimes = { backOffMs: 10, ncfMs: 50, dataMs: 100, retriesMa
 const foreignTimes: RepairTimes = { backOffMs: 20, ncfMs: 200, dataMs: 200, retriesMax: 50 };
 
 /**
- * libzmq sends one repair each time it wakes up. A NAK wakes it, so NAKs are repeated at this interval,
- * up to a maximum in a row.
+ * libzmq sends one repair each time it wakes up. A NAK wakes it, so the receiver repeats a NAK at
+ * this interval, up to `nudgesMax` times in a row.
  */
 const nudgeMs = 2;
 const nudgesMax = 200;
 
-/** A plexo source that has not answered this many NAKs to the group gets them at its own address, too. */
+/**
+ * After this many unanswered rounds of multicast NAKs, a plexo source also gets them by unicast.
+ */
 const groupRoundsMax = 3;
 
-/** A source whose first packet was not an SPM is asked for one after this time. */
+/** If a source's first packet was not an SPM, the receiver requests one after this time. */
 const spmrMs = 25;
 
 export interface InquiryOptions {
@@ -37,8 +38,8 @@ export interface InquiryOptions {
 }
 
 /**
- * The times to wait for a source's answers.
- * @param patienceMs A packet is given up after this time at the latest.
+ * Returns the timeouts for repairs from a source.
+ * @param timeoutMs The receiver gives up a packet after this time at the latest.
  */
 export function repairTimesOf(tsi: Tsi, patienceMs: number): RepairTimes {
   const times = isOwnKind(tsi) ? ownTimes : foreignTimes;
@@ -50,7 +51,7 @@ export class Inquiry {
   readonly #options: InquiryOptions;
   readonly #missing: Missing;
   readonly #isOwnKind: boolean;
-  /** The address for NAKs: the sender's address, until an SPM names one. */
+  /** The network-layer address (NLA) for unicast NAKs: the sender's, until an SPM names one. */
   #nla: Uint8Array;
   #spmrDueMs = Number.POSITIVE_INFINITY;
   #nudgeDueMs = Number.POSITIVE_INFINITY;
@@ -69,17 +70,23 @@ export class Inquiry {
     return Math.min(this.#missing.deadlineMs, this.#spmrDueMs, this.#nudgeDueMs);
   }
 
-  /** Only data of the source has arrived: asks for an SPM soon, unless one comes or another receiver asks. */
+  /**
+   * Schedules an SPMR, because only data has arrived from the source. An SPM, or the SPMR of
+   * another receiver, cancels it.
+   */
   spmWanted(nowMs: number): void {
     this.#spmrDueMs = nowMs + spmrMs;
   }
 
-  /** Another receiver has asked for an SPM, which goes to all. */
+  /** Cancels the SPMR: another receiver has sent one, and the SPM goes to the whole group. */
   spmAsked(): void {
     this.#spmrDueMs = Number.POSITIVE_INFINITY;
   }
 
-  /** @param nla The address in the SPM, which may be unusable. @param from The sender's address. */
+  /**
+   * @param nla The address in the SPM, which may be unusable.
+   * @param from The sender's address.
+   */
   spmCame(nla: Uint8Array, from: Uint8Array): void {
     this.#spmrDueMs = Number.POSITIVE_INFINITY;
     this.#nla = (isHost(nla) ? nla : from).slice();
@@ -109,8 +116,8 @@ export class Inquiry {
   }
 
   /**
-   * Sends a NAK. plexo sources hear it in the group. Others, and a plexo source that does not seem to,
-   * get it at their own address.
+   * Sends a NAK. plexo sources receive it in the group. Other sources get it by unicast, and so
+   * does a plexo source that does not respond to multicast NAKs.
    */
   #askFor(sequences: readonly number[]): void {
     const { tsi, port, group, send } = this.#options;

@@ -1,11 +1,11 @@
 /**
- * Missing: the packets that a receiver lacks from one source, and the state of the request for each.
- * Per sequence number (RFC 3208, section 6):
+ * Tracks the packets that a receiver lacks from one source, and the NAK state of each. The states
+ * per sequence number are (RFC 3208, section 6):
  *
- *   back-off --(random time)--> NAK sent, wait for NCF --(NCF)--> wait for data --(RDATA)--> there
+ *   back-off --(random time)--> NAK sent, wait for NCF --(NCF)--> wait for data --(RDATA)--> done
  *
- * A NAK of another receiver, or the NCF for it, replaces one's own, but only every other time, because
- * either may be forged. Requests are repeated, and given up in the end.
+ * Another receiver's NAK, or the NCF for it, suppresses this receiver's NAK, but only every other
+ * time, because either may be forged. NAKs are repeated up to a retry limit.
  */
 import { distance, plus } from "./sequence.ts";
 
@@ -19,13 +19,13 @@ export interface RepairTimes {
 }
 
 /**
- * How many packets are requested at a time. The rest follows after a pause, because a source sends
+ * How many packets are requested at a time. The rest follow after a pause, because a source sends
  * repairs one by one.
  */
 const askedMax = 1_008;
 const askPauseMs = 10;
 
-/** The memory for each missing packet. */
+/** The estimated memory for each missing packet. */
 const gapBytes = 96;
 
 type State = "back-off" | "wait-ncf" | "wait-data";
@@ -35,14 +35,14 @@ interface Gap {
   state: State;
   dueMs: number;
   retries: number;
-  /** Whether a request of another receiver can replace its own this time. */
+  /** Whether another receiver's NAK may suppress this receiver's NAK in this round. */
   isYielding: boolean;
 }
 
 export interface Due {
   /** The sequence numbers to request now. */
   readonly asked: readonly number[];
-  /** The highest number that has been requested too often. It and all before it have to be given up. */
+  /** The highest number whose retries are exhausted. It and all before it must be given up. */
   readonly hopeless: number | undefined;
 }
 
@@ -52,7 +52,7 @@ export class Missing {
   readonly #times: RepairTimes;
   readonly #random: () => number;
   readonly #gaps = new Map<number, Gap>();
-  /** No packet is due before this time, and perhaps none at it. */
+  /** A lower bound of the time when the next packet is due. */
   #deadlineMs = Number.POSITIVE_INFINITY;
 
   constructor(times: RepairTimes, random: () => number) {
@@ -99,7 +99,10 @@ export class Missing {
     this.#noteDue(dueMs);
   }
 
-  /** Removes a packet that has arrived or is no longer wanted. @returns Whether it was missing. */
+  /**
+   * Removes a packet that has arrived or is no longer wanted.
+   * @returns Whether it was missing.
+   */
   delete(sequence: number): boolean {
     if (!this.#gaps.delete(sequence)) return false;
     if (this.#gaps.size === 0) this.#deadlineMs = Number.POSITIVE_INFINITY;
@@ -118,7 +121,7 @@ export class Missing {
     this.#deadlineMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Another receiver has requested the packet, and the source will answer that. */
+  /** Suppresses the NAK for a packet, because another receiver has requested it. */
   askedByOther(sequence: number, nowMs: number): void {
     const gap = this.#gaps.get(sequence);
     if (gap?.state !== "back-off" || !gap.isYielding) return;
@@ -126,7 +129,7 @@ export class Missing {
     this.#enter(gap, "wait-ncf", nowMs + this.#times.ncfMs);
   }
 
-  /** The source has confirmed a request. Further confirmations do not prolong the wait. */
+  /** Handles the source's NCF for a packet. Further NCFs do not extend the wait. */
   confirmed(sequence: number, nowMs: number): void {
     const gap = this.#gaps.get(sequence);
     if (gap === undefined || gap.state === "wait-data") return;
@@ -137,7 +140,10 @@ export class Missing {
     this.#enter(gap, "wait-data", nowMs + this.#times.dataMs);
   }
 
-  /** Continues with all packets whose wait is over. @returns What has to be done for them. */
+  /**
+   * Advances the state of every packet whose timer has expired.
+   * @returns The packets to request, and those to give up.
+   */
   takeDue(nowMs: number): Due {
     if (nowMs < this.deadlineMs) return nothingDue;
     const asked: number[] = [];
@@ -162,7 +168,7 @@ export class Missing {
     return { asked, hopeless };
   }
 
-  /** A packet that the source has confirmed, but not sent yet. */
+  /** The first packet that the source has confirmed with an NCF, but not yet repaired. */
   firstConfirmed(): number | undefined {
     for (const { sequence, state } of this.#gaps.values()) {
       if (state === "wait-data") return sequence;
@@ -170,7 +176,7 @@ export class Missing {
     return undefined;
   }
 
-  /** At least a moment, so that some time passes between two attempts. */
+  /** The back-off is at least 1 ms, so that some time passes between two attempts. */
   #backOffEndsMs(nowMs: number): number {
     return nowMs + 1 + this.#random() * (this.#times.backOffMs - 1);
   }

@@ -1,16 +1,16 @@
 /**
- * NAK relay: forwards NAKs that the system gave to the wrong process. If several processes share a
- * port, the system gives a unicast datagram to only one of them. That one sends it to the group, where
- * the right source hears it.
+ * Decides whether to forward a NAK that reached the wrong process. If several processes share a
+ * port, the operating system delivers a unicast datagram to only one of them. That process forwards
+ * the NAK to the group, where the right source receives it.
  */
 import { isMulticastIp } from "../ip.ts";
 import type { Nak } from "./packet.ts";
 import { formatTsi } from "./tsi.ts";
 
-/** How long the same NAK is not forwarded again. */
+/** The same NAK is forwarded at most once in a period of this length. */
 const pauseMs = 50;
 
-/** How many NAKs are forwarded in this time. */
+/** The maximum number of NAKs forwarded per period. */
 const passedMax = 256;
 
 export class NakRelay {

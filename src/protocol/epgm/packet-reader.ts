@@ -1,4 +1,4 @@
-/** Reads PGM packets. Never throws, because anybody may send anything to a group. */
+/** Parses PGM packets. Never throws, because any host can send arbitrary bytes to a group. */
 import { readUint16, readUint32 } from "../big-endian.ts";
 import { verifyChecksum } from "./checksum.ts";
 import {
@@ -37,7 +37,7 @@ export function readPacket(bytes: Uint8Array): PgmPacket | Malformed {
   const isData = type === packetTypes.odata || type === packetTypes.rdata;
   const checksum = verifyChecksum(bytes);
   if (checksum === "wrong" || (checksum === "none" && isData)) return malformed("checksum");
-  // Parity packets contain, or request, no data. EPGM does not use them.
+  // Parity packets neither contain nor request plain data. EPGM does not use them.
   if (((bytes[5] ?? 0) & optionFlags.parity) !== 0) return malformed("type");
   switch (type) {
     case packetTypes.odata:
@@ -111,12 +111,12 @@ function readNak(bytes: Uint8Array, kind: "nak" | "ncf"): PgmPacket | Malformed 
   };
 }
 
-/** In packets from the source, the source port is its own. */
+/** In a packet from the source, the header's source port belongs to the TSI. */
 function downstreamPorts(bytes: Uint8Array): { tsi: Tsi; port: number } {
   return { tsi: { gsi: readGsi(bytes), port: readUint16(bytes, 0) }, port: readUint16(bytes, 2) };
 }
 
-/** In packets to the source, the destination port is its own. */
+/** In a packet to the source, the header's destination port belongs to the TSI. */
 function upstreamPorts(bytes: Uint8Array): { tsi: Tsi; port: number } {
   return { tsi: { gsi: readGsi(bytes), port: readUint16(bytes, 2) }, port: readUint16(bytes, 0) };
 }
@@ -170,7 +170,7 @@ function readOptions(bytes: Uint8Array, at: number): Options | undefined {
       case optionTypes.fragment:
         fragment = true;
         break;
-      default: // Others say nothing that matters here.
+      default: // Other options are ignored.
     }
     if ((type & optionTypes.last) !== 0) break;
     next += byteCount;

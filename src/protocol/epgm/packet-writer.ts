@@ -38,7 +38,7 @@ export function writeSpm(spm: Spm): Uint8Array {
   return packet;
 }
 
-/** Writes everything but the payload of a data packet, which has to be in its place already. */
+/** Writes the header of a data packet. The payload must already be in `packet`. */
 export function writeDataHead(
   packet: Uint8Array,
   { kind, tsi, port, sequence, trail }: DataHead,

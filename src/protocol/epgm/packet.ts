@@ -29,7 +29,9 @@ export const headerBytes = 16;
 /** One in the fixed part and up to 62 in the list. */
 export const sequencesPerNak = 63;
 
-/** Source path message: tells where the source can be reached, and which packets it can repeat. */
+/**
+ * Source path message (SPM): announces the source's address and the bounds of its transmit window.
+ */
 export interface Spm {
   readonly kind: "spm";
   readonly tsi: Tsi;
@@ -37,13 +39,13 @@ export interface Spm {
   readonly sequence: number;
   readonly trail: number;
   readonly lead: number;
-  /** The source's own address, 4 or 16 bytes. */
+  /** The source's network-layer address (NLA), 4 or 16 bytes. */
   readonly nla: Uint8Array;
-  /** True if the source closes. */
+  /** True if the source is closing (OPT_FIN). */
   readonly fin: boolean;
 }
 
-/** A data packet, sent for the first time or as a repair. */
+/** A data packet: original data (ODATA) or a repair (RDATA). */
 export interface Data {
   readonly kind: "odata" | "rdata";
   readonly tsi: Tsi;
@@ -54,7 +56,7 @@ export interface Data {
   readonly payload: Uint8Array;
 }
 
-/** A request for repairs, and its confirmation by the source. */
+/** A negative acknowledgement (NAK), which requests repairs, or the source's confirmation (NCF). */
 export interface Nak {
   readonly kind: "nak" | "ncf";
   readonly tsi: Tsi;
@@ -65,7 +67,7 @@ export interface Nak {
   readonly group: Uint8Array;
 }
 
-/** A request for an SPM. */
+/** A request for an SPM (SPMR). */
 export interface Spmr {
   readonly kind: "spmr";
   readonly tsi: Tsi;
@@ -74,17 +76,21 @@ export interface Spmr {
 
 export type PgmPacket = Spm | Data | Nak | Spmr;
 
-/** Something that is not a packet, or not one that EPGM uses. */
+/** A datagram that is not a valid PGM packet, or not one that EPGM uses. */
 export interface Malformed {
   readonly kind: "malformed";
   readonly reason: MalformedReason;
 }
 
 /**
- * - `short`: the datagram ends too early. - `checksum`: wrong, or missing in a data packet.
- * - `length`: the TSDU length is wrong. - `options`: malformed.
- * - `fragment`: data with OPT_FRAGMENT, which EPGM does not use. - `address`: of an unknown family.
- * - `type`: a kind of packet that EPGM does not use.
+ * Why a received datagram was discarded as malformed.
+ * - `short`: the datagram is truncated.
+ * - `checksum`: the checksum is wrong, or missing in a data packet.
+ * - `length`: the payload (TSDU) length in the header is wrong.
+ * - `options`: the PGM options are malformed.
+ * - `fragment`: a data packet has OPT_FRAGMENT, which EPGM does not use.
+ * - `address`: an address is of an unknown family.
+ * - `type`: EPGM does not use this packet type.
  */
 export type MalformedReason =
   | "short"

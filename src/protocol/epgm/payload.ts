@@ -1,10 +1,10 @@
 /**
- * The payload of a data packet, the TSDU: an offset of 2 bytes, and bytes of the stream. The offset
- * tells where in these bytes the first new message starts (libzmq 4.3.4).
+ * The layout of a data packet's payload, the TSDU: a 2-byte offset, followed by bytes of the
+ * stream. The offset points to the first message that starts in these bytes (libzmq 4.3.4).
  */
 
-/** The offset's own size. */
+/** The size of the offset field. */
 export const offsetBytes = 2;
 
-/** "No message starts here." */
+/** The offset of a payload in which no message starts. */
 export const noStart = 0xffff;

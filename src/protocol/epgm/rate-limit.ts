@@ -1,10 +1,11 @@
 /**
- * Rate limit: how fast a source may send, including repairs. It is a bucket of tokens, one per byte,
- * that fills at the rate. Its size is the longest burst.
+ * Limits the send rate of a source, including repairs, with a token bucket of one token per byte.
+ * The size of the bucket is the longest burst.
  *
- * The rate halves while more than 5 % of the packets are requested again, and recovers afterwards. If
- * halving does not help, it is not repeated: many receivers that each miss one packet in a hundred
- * request more than 5 % at any rate, and a forger can request anything.
+ * The rate halves while receivers request more than 5 % of the packets again, and recovers
+ * afterwards. If halving does not help, the source does not repeat it: many receivers that each
+ * miss one packet in a hundred request more than 5 % at any rate, and an attacker can request
+ * anything.
  */
 
 /** The additional cost of a datagram: the IPv4 and UDP headers, as in libzmq. */
@@ -14,28 +15,36 @@ const packetOverheadBytes = 28;
 const burstPackets = 64;
 const fullPacketBytes = 1500;
 
-/** At high rates, a burst contains the packets of this time, because timers are not more precise. */
+/**
+ * At high rates, a burst holds this much time's worth of packets, because timers are no more
+ * precise.
+ */
 const burstMs = 2;
 
-/** A libzmq receiver with its default window of 80 packets ignores a source for good if it misses more. */
+/**
+ * A libzmq receiver that misses more than its default window of 80 packets ignores the source
+ * forever.
+ */
 const foreignBitsPerSecondMax = 10_000_000;
 
 /** The interval between reviews of the rate. */
 const reviewMs = 250;
 const lossMax = 0.05;
-/** With foreign receivers, a requester of more than this share is ignored. */
+/**
+ * With non-plexo receivers, a receiver that requests more than this share of packets is ignored.
+ */
 const credibleMax = 0.5;
 /** How many requesters are distinguished. Further ones are ignored. */
 const askersMax = 256;
-/** Fewer lost packets than this may be chance. */
+/** Fewer lost packets than this may be random loss. */
 const askedMin = 3;
 /**
- * Halving the rate has helped if the loss is at most this part of the loss before, or if the part that
- * arrives has grown this much. A receiver that can take a tenth of the packets misses 90 % at first,
- * and then still 80 %, but gets twice the share.
+ * Halving the rate has helped if the loss has fallen to `lossMax` times its previous value, or if
+ * the share that arrives has grown by `arrivalMin`. A receiver that can handle a tenth of the
+ * packets misses 90 % at first and still 80 % afterwards, but gets twice the share.
  */
 const helped = { lossMax: 0.75, arrivalMin: 1.5 } as const;
-/** If the loss is twice what the network loses at any rate, lowering the rate is tried again. */
+/** If the loss exceeds twice the baseline loss, the source tries lowering the rate again. */
 const ownLossFactor = { tolerated: 2, forgotten: 0.9 } as const;
 const rateFactor = { least: 1 / 16, down: 0.5, up: 1.25 } as const;
 
@@ -43,14 +52,14 @@ export class RateLimit {
   readonly #bitsPerSecond: number;
   #factor = 1;
   #isForeign = false;
-  /** How many tokens the bucket lacked to be full at `#atMs`. */
+  /** How many tokens the bucket was short of full at `#atMs`. */
   #lackingBytes = 0;
   #atMs: number;
   #reviewedMs: number;
   #sentCount = 0;
   /** The share of lost packets when the last review halved the rate. */
   #lossBefore: number | undefined;
-  /** The share of packets that the network loses at any rate. */
+  /** The baseline loss: the share of packets that the network loses at any rate. */
   #ownLoss = 0;
   /** The number of requested packets by requester. */
   readonly #askedCounts = new Map<string, number>();
@@ -69,7 +78,7 @@ export class RateLimit {
     return limit * this.#factor;
   }
 
-  /** Whether there are foreign receivers, whose windows are small. */
+  /** Sets whether there are non-plexo receivers, whose windows are small. */
   setForeign(isForeign: boolean): void {
     this.#isForeign = isForeign;
   }
@@ -77,7 +86,8 @@ export class RateLimit {
   /** Whether there are enough tokens for a datagram. */
   allows(byteCount: number, nowMs: number): boolean {
     this.#review(nowMs);
-    // The same computation as for the deadline. Otherwise rounding could make the tokens late.
+    // Use the same computation as the deadline. Otherwise rounding could refuse a datagram that is
+    // due.
     return nowMs >= this.readyMs(byteCount);
   }
 
@@ -104,14 +114,16 @@ export class RateLimit {
     return this.#atMs + missing / this.#bytesPerMs;
   }
 
-  /** Counts packets that `asker` has requested for the first time. */
+  /** Counts packets that `requester` has requested for the first time. */
   asked(asker: string, count: number): void {
     const known = this.#askedCounts.get(asker);
     if (known === undefined && this.#askedCounts.size >= askersMax) return;
     this.#askedCounts.set(asker, (known ?? 0) + count);
   }
 
-  /** The windows of foreign receivers count packets, so each costs as much as a full one. */
+  /**
+   * The windows of non-plexo receivers count packets, so every packet costs as much as a full one.
+   */
   #cost(byteCount: number): number {
     const costBytes = byteCount + packetOverheadBytes;
     return this.#isForeign ? Math.max(costBytes, fullPacketBytes) : costBytes;
@@ -148,8 +160,8 @@ export class RateLimit {
       this.#ownLoss = Math.max(loss, this.#ownLoss * ownLossFactor.forgotten);
     }
     if (askedCount < askedMin || loss <= lossMax) return false;
-    // Foreign receivers always need a lower rate: they ignore a source once packets have left their
-    // windows.
+    // With non-plexo receivers, always lower the rate: they ignore a source once packets have left
+    // their windows.
     if (this.#isForeign) return true;
     if (loss <= this.#ownLoss * ownLossFactor.tolerated) return false;
     if (before !== undefined && !hasHelped(before, loss)) {

@@ -1,6 +1,6 @@
 /**
- * Receive window: the packets of one source that have arrived and wait for earlier ones. `Missing`
- * requests those.
+ * The receive window: buffers the packets of one source that have arrived out of order.
+ * `MissingPackets` tracks the gaps between them.
  */
 import { distance, plus } from "./sequence.ts";
 
@@ -50,7 +50,7 @@ export class ReceiveWindow {
     return this.#bytes;
   }
 
-  /** True if so much waits that the first gap has to be given up. */
+  /** True if so many bytes are buffered that the first gap must be given up. */
   get isFull(): boolean {
     return this.#bytes > this.#limits.bytesMax;
   }
@@ -75,8 +75,8 @@ export class ReceiveWindow {
   }
 
   /**
-   * Takes a wanted packet.
-   * @returns `next` if the caller has to deliver it now, `kept` if it waits for earlier ones.
+   * Adds a wanted packet.
+   * @returns `next` if the caller must deliver it now, `kept` if it waits for earlier packets.
    */
   take(sequence: number, payload: Uint8Array): "next" | "kept" {
     const end = plus(sequence, 1);
@@ -88,12 +88,15 @@ export class ReceiveWindow {
     return isNext ? "next" : "kept";
   }
 
-  /** The source has sent at least everything before `end`, which must be within reach. */
+  /** Records that the source has sent everything before `end`, which must be within reach. */
   extendTo(end: number): void {
     this.#end = later(this.#end, end);
   }
 
-  /** The source has sent nothing from `end` on. `end` must not be before the next packet. */
+  /**
+   * Records that the source has sent nothing from `end` on. `end` must not be before the next
+   * packet.
+   */
   trimTo(end: number): void {
     for (const held of this.#packets.keys()) {
       if (distance(end, held) >= 0) this.#drop(held);

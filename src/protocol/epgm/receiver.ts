@@ -1,6 +1,6 @@
 /**
- * Receiver: the receiving side of EPGM in one group, as a machine. It separates the sources, requests
- * missing packets, and delivers whole messages, in order for each source.
+ * The state machine for the receiving side of EPGM in one group. It demultiplexes the sources,
+ * requests missing packets, and delivers whole messages, in order for each source.
  *
  * Source: RFC 3208, section 6, with the choices of libzmq 4.3.4.
  */
@@ -12,7 +12,7 @@ import { type GapReason, type SessionLimits, SourceSession } from "./source-sess
 import type { Tsi } from "./tsi.ts";
 
 export interface ReceiverOptions {
-  /** The UDP port, and the PGM port of everybody but the source. */
+  /** The UDP port, which is also PGM's data-destination port. */
   readonly port: number;
   readonly group: Uint8Array;
   /** Returns numbers from 0 to below 1. */
@@ -23,7 +23,10 @@ export interface ReceiverOptions {
 }
 
 export interface ReceiverLimits extends SessionLimits {
-  /** How many sources are followed. A new one replaces the one that has been silent for longest. */
+  /**
+   * The maximum number of tracked sources. A new source evicts the one that has been silent
+   * longest.
+   */
   readonly sourcesMax: number;
   /** The memory limit for all sources together. */
   readonly heldBytesMax: number;
@@ -32,7 +35,7 @@ export interface ReceiverLimits extends SessionLimits {
 export type ReceiverOutput =
   | SendDatagram
   | { readonly kind: "message"; readonly tsi: Tsi; readonly parts: readonly Uint8Array[] }
-  /** Packets of a source are lost for good, with the messages they belonged to. */
+  /** Packets of a source are unrecoverably lost, and so are the messages they belonged to. */
   | {
       readonly kind: "gap";
       readonly tsi: Tsi;
@@ -41,15 +44,15 @@ export type ReceiverOutput =
     }
   /** The source has closed, and everything it sent has been delivered or given up. */
   | { readonly kind: "finished"; readonly tsi: Tsi }
-  /** A datagram was not a packet. */
+  /** A datagram was not a valid packet. */
   | { readonly kind: "malformed"; readonly reason: MalformedReason };
 
-/** Counts of datagrams that a channel could not use. */
+/** Counts what the receiving side of a channel has discarded. */
 export interface ReceiverCounts {
   readonly malformed: Readonly<Partial<Record<MalformedReason, number>>>;
-  /** Sources that were dropped to make room for others. */
+  /** Sources (senders) that were evicted to make room for others. */
   readonly evictedSources: number;
-  /** Packets of this process itself. They come back if multicast works, and are ignored. */
+  /** Packets that this process sent itself. They loop back if multicast works, and are ignored. */
   readonly ownPackets: number;
   /** Packets for another PGM port, which are ignored. */
   readonly misdirected: number;
@@ -67,7 +70,7 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
   #ownCount = 0;
   #misdirectedCount = 0;
   #isClosed = false;
-  /** No session is due before this time, and perhaps none at it. */
+  /** A lower bound of the time when the next session is due. */
   #deadlineMs = Number.POSITIVE_INFINITY;
 
   constructor(options: ReceiverOptions) {
@@ -83,7 +86,7 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
     };
   }
 
-  /** The sources that are heard and have not finished. */
+  /** The known sources that have not finished. */
   get openSources(): Iterable<Tsi> {
     return [...this.#all()].flatMap((session) => (session.isFinished ? [] : session.tsi));
   }
@@ -165,7 +168,7 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
     for (const sessions of this.#sessions.values()) yield* sessions.values();
   }
 
-  /** Only new data and SPMs from the source itself start a session. A repair may be for old packets. */
+  /** Only ODATA and SPMs start a session. A repair may be for old packets. */
   #session({ kind, tsi }: PgmPacket, from: Uint8Array, nowMs: number): SourceSession | undefined {
     const known = this.#sessions.get(tsi.gsi)?.get(tsi.port);
     if (known !== undefined || (kind !== "spm" && kind !== "odata")) return known;
@@ -199,7 +202,9 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
     );
   }
 
-  /** Removes a source without any message, or else the one that has been silent for longest. */
+  /**
+   * Evicts a source that has delivered no message, or else the one that has been silent longest.
+   */
   #evict(): void {
     let chosen: SourceSession | undefined;
     for (const session of this.#all()) {
@@ -220,7 +225,9 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
     this.#sessionCount -= 1;
   }
 
-  /** While too much is kept, the source with most of it gives up missing packets. */
+  /**
+   * While the memory limit is exceeded, the source that holds the most gives up missing packets.
+   */
   #shrink(): void {
     while (this.#heldBytes > this.#options.limits.heldBytesMax) {
       let largest: SourceSession | undefined;

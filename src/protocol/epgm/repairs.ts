@@ -1,19 +1,19 @@
 /**
- * Repairs: the packets that a source has to repeat. Requesters take turns, and each gets its packets in
- * the order of its requests, so one that requests everything delays nobody else.
+ * Queues the repairs (RDATA) that a source must send. The queue serves requesters round-robin, each
+ * in the order of its NAKs, so a receiver that requests everything does not starve the others.
  */
 import type { TransmitWindow } from "./transmit-window.ts";
 
-/** A confirmation or repair sent this recently is still on its way, and is not repeated. */
+/** An NCF or repair sent this recently is still in flight, and is not repeated. */
 const pauseMs = 10;
 
-/** How many repairs wait for each requester. It has to request further ones again. */
+/** The maximum number of queued repairs per requester. The requester must repeat NAKs for more. */
 const waitingMax = 1_024;
 
-/** How many requesters are served. Others have to ask again. */
+/** The maximum number of requesters with queued repairs. Others must repeat their NAKs. */
 const askersMax = 32;
 
-/** The result of a request. */
+/** The result of a NAK. */
 export interface Asked {
   /** The sequence numbers to confirm with an NCF. */
   readonly confirmed: readonly number[];
@@ -32,7 +32,10 @@ export class Repairs {
     this.#window = window;
   }
 
-  /** @param asker The requester's address. */
+  /**
+   * Queues the repairs for a NAK.
+   * @param requester The address of the NAK's sender.
+   */
   ask(asker: string, sequences: readonly number[], nowMs: number): Asked {
     const confirmed: number[] = [];
     let newCount = 0;
@@ -43,8 +46,8 @@ export class Repairs {
         absentCount += 1;
         continue;
       }
-      // Even if another request for it was confirmed just now, because that requester may have many
-      // before it.
+      // Queue the packet even if another receiver's NAK for it was just confirmed, because that
+      // receiver may have many repairs ahead of it.
       if (nowMs >= kept.repeatedMs + pauseMs && !this.#add(asker, sequence)) continue;
       if (nowMs < Math.max(kept.confirmedMs, kept.repeatedMs) + pauseMs) continue;
       if (kept.confirmedMs === Number.NEGATIVE_INFINITY) newCount += 1;
@@ -54,7 +57,7 @@ export class Repairs {
     return { confirmed, newCount, absentCount };
   }
 
-  /** The next packet to repeat, if any. Packets that have left the window are skipped. */
+  /** The next packet to repair, if any. Skips packets that have left the window. */
   next(): { readonly sequence: number; readonly packet: Uint8Array } | undefined {
     for (const [asker, waiting] of this.#waiting) {
       for (const sequence of waiting) {
@@ -67,7 +70,10 @@ export class Repairs {
     return undefined;
   }
 
-  /** The packet went to all, so nobody needs it any more. The first requester has had its turn. */
+  /**
+   * Records that a repair was multicast, which serves all its requesters. Moves the first requester
+   * to the back of the queue.
+   */
   repeated(sequence: number, nowMs: number): void {
     const kept = this.#window.get(sequence);
     if (kept !== undefined) kept.repeatedMs = nowMs;

@@ -1,5 +1,6 @@
 /**
- * Sealed packets: PGM packets that only members with the group's key can read and write.
+ * Encrypts and authenticates (seals) PGM packets, so that only holders of the group key can read
+ * and write them.
  *
  *   header (16 bytes, in clear, its type marked) | nonce (11) | encrypted rest of the packet | tag (16)
  *
@@ -30,12 +31,15 @@ const tagBytes = 16;
 /** How many bytes sealing adds to a packet. */
 export const sealBytes: number = nonceTailBytes + tagBytes;
 
-/** How many session keys are remembered. */
+/** The maximum number of cached session keys. */
 const keysMax = 4_096;
 
-/** ChaCha20-Poly1305 (RFC 8439) and a key derivation, provided by the platform. */
+/** ChaCha20-Poly1305 (RFC 8439) and a key derivation function, provided by the platform. */
 export interface SealCrypto {
-  /** @param tsi 8 bytes. @returns The 32 bytes of the session's key. */
+  /**
+   * @param tsi 8 bytes.
+   * @returns The 32 bytes of the session's key.
+   */
   deriveKey(tsi: Uint8Array): Uint8Array;
   /** @returns The encrypted bytes and the tag of 16 bytes. */
   seal(key: Uint8Array, nonce: Uint8Array, clear: Uint8Array, secret: Uint8Array): Uint8Array;
@@ -50,8 +54,8 @@ export interface SealCrypto {
 }
 
 /**
- * - `unsealed`: not a sealed packet; anybody may have sent it.
- * - `forged`: not sealed with this key, or changed.
+ * - `unsealed`: the packet is not sealed; any host may have sent it.
+ * - `forged`: the packet was not sealed with this key, or was modified.
  */
 export type OpenFault = "unsealed" | "forged";
 
@@ -95,7 +99,10 @@ export class PacketSeal {
     return sealed;
   }
 
-  /** Opens a datagram. @returns The original packet, or what is wrong. */
+  /**
+   * Verifies and decrypts a datagram.
+   * @returns The original packet, or the reason for the failure.
+   */
   open(sealed: Uint8Array): Uint8Array | OpenFault {
     const type = sealed[typeAt] ?? 0;
     if ((type & sealedFlag) === 0) return "unsealed";
@@ -176,8 +183,8 @@ function clearOf(sealed: Uint8Array): Uint8Array {
 }
 
 /**
- * The GSI and the source's port. That is the first port in packets from the source, and the second in
- * packets to it.
+ * Returns the GSI and the source's port, which is the first port in packets from the source, and
+ * the second in packets to it.
  */
 function tsiOf(header: Uint8Array): Uint8Array {
   const type = (header[typeAt] ?? 0) & ~sealedFlag;

@@ -1,6 +1,7 @@
 /**
- * Slab: shared memory for many small pieces that are released in about the order in which they were
- * made. A buffer for each would cost more than its content. The slab is released with its last piece.
+ * A slab allocator for many small buffers that are released in about the order of their allocation.
+ * A separate `ArrayBuffer` for each would cost more than its content. A slab is freed with its last
+ * piece.
  */
 
 /** Each slab is twice as long as the one before, because most of thousands of sources send little. */
@@ -14,7 +15,7 @@ export class Slab {
   #used = 0;
   #nextBytes: number = slabBytes.first;
 
-  /** Returns bytes that are all 0 and used by nobody else. */
+  /** Returns zeroed bytes for the caller's exclusive use. */
   allocate(byteCount: number): Uint8Array {
     if (byteCount > pieceBytesMax) return new Uint8Array(byteCount);
     if (this.#used + byteCount > this.#buffer.byteLength) {

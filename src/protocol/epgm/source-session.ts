@@ -1,6 +1,6 @@
 /**
- * Source session: the state that a receiver keeps for one source: its window, missing packets, address,
- * and the current message.
+ * The state that a receiver keeps for one source: the receive window, the missing packets, the
+ * source's address, and the message being reassembled.
  */
 import { type Claim, Doubt } from "./doubt.ts";
 import { Inquiry, type InquiryOptions, repairTimesOf } from "./inquiry.ts";
@@ -16,36 +16,38 @@ import { isOwnKind, type Tsi } from "./tsi.ts";
 const expiryMs = 300_000;
 
 /**
- * A single packet that skips more than this is not believed at once, because each missing packet takes
- * memory.
+ * The receiver does not trust a single packet that skips more than this many, because each missing
+ * packet takes memory.
  */
 const leapMax = 1_024;
 
-/** This few packets may have been lost by chance, and may be new, even after a silence. */
+/** A gap of at most this many packets may be random, recent loss, even after a silence. */
 const chanceMax = 4;
 
 /** With a trail of 0: the source has no transmit window (RFC 3208, section 8.1). */
 const leadWithoutWindow = 0x80000000;
 
-/** New data this far behind may be late or repeated. Farther behind it cannot be. */
+/** ODATA up to this far behind may be late or duplicated. Farther behind, it cannot be. */
 const lateMax = 65_536;
 
 export interface SessionLimits extends ReceiveLimits, StreamLimits {
   /**
-   * After a silence of this length, older packets of a plexo source are not requested, and a missing
-   * packet is waited for no longer than this. Undefined: everything is requested that the source still
-   * has.
+   * After a silence of this length, the receiver does not request a plexo source's older packets.
+   * It also waits no longer than this for a missing packet. If undefined, it requests everything
+   * that the source still has.
    */
   readonly staleMs?: number | undefined;
 }
 
 /**
- * Why packets are lost for good.
- * - `unrepairable`: the source no longer has them. - `unanswered`: the source did not answer, or not
- *   before the receiver closed.
- * - `overrun`: too much had to wait for them. - `jump`: the source continued far from where it was.
- * - `malformed`: the stream is invalid. - `oversized`: a message has more bytes or parts than allowed.
- * - `gone`: the source fell silent without closing, or was replaced by another.
+ * Why packets are unrecoverably lost.
+ * - `unrepairable`: the source (the sender) no longer has them.
+ * - `unanswered`: the source did not respond to repair requests, or not before the receiver closed.
+ * - `overrun`: too much later data was buffered while waiting for them.
+ * - `jump`: the source continued at a distant sequence number.
+ * - `malformed`: the stream is invalid.
+ * - `oversized`: a message has more bytes or parts than allowed.
+ * - `gone`: the source fell silent without closing, or was evicted for another source.
  */
 export type GapReason =
   | "unrepairable"
@@ -75,17 +77,17 @@ export class SourceSession {
   readonly #doubt: Doubt;
   readonly #spmFilter = new SpmFilter();
   readonly #inquiry: Inquiry;
-  /** Undefined until the first packet tells where to begin. */
+  /** Undefined until the first packet determines the starting sequence number. */
   #window: ReceiveWindow | undefined;
   #heardMs: number;
   readonly #staleMs: number;
-  /** The longest silence since it was last checked whether missing packets are stale. */
+  /** The longest silence since the last check for stale packets. */
   #silentMs = 0;
-  /** One more than the last sequence number; defined once the source has said that it closes. */
+  /** One more than the last sequence number; defined once the source has sent OPT_FIN. */
   #finishAt: number | undefined;
   #isFinished = false;
   #messageCount = 0;
-  /** The reason of the last reported gap, and whether there has been no message since. */
+  /** The reason of the last reported gap, and whether no message has been delivered since. */
   #toldReason: GapReason = "unanswered";
   #isTold = false;
 
@@ -123,7 +125,7 @@ export class SourceSession {
     return this.#window?.next;
   }
 
-  /** True if a whole message has arrived. A forger of sessions does not bother to send one. */
+  /** True once a whole message has arrived. An attacker who forges sessions rarely sends one. */
   get isProven(): boolean {
     return this.#messageCount > 0;
   }
@@ -145,7 +147,7 @@ export class SourceSession {
     return nowMs >= this.#heardMs + expiryMs;
   }
 
-  /** Takes a packet about this source, sent by it or by another receiver. */
+  /** Handles a packet of this session, sent by the source or by another receiver. */
   take(packet: PgmPacket, from: Uint8Array, nowMs: number): void {
     switch (packet.kind) {
       case "spm":
@@ -175,8 +177,8 @@ export class SourceSession {
   }
 
   /**
-   * Gives up as little as possible, because memory is short. Waiting packets may become part of the
-   * current message, so it can take several calls until less is kept.
+   * Gives up as little as possible to free memory. Buffered packets may become part of the current
+   * message, so it can take several calls until `heldBytes` falls.
    * @returns false if there is nothing to give up.
    */
   shrink(): boolean {
@@ -190,8 +192,8 @@ export class SourceSession {
   }
 
   /**
-   * Ends the session, and reports missing packets and incomplete messages. A source that has not closed
-   * may have sent more, which nobody can know.
+   * Ends the session, and reports missing packets and incomplete messages. A source that has not
+   * closed may have sent more, which the receiver cannot know.
    */
   end(): void {
     const isMissing = this.#missing.size > 0;
@@ -202,7 +204,9 @@ export class SourceSession {
     if (mayHaveMore || this.#reader.isMidMessage) this.#loseMessage("gone", 0);
   }
 
-  /** Ends the session because nobody listens any more, and reports what was still awaited. */
+  /**
+   * Ends the session because the receiver closes, and reports the packets that are still missing.
+   */
   leave(): void {
     if (this.#window !== undefined) this.#giveUpBefore(this.#window.end, "unanswered");
   }
@@ -210,7 +214,7 @@ export class SourceSession {
   #takeSpm(spm: Spm, from: Uint8Array, nowMs: number): void {
     const end = plus(spm.lead, 1);
     const hasWindow = spm.trail !== 0 || spm.lead !== leadWithoutWindow;
-    // Invalid: the source cannot repeat packets that it has not sent.
+    // Invalid: the window cannot contain packets that the source has not sent.
     if (hasWindow && distance(end, spm.trail) > 0) return;
     if (!this.#spmFilter.accepts(spm.sequence)) return;
     this.#heard(nowMs);
@@ -221,8 +225,8 @@ export class SourceSession {
     const window = this.#window;
     const isBehind = distance(window.next, end) < 0;
     if (isBehind || this.#isTooFar(window, end)) {
-      // An SPM that is ahead is not a late one. It is believed sooner, because a closing source may
-      // soon be gone.
+      // An SPM that is ahead cannot be late. Trust it sooner, because a closing source may soon be
+      // gone.
       this.#contradict(window, { sequence: end, payload: undefined }, nowMs, isBehind);
       return;
     }
@@ -232,7 +236,9 @@ export class SourceSession {
     this.#giveUpBefore(spm.trail, "unrepairable");
   }
 
-  /** The source has sent everything before `end`, and nothing from `end` on. */
+  /**
+   * Applies an SPM's leading edge: the source has sent everything before `end`, and nothing more.
+   */
   #applyLead(window: ReceiveWindow, end: number, nowMs: number): void {
     if (distance(window.end, end) >= 0) {
       this.#extendTo(window, end, nowMs);
@@ -250,12 +256,15 @@ export class SourceSession {
   }
 
   #heard(nowMs: number): void {
-    // If several packets are believed only together, the first one has ended the silence.
+    // If several packets are trusted only together, the first one has ended the silence.
     this.#silentMs = Math.max(this.#silentMs, nowMs - this.#heardMs);
     this.#heardMs = nowMs;
   }
 
-  /** Everything before `end` has been sent. Stale packets are not requested, and count as given up. */
+  /**
+   * Marks the unseen packets before `end` as missing. Stale ones are not requested, and count as
+   * given up.
+   */
   #miss(window: ReceiveWindow, end: number, nowMs: number): void {
     const isStale = this.#silentMs >= this.#staleMs && distance(window.end, end) > chanceMax;
     this.#silentMs = 0;
@@ -273,7 +282,7 @@ export class SourceSession {
     if (window === undefined) return;
     const behind = distance(sequence, window.next);
     if (behind > 0 || this.#isTooFar(window, plus(sequence, 1))) {
-      // A repair may be for another receiver and any old packet. New data are for all.
+      // A repair may be any old packet for another receiver. Only ODATA is meant for all.
       const mayBeLate = behind > 0 && behind < lateMax;
       if (kind === "odata") this.#contradict(window, { sequence, payload }, nowMs, mayBeLate);
     } else if (window.wants(sequence)) {
@@ -283,7 +292,7 @@ export class SourceSession {
     }
   }
 
-  /** Takes wanted data, which may have to wait for earlier packets. */
+  /** Accepts wanted data, which may have to wait for earlier packets. */
   #accept(window: ReceiveWindow, sequence: number, payload: Uint8Array, nowMs: number): void {
     this.#heard(nowMs);
     this.#inquiry.dataCame();
@@ -294,12 +303,12 @@ export class SourceSession {
   }
 
   #takeNcf({ sequences }: Nak, nowMs: number): void {
-    // A confirmation tells nothing new about packets that are not missing: their repair goes to all anyway.
+    // Ignore NCFs for packets that are not missing: their repair goes to the whole group anyway.
     for (const sequence of sequences) this.#missing.confirmed(sequence, nowMs);
     this.#inquiry.ncfCame(nowMs);
   }
 
-  /** Starts with the first new data. Repairs are for other receivers. */
+  /** Starts the window at the first ODATA. Earlier repairs are for other receivers. */
   #begin({ kind, sequence }: Data, nowMs: number): ReceiveWindow | undefined {
     if (kind === "rdata") return undefined;
     this.#inquiry.spmWanted(nowMs);
@@ -320,8 +329,8 @@ export class SourceSession {
   }
 
   /**
-   * Follows the source to `first` and up to `end`, where the window does not reach. If the source is
-   * ahead, the window first gives up only what it must, and starts again there if that is not enough.
+   * Moves the window to cover `first` up to `end`, which it does not reach. If the source is ahead,
+   * the window first gives up only what it must, and restarts there if that is not enough.
    */
   #moveTo(window: ReceiveWindow, first: number, end: number): void {
     const start = window.startFor(end);
@@ -372,8 +381,8 @@ export class SourceSession {
       if (payload !== undefined) {
         this.#reader.push(payload);
       } else if (distance(window.next, window.dataEnd) > 0 && !this.#missing.has(window.next)) {
-        // Given up and reported before. But some packets given up at the end of the data may have
-        // arrived since.
+        // This packet was given up and reported before. But some packets given up at the end of the
+        // data may have arrived since.
         window.passOver();
         this.#reader.reset();
         if (!this.#isTold) this.#tell(this.#toldReason, 0);
@@ -391,7 +400,7 @@ export class SourceSession {
     this.#options.finished(this.#options.tsi);
   }
 
-  /** The current message can no longer be completed. */
+  /** Drops the current message, which can no longer be completed, and reports a gap. */
   #loseMessage(reason: GapReason, packetCount: number): void {
     this.#reader.reset();
     this.#tell(reason, packetCount);

@@ -1,6 +1,6 @@
 /**
- * Source: the sending side of one EPGM session, as a machine. It packs messages into data packets at
- * a limited rate, keeps these for some time, and repeats them on request.
+ * The state machine for the sending side of one EPGM session. It packs messages into data packets
+ * at a limited rate, keeps them in the transmit window, and retransmits them on request.
  *
  * Source: RFC 3208, section 5, with the choices of libzmq 4.3.4.
  */
@@ -19,16 +19,16 @@ import { TransmitWindow, type WindowLimits } from "./transmit-window.ts";
 import { isSameTsi, type Tsi } from "./tsi.ts";
 import type { WindowPool } from "./window-pool.ts";
 
-/** How many SPMs a source sends when it starts, before it is heard by newcomers, and when it closes. */
+/** How many SPMs a source sends in a row: at the start, for new receivers, and when it closes. */
 const spmCount = 3;
 
 /**
- * If no receiver has ever missed a packet, a closing source waits no longer than this. It has announced
- * its last packet again, and a receiver that misses it has asked by then.
+ * If no receiver has ever sent a NAK, a closing source waits no longer than this. By then it has
+ * announced its last packet again, and a receiver that lacks the packet has requested it.
  */
 const calmGraceMs = 150;
 
-/** The next packet to send. New data and repairs take turns if both wait. */
+/** The next packet to send. New data and repairs alternate if both are pending. */
 interface NextPacket {
   readonly byteCount: number;
   /** Undefined for new data. */
@@ -37,7 +37,7 @@ interface NextPacket {
 
 export interface SourceOptions {
   readonly tsi: Tsi;
-  /** The UDP port, and the PGM port of everybody but the source. */
+  /** The UDP port, which is also PGM's data-destination port. */
   readonly port: number;
   /** The address where this source receives unicast NAKs, 4 or 16 bytes. */
   readonly nla: Uint8Array;
@@ -49,27 +49,30 @@ export interface SourceOptions {
   readonly queueBytesMax: number;
   readonly pool: WindowPool;
   readonly window: WindowLimits;
-  /** How long receivers can request the last packets after `close`; shorter if none has ever missed one. */
+  /** How long receivers can request repairs after `close`; shorter if none has ever sent a NAK. */
   readonly graceMs: number;
   /**
-   * Whether another data packet may be sent now, whatever the rate. If not, the owner calls `flush` when
-   * it may. Default: always.
+   * Whether the owner's pacing allows another data packet now, regardless of the rate. If not, the
+   * owner calls `flush` once it does. Default: always.
    */
   readonly hasTurn?: () => boolean;
   /** The sequence number of the first data packet. Default: 0, as in libzmq. */
   readonly firstSequence?: number;
 }
 
-/** - `room`: a queue that refused a message has room again. - `closed`: the last output. */
+/**
+ * - `room`: the queue has room again after it refused a message.
+ * - `closed`: the last output.
+ */
 export type SourceOutput = SendDatagram | { readonly kind: "room" } | { readonly kind: "closed" };
 
 export type SourceState = "idle" | "open" | "draining" | "grace" | "closed";
 
-/** The number of packets that a channel has sent, by kind. */
+/** The packet counters of the sending side of a channel. */
 export interface SourceCounts {
   packets: number;
   repairs: number;
-  /** Requested packets that had left the window. */
+  /** Requested packets that had already left the transmit window, and could not be sent again. */
   unrepairable: number;
   malformed: number;
 }
@@ -93,7 +96,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   /** True while packets wait for `flush`, not for the rate. */
   #isHeld = false;
   #graceMs: number;
-  /** When everything was sent, and the grace time began. */
+  /** When the last message was sent, and the grace period began. */
   #finishedMs = Number.POSITIVE_INFINITY;
   #wasAsked = false;
 
@@ -134,7 +137,9 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
     return this.#rate.bitsPerSecond;
   }
 
-  /** Whether there are foreign receivers. If so, rate and bursts stay within what libzmq can handle. */
+  /**
+   * Sets whether there are non-plexo receivers. If so, rate and bursts stay within libzmq's limits.
+   */
   setForeign(isForeign: boolean): void {
     this.#isForeign = isForeign;
     this.#rate.setForeign(isForeign);
@@ -142,7 +147,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
 
   /**
    * Sends SPMs before the next data, because there may be new receivers. Without an SPM, a receiver
-   * that misses the first packet would take the second for the first.
+   * that misses the first packet would mistake the second for the start of the stream.
    */
   introduce(): void {
     this.#hasNewcomers = true;
@@ -186,8 +191,8 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   }
 
   /**
-   * Sends everything queued, announces the end, and answers NAKs for some time.
-   * @param graceMs For how long. Default: as in the options.
+   * Sends everything queued, announces the end with OPT_FIN, and serves NAKs for a grace period.
+   * @param graceMs The grace period. Default: as in the options.
    */
   close(nowMs: number, graceMs?: number): void {
     if (graceMs !== undefined) this.#graceMs = graceMs;
@@ -198,7 +203,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   }
 
   /**
-   * Ends at once, and announces that.
+   * Closes at once, and announces the end with OPT_FIN.
    * @returns The messages that were not sent completely.
    */
   abandon(nowMs: number): Uint8Array[][] {
@@ -259,7 +264,10 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
     return { byteCount: dataPayloadAt + this.#writer.nextPayloadBytes, repair };
   }
 
-  /** Sends one packet. @returns false if there is none, or it is not time for it yet. */
+  /**
+   * Sends one packet.
+   * @returns false if there is none, or it is not due yet.
+   */
   #sendNext(nowMs: number): boolean {
     const next = this.#nextPacket();
     this.#isHeld = false;
@@ -276,7 +284,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   }
 
   #sendData(byteCount: number, nowMs: number): void {
-    // A libzmq receiver that misses two packets before its first SPM may ignore the source for good
+    // A libzmq receiver that misses two packets before its first SPM may ignore the source forever
     // (libzmq 4.3.4).
     if (this.#hasNewcomers) this.#sendSpms(nowMs);
     else if (this.#isForeign && this.#schedule.wasSilent(nowMs)) this.#sendSpm(nowMs);
@@ -297,7 +305,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   ): void {
     const { sequence } = repair;
     const { tsi, port } = this.#options;
-    // Copied, because the first packet may still be in a socket's queue and must not change.
+    // Copy the packet: the original may still be in a socket's queue, and must not change.
     const packet = repair.packet.slice();
     writeDataHead(packet, { kind: "rdata", tsi, port, sequence, trail: this.#window.trail });
     this.#repairs.repeated(sequence, nowMs);
@@ -307,8 +315,9 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   }
 
   /**
-   * RFC 3208, section 5: a NAK is confirmed at once with an NCF for the same sequence numbers. If
-   * packets cannot be repeated, or were never sent, an SPM tells instead which ones there are.
+   * RFC 3208, section 5: the source confirms a NAK at once with an NCF for the same sequence
+   * numbers. For packets that have left the window or were never sent, it sends an SPM with the
+   * window's bounds instead.
    */
   #takeNak(nak: Nak, asker: string, nowMs: number): void {
     const { tsi, port, nla, group } = this.#options;
@@ -343,15 +352,15 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   }
 
   /**
-   * Sends several SPMs before the source closes: a receiver that missed very much does not believe a
-   * single one.
+   * A closing source sends several SPMs at a time, because a receiver that has missed many packets
+   * does not trust a single one.
    */
   #sendHeartbeat(nowMs: number): void {
     if (this.#state === "grace") this.#sendSpms(nowMs);
     else this.#sendSpm(nowMs);
   }
 
-  /** Several, because one may be lost. */
+  /** Sends several SPMs, because one may be lost. */
   #sendSpms(nowMs: number): void {
     this.#hasNewcomers = false;
     for (let count = 0; count < spmCount; count += 1) this.#sendSpm(nowMs);
@@ -371,7 +380,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
     this.#state = "grace";
     this.#finishedMs = nowMs;
     this.#sendSpms(nowMs);
-    // A receiver that hears nothing for a moment loses all three, so others follow later.
+    // A brief outage at a receiver loses all three SPMs, so more follow later.
     this.#schedule.beginSeries(nowMs);
   }
 

@@ -1,7 +1,10 @@
-/** SPM filter: finds a source's newest SPMs. Late ones are out of date. */
+/** Discards a source's out-of-order SPMs, whose content is outdated. */
 import { distance } from "./sequence.ts";
 
-/** After this many SPMs in a row with lower numbers, the higher number is taken for forged. */
+/**
+ * After this many consecutive SPMs with lower numbers, the filter treats the higher number as
+ * forged.
+ */
 const olderMax = 3;
 
 export class SpmFilter {
@@ -9,8 +12,8 @@ export class SpmFilter {
   #olderCount = 0;
 
   /**
-   * Whether the SPM is new. A source counts its SPMs. A single number that is far too high must not
-   * block all later ones.
+   * Whether the SPM is new, by its sequence number. A single number that is far too high must not
+   * block all later SPMs.
    */
   accepts(sequence: number): boolean {
     const isOlder = this.#newest !== undefined && distance(this.#newest, sequence) < 0;

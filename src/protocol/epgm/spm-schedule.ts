@@ -1,7 +1,7 @@
 /**
- * SPM schedule: when a source sends source path messages: three at the start; after data a series at
- * growing intervals, by which receivers notice that the last packets are missing; and always one in 30
- * s.
+ * Schedules a source's SPMs (source path messages). After the three at the start, heartbeat SPMs
+ * follow data at growing intervals, so that receivers detect the loss of the last packets. An
+ * ambient SPM is due at least every 30 s.
  */
 
 /** The times after the last data packet, as in libzmq's own heartbeats (OpenPGM 5.3.128). */
@@ -9,10 +9,10 @@ const heartbeatsMs = [100, 200, 300, 400, 500, 1_800, 8_800, 24_800] as const;
 
 const ambientMs = 30_000;
 
-/** Requests for an SPM are answered no more often than this. */
+/** The minimum pause before an SPM that responds to a request. */
 const answerPauseMs = 10;
 
-/** While data is sent to foreign receivers, there is an SPM at least this often. */
+/** While a source sends data to non-plexo receivers, it sends an SPM at least this often. */
 const introductionMs = 10;
 
 export class SpmSchedule {
@@ -28,18 +28,18 @@ export class SpmSchedule {
     return Math.min(this.#sentMs + ambientMs, this.#heartbeatDueMs, answerDueMs);
   }
 
-  /** Begins the series again, because data was sent or the source closes. */
+  /** Restarts the series of heartbeat SPMs, because data was sent or the source is closing. */
   beginSeries(nowMs: number): void {
     this.#beganMs = nowMs;
     this.#heartbeatCount = 0;
   }
 
-  /** A receiver has asked for an SPM. */
+  /** Schedules an SPM that a receiver has requested. */
   asked(): void {
     this.#isAsked = true;
   }
 
-  /** Notes that one has been sent, which replaces all that were due by now. */
+  /** Records that an SPM was sent, which replaces all SPMs that were due by now. */
   sent(nowMs: number): void {
     this.#sentMs = nowMs;
     this.#isAsked = false;

@@ -1,6 +1,6 @@
 /**
- * Stream reader: assembles messages from the payloads of one source's data packets, in order. It starts
- * at the first message that begins in a packet, and does so again after a loss.
+ * Reassembles messages from the payloads of one source's data packets, in order. At the start and
+ * after a loss, the reader synchronizes on the first message that begins in a packet.
  */
 import { readUint16, readUint32 } from "../big-endian.ts";
 import { longLength, moreFlag } from "./frame.ts";
@@ -9,7 +9,7 @@ import { noStart, offsetBytes } from "./payload.ts";
 /** The longest head of a frame. */
 const headBytesMax = 10;
 
-/** The memory for a part, or a piece of one, besides its bytes. */
+/** The estimated memory overhead of a part, or of a piece of a part. */
 const pieceOverheadBytes = 128;
 
 export interface StreamLimits {
@@ -17,7 +17,10 @@ export interface StreamLimits {
   readonly partsMax: number;
 }
 
-/** - `frame`: a frame without a length. - `message`: more bytes or parts than allowed. */
+/**
+ * - `frame`: a frame has length 0.
+ * - `message`: a message has more bytes or parts than allowed.
+ */
 export type StreamFault = "frame" | "message";
 
 export class StreamReader {
@@ -39,8 +42,8 @@ export class StreamReader {
   #isTooLong = false;
 
   /**
-   * @param sink Takes each message. A part that lies in one payload is a view of it.
-   * @param tell Called when something is wrong, in order with the messages.
+   * @param sink Receives each message. A part that lies within one payload is a view of it.
+   * @param report Receives each error, in order with the messages.
    */
   constructor(
     limits: StreamLimits,
@@ -72,7 +75,7 @@ export class StreamReader {
     this.#isTooLong = false;
   }
 
-  /** Takes the payload of the next packet. */
+  /** Reads the payload of the next packet. */
   push(payload: Uint8Array): void {
     if (payload.length < offsetBytes) return;
     let at = offsetBytes;
@@ -83,7 +86,7 @@ export class StreamReader {
       this.#isJoined = true;
     }
     this.#read(payload, at);
-    // A later packet tells where the next message starts in it.
+    // The offset in a later packet shows where the next message starts.
     if (this.#isTooLong) this.reset();
   }
 
@@ -109,8 +112,8 @@ export class StreamReader {
   }
 
   /**
-   * Begins a body after a complete head. @returns false if the head is invalid, and with it all that
-   * follows.
+   * Begins a body after a complete head.
+   * @returns false if the head is invalid, which invalidates the rest of the payload.
    */
   #beginBody(): boolean {
     const head = this.#head;

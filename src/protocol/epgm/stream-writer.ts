@@ -1,6 +1,6 @@
 /**
- * Stream writer: packs messages into the payloads of data packets: several small ones into one payload,
- * a long one into several. A payload begins with an offset that tells where the first message starts in
+ * Packs messages into the payloads of data packets: several small messages into one payload, and a
+ * long message into several. A payload begins with the offset of the first message that starts in
  * it.
  */
 import { writeUint16 } from "../big-endian.ts";
@@ -54,7 +54,7 @@ export class StreamWriter {
     return this.#byteCount === 0;
   }
 
-  /** Takes a message of one or more parts. Long parts are read only when they are written. */
+  /** Queues a message of one or more parts. Long parts are read only when they are written. */
   push(parts: readonly Uint8Array[]): void {
     let byteCount = 0;
     for (const part of parts) byteCount += frameHeadBytes(part.length) + part.length;
@@ -78,7 +78,7 @@ export class StreamWriter {
   }
 
   /**
-   * Writes the next payload to `target`, from `at` to the end. `nextPayloadBytes` tells its length.
+   * Writes the next payload to `target`, from `at` to the end. Its length is `nextPayloadBytes`.
    *
    * The offset follows libzmq: if a message ends inside the packet and none follows, it is the end of
    * the message. If a message ends exactly with a full packet, it means "no start".
@@ -103,7 +103,10 @@ export class StreamWriter {
     this.#packedUntil = this.#head;
   }
 
-  /** Drops all waiting messages. @returns Those that were not written completely, each as a whole. */
+  /**
+   * Drops all queued messages.
+   * @returns The messages that were not written completely, each as a whole.
+   */
   clear(): Uint8Array[][] {
     const left = this.#messages.splice(0).slice(this.#head);
     this.#head = 0;
@@ -137,7 +140,10 @@ export class StreamWriter {
     return byteCount <= left || byteCount > this.#room;
   }
 
-  /** Copies as much of the first message as there is room for. @returns Where the copy ends. */
+  /**
+   * Copies as much of the first message as fits.
+   * @returns Where the copy ends.
+   */
   #copy({ byteCount, segments }: QueuedMessage, target: Uint8Array, at: number): number {
     let next = at;
     while (next < target.length && this.#written < byteCount) {
@@ -165,7 +171,7 @@ export class StreamWriter {
     return next;
   }
 
-  /** Removes written messages once they are half of the array, because each removal costs its length. */
+  /** Removes written messages once they fill half of the array, because each removal is O(n). */
   #removeWritten(): void {
     if (this.#head * 2 < this.#messages.length) return;
     this.#messages.splice(0, this.#head);
@@ -178,7 +184,7 @@ function messagesIn({ byteCount, segments }: QueuedMessage): Uint8Array[][] {
   const messages: Uint8Array[][] = [];
   const limits = { messageBytesMax: byteCount, partsMax: byteCount };
   const reader = new StreamReader(limits, (parts) => messages.push(parts));
-  // The offset before them is 0, because the message starts at once.
+  // The payload's offset stays 0, because the message starts at once.
   const payload = new Uint8Array(offsetBytes + byteCount);
   let at = offsetBytes;
   for (const segment of segments) {

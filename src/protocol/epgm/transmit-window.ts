@@ -1,4 +1,4 @@
-/** Transmit window: the data packets that a source keeps for repairs. */
+/** The transmit window: the data packets that a source keeps for repairs. */
 import { plus } from "./sequence.ts";
 import type { WindowPool } from "./window-pool.ts";
 
@@ -9,7 +9,7 @@ export interface WindowLimits {
   readonly ageMsMax: number;
 }
 
-/** A packet, with the times when it was last sent, confirmed and repeated. */
+/** A packet, with the times of its transmission, its last NCF and its last repair. */
 export interface Kept {
   readonly packet: Uint8Array;
   readonly sentMs: number;
@@ -32,12 +32,15 @@ export class TransmitWindow {
     this.#next = firstSequence;
   }
 
-  /** The oldest sequence number that can be repeated, or the next one if the window is empty. */
+  /**
+   * The trailing edge: the oldest number that can be repaired, or the next one if the window is
+   * empty.
+   */
   get trail(): number {
     return this.#trail;
   }
 
-  /** The newest sequence number, or one less than the trail while the window is empty. */
+  /** The leading edge: the newest number, or one less than the trail while the window is empty. */
   get lead(): number {
     return plus(this.#next, -1);
   }

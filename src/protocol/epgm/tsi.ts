@@ -1,6 +1,6 @@
 /**
- * Transport session identifier: identifies the source of a packet (RFC 3208, section 8: the GSI, 6
- * bytes, and the source's port). A source that starts again has a new one.
+ * The transport session identifier (TSI), which identifies the source of a packet: a GSI of 6 bytes
+ * and the source's port (RFC 3208, section 8). A source that restarts has a new TSI.
  */
 export interface Tsi {
   /** Global source identifier: 48 bits. */
@@ -9,8 +9,8 @@ export interface Tsi {
 }
 
 /**
- * The first 16 bits of the GSI of every plexo process. They tell plexo sources, which hear NAKs in the
- * group, from others. A foreign source has them by chance once in 65,536.
+ * The first 16 bits of the GSI of every plexo process. They distinguish plexo sources, which
+ * receive NAKs in the group, from others. One non-plexo source in 65,536 has them by chance.
  */
 const ownGsiPrefix = 0x706c;
 

@@ -1,10 +1,10 @@
 /**
- * Window pool: limits the memory of all transmit windows of a process together. Beyond the limit, the
- * oldest packets are removed first, whichever window they are in.
+ * Limits the total memory of all transmit windows of a process. Beyond the limit, the pool evicts
+ * the oldest packets first, whichever window they are in.
  */
 import type { TransmitWindow } from "./transmit-window.ts";
 
-/** Up to this many entries, cleaning up is not worth it. */
+/** Up to this many stale entries, compaction is not worth its cost. */
 const untidyMin = 1_024;
 
 export class WindowPool {
@@ -33,7 +33,7 @@ export class WindowPool {
     return this.#added.length;
   }
 
-  /** Notes a new packet of a window. Older packets may have to be removed, but not this one. */
+  /** Records a window's new packet. This may evict older packets, but never the new one. */
   added(window: TransmitWindow, sequence: number, byteCount: number): void {
     this.#bytes += byteCount;
     this.#packetCount += 1;

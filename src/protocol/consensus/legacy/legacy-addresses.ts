@@ -1,13 +1,13 @@
-/** Legacy addresses: the addresses that pyplexo nodes hold. They never give them up. */
+/** The addresses that pyplexo nodes hold. A pyplexo node never gives up an address. */
 
-/** How many addresses are followed for one type. */
+/** The maximum number of tracked addresses per type. */
 const heldMax = 8;
 
 export class LegacyAddresses {
   readonly #typesMax: number;
   readonly #held = new Map<string, Set<number>>();
 
-  /** @param typesMax How many types are followed. */
+  /** @param typesMax The maximum number of tracked types. */
   constructor(typesMax: number) {
     this.#typesMax = typesMax;
   }
@@ -37,7 +37,10 @@ export class LegacyAddresses {
     return { isNew: true, isSplit: held.size > 1 };
   }
 
-  /** Forgets all addresses. @returns The types that had one. */
+  /**
+   * Forgets all addresses.
+   * @returns The types that had one.
+   */
   clear(): string[] {
     const typeNames = [...this.#held.keys()];
     this.#held.clear();

@@ -1,11 +1,12 @@
 /**
- * Legacy rounds: lets pyplexo nodes get the address they ask for, at once and all the same one.
+ * Responds to the ballots of pyplexo nodes, so that they all get the same address without delay.
  *
- * A pyplexo node that asks waits for as many promises as it hears nodes, and then for half as many
- * approvals, 5 s each. But other pyplexo nodes send their promises where it does not hear them, and
- * approve only the last node that asked. It counts copies, so one plexo node answers for everybody.
- * Each promise names an address, if necessary the one that plexo would choose, so that nodes asking at
- * the same time do not choose different ones, which they would keep for good.
+ * A pyplexo proposer waits for as many promises as it knows nodes, and then for half as many
+ * approvals, 5 s each. But other pyplexo nodes send their promises on a channel where the proposer
+ * does not receive them, and approve only the latest proposer. The proposer counts duplicates, so
+ * one plexo node responds on behalf of all nodes. Each promise names an address, if necessary the
+ * one that plexo would choose. Otherwise concurrent proposers could choose different addresses,
+ * which they would keep forever.
  */
 import type { Acceptor } from "../acceptor.ts";
 import { type Ballot, compareBallots, noBallot } from "../ballot.ts";
@@ -17,35 +18,38 @@ import type { LegacyAddresses } from "./legacy-addresses.ts";
 /** How long pyplexo nodes have to report an address that they hold, before another one is proposed. */
 export const legacyHintMs = 100;
 
-/** The voter with the lowest id answers. If it does not, the next two take over, one after the other. */
+/**
+ * The voter with the lowest id responds. If it does not, the next two take over, one after the
+ * other.
+ */
 const answerers = { count: 3, turnMs: 10 } as const;
 
 /**
- * An answer is repeated after this time, then after twice as long. The node that asks may count more
- * nodes than this one does. And it begins to listen only after it has asked, so the first answers may
- * be too early.
+ * A response is repeated after `firstMs`, and the delay then doubles. The proposer may count more
+ * nodes than this node does. It also starts listening only after it has sent its request, so the
+ * first responses may arrive too early.
  */
 const repeat = { firstMs: 40, promises: 6, approvals: 4 } as const;
 
 /** How many messages are sent at a time, with a pause between. */
 const burst = { messages: 32, pauseMs: 5 } as const;
 
-/** How many rounds are followed. Other nodes try again after 5 s. */
+/** The maximum number of tracked rounds. Further proposers retry after 5 s. */
 const roundsMax = 256;
 
-/** A pyplexo node asks for the address of a type. */
+/** One ballot of a pyplexo node. */
 interface Round {
   readonly typeName: string;
   readonly ballot: Ballot;
-  /** The address it has proposed; undefined while it waits for promises. */
+  /** The proposed address; undefined while the proposer waits for promises. */
   readonly proposed: number | undefined;
   readonly hintsUntilMs: number;
   /** How many other pyplexo nodes have promised, each with the address that it holds, if any. */
   promiseCount: number;
-  /** The address that it was offered, if no node held one. */
+  /** The address offered to the proposer, if no node held one. */
   offered: number | undefined;
   dueMs: number;
-  /** How many copies of the current answer are still to be sent. */
+  /** How many copies of the current response are still to be sent. */
   leftCount: number;
   sendings: number;
 }
@@ -58,7 +62,7 @@ export interface LegacyRoundsOptions {
   readonly held: LegacyAddresses;
   /** Chooses a free address for the type; undefined if there is none. */
   readonly choose: (typeName: string) => number | undefined;
-  /** Sends an answer, unless the limit is reached. */
+  /** Sends a reply, unless the rate limit is reached. */
   readonly answer: (message: PromiseMessage | Approval, nowMs: number) => void;
 }
 
@@ -73,7 +77,7 @@ export class LegacyRounds {
   }
 
   get deadlineMs(): number {
-    // A node that does not vote yet answers later.
+    // A node that does not vote yet responds later.
     if (!this.#options.membership.isVoter) return Number.POSITIVE_INFINITY;
     let deadlineMs = Number.POSITIVE_INFINITY;
     for (const { dueMs } of this.#rounds.values()) deadlineMs = Math.min(deadlineMs, dueMs);
@@ -87,20 +91,20 @@ export class LegacyRounds {
     }
   }
 
-  /** A pyplexo node asks for promises. */
+  /** Handles the preparation of a pyplexo node. */
   prepared({ typeName, ballot }: Preparation, nowMs: number): void {
-    // A node that asks again has waited for hints already.
+    // A proposer that retries has already waited for hints.
     const before = this.#rounds.get(keyOf(typeName, ballot));
     const hintsUntilMs = before?.hintsUntilMs ?? nowMs + legacyHintMs;
     this.#follow({ typeName, ballot, proposed: undefined, hintsUntilMs }, nowMs);
   }
 
-  /** A pyplexo node asks for approvals of an address. */
+  /** Handles the proposal of a pyplexo node. */
   proposed({ typeName, ballot, address }: Proposal, nowMs: number): void {
     this.#follow({ typeName, ballot, proposed: address, hintsUntilMs: nowMs }, nowMs);
   }
 
-  /** Another pyplexo node has promised, where the one that asks does not hear it. */
+  /** Handles the promise of another pyplexo node, which the proposer itself does not receive. */
   promised({ typeName, ballot }: PromiseMessage, nowMs: number): void {
     const round = this.#find(typeName, ballot);
     if (round === undefined) return;
@@ -109,12 +113,12 @@ export class LegacyRounds {
   }
 
   /**
-   * Another plexo node has answered, so this one need not. Ignores this node's own answers, which it
-   * may hear.
+   * Cancels this node's response, because another plexo node has responded. Ignores this node's own
+   * responses, which may loop back.
    */
   answered({ kind, typeName, ballot }: PromiseMessage | Approval): void {
     const round = this.#find(typeName, ballot);
-    // Promises may still arrive when it has proposed already.
+    // Promises may still arrive after the proposal.
     const isAsked = (kind === "approval") === (round?.proposed !== undefined);
     if (isAsked && round?.leftCount === 0 && round.sendings === 0) this.#end(round);
   }
@@ -147,14 +151,14 @@ export class LegacyRounds {
     return round && compareBallots(round.ballot, ballot) === 0 ? round : undefined;
   }
 
-  /** How many plexo nodes answer before this one. */
+  /** How many plexo nodes respond before this one. */
   get #turn(): number {
     const { membership, instanceId } = this.#options;
     const rank = membership.voters.indexOf(instanceId);
     return rank < 0 ? membership.voters.length : rank;
   }
 
-  /** When to answer: as soon as no other pyplexo node can hold an address that is unknown here. */
+  /** When to respond: as soon as no other pyplexo node can hold an address unknown to this node. */
   #dueMs({ typeName, proposed, promiseCount, hintsUntilMs }: Round, nowMs: number): number {
     const { held, membership } = this.#options;
     const isKnown =
@@ -174,13 +178,13 @@ export class LegacyRounds {
   }
 
   /**
-   * How many copies to send. The node that asks hears all but itself, and itself as well if its
-   * messages come back.
+   * How many copies to send. The proposer counts all other nodes, and itself too if its messages
+   * loop back.
    */
   #copyCount({ proposed, sendings }: Round): number {
     const heardMax = this.#options.membership.size + 1;
     if (proposed === undefined) return heardMax;
-    // One more than half of them ends its wait.
+    // One more than half of the nodes ends the proposer's wait.
     return sendings === 0 ? Math.floor(heardMax / 2) + 1 : 1;
   }
 
@@ -202,7 +206,7 @@ export class LegacyRounds {
     if (proposed !== undefined) {
       return { kind: "approval", ...about, address: proposed, voterId: instanceId };
     }
-    // Just below its own id, and so the highest of all that are reported to it.
+    // Just below the proposer's own id, and therefore the highest id that is reported to it.
     const proposalId = ballot.proposalId - 1n;
     return {
       kind: "promise",
@@ -215,7 +219,10 @@ export class LegacyRounds {
     };
   }
 
-  /** The decided address, or the one accepted here, or else the one that plexo nodes would propose. */
+  /**
+   * The decided address, else the one that this node accepted, else the one that plexo would
+   * propose.
+   */
   #addressFor(round: Round): number | undefined {
     const { table, acceptor, choose } = this.#options;
     const { typeName } = round;
@@ -225,7 +232,7 @@ export class LegacyRounds {
     return round.offered;
   }
 
-  /** The address that was offered to another node asking for the same type. */
+  /** The address that was offered to another proposer for the same type. */
   #offerFor(typeName: string): number | undefined {
     for (const round of this.#rounds.values()) {
       if (round.typeName === typeName && round.offered !== undefined) return round.offered;

@@ -1,9 +1,9 @@
 /**
- * Legacy: how plexo nodes deal with nodes of pyplexo 1.0.0.
+ * Interoperation of the address agreement with nodes of pyplexo 1.0.0.
  *
- * They do not vote on our ballots, and keep the address they have got for good, which becomes the
- * type's record. When one appears, it is asked for each type in use whether it holds an address.
- * `legacy-rounds.ts` helps them to get an address.
+ * pyplexo nodes do not vote on plexo's ballots. They keep an address forever, so that address
+ * becomes the type's record. When a pyplexo node appears, this node queries it for the address of
+ * each type in use. `legacy-rounds.ts` helps pyplexo nodes to get an address.
  */
 import { proposalIdMax } from "../ballot.ts";
 import type { Decisions } from "../decisions.ts";
@@ -13,7 +13,7 @@ import type { RecordExchange } from "../record-exchange.ts";
 import type { Routes } from "../routes.ts";
 import { LegacyRounds, type LegacyRoundsOptions } from "./legacy-rounds.ts";
 
-/** The pause between the questions about two types. */
+/** The pause between the queries for two types. */
 const inquiryPauseMs = 10;
 
 export interface LegacyOptions extends Omit<LegacyRoundsOptions, "choose"> {
@@ -27,7 +27,7 @@ export interface LegacyOptions extends Omit<LegacyRoundsOptions, "choose"> {
 export class Legacy {
   readonly rounds: LegacyRounds;
   readonly #options: LegacyOptions;
-  /** The types still to ask for, in order. */
+  /** The types still to query, in order. */
   readonly #inquiries = new Set<string>();
   #inquiryMs = Number.POSITIVE_INFINITY;
 
@@ -44,7 +44,7 @@ export class Legacy {
     return Math.min(this.#inquiryMs, this.rounds.deadlineMs);
   }
 
-  /** No pyplexo node is in view any more, so none holds an address. */
+  /** Forgets the held addresses, because the last pyplexo node has left the view. */
   forget(nowMs: number): void {
     const { held, routes } = this.#options;
     for (const typeName of held.clear()) routes.update(typeName, nowMs);
@@ -52,26 +52,29 @@ export class Legacy {
     this.#inquiryMs = Number.POSITIVE_INFINITY;
   }
 
-  /** A new pyplexo node has appeared. Asks it about the types in use. */
+  /** Queues queries for the types in use, because a new pyplexo node has appeared. */
   ask(typeNames: Iterable<string>, nowMs: number): void {
     for (const typeName of typeNames) this.#inquiries.add(typeName);
     if (this.#inquiries.size === 0) return;
     this.#inquiryMs = Math.min(this.#inquiryMs, nowMs + this.#options.random() * inquiryPauseMs);
   }
 
-  /** Another node has asked about the type. */
+  /** Cancels the query for a type, because another node has sent a preparation for it. */
   asked(typeName: string): void {
     this.#inquiries.delete(typeName);
   }
 
-  /** A pyplexo node proposes an address for itself, and will keep it. */
+  /** Handles the proposal of a pyplexo node, which will keep the proposed address. */
   proposed(proposal: Proposal & { readonly address: number }, nowMs: number): void {
     const { typeName, address, ballot } = proposal;
     this.#hold(typeName, address, ballot.instanceId, nowMs);
     this.rounds.proposed(proposal, nowMs);
   }
 
-  /** A pyplexo node has promised, on the channel of proposals, and named the address it holds, if any. */
+  /**
+   * Handles the promise of a pyplexo node. It arrives on the channel of proposals, and names the
+   * address that the node holds, if any.
+   */
   promised(promise: PromiseMessage, nowMs: number): void {
     const { typeName, address } = promise;
     if (address !== undefined) this.#hold(typeName, address, undefined, nowMs);
@@ -118,7 +121,7 @@ export class Legacy {
   }
 }
 
-/** The heartbeat of a pyplexo node, which says only who it is. */
+/** Returns the heartbeat of a pyplexo node, which contains only its instance id. */
 export function legacyHeartbeat(instanceId: bigint): Heartbeat {
   return {
     kind: "heartbeat",

@@ -1,4 +1,7 @@
-/** The structs of an assignment and of a record. pyplexo has neither, and all fields are written. */
+/**
+ * Reads and writes the Cap'n Proto structs of an assignment and its records. pyplexo has neither
+ * struct, so all fields are always written.
+ */
 import type { CapnpStruct } from "../../capnp/reader.ts";
 import type { CapnpWriter } from "../../capnp/writer.ts";
 import type { AddressSpace } from "../address-space.ts";

@@ -1,6 +1,6 @@
 /**
- * The structs of the five ballot messages. All begin with the ballot, instanceId @0 and proposalId @1,
- * and typeName @2. pyplexo does not have the fields from epoch on.
+ * Reads and writes the Cap'n Proto structs of the five ballot messages. All begin with the ballot
+ * (`instanceId @0`, `proposalId @1`) and `typeName @2`. pyplexo lacks the fields from `epoch` on.
  */
 import type { CapnpStruct } from "../../capnp/reader.ts";
 import type { CapnpWriter } from "../../capnp/writer.ts";

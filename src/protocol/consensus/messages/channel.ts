@@ -1,7 +1,8 @@
 /**
- * Control channel: the multicast group for control messages of one kind, which have their own topic.
- * The groups are the first addresses of the network. pyplexo 1.0.0 uses the first six; only plexo uses
- * the seventh. The eighth is for talk, which is no part of the agreement.
+ * The channels of the address agreement: one multicast group and topic for each kind of message.
+ * The groups are the first addresses of the network. pyplexo 1.0.0 uses the first six; only plexo
+ * uses the seventh. The eighth carries control messages between plexuses, and is not part of the
+ * agreement.
  */
 import type { ControlMessage } from "./message.ts";
 
@@ -29,7 +30,7 @@ const channelsByKind: ReadonlyMap<string, ControlChannel> = new Map(
   controlChannels.map((channel) => [channel.kind, channel]),
 );
 
-/** The offset of the group where plexuses talk to each other; see `Talk`. */
+/** The offset of the group for control messages between plexuses; see `Talk`. */
 export const talkOffset = 7;
 
 /** The channel on which messages of this kind are sent. */

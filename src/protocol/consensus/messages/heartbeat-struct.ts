@@ -1,4 +1,7 @@
-/** The struct of a heartbeat. pyplexo's has only the instance id; plexo adds all other fields. */
+/**
+ * Reads and writes the Cap'n Proto struct of a heartbeat. pyplexo's struct has only the instance
+ * id; plexo adds all other fields.
+ */
 import type { CapnpStruct } from "../../capnp/reader.ts";
 import type { CapnpWriter } from "../../capnp/writer.ts";
 import type { Heartbeat } from "./message.ts";

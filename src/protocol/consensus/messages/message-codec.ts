@@ -1,5 +1,6 @@
 /**
- * Control messages as bytes: each is an unpacked Cap'n Proto struct without an envelope.
+ * Encodes and decodes the messages of the address agreement. Each is an unpacked Cap'n Proto struct
+ * without an envelope.
  *
  * Source: `docs/protocols/plexo-control.capnp`, which names the structs of pyplexo 1.0.0.
  */
@@ -52,9 +53,10 @@ export class ControlMessageCodec {
   /**
    * Decodes a message that arrived on `channel`. The result does not refer to `bytes`.
    *
-   * The channel determines its kind, with one exception: pyplexo 1.0.0 sends its promises on the
-   * channel of proposals. Their size tells them apart.
-   * @throws {PeerError} that names the channel, if the bytes are malformed, too many, or break a rule.
+   * The channel determines the kind of message, with one exception: pyplexo 1.0.0 sends its
+   * promises on the channel of proposals. Their size distinguishes them from proposals.
+   * @throws {PeerError} that names the channel, if the message is malformed, too long, or breaks a
+   *   rule.
    */
   decode(channel: ControlChannel, bytes: Uint8Array): ControlMessage {
     try {

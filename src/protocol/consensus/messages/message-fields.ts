@@ -1,4 +1,4 @@
-/** Message fields: type names, addresses and struct sizes, which all control messages share. */
+/** Reads and writes what the agreement's messages share: type names, addresses and struct sizes. */
 import { PeerError } from "../../../errors.ts";
 import type { ByteRange, CapnpStruct } from "../../capnp/reader.ts";
 import { type CapnpStructWriter, CapnpWriter } from "../../capnp/writer.ts";
@@ -39,7 +39,10 @@ export function readAddress(
   return bytes === undefined || bytes.length === 0 ? undefined : space.offsetOfPeer(bytes);
 }
 
-/** As {@link readAddress}. @throws {PeerError} also if there is none. */
+/**
+ * Like {@link readAddress}, for a required address.
+ * @throws {PeerError} also if the address is missing.
+ */
 export function readGivenAddress(struct: CapnpStruct, index: number, space: AddressSpace): number {
   const address = readAddress(struct, index, space);
   if (address === undefined) throw new PeerError("record without an address; one must be given");
@@ -60,8 +63,9 @@ export function writeAddress(
 }
 
 /**
- * Starts a message whose root has these data words, without zeros at the end, but with at least as many
- * as pyplexo writes. So a message without plexo's fields has the same bytes as pyplexo's.
+ * Starts a message whose root has these data words. Trailing zero words are omitted, down to the
+ * number of words that pyplexo writes. A message without plexo's fields therefore has the same
+ * bytes as pyplexo's.
  */
 export function startMessage(
   data: readonly bigint[],

@@ -1,24 +1,27 @@
-/** Message rules: the limits and rules for every control message, from any sender. */
+/** Validates the messages of the address agreement, both incoming and outgoing. */
 import { type ErrorDetails, PeerError } from "../../../errors.ts";
 import { type Ballot, proposalIdMax } from "../ballot.ts";
 import { epochMax } from "../record.ts";
 import { bucketCount as bucketTotal } from "../record-table.ts";
 import type { Assignment, ControlMessage, Heartbeat } from "./message.ts";
 
-/** The limits of one message, equal for all nodes, because each refuses what is beyond its own. */
+/**
+ * The limits of one message. All nodes need the same limits, because each refuses what exceeds its
+ * own.
+ */
 export const controlLimits = {
   /** Enough for a message that reaches every other limit. */
   messageBytesMax: 655_360,
   /** How many types a heartbeat may name. */
   listeningNamesMax: 256,
   /**
-   * How many records an assignment may hold. A bucket has to fit, and names can be chosen to meet in
-   * one.
+   * How many records an assignment may hold. A whole bucket has to fit, and an attacker can choose
+   * names that fall into one bucket.
    */
   recordsMax: 2_048,
   /**
-   * The longest interval between heartbeats that a node may announce, which determines how long the
-   * others wait for it once it is gone: an hour. That of pyplexo is 30 s.
+   * The longest heartbeat interval that a node may announce: an hour. The interval determines how
+   * long peers wait for a node that is gone. pyplexo's interval is 30 s.
    */
   intervalMsMax: 3_600_000,
 } as const;
@@ -29,7 +32,7 @@ export const controlLimits = {
  */
 const typeNameBytesMax = 246;
 
-/** A network never has more addresses in use, so nobody listens to more types. */
+/** A network never has more addresses in use, so no node listens to more types. */
 const listeningCountMax = 2 ** 32;
 
 /** @throws {PeerError} that names the value and the bound, if `message` breaks a rule. */
@@ -55,7 +58,7 @@ export function checkMessage(message: ControlMessage): void {
 }
 
 /**
- * Can also be used before a list is read.
+ * Checks the length of a list. Callers can use it before they read the list.
  * @throws {PeerError} if the list has too many elements.
  */
 export function checkCount(what: string, count: number, countMax: number): void {

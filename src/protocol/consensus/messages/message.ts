@@ -8,7 +8,7 @@
 import type { Ballot } from "../ballot.ts";
 import type { AddressRecord } from "../record.ts";
 
-/** "I am here": sent at the start, then once an interval. */
+/** Announces a node: sent at the start, then once per interval. */
 export interface Heartbeat {
   readonly kind: "heartbeat";
   readonly instanceId: bigint;
@@ -16,17 +16,17 @@ export interface Heartbeat {
   readonly intervalMs: number;
   /** Whether the sender votes; a node that has just started does not yet. */
   readonly voter: boolean;
-  /** The sender knows nothing yet and asks everybody for a heartbeat and for records. */
+  /** The sender is joining, and asks all nodes for a heartbeat and for their records. */
   readonly hello: boolean;
-  /** The sender closes: nobody need wait for it. */
+  /** The sender is closing, so peers need not wait for it. */
   readonly leaving: boolean;
   /** The sender reads messages in the compact form. */
   readonly compact: boolean;
-  /** The sender has joined the group where plexuses talk to each other. */
+  /** The sender has joined the group for control messages between plexuses. */
   readonly talks: boolean;
-  /** The sender wants all others there that expect to be called. */
+  /** The sender invites passive peers to join that group. */
   readonly calls: boolean;
-  /** Whether the node only watches, so that nobody need wait for it. */
+  /** The sender is passive, so peers need not wait for it. */
   readonly watches: boolean;
   /** The digest of all the sender's records; see `record-table.ts`. */
   readonly digest: bigint;
@@ -37,7 +37,7 @@ export interface Heartbeat {
   readonly listening: readonly string[];
 }
 
-/** Phase 1 of a ballot: "promise me not to help a lower one". */
+/** Phase 1a of Paxos (prepare): asks voters to reject lower ballots from now on. */
 export interface Preparation {
   readonly kind: "preparation";
   readonly typeName: string;
@@ -45,12 +45,12 @@ export interface Preparation {
   readonly ballot: Ballot;
 }
 
-/** A vote in phase 1, with what the voter has accepted before. */
+/** Phase 1b of Paxos (promise): a vote, with the value that the voter has accepted before. */
 export interface PromiseMessage {
   readonly kind: "promise";
   readonly typeName: string;
   readonly epoch: bigint;
-  /** The ballot that the voter promises to. */
+  /** The ballot that the voter promises. */
   readonly ballot: Ballot;
   /** 0 if the sender is a pyplexo node: its promise is a hint, not a vote. */
   readonly voterId: bigint;
@@ -62,20 +62,20 @@ export interface PromiseMessage {
   readonly misdirected: boolean;
 }
 
-/** "I have promised to a higher ballot than yours." */
+/** Rejects a ballot, because the voter has promised a higher one. */
 export interface Rejection {
   readonly kind: "rejection";
   readonly typeName: string;
   readonly epoch: bigint;
-  /** The refused ballot. */
+  /** The rejected ballot. */
   readonly ballot: Ballot;
   /** 0 if the sender is a pyplexo node. */
   readonly voterId: bigint;
-  /** The ballot that the voter has promised to; its ids are 0 if the sender is a pyplexo node. */
+  /** The ballot that the voter has promised; its ids are 0 if the sender is a pyplexo node. */
   readonly promised: Ballot;
 }
 
-/** Phase 2 of a ballot: "accept this address". */
+/** Phase 2a of Paxos (accept): asks voters to accept an address. */
 export interface Proposal {
   readonly kind: "proposal";
   readonly typeName: string;
@@ -84,7 +84,7 @@ export interface Proposal {
   readonly address: number | undefined;
 }
 
-/** A vote in phase 2. */
+/** Phase 2b of Paxos (accepted): a vote for the proposed address. */
 export interface Approval {
   readonly kind: "approval";
   readonly typeName: string;
@@ -96,11 +96,12 @@ export interface Approval {
 }
 
 /**
- * Records, sent as news or because digests differ.
+ * Carries records, either because they are new or because digests differ.
  *
- * The hash of its name puts each type into one of 256 buckets. The message contains all the sender's
- * records in `bucketCount` buckets from `firstBucket` on, so that a receiver sees which ones the sender
- * lacks. News cover no bucket. A summary contains the digests of all buckets and no record.
+ * The hash of its name puts each type into one of 256 buckets. The message contains all the
+ * sender's records in `bucketCount` buckets from `firstBucket` on, so that a receiver sees which
+ * records the sender lacks. An update with single records covers no bucket. A summary contains the
+ * digests of all buckets and no record.
  */
 export interface Assignment {
   readonly kind: "assignment";
