@@ -42,7 +42,7 @@ function parseIpv4(text: string): Uint8Array | undefined {
 }
 
 function parseIpv6(text: string): Uint8Array | undefined {
-  const halves = endInHexadecimal(text)?.split("::") ?? [];
+  const halves = expandIpv4Suffix(text)?.split("::") ?? [];
   if (halves.length === 0 || halves.length > 2) return undefined;
   const [head = [], tail] = halves.map((half) => (half === "" ? [] : half.split(":")));
   const missing = 8 - head.length - (tail?.length ?? 0);
@@ -59,7 +59,7 @@ function parseIpv6(text: string): Uint8Array | undefined {
  * `::ffff:192.0.2.1`.
  * @returns undefined if that address is invalid.
  */
-function endInHexadecimal(text: string): string | undefined {
+function expandIpv4Suffix(text: string): string | undefined {
   const tailStart = text.lastIndexOf(":") + 1;
   const tail = text.slice(tailStart);
   if (!tail.includes(".")) return text;

@@ -65,26 +65,18 @@ function statsOf({ requestCount, errorCount, lastError, processingMs }: Endpoint
 }
 
 /** The members of a stream's acknowledgement. Source: NATS JetStream API, "PubAck". */
-const confirmationMembers = new Set([
-  "stream",
-  "seq",
-  "duplicate",
-  "domain",
-  "val",
-  "batch",
-  "count",
-]);
+const pubAckMembers = new Set(["stream", "seq", "duplicate", "domain", "val", "batch", "count"]);
 
 /** Whether the bytes are a JetStream acknowledgement of a stored message, and thus not a reply. */
 export function isStreamConfirmation(reply: Uint8Array): boolean {
-  if (reply.length > streamConfirmationBytesMax) return false;
+  if (reply.length > pubAckBytesMax) return false;
   const members = objectIn(reply);
   const { stream, seq } = members;
   if (typeof stream !== "string" || typeof seq !== "number") return false;
-  return Object.keys(members).every((name) => confirmationMembers.has(name));
+  return Object.keys(members).every((name) => pubAckMembers.has(name));
 }
 
-const streamConfirmationBytesMax = 1_024;
+const pubAckBytesMax = 1_024;
 
 function objectIn(json: Uint8Array): Readonly<Record<string, unknown>> {
   try {

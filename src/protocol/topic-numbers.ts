@@ -57,7 +57,7 @@ export class TopicNumbers {
     if (2 * this.#count >= this.#slots.length) this.#growSlots();
     const hash = topicHashOf(topic);
     const entry = this.#end;
-    if (!this.#place(entry, hash)) return undefined;
+    if (!this.#insert(entry, hash)) return undefined;
     const byteCount = topic.byteCount;
     this.#end += wordsAt + Math.ceil(byteCount / wordByteCount);
     if (this.#end > this.#entries.length) this.#growEntries();
@@ -83,7 +83,7 @@ export class TopicNumbers {
   }
 
   /** @returns false if there is no slot for the entry. */
-  #place(entry: number, hash: number): boolean {
+  #insert(entry: number, hash: number): boolean {
     const slots = this.#slots;
     for (let probe = 0; probe < probesMax; probe++) {
       const slot = (hash + probe) & (slots.length - 1);
@@ -98,7 +98,7 @@ export class TopicNumbers {
     const entries = this.#slots.filter((entry) => entry !== free);
     this.#slots = new Int32Array(2 * this.#slots.length).fill(free);
     // A topic that no longer finds a slot is dropped.
-    for (const entry of entries) this.#place(entry, this.#entries[entry + hashAt] as number);
+    for (const entry of entries) this.#insert(entry, this.#entries[entry + hashAt] as number);
   }
 
   #growEntries(): void {

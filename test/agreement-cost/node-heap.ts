@@ -6,7 +6,7 @@ import { OwnListenedTypes } from "../../src/protocol/consensus/listened-types.ts
 import { channelOf } from "../../src/protocol/consensus/messages/channel.ts";
 import type { ControlMessage } from "../../src/protocol/consensus/messages/message.ts";
 import { ControlMessageCodec } from "../../src/protocol/consensus/messages/message-codec.ts";
-import { probe } from "../../src/protocol/consensus/probe.ts";
+import { probe } from "../../src/protocol/consensus/probe-sequence.ts";
 
 /** The number of types that each other node listens to. */
 const listenedCount = 120;
@@ -48,9 +48,9 @@ export function nodeHeapBytes(nodeCount: number, typeCount: number): number {
         calls: false,
         watches: false,
         digest: 0n,
-        ...types.tell(),
+        ...types.nextAnnouncement(),
       });
-    } while (types.hasUntold);
+    } while (types.hasUnannounced);
   }
   for (let type = 0; type < typeCount; type += 1) {
     const address = takeFree(taken, space, nameOf(type));

@@ -127,7 +127,7 @@ export const mutations: readonly SeededMutation[] = [
       },
       {
         file: `${consensus}/proposer.js`,
-        code: "if (attempt.run !== undefined)\n                this.#giveUp(attempt, nowMs + this.#upTo(renewMsMax));",
+        code: "if (attempt.run !== undefined)\n                this.#abandon(attempt, nowMs + this.#randomUpTo(renewMsMax));",
         broken: "if (attempt.run !== undefined)\n                attempt.run.swap(this.#view);",
       },
     ],

@@ -20,30 +20,30 @@ const entryLength = 4;
  */
 export class KnownTopics {
   /** The slots, by topic number; 0 for an unknown number. */
-  #places = new Uint16Array(0);
+  #slots = new Uint16Array(0);
   #count = 0;
   #entries = new Int32Array(0);
   #names: Chunk = noChunk;
   #namesEnd = 0;
 
   /** The slot of a topic, from 1; 0 or undefined if the number is unknown. */
-  placeOf(number: number): number | undefined {
-    return this.#places[number];
+  slotOf(number: number): number | undefined {
+    return this.#slots[number];
   }
 
   /** The upper half of the home origin of the topic in this slot. */
-  homeHigh(place: number): number {
-    return this.#entries[place * entryLength + highAt] as number;
+  homeHigh(slot: number): number {
+    return this.#entries[slot * entryLength + highAt] as number;
   }
 
   /** The lower half. */
-  homeLow(place: number): number {
-    return this.#entries[place * entryLength + lowAt] as number;
+  homeLow(slot: number): number {
+    return this.#entries[slot * entryLength + lowAt] as number;
   }
 
   /** Points `span` at the name of the topic in this slot. */
-  locate(place: number, span: Span): void {
-    const entry = place * entryLength;
+  locate(slot: number, span: Span): void {
+    const entry = slot * entryLength;
     const start = this.#entries[entry + startAt] as number;
     span.move(this.#names, start, this.#entries[entry + endAt] as number);
   }
@@ -61,7 +61,7 @@ export class KnownTopics {
         { details: { nameByteCount, numberedNameBytesMax } },
       );
     }
-    if (this.placeOf(number)) {
+    if (this.slotOf(number)) {
       throw new PeerError(`topic number ${number} is given twice`, { details: { number } });
     }
   }
@@ -72,7 +72,7 @@ export class KnownTopics {
     const end = start + name.byteCount;
     this.#count += 1;
     this.#makeRoom(number, end);
-    this.#places[number] = this.#count;
+    this.#slots[number] = this.#count;
     this.#names.put(name.bytes, start);
     this.#namesEnd = end;
     this.#entries.set([start, end, homeHigh, homeLow], this.#count * entryLength);
@@ -80,10 +80,10 @@ export class KnownTopics {
   }
 
   #makeRoom(number: number, namesEnd: number): void {
-    if (number >= this.#places.length) {
-      const places = new Uint16Array(Math.min(2 * (number + 1), topicNumberMax + 1));
-      places.set(this.#places);
-      this.#places = places;
+    if (number >= this.#slots.length) {
+      const slots = new Uint16Array(Math.min(2 * (number + 1), topicNumberMax + 1));
+      slots.set(this.#slots);
+      this.#slots = slots;
     }
     const entriesEnd = (this.#count + 1) * entryLength;
     if (entriesEnd > this.#entries.length) {

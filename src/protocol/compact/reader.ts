@@ -61,11 +61,11 @@ export class CompactReader implements Label {
         homeLow = chunk.view.getInt32(at + 4);
       }
     } else {
-      const place = this.#known.placeOf(number);
-      if (!place) throw unknownError(number);
-      this.place = place;
-      homeHigh = this.#known.homeHigh(place);
-      homeLow = this.#known.homeLow(place);
+      const slot = this.#known.slotOf(number);
+      if (!slot) throw unknownError(number);
+      this.place = slot;
+      homeHigh = this.#known.homeHigh(slot);
+      homeLow = this.#known.homeLow(slot);
     }
     if ((flags & compactFlags.labelled) === 0) this.#clearId(flags);
     else this.#readId(body, flags, homeHigh, homeLow);
@@ -75,7 +75,7 @@ export class CompactReader implements Label {
       const byteCount = this.#readVarint(bytes);
       this.#at += byteCount;
     }
-    if (this.#at > end) throw cutOff(end - start);
+    if (this.#at > end) throw truncatedError(end - start);
     this.#payload.move(chunk, this.#at, end);
     if (!this.#isNamed) return;
     this.place = number === 0 ? 0 : this.#known.add(number, this.#topic, homeHigh, homeLow);
@@ -113,7 +113,7 @@ export class CompactReader implements Label {
     const nameAt = this.#at;
     if (byteCount === 0) throw new PeerError("a message whose topic has an empty name");
     this.#at += byteCount;
-    if (this.#at > end) throw cutOff(end - start);
+    if (this.#at > end) throw truncatedError(end - start);
     if (number !== 0) this.#known.check(number, byteCount);
     this.#topic.move(chunk, nameAt, this.#at);
   }
@@ -152,7 +152,7 @@ export class CompactReader implements Label {
   #skip(byteCount: number, end: number): number {
     const at = this.#at;
     this.#at += byteCount;
-    if (this.#at > end) throw cutOff(end - at);
+    if (this.#at > end) throw truncatedError(end - at);
     return at;
   }
 
@@ -191,7 +191,7 @@ function unknownError(number: number): PeerError {
   });
 }
 
-function cutOff(byteCount: number): PeerError {
+function truncatedError(byteCount: number): PeerError {
   return new PeerError(`a message that ends within its head, after ${byteCount} bytes`, {
     details: { byteCount },
   });

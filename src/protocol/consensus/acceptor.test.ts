@@ -71,8 +71,8 @@ describe("R4: proposal ids", () => {
     const votes = new Acceptor(1_000n, 10);
     expect(votes.takeProposalId(type, 0)).toBe(1_000n);
     expect(votes.takeProposalId(type, 0)).toBe(1_001n);
-    votes.see(type, 5_000n, 0);
-    votes.see(type, 4_000n, 0);
+    votes.observeProposalId(type, 5_000n, 0);
+    votes.observeProposalId(type, 4_000n, 0);
     expect(votes.takeProposalId(type, 0)).toBe(5_001n);
     expect(votes.takeProposalId("dev.Milk", 0)).toBe(1_000n);
   });
@@ -95,9 +95,9 @@ describe("R4: proposal ids", () => {
 describe("R4: forged proposal ids", () => {
   test("R4: an id near the maximum uses up only those of its own type, for ever", () => {
     const votes = acceptor();
-    votes.see(type, proposalIdMax - 1n, 0);
+    votes.observeProposalId(type, proposalIdMax - 1n, 0);
     expect(votes.takeProposalId(type, 0)).toBe(proposalIdMax);
-    votes.settle(type, 0n);
+    votes.discardDecided(type, 0n);
     votes.wake(60 * minuteMs);
     expect(votes.takeProposalId("dev.Other", 60 * minuteMs)).toBe(1n);
     expect(votes.takeProposalId(type, 60 * minuteMs)).toBeGreaterThan(proposalIdMax);
@@ -122,7 +122,7 @@ describe("R11: room", () => {
     votes.accept(type, 0n, ballot(5n, 1n), 77, 0);
     votes.wake(60 * minuteMs);
     expect(votes.prepare(type, 0n, ballot(6n, 1n), 60 * minuteMs)).toMatchObject({ address: 77 });
-    votes.settle(type, 0n);
+    votes.discardDecided(type, 0n);
     votes.wake(71 * minuteMs);
     expect(votes.size).toBe(0);
   });
@@ -130,17 +130,17 @@ describe("R11: room", () => {
   test("R11: more types than addresses are refused, and no existing one is removed", () => {
     const votes = acceptor(2);
     votes.accept("dev.A", 0n, ballot(5n, 1n), 77, 0);
-    votes.see("dev.B", 5n, 0);
+    votes.observeProposalId("dev.B", 5n, 0);
     expect(votes.prepare("dev.C", 0n, ballot(1n, 1n), 0).kind).toBe("full");
     expect(votes.accept("dev.C", 0n, ballot(1n, 1n), 78, 0).kind).toBe("full");
-    expect(votes.see("dev.C", 1n, 0)).toBe(false);
+    expect(votes.observeProposalId("dev.C", 1n, 0)).toBe(false);
     expect(votes.prepare("dev.A", 0n, ballot(6n, 1n), 0)).toMatchObject({ address: 77 });
   });
 
   test("R11: a flood of made-up types leaves room for the node's own types", () => {
     const votes = acceptor(2);
-    votes.see("dev.A", 5n, 0);
-    votes.see("dev.B", 5n, 0);
+    votes.observeProposalId("dev.A", 5n, 0);
+    votes.observeProposalId("dev.B", 5n, 0);
     const proposalId = votes.takeProposalId("dev.Own", 0);
     expect(votes.prepare("dev.Own", 0n, ballot(proposalId, 1n), 0).kind).toBe("promised");
   });
@@ -151,7 +151,7 @@ describe("R11: room", () => {
       expect(votes.prepare(type, epoch, ballot(1n, 1n), 0).kind).toBe("promised");
     }
     expect(votes.prepare(type, 8n, ballot(1n, 1n), 0).kind).toBe("full");
-    votes.settle(type, 6n);
+    votes.discardDecided(type, 6n);
     expect(votes.prepare(type, 8n, ballot(1n, 1n), 0).kind).toBe("promised");
     expect(votes.prepare(type, 7n, ballot(0n, 1n), 0).kind).toBe("rejected");
   });

@@ -10,7 +10,7 @@ import { type Ballot, compareBallots, isLegacyId, noBallot } from "./ballot.ts";
  * proposer has abandoned its ballot, because its view has changed. Accepted addresses stay, because
  * a partitioned node may have decided on one.
  */
-const promiseMs = 600_000;
+const promiseExpiryMs = 600_000;
 
 /** How many epochs of one type can be undecided at once. All but one of them come from collisions. */
 const epochsMax = 8;
@@ -20,7 +20,7 @@ const epochsMax = 8;
  * that it used for the forgotten one. If that would raise them by more than this, it keeps the type
  * instead: one forged id must not use up the ids of all types.
  */
-const leapMax = 2n ** 44n;
+const proposalIdJumpMax = 2n ** 44n;
 
 /** The state for one type and epoch. */
 interface Vote {
@@ -90,7 +90,7 @@ export class Acceptor {
    * Records a proposal id that any node has used.
    * @returns false if there is no room for the type.
    */
-  see(typeName: string, proposalId: bigint, nowMs: number): boolean {
+  observeProposalId(typeName: string, proposalId: bigint, nowMs: number): boolean {
     const state = this.#state(typeName, nowMs);
     if (state === undefined) return false;
     if (proposalId > state.proposalId) state.proposalId = proposalId;
@@ -132,13 +132,13 @@ export class Acceptor {
   }
 
   /** Removes the votes for `epoch` and earlier ones, because `epoch` is decided. */
-  settle(typeName: string, epoch: bigint): void {
+  discardDecided(typeName: string, epoch: bigint): void {
     const state = this.#types.get(typeName);
     if (state === undefined) return;
     for (const undecided of state.votes.keys()) {
       if (undecided <= epoch) state.votes.delete(undecided);
     }
-    this.#sweepMs = Math.min(this.#sweepMs, state.touchedMs + promiseMs);
+    this.#sweepMs = Math.min(this.#sweepMs, state.touchedMs + promiseExpiryMs);
   }
 
   /** Forgets promises after 10 minutes without a message about their type. */
@@ -146,14 +146,14 @@ export class Acceptor {
     if (nowMs < this.#sweepMs) return;
     this.#sweepMs = Number.POSITIVE_INFINITY;
     for (const [typeName, state] of this.#types) {
-      const endMs = state.touchedMs + promiseMs;
+      const endMs = state.touchedMs + promiseExpiryMs;
       if (endMs > nowMs) this.#sweepMs = Math.min(this.#sweepMs, endMs);
       else if (this.#canForget(state)) this.#forget(typeName, state);
     }
   }
 
   #canForget({ votes, ownProposalId }: TypeState): boolean {
-    if (ownProposalId - this.#firstProposalId > leapMax) return false;
+    if (ownProposalId - this.#firstProposalId > proposalIdJumpMax) return false;
     return ![...votes.values()].some(hasAccepted);
   }
 
@@ -191,7 +191,7 @@ export class Acceptor {
       touchedMs: nowMs,
     };
     this.#types.set(typeName, state);
-    this.#sweepMs = Math.min(this.#sweepMs, nowMs + promiseMs);
+    this.#sweepMs = Math.min(this.#sweepMs, nowMs + promiseExpiryMs);
     return state;
   }
 }

@@ -8,13 +8,14 @@
  */
 import type { Machine } from "../machine.ts";
 import { Acceptor } from "./acceptor.ts";
-import { Answers } from "./answers.ts";
 import { type Ballot, isLegacyId } from "./ballot.ts";
+import { BallotResponder } from "./ballot-responder.ts";
 import { Decisions } from "./decisions.ts";
-import { Joining } from "./joining.ts";
-import { Legacy, legacyHeartbeat } from "./legacy/legacy.ts";
+import { HeartbeatSchedule } from "./heartbeat-schedule.ts";
+import { JoinPhase } from "./join-phase.ts";
+import { LegacyInterop, legacyHeartbeat } from "./legacy/legacy.ts";
 import { LegacyAddresses } from "./legacy/legacy-addresses.ts";
-import { OwnListenedTypes, unheard } from "./listened-types.ts";
+import { markUnreceivable, OwnListenedTypes } from "./listened-types.ts";
 import { Membership, type Node } from "./membership.ts";
 import type {
   Assignment,
@@ -25,14 +26,13 @@ import type {
 } from "./messages/message.ts";
 import { type AgreementOptions, withDefaults } from "./options.ts";
 import type { AgreementOutput } from "./output.ts";
-import { Pulse } from "./pulse.ts";
 import type { AddressRecord } from "./record.ts";
 import { RecordExchange } from "./record-exchange.ts";
 import { bucketCount, RecordTable } from "./record-table.ts";
-import { Refusals } from "./refusals.ts";
+import { RefusalCounts } from "./refusal-counts.ts";
 import { Routes, type Use } from "./routes.ts";
-import { Throttle } from "./throttle.ts";
-import { Voting } from "./voting.ts";
+import { TokenBucket } from "./token-bucket.ts";
+import { VoteDispatcher } from "./vote-dispatcher.ts";
 
 /**
  * The longest time that a new voter waits for all nodes in view to become voters. Nodes that start
@@ -41,7 +41,7 @@ import { Voting } from "./voting.ts";
 const firstBallotMs = 50;
 
 /** A node replies to a new node with a heartbeat within this time. */
-const helloAnswerMs = 30;
+const helloReplyMs = 30;
 
 /**
  * The maximum number of types with votes, or with addresses of pyplexo nodes, however large the
@@ -63,50 +63,50 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   readonly #instanceId: bigint;
   readonly #heartbeatIntervalMs: number;
   readonly #outputs: AgreementOutput[] = [];
-  readonly #refusals = new Refusals();
+  readonly #refusals = new RefusalCounts();
   readonly #table: RecordTable;
   readonly #membership: Membership;
   readonly #listened: OwnListenedTypes;
   readonly #acceptor: Acceptor;
-  readonly #joining: Joining;
-  readonly #pulse: Pulse;
+  readonly #joinPhase: JoinPhase;
+  readonly #heartbeats: HeartbeatSchedule;
   readonly #exchange: RecordExchange;
   readonly #routes: Routes;
   readonly #decisions: Decisions;
-  readonly #voting: Voting;
-  readonly #answers: Answers;
+  readonly #responder: BallotResponder;
+  readonly #votes: VoteDispatcher;
   readonly #held: LegacyAddresses;
-  readonly #legacy: Legacy;
+  readonly #legacy: LegacyInterop;
   #state: AgreementState = "idle";
   #membershipVersion = 0;
   #view: readonly bigint[];
   /** True while the first ballots wait for nodes that are about to become voters. */
   #waitsForVoters = false;
   /** Whether this node has joined the group for control messages between plexuses. */
-  #talks = false;
-  #calls = false;
-  readonly #watches: () => boolean;
+  #isInControlGroup = false;
+  #invitesPeers = false;
+  readonly #isPassive: () => boolean;
 
   /** @throws {UsageError} if an interval or a limit is not above 0. */
   constructor(options: AgreementOptions) {
     const { instanceId, space, random, firstProposalId, matches, watches } = options;
     const { heartbeatIntervalMs, nodesMax, answersPerSecondMax, namesPerHeartbeat } =
       withDefaults(options);
-    const followedMax = Math.min(space.capacity, typesMax);
-    const throttle = new Throttle(answersPerSecondMax);
+    const trackedMax = Math.min(space.capacity, typesMax);
+    const replyTokens = new TokenBucket(answersPerSecondMax);
     this.#instanceId = instanceId;
-    this.#watches = watches ?? (() => false);
+    this.#isPassive = watches ?? (() => false);
     this.#heartbeatIntervalMs = heartbeatIntervalMs;
     this.#table = new RecordTable(space);
     this.#membership = new Membership(instanceId, nodesMax, matches);
     this.#view = this.#membership.view;
     this.#listened = new OwnListenedTypes(namesPerHeartbeat);
-    this.#acceptor = new Acceptor(firstProposalId, followedMax);
-    this.#joining = new Joining(this.#membership, this.#table);
-    this.#pulse = new Pulse(heartbeatIntervalMs, random);
-    this.#held = new LegacyAddresses(followedMax);
+    this.#acceptor = new Acceptor(firstProposalId, trackedMax);
+    this.#joinPhase = new JoinPhase(this.#membership, this.#table);
+    this.#heartbeats = new HeartbeatSchedule(heartbeatIntervalMs, random);
+    this.#held = new LegacyAddresses(trackedMax);
     // The options of all components; each component uses some of them.
-    const basis = {
+    const shared = {
       instanceId,
       space,
       heartbeatIntervalMs,
@@ -120,29 +120,29 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
         this.#outputs.push(output);
       },
       send: (message: ControlMessage): void => this.#send(message),
-      answer: (message: ControlMessage, nowMs: number): void => {
-        if (throttle.take(nowMs)) this.#send(message);
+      reply: (message: ControlMessage, nowMs: number): void => {
+        if (replyTokens.take(nowMs)) this.#send(message);
         else this.#refusals.count("throttled");
       },
     };
-    this.#exchange = new RecordExchange(basis);
+    this.#exchange = new RecordExchange(shared);
     this.#routes = new Routes({
-      ...basis,
+      ...shared,
       heldAddresses: (typeName) => this.#held.of(typeName),
     });
-    const parts = { ...basis, exchange: this.#exchange, routes: this.#routes };
+    const parts = { ...shared, exchange: this.#exchange, routes: this.#routes };
     this.#decisions = new Decisions({
       ...parts,
-      offeredBut: (typeName) => this.#legacy.rounds.offeredBut(typeName),
+      offeredExcept: (typeName) => this.#legacy.rounds.offeredExcept(typeName),
       changed: (typeName, nowMs) => {
         // Senders wait until this node has shown that it has the record.
-        if (this.#listened.has(typeName)) this.#pulse.hurry(nowMs);
+        if (this.#listened.has(typeName)) this.#heartbeats.sendSoon(nowMs);
       },
     });
-    this.#legacy = new Legacy({ ...parts, decisions: this.#decisions });
-    this.#voting = new Voting({ ...parts, legacy: this.#legacy });
+    this.#legacy = new LegacyInterop({ ...parts, decisions: this.#decisions });
+    this.#responder = new BallotResponder({ ...parts, legacy: this.#legacy });
     const { proposer } = this.#decisions;
-    this.#answers = new Answers({ ...basis, proposer, legacy: this.#legacy });
+    this.#votes = new VoteDispatcher({ ...shared, proposer, legacy: this.#legacy });
   }
 
   get state(): AgreementState {
@@ -199,12 +199,12 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
    * starts or stops inviting peers to it.
    */
   get talkersVersion(): number {
-    return this.#membership.talkersVersion;
+    return this.#membership.controlGroupVersion;
   }
 
   /** Whether this node has announced that it listens to a type or pattern. */
   hasToldListened(typeName: string): boolean {
-    return this.#state !== "idle" && this.#listened.hasTold(typeName);
+    return this.#state !== "idle" && this.#listened.hasAnnounced(typeName);
   }
 
   /** The number of nodes known to listen on the type's address. */
@@ -232,8 +232,8 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   start(nowMs: number): void {
     if (this.#state !== "idle") return;
     this.#state = "joining";
-    this.#joining.start(nowMs);
-    this.#pulse.start(nowMs);
+    this.#joinPhase.start(nowMs);
+    this.#heartbeats.start(nowMs);
     this.wake(nowMs);
   }
 
@@ -244,7 +244,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     if (this.#state === "closed") return;
     this.#announce(typeName, use.listens, nowMs);
     this.#routes.use(typeName, use, nowMs);
-    this.#decisions.pursue(typeName, nowMs);
+    this.#decisions.reconcile(typeName, nowMs);
     this.wake(nowMs);
   }
 
@@ -260,23 +260,27 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
    * cannot as a receiver.
    * @returns Whether the setting has changed.
    */
-  setHearing(typeName: string, hears: boolean, nowMs: number): boolean {
+  setHearing(typeName: string, isReceivable: boolean, nowMs: number): boolean {
     if (this.#state === "closed") return false;
-    const isNews = this.#announce(unheard(typeName), !hears, nowMs);
+    const isChanged = this.#announce(markUnreceivable(typeName), !isReceivable, nowMs);
     // The caller now drops its queued heartbeats, so the names in them must be announced again.
-    if (isNews) this.#listened.tellAll();
-    return isNews;
+    if (isChanged) this.#listened.announceAll();
+    return isChanged;
   }
 
   /**
    * Sets whether this node has joined the group for control messages between plexuses, and whether
    * it invites its peers to that group. Announces a change in an early heartbeat.
    */
-  setTalking(talks: boolean, calls: boolean, nowMs: number): void {
-    if (this.#state === "closed" || (this.#talks === talks && this.#calls === calls)) return;
-    this.#talks = talks;
-    this.#calls = calls;
-    this.#pulse.hurry(nowMs);
+  setTalking(isMember: boolean, invitesPeers: boolean, nowMs: number): void {
+    if (
+      this.#state === "closed" ||
+      (this.#isInControlGroup === isMember && this.#invitesPeers === invitesPeers)
+    )
+      return;
+    this.#isInControlGroup = isMember;
+    this.#invitesPeers = invitesPeers;
+    this.#heartbeats.sendSoon(nowMs);
     this.wake(nowMs);
   }
 
@@ -285,13 +289,13 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     if (this.#state === "closed") return;
     this.#announce(typeName, false, nowMs);
     this.#routes.release(typeName);
-    this.#decisions.pursue(typeName, nowMs);
+    this.#decisions.reconcile(typeName, nowMs);
   }
 
   #announce(listened: string, isListened: boolean, nowMs: number): boolean {
-    const isNews = this.#listened.set(listened, isListened);
-    if (isNews) this.#pulse.hurry(nowMs);
-    return isNews;
+    const isChanged = this.#listened.set(listened, isListened);
+    if (isChanged) this.#heartbeats.sendSoon(nowMs);
+    return isChanged;
   }
 
   /**
@@ -299,7 +303,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
    * input.
    */
   close(nowMs: number): void {
-    if (this.#state === "joining" || this.#state === "voting") this.#beat(nowMs, true);
+    if (this.#state === "joining" || this.#state === "voting") this.#sendHeartbeat(nowMs, true);
     this.#state = "closed";
   }
 
@@ -308,46 +312,46 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     // The process may have been paused for a long time, so remove expired nodes first: votes in an
     // outdated view must not count.
     this.#membership.wake(nowMs);
-    this.#noticeMembership(nowMs);
+    this.#applyMembershipChanges(nowMs);
     switch (message.kind) {
       case "heartbeat":
-        this.#takeHeartbeat(message, nowMs);
+        this.#handleHeartbeat(message, nowMs);
         break;
       case "assignment":
-        this.#takeAssignment(message, nowMs);
+        this.#handleAssignment(message, nowMs);
         break;
       case "preparation":
-        this.#takePreparation(message, nowMs);
+        this.#handlePreparation(message, nowMs);
         break;
       case "promise":
-        this.#answers.takePromise(message, nowMs);
+        this.#votes.handlePromise(message, nowMs);
         break;
       case "rejection":
-        this.#answers.takeRejection(message, nowMs);
+        this.#votes.handleRejection(message, nowMs);
         break;
       case "proposal":
-        this.#takeProposal(message, nowMs);
+        this.#handleProposal(message, nowMs);
         break;
       case "approval":
-        this.#answers.takeApproval(message, nowMs);
+        this.#votes.handleApproval(message, nowMs);
         break;
       default:
         message satisfies never;
     }
-    this.#noticeMembership(nowMs);
+    this.#applyMembershipChanges(nowMs);
   }
 
   wake(nowMs: number): void {
     if (this.#state === "idle" || this.#state === "closed") return;
     this.#membership.wake(nowMs);
-    if (this.#state === "joining" && this.#joining.isOver(nowMs)) this.#beginVoting(nowMs);
-    this.#noticeMembership(nowMs);
+    if (this.#state === "joining" && this.#joinPhase.isOver(nowMs)) this.#beginVoting(nowMs);
+    this.#applyMembershipChanges(nowMs);
     this.#acceptor.wake(nowMs);
     this.#decisions.proposer.wake(nowMs);
     this.#legacy.wake(nowMs);
     this.#exchange.wake(nowMs);
     this.#routes.wake(nowMs);
-    if (this.#pulse.deadlineMs <= nowMs) this.#beat(nowMs, false);
+    if (this.#heartbeats.deadlineMs <= nowMs) this.#sendHeartbeat(nowMs, false);
   }
 
   drain(): AgreementOutput[] {
@@ -358,13 +362,13 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     if (this.#state === "idle" || this.#state === "closed") return undefined;
     return Math.min(
       this.#membership.deadlineMs,
-      this.#state === "joining" ? this.#joining.deadlineMs : Number.POSITIVE_INFINITY,
+      this.#state === "joining" ? this.#joinPhase.deadlineMs : Number.POSITIVE_INFINITY,
       this.#acceptor.deadlineMs,
       this.#decisions.proposer.deadlineMs,
       this.#legacy.deadlineMs,
       this.#exchange.deadlineMs,
       this.#routes.deadlineMs,
-      this.#pulse.deadlineMs,
+      this.#heartbeats.deadlineMs,
     );
   }
 
@@ -373,98 +377,100 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#membership.becomeVoter();
     this.#waitsForVoters = true;
     this.#decisions.proposer.startAt(nowMs + firstBallotMs);
-    this.#pulse.hurry(nowMs);
+    this.#heartbeats.sendSoon(nowMs);
   }
 
-  #beat(nowMs: number, leaving: boolean): void {
+  #sendHeartbeat(nowMs: number, leaving: boolean): void {
     const nodeCount = this.#membership.size + 1;
-    const hello = this.#pulse.sent(nowMs, nodeCount);
+    const hello = this.#heartbeats.sent(nowMs, nodeCount);
     this.#send({
-      ...this.#listened.tell(),
+      ...this.#listened.nextAnnouncement(),
       kind: "heartbeat",
       instanceId: this.#instanceId,
-      intervalMs: this.#pulse.intervalMs(nodeCount),
+      intervalMs: this.#heartbeats.intervalMs(nodeCount),
       voter: this.#state === "voting",
       hello: hello && this.#state === "joining",
       leaving,
       compact: true,
-      talks: this.#talks,
-      calls: this.#calls,
-      watches: this.#watches(),
-      digest: this.#listened.isTellingUnheard ? 0n : this.#table.digest,
+      talks: this.#isInControlGroup,
+      calls: this.#invitesPeers,
+      watches: this.#isPassive(),
+      digest: this.#listened.isAnnouncingUnreceivable ? 0n : this.#table.digest,
     });
-    if (this.#listened.isTelling) this.#pulse.hurry(nowMs);
+    if (this.#listened.isAnnouncing) this.#heartbeats.sendSoon(nowMs);
   }
 
-  #takeHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
+  #handleHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
     const { instanceId, hello, voter } = heartbeat;
     if (instanceId === this.#instanceId) return;
-    const heard = this.#membership.hear(heartbeat, nowMs);
-    if (heard === "refused") this.#refusals.count("node");
-    if (heard === "refused" || heard === "left") return;
-    if (heard === "new" || hello) this.#greet(heartbeat, heard === "new", nowMs);
+    const result = this.#membership.handleHeartbeat(heartbeat, nowMs);
+    if (result === "refused") this.#refusals.count("node");
+    if (result === "refused" || result === "left") return;
+    if (result === "new" || hello) this.#replyToHello(heartbeat, result === "new", nowMs);
     if (heartbeat.intervalMs === 0 || this.#state !== "voting") return;
-    if (heartbeat.digest === this.#table.digest) this.#routes.shownAll(instanceId, nowMs);
-    else if (voter) this.#exchange.differ(nowMs, this.#heartbeatIntervalMs);
+    if (heartbeat.digest === this.#table.digest) this.#routes.acknowledgeAll(instanceId, nowMs);
+    else if (voter) this.#exchange.digestDiffers(nowMs, this.#heartbeatIntervalMs);
   }
 
   /** Replies to a new node, or to a hello. */
-  #greet(
+  #replyToHello(
     { instanceId, intervalMs, digest, voter }: Heartbeat,
     isNew: boolean,
     nowMs: number,
   ): void {
-    this.#pulse.hurry(nowMs, helloAnswerMs);
+    this.#heartbeats.sendSoon(nowMs, helloReplyMs);
     if (isNew) {
-      this.#listened.tellAll();
-      this.#joining.newFace(nowMs);
+      this.#listened.announceAll();
+      this.#joinPhase.nodeAppeared(nowMs);
     }
     if (this.#state !== "voting") return;
-    if (intervalMs === 0) this.#legacy.ask(this.#routes.typeNames(), nowMs);
-    else if (!voter && digest !== this.#table.digest) this.#exchange.greet(instanceId, nowMs);
+    if (intervalMs === 0) this.#legacy.query(this.#routes.typeNames(), nowMs);
+    else if (!voter && digest !== this.#table.digest) this.#exchange.syncNewNode(instanceId, nowMs);
   }
 
-  #takeAssignment(assignment: Assignment, nowMs: number): void {
+  #handleAssignment(assignment: Assignment, nowMs: number): void {
     if (assignment.instanceId === this.#instanceId) return;
-    if (!hasWholeBuckets(assignment)) {
+    if (!hasValidBuckets(assignment)) {
       this.#refusals.count("buckets");
       return;
     }
     for (const record of assignment.records) {
       this.#decisions.adopt(record, nowMs);
-      if (this.#table.covers(record)) this.#routes.shown(assignment.instanceId, record, nowMs);
+      if (this.#table.covers(record))
+        this.#routes.acknowledge(assignment.instanceId, record, nowMs);
     }
-    if (this.#state === "joining") this.#joining.take(assignment);
-    this.#exchange.take(assignment, nowMs);
+    if (this.#state === "joining") this.#joinPhase.handleAssignment(assignment);
+    this.#exchange.handleAssignment(assignment, nowMs);
   }
 
-  #takePreparation(preparation: Preparation, nowMs: number): void {
+  #handlePreparation(preparation: Preparation, nowMs: number): void {
     const { typeName, ballot } = preparation;
     if (ballot.instanceId === this.#instanceId) return;
-    this.#meet(ballot, nowMs);
-    this.#legacy.asked(typeName);
+    this.#discoverLegacyNode(ballot, nowMs);
+    this.#legacy.cancelQuery(typeName);
     this.#decisions.proposer.rivalPrepared(typeName, ballot.instanceId, nowMs);
-    this.#voting.takePreparation(preparation, nowMs);
+    this.#responder.handlePreparation(preparation, nowMs);
   }
 
-  #takeProposal(proposal: Proposal, nowMs: number): void {
-    this.#meet(proposal.ballot, nowMs);
-    this.#voting.takeProposal(proposal, nowMs);
+  #handleProposal(proposal: Proposal, nowMs: number): void {
+    this.#discoverLegacyNode(proposal.ballot, nowMs);
+    this.#responder.handleProposal(proposal, nowMs);
   }
 
   /** Adds a pyplexo node whose ballot arrives before its first heartbeat, which can take 30 s. */
-  #meet({ proposalId, instanceId }: Ballot, nowMs: number): void {
+  #discoverLegacyNode({ proposalId, instanceId }: Ballot, nowMs: number): void {
     const isKnown = instanceId === this.#instanceId || this.#membership.get(instanceId);
-    if (!isKnown && isLegacyId(proposalId)) this.#takeHeartbeat(legacyHeartbeat(instanceId), nowMs);
+    if (!isKnown && isLegacyId(proposalId))
+      this.#handleHeartbeat(legacyHeartbeat(instanceId), nowMs);
   }
 
-  #noticeMembership(nowMs: number): void {
+  #applyMembershipChanges(nowMs: number): void {
     const { version, view, legacyCount } = this.#membership;
     if (version === this.#membershipVersion) return;
     this.#membershipVersion = version;
     if (legacyCount === 0) this.#legacy.forget(nowMs);
     this.#routes.viewChanged(nowMs);
-    if (this.#waitsForVoters && this.#state === "voting" && this.#everybodyVotes()) {
+    if (this.#waitsForVoters && this.#state === "voting" && this.#allNodesVote()) {
       this.#waitsForVoters = false;
       this.#decisions.proposer.startAt(nowMs);
     }
@@ -474,7 +480,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#decisions.proposer.viewChanged(nowMs);
   }
 
-  #everybodyVotes(): boolean {
+  #allNodesVote(): boolean {
     for (const { legacy, voter } of this.#membership.nodes) if (!legacy && !voter) return false;
     return true;
   }
@@ -484,7 +490,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   }
 }
 
-function hasWholeBuckets({ firstBucket, bucketCount: count, bucketDigests }: Assignment): boolean {
+function hasValidBuckets({ firstBucket, bucketCount: count, bucketDigests }: Assignment): boolean {
   const isWithin = firstBucket >= 0 && count >= 0 && firstBucket + count <= bucketCount;
   return isWithin && (bucketDigests.length === 0 || bucketDigests.length === bucketCount);
 }

@@ -19,7 +19,7 @@ describe("R3: quorums", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), votes, (count, ids) => {
         const run = runAmong(voters(count));
-        for (const id of ids) run.takePromise(id, noBallot, undefined);
+        for (const id of ids) run.addPromise(id, noBallot, undefined);
         const distinct = new Set(ids.filter((id) => id <= BigInt(count))).size;
         expect(run.hasQuorum).toBe(distinct > count / 2);
       }),
@@ -33,24 +33,24 @@ describe("R3: quorums", () => {
         const rest = runAmong(voters(count));
         for (const id of voters(count)) {
           const isChosen = ((chosen >> (id - 1n)) & 1n) === 1n;
-          (isChosen ? run : rest).takePromise(id, noBallot, undefined);
-          if (!isChosen) run.takeRefusal(id);
+          (isChosen ? run : rest).addPromise(id, noBallot, undefined);
+          if (!isChosen) run.addRejection(id);
         }
         expect(run.hasQuorum && rest.hasQuorum).toBe(false);
-        expect(run.isRefused).toBe(!run.hasQuorum);
+        expect(run.isRejected).toBe(!run.hasQuorum);
       }),
     );
   });
 
   test("R3: votes of phase 1 do not count in phase 2", () => {
     const run = runAmong(voters(3));
-    for (const id of voters(3)) run.takePromise(id, noBallot, undefined);
+    for (const id of voters(3)) run.addPromise(id, noBallot, undefined);
     run.propose(77);
     expect(run.hasQuorum).toBe(false);
-    run.takeApproval(2n);
-    run.takeApproval(2n);
+    run.addApproval(2n);
+    run.addApproval(2n);
     expect(run.hasQuorum).toBe(false);
-    run.takeApproval(3n);
+    run.addApproval(3n);
     expect(run.hasQuorum).toBe(true);
   });
 });
@@ -68,7 +68,7 @@ describe("R7: the accepted ballots of the voters", () => {
       fc.property(fc.shuffledSubarray(reports, { minLength: 5 }), (shuffled) => {
         const run = runAmong(voters(5));
         for (const [index, { accepted, address }] of shuffled.entries()) {
-          run.takePromise(BigInt(index + 1), accepted, address);
+          run.addPromise(BigInt(index + 1), accepted, address);
         }
         expect(run.acceptedAddress).toBe(73);
       }),
@@ -77,18 +77,18 @@ describe("R7: the accepted ballots of the voters", () => {
 
   test("R7: votes from outside the view do not count", () => {
     const run = runAmong(voters(2));
-    run.takePromise(9n, ballot(4n, 4n), 77);
+    run.addPromise(9n, ballot(4n, 4n), 77);
     expect(run.acceptedAddress).toBeUndefined();
   });
 });
 
 test("voters that have neither voted nor refused are called silent", () => {
   const run = runAmong(voters(4));
-  run.takePromise(1n, noBallot, undefined);
-  run.takeRefusal(2n);
-  run.takeRefusal(9n);
-  expect([run.silent, run.hasRefusal]).toEqual([[3n, 4n], true]);
+  run.addPromise(1n, noBallot, undefined);
+  run.addRejection(2n);
+  run.addRejection(9n);
+  expect([run.silentVoters, run.hasRejection]).toEqual([[3n, 4n], true]);
   run.propose(77);
-  run.takeApproval(3n);
-  expect(run.silent).toEqual([4n]);
+  run.addApproval(3n);
+  expect(run.silentVoters).toEqual([4n]);
 });

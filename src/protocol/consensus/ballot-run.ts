@@ -11,9 +11,9 @@ export class BallotRun {
   /** How many pyplexo nodes have replied to the preparation. */
   hintCount = 0;
   readonly #voters: ReadonlySet<bigint>;
-  readonly #answered = new Set<bigint>();
+  readonly #responded = new Set<bigint>();
   #votes = new Set<bigint>();
-  readonly #refusals = new Set<bigint>();
+  readonly #rejections = new Set<bigint>();
   #accepted: Ballot = noBallot;
   #acceptedAddress: number | undefined;
 
@@ -35,22 +35,22 @@ export class BallotRun {
   }
 
   /** Whether so many voters have rejected the ballot that the rest cannot form a quorum. */
-  get isRefused(): boolean {
-    return (this.view.length - this.#refusals.size) * 2 <= this.view.length;
+  get isRejected(): boolean {
+    return (this.view.length - this.#rejections.size) * 2 <= this.view.length;
   }
 
   /** Whether a voter has rejected the ballot, because it has promised a higher one. */
-  get hasRefusal(): boolean {
-    return this.#refusals.size > 0;
+  get hasRejection(): boolean {
+    return this.#rejections.size > 0;
   }
 
   /** The voters of the view that have neither voted in any phase nor rejected the ballot. */
-  get silent(): bigint[] {
-    return this.view.filter((voterId) => !this.#answered.has(voterId));
+  get silentVoters(): bigint[] {
+    return this.view.filter((voterId) => !this.#responded.has(voterId));
   }
 
-  takePromise(voterId: bigint, accepted: Ballot, address: number | undefined): void {
-    if (!this.#takeVote(voterId) || address === undefined) return;
+  addPromise(voterId: bigint, accepted: Ballot, address: number | undefined): void {
+    if (!this.#addVote(voterId) || address === undefined) return;
     if (compareBallots(accepted, this.#accepted) <= 0) return;
     this.#accepted = accepted;
     this.#acceptedAddress = address;
@@ -62,20 +62,20 @@ export class BallotRun {
     this.#votes = new Set();
   }
 
-  takeApproval(voterId: bigint): void {
-    this.#takeVote(voterId);
+  addApproval(voterId: bigint): void {
+    this.#addVote(voterId);
   }
 
-  takeRefusal(voterId: bigint): void {
+  addRejection(voterId: bigint): void {
     if (!this.#voters.has(voterId)) return;
-    this.#answered.add(voterId);
-    this.#refusals.add(voterId);
+    this.#responded.add(voterId);
+    this.#rejections.add(voterId);
   }
 
   /** Counts a vote, once for each voter, and only from the view. */
-  #takeVote(voterId: bigint): boolean {
+  #addVote(voterId: bigint): boolean {
     if (!this.#voters.has(voterId)) return false;
-    this.#answered.add(voterId);
+    this.#responded.add(voterId);
     this.#votes.add(voterId);
     return true;
   }

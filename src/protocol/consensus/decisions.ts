@@ -9,12 +9,12 @@ import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import type { Membership } from "./membership.ts";
 import type { AgreementOutput } from "./output.ts";
-import { chooseAddress } from "./probe.ts";
+import { chooseAddress } from "./probe-sequence.ts";
 import { Proposer } from "./proposer.ts";
 import { type AddressRecord, epochMax } from "./record.ts";
 import type { RecordExchange } from "./record-exchange.ts";
 import type { RecordTable } from "./record-table.ts";
-import type { Refusals } from "./refusals.ts";
+import type { RefusalCounts } from "./refusal-counts.ts";
 import type { Routes } from "./routes.ts";
 
 /** The first node in line starts moving a type within this time. */
@@ -23,7 +23,7 @@ const moveMsMax = 50;
 /**
  * How many nodes get their own heartbeat interval to move a type. All others share the next one.
  */
-const turnsMax = 4;
+const rankMax = 4;
 
 export interface DecisionsOptions {
   readonly instanceId: bigint;
@@ -33,11 +33,11 @@ export interface DecisionsOptions {
   readonly acceptor: Acceptor;
   readonly exchange: RecordExchange;
   readonly routes: Routes;
-  readonly refusals: Refusals;
+  readonly refusals: RefusalCounts;
   readonly random: () => number;
   readonly heartbeatIntervalMs: number;
   /** Returns the addresses offered to pyplexo nodes for all types except this one. */
-  readonly offeredBut: (typeName: string) => Iterable<number>;
+  readonly offeredExcept: (typeName: string) => Iterable<number>;
   readonly emit: (output: AgreementOutput) => void;
   /** Called when the type has a new record. */
   readonly changed: (typeName: string, nowMs: number) => void;
@@ -61,7 +61,7 @@ export class Decisions {
       choose: (typeName) => this.choose(typeName),
       decide: (typeName, epoch, address, nowMs) => {
         this.adopt({ typeName, epoch, address, legacy: false }, nowMs);
-        exchange.tell(typeName, nowMs);
+        exchange.publish(typeName, nowMs);
       },
     });
   }
@@ -79,12 +79,12 @@ export class Decisions {
     if (result === "refused") refusals.count("record");
     if (result !== "adopted") return false;
     emit({ kind: "record", record });
-    acceptor.settle(typeName, epoch);
+    acceptor.discardDecided(typeName, epoch);
     routes.update(typeName, nowMs);
     // The record may displace or free other types: the holders of its old and new address, before
     // or after the change.
-    const concerned = new Set([typeName, ...holdersBefore, ...this.#holdersAt(addresses)]);
-    for (const name of concerned) this.pursue(name, nowMs);
+    const affected = new Set([typeName, ...holdersBefore, ...this.#holdersAt(addresses)]);
+    for (const name of affected) this.reconcile(name, nowMs);
     changed(typeName, nowMs);
     return true;
   }
@@ -100,15 +100,15 @@ export class Decisions {
   }
 
   /** Starts a ballot if the type needs a decision, and cancels the ballot otherwise. */
-  pursue(typeName: string, nowMs: number): void {
-    if (this.neededEpoch(typeName) === undefined) this.proposer.drop(typeName, nowMs);
-    else this.proposer.want(typeName, nowMs, this.#delayMs(typeName));
+  reconcile(typeName: string, nowMs: number): void {
+    if (this.neededEpoch(typeName) === undefined) this.proposer.cancel(typeName, nowMs);
+    else this.proposer.request(typeName, nowMs, this.#delayMs(typeName));
   }
 
   /** Chooses an address that no other type has or is about to get; undefined if there is none. */
   choose(typeName: string): number | undefined {
-    const { space, table, offeredBut } = this.#options;
-    const taken = new Set([...this.proposer.proposedAddresses(), ...offeredBut(typeName)]);
+    const { space, table, offeredExcept } = this.#options;
+    const taken = new Set([...this.proposer.proposedAddresses(), ...offeredExcept(typeName)]);
     return chooseAddress(
       typeName,
       space,
@@ -128,12 +128,12 @@ export class Decisions {
   #delayMs(typeName: string): number {
     const { table, random, heartbeatIntervalMs } = this.#options;
     if (table.get(typeName) === undefined) return 0;
-    const turn = Math.min(this.#turnFor(typeName), turnsMax);
-    return turn === 0 ? random() * moveMsMax : (turn + random()) * heartbeatIntervalMs;
+    const rank = Math.min(this.#rankFor(typeName), rankMax);
+    return rank === 0 ? random() * moveMsMax : (rank + random()) * heartbeatIntervalMs;
   }
 
   /** How many nodes may move a type before this node: the listeners with lower ids. */
-  #turnFor(typeName: string): number {
+  #rankFor(typeName: string): number {
     const { instanceId, membership, routes } = this.#options;
     const listeners = [...membership.listenersTo(typeName)];
     if (!routes.uses(typeName)) return Math.max(1, listeners.length);

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { HeardListenedTypes, OwnListenedTypes } from "./listened-types.ts";
+import { OwnListenedTypes, PeerListenedTypes } from "./listened-types.ts";
 import { TypeIndex } from "./type-index.ts";
 
 function namesFrom(first: number, count: number): string[] {
@@ -16,22 +16,22 @@ function own(names: readonly string[], namesMax = 4): OwnListenedTypes {
 describe("R2: heartbeats tell the types listened to", () => {
   test("R2: new types are announced first, as fast as heartbeats are allowed", () => {
     const types = own(namesFrom(0, 10));
-    while (types.hasUntold) types.tell();
+    while (types.hasUnannounced) types.nextAnnouncement();
     types.set("dev.New", true);
-    expect(types.hasUntold).toBe(true);
-    expect(types.tell().listening[0]).toBe("dev.New");
-    expect(types.hasUntold).toBe(false);
+    expect(types.hasUnannounced).toBe(true);
+    expect(types.nextAnnouncement().listening[0]).toBe("dev.New");
+    expect(types.hasUnannounced).toBe(false);
   });
 
   test("R2: any sufficient series of heartbeats names every type", () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 40 }), fc.nat(20), (count, skipped) => {
         const types = own(namesFrom(0, count));
-        for (let index = 0; index < skipped; index += 1) types.tell();
+        for (let index = 0; index < skipped; index += 1) types.nextAnnouncement();
         const told = new Set<string>();
-        types.tellAll();
+        types.announceAll();
         for (let index = 0; index < Math.ceil(count / 4); index += 1) {
-          for (const name of types.tell().listening) told.add(name);
+          for (const name of types.nextAnnouncement().listening) told.add(name);
         }
         expect(told.size).toBe(count);
       }),
@@ -40,22 +40,22 @@ describe("R2: heartbeats tell the types listened to", () => {
 
   test("R2: a new type does not count as announced while others are repeated", () => {
     const types = own(namesFrom(0, 3), 2);
-    types.tell();
-    types.tellAll();
-    types.tell();
+    types.nextAnnouncement();
+    types.announceAll();
+    types.nextAnnouncement();
     types.set("dev.New", true);
-    expect(types.hasTold("dev.New")).toBe(false);
-    while (types.hasUntold) types.tell();
-    expect(types.hasTold("dev.New")).toBe(true);
+    expect(types.hasAnnounced("dev.New")).toBe(false);
+    while (types.hasUnannounced) types.nextAnnouncement();
+    expect(types.hasAnnounced("dev.New")).toBe(true);
   });
 
   test("R2: announced types stay announced when another one is removed", () => {
     const types = own(["dev.A"], 2);
-    types.tell();
+    types.nextAnnouncement();
     for (const name of ["dev.B", "dev.C"]) types.set(name, true);
-    types.tell();
+    types.nextAnnouncement();
     types.set("dev.B", false);
-    expect(["dev.A", "dev.C"].map((name) => types.hasTold(name))).toEqual([true, true]);
+    expect(["dev.A", "dev.C"].map((name) => types.hasAnnounced(name))).toEqual([true, true]);
   });
 
   test("R2: whether a type was announced is known for each, after any changes", () => {
@@ -72,9 +72,9 @@ describe("R2: heartbeats tell the types listened to", () => {
         const names = new Set<string>();
         for (const each of changes) {
           if (each === "tell") {
-            for (const name of types.tell().listening) untold.delete(name);
+            for (const name of types.nextAnnouncement().listening) untold.delete(name);
           } else if (each === "tell all") {
-            types.tellAll();
+            types.announceAll();
             for (const name of names) untold.add(name);
           } else if ("add" in each) {
             const name = `dev.Type${each.add}`;
@@ -85,8 +85,9 @@ describe("R2: heartbeats tell the types listened to", () => {
             untold.delete(`dev.Type${each.remove}`);
             names.delete(`dev.Type${each.remove}`);
           }
-          for (const name of untold) expect(types.hasTold(name)).toBe(false);
-          if (!types.hasUntold) for (const name of names) expect(types.hasTold(name)).toBe(true);
+          for (const name of untold) expect(types.hasAnnounced(name)).toBe(false);
+          if (!types.hasUnannounced)
+            for (const name of names) expect(types.hasAnnounced(name)).toBe(true);
         }
       }),
     );
@@ -94,23 +95,27 @@ describe("R2: heartbeats tell the types listened to", () => {
 
   test("R2: when all types are announced, every eighth heartbeat repeats some", () => {
     const types = own(namesFrom(0, 4));
-    types.tell();
-    const counts = Array.from({ length: 16 }, () => types.tell().listening.length);
+    types.nextAnnouncement();
+    const counts = Array.from({ length: 16 }, () => types.nextAnnouncement().listening.length);
     expect(counts).toEqual([0, 0, 0, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 4]);
   });
 
   test("the digest depends only on the set, not on earlier changes", () => {
     const types = own(["a", "b", "c"]);
     types.set("b", false);
-    expect(types.tell().listeningDigest).toBe(own(["c", "a"]).tell().listeningDigest);
-    expect(types.tell().listeningDigest).not.toBe(own(["a", "b"]).tell().listeningDigest);
+    expect(types.nextAnnouncement().listeningDigest).toBe(
+      own(["c", "a"]).nextAnnouncement().listeningDigest,
+    );
+    expect(types.nextAnnouncement().listeningDigest).not.toBe(
+      own(["a", "b"]).nextAnnouncement().listeningDigest,
+    );
   });
 
   test("removing an unknown type and adding a known one have no effect", () => {
     const types = own(["a", "b"]);
     types.set("c", false);
     types.set("a", true);
-    expect([...types.tell().listening].sort()).toEqual(["a", "b"]);
+    expect([...types.nextAnnouncement().listening].sort()).toEqual(["a", "b"]);
   });
 });
 
@@ -123,11 +128,11 @@ describe("the announced types of another node", () => {
     fc.assert(
       fc.property(changes, fc.array(fc.nat(2), { minLength: 50 }), (allChanges, copies) => {
         const types = new OwnListenedTypes(4);
-        const heard = new HeardListenedTypes(new TypeIndex());
+        const heard = new PeerListenedTypes(new TypeIndex());
         const listened = new Set<string>();
         const say = (count: number): void => {
-          const said = types.tell();
-          for (let copy = 0; copy < count; copy += 1) heard.take(said);
+          const said = types.nextAnnouncement();
+          for (let copy = 0; copy < count; copy += 1) heard.merge(said);
         };
         for (const [index, { name, adds }] of allChanges.entries()) {
           if (adds) {
@@ -150,35 +155,35 @@ describe("the announced types of another node", () => {
   });
 
   test("earlier types still count until all new ones are announced", () => {
-    const heard = new HeardListenedTypes(new TypeIndex());
-    heard.take(own(["dev.Old"]).tell());
+    const heard = new PeerListenedTypes(new TypeIndex());
+    heard.merge(own(["dev.Old"]).nextAnnouncement());
     const types = own(namesFrom(0, 6));
-    heard.take(types.tell());
+    heard.merge(types.nextAnnouncement());
     expect(heard.has("dev.Old")).toBe(true);
-    heard.take(types.tell());
+    heard.merge(types.nextAnnouncement());
     expect(heard.has("dev.Old")).toBe(false);
   });
 
   test("a type that was removed is known from the next heartbeat", () => {
     const types = own(["dev.A", "dev.B"]);
-    const heard = new HeardListenedTypes(new TypeIndex());
-    heard.take(types.tell());
+    const heard = new PeerListenedTypes(new TypeIndex());
+    heard.merge(types.nextAnnouncement());
     types.set("dev.A", false);
-    heard.take(types.tell());
+    heard.merge(types.nextAnnouncement());
     expect(["dev.A", "dev.B"].map((name) => heard.has(name))).toEqual([false, true]);
   });
 
   test("R2: even of many types, a removed one is forgotten as fast as heartbeats are allowed", () => {
     const types = own(namesFrom(0, 10));
-    const heard = new HeardListenedTypes(new TypeIndex());
+    const heard = new PeerListenedTypes(new TypeIndex());
     const tellAll = (): number => {
       let count = 0;
-      for (; types.isTelling; count += 1) heard.take(types.tell());
+      for (; types.isAnnouncing; count += 1) heard.merge(types.nextAnnouncement());
       return count;
     };
     tellAll();
     types.set("dev.Type3", false);
-    heard.take(types.tell());
+    heard.merge(types.nextAnnouncement());
     types.set("dev.New", true);
     expect(tellAll()).toBe(3);
     expect(["dev.Type3", "dev.Type4", "dev.New"].map((name) => heard.has(name))).toEqual([
@@ -186,14 +191,14 @@ describe("the announced types of another node", () => {
       true,
       true,
     ]);
-    expect(types.tell().listening).toEqual([]);
+    expect(types.nextAnnouncement().listening).toEqual([]);
   });
 
   test("L2: more names than addresses are not kept", () => {
     const index = new TypeIndex();
-    const heard = new HeardListenedTypes(index);
+    const heard = new PeerListenedTypes(index);
     for (let round = 0; round < 1_100; round += 1) {
-      heard.take({
+      heard.merge({
         listeningDigest: 1n,
         listeningCount: 1_100 * 64,
         listening: namesFrom(round * 64, 64),
@@ -206,10 +211,10 @@ describe("the announced types of another node", () => {
 
   test("L2: a name without listeners makes room for another one", () => {
     const index = new TypeIndex();
-    const [one, other] = [new HeardListenedTypes(index), new HeardListenedTypes(index)];
-    other.take(own(["dev.Stays", "dev.>"]).tell());
+    const [one, other] = [new PeerListenedTypes(index), new PeerListenedTypes(index)];
+    other.merge(own(["dev.Stays", "dev.>"]).nextAnnouncement());
     for (let round = 0; round < 1_100; round += 1) {
-      one.take(own(["dev.Stays", ...namesFrom(round * 64, 63)], 64).tell());
+      one.merge(own(["dev.Stays", ...namesFrom(round * 64, 63)], 64).nextAnnouncement());
     }
     expect(one.has(`dev.Type${1_099 * 64}`)).toBe(true);
     expect(index.get(`dev.Type${1_098 * 64}`)).toBeUndefined();

@@ -13,15 +13,15 @@ const silentHeartbeats = 8;
  * Marks a type that a node cannot receive, although it listens to the type or to a matching
  * pattern. No topic or pattern begins like a marked name.
  */
-export function unheard(typeName: string): string {
-  return `${unheardMark}${typeName}`;
+export function markUnreceivable(typeName: string): string {
+  return `${unreceivableMark}${typeName}`;
 }
 
-const unheardMark = ">";
+const unreceivableMark = ">";
 
 /** Whether a name is marked as unreceivable. The pattern `>` is not. */
-export function isUnheard(typeName: string): boolean {
-  return typeName.startsWith(unheardMark) && typeName !== unheardMark;
+export function isUnreceivable(typeName: string): boolean {
+  return typeName.startsWith(unreceivableMark) && typeName !== unreceivableMark;
 }
 
 /** The fields of a heartbeat that announce listened types. */
@@ -38,13 +38,13 @@ export class OwnListenedTypes {
   readonly #digest = new Digest();
   readonly #namesMax: number;
   #next = 0;
-  #untold = 0;
+  #unannouncedCount = 0;
   /**
    * How many more consecutive names must be sent after a removal. The peers then have the complete
    * list, and forget the removed names.
    */
-  #toldAnew = 0;
-  #unheardCount = 0;
+  #resendCount = 0;
+  #unreceivableCount = 0;
   /** Heartbeats since the last one with names. */
   #silentCount = 0;
 
@@ -63,8 +63,8 @@ export class OwnListenedTypes {
    */
   set(typeName: string, isListened: boolean): boolean {
     if (isListened === this.has(typeName)) return false;
-    if (typeName.length > 1 && typeName.startsWith(unheardMark)) {
-      this.#unheardCount += isListened ? 1 : -1;
+    if (typeName.length > 1 && typeName.startsWith(unreceivableMark)) {
+      this.#unreceivableCount += isListened ? 1 : -1;
     }
     if (isListened) this.#add(typeName);
     else this.#remove(typeName);
@@ -72,64 +72,64 @@ export class OwnListenedTypes {
   }
 
   /** Announces all names again, because a peer does not know them. */
-  tellAll(): void {
-    this.#untold = this.#names.length;
+  announceAll(): void {
+    this.#unannouncedCount = this.#names.length;
   }
 
   /**
    * True until this node has announced the types that it cannot receive. Until then, peers must not
    * conclude that it receives every type for which it has a record.
    */
-  get isTellingUnheard(): boolean {
-    return this.#unheardCount > 0 && this.hasUntold;
+  get isAnnouncingUnreceivable(): boolean {
+    return this.#unreceivableCount > 0 && this.hasUnannounced;
   }
 
   /** Whether some names have not been sent yet. */
-  get hasUntold(): boolean {
-    return this.#untold > 0;
+  get hasUnannounced(): boolean {
+    return this.#unannouncedCount > 0;
   }
 
   /** Whether names are pending, so that the next heartbeat should follow soon. */
-  get isTelling(): boolean {
-    return this.hasUntold || this.#toldAnew > 0;
+  get isAnnouncing(): boolean {
+    return this.hasUnannounced || this.#resendCount > 0;
   }
 
   /** Whether the name has been sent since it was added, or since `announceAll` was last called. */
-  hasTold(typeName: string): boolean {
+  hasAnnounced(typeName: string): boolean {
     const index = this.#indexes.get(typeName);
-    if (index === undefined || !this.hasUntold) return true;
+    if (index === undefined || !this.hasUnannounced) return true;
     const count = this.#names.length;
-    return (index - this.#next + count) % count >= this.#untold;
+    return (index - this.#next + count) % count >= this.#unannouncedCount;
   }
 
   /**
    * Returns the names for the next heartbeat: the pending ones or, occasionally, old ones for nodes
    * that missed them.
    */
-  tell(): Listening {
+  nextAnnouncement(): Listening {
     const count = this.#names.length;
     const listening: string[] = [];
     this.#silentCount += 1;
-    const isSilent = !this.isTelling && this.#silentCount < silentHeartbeats;
+    const isSilent = !this.isAnnouncing && this.#silentCount < silentHeartbeats;
     if (isSilent) return { listeningDigest: this.#digest.value, listeningCount: count, listening };
     this.#silentCount = 0;
     for (; listening.length < Math.min(count, this.#namesMax); this.#next += 1) {
       if (this.#next >= count) this.#next = 0;
       listening.push(this.#names[this.#next] ?? "");
     }
-    this.#untold = Math.max(0, this.#untold - listening.length);
-    this.#toldAnew = Math.max(0, this.#toldAnew - listening.length);
+    this.#unannouncedCount = Math.max(0, this.#unannouncedCount - listening.length);
+    this.#resendCount = Math.max(0, this.#resendCount - listening.length);
     return { listeningDigest: this.#digest.value, listeningCount: count, listening };
   }
 
   #add(typeName: string): void {
     this.#indexes.set(typeName, this.#names.length);
     // Send the new name next, wherever the current round is.
-    if (this.#untold === 0) this.#next = this.#names.length;
+    if (this.#unannouncedCount === 0) this.#next = this.#names.length;
     // Any names between the pending part of the round and the new name are sent again.
-    this.#untold = Math.max(this.#untold, this.#names.length - this.#next) + 1;
+    this.#unannouncedCount = Math.max(this.#unannouncedCount, this.#names.length - this.#next) + 1;
     this.#names.push(typeName);
-    if (this.#toldAnew > 0) this.#toldAnew = this.#names.length;
+    if (this.#resendCount > 0) this.#resendCount = this.#names.length;
     this.#digest.toggle(halvesOf(encodeUtf8(typeName)));
   }
 
@@ -144,16 +144,16 @@ export class OwnListenedTypes {
     }
     this.#digest.toggle(halvesOf(encodeUtf8(typeName)));
     // The last name has moved to the index of the removed one, which the round may have passed.
-    if (this.hasUntold) this.tellAll();
-    this.#toldAnew = this.#names.length;
+    if (this.hasUnannounced) this.announceAll();
+    this.#resendCount = this.#names.length;
   }
 }
 
 /** The types that a peer listens to, as far as it has announced them. */
-export class HeardListenedTypes {
+export class PeerListenedTypes {
   readonly #index: TypeIndex;
   #types = new BitSet();
-  #heard = new BitSet();
+  #incoming = new BitSet();
   #digest = 0n;
   #isComplete = true;
 
@@ -180,24 +180,24 @@ export class HeardListenedTypes {
    * then never counts as complete.
    * @returns Whether the list may have changed.
    */
-  take({ listeningDigest, listeningCount, listening }: Listening): boolean {
+  merge({ listeningDigest, listeningCount, listening }: Listening): boolean {
     if (listeningDigest === this.#digest && this.#isComplete) return false;
     if (listeningDigest !== this.#digest) {
       this.#digest = listeningDigest;
-      this.#release(this.#heard);
-      this.#heard = new BitSet();
+      this.#release(this.#incoming);
+      this.#incoming = new BitSet();
       this.#isComplete = false;
     }
     for (const name of listening) {
       const index = this.#index.add(name);
       if (index === undefined) continue;
-      this.#hold(this.#heard, index);
+      this.#hold(this.#incoming, index);
       this.#hold(this.#types, index);
     }
-    if (this.#heard.size < listeningCount) return true;
+    if (this.#incoming.size < listeningCount) return true;
     this.#release(this.#types);
-    this.#types = this.#heard;
-    this.#heard = new BitSet();
+    this.#types = this.#incoming;
+    this.#incoming = new BitSet();
     this.#isComplete = true;
     return true;
   }
@@ -206,9 +206,9 @@ export class HeardListenedTypes {
    * Call this when the peer is gone. Frees the numbers of names that no other peer has announced.
    */
   forget(): void {
-    this.#release(this.#heard);
+    this.#release(this.#incoming);
     this.#release(this.#types);
-    this.#heard = new BitSet();
+    this.#incoming = new BitSet();
     this.#types = new BitSet();
   }
 

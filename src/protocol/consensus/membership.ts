@@ -3,7 +3,7 @@
  *
  * A node is in view while its last heartbeat is at most 3.5 of its own announced intervals old.
  */
-import { HeardListenedTypes, isUnheard, unheard } from "./listened-types.ts";
+import { isUnreceivable, markUnreceivable, PeerListenedTypes } from "./listened-types.ts";
 import type { Heartbeat } from "./messages/message.ts";
 import { TypeIndex } from "./type-index.ts";
 
@@ -17,7 +17,7 @@ const electorsMax = 9;
 const intervalsMax = 3.5;
 
 /** How long late heartbeats are ignored from a node that has announced that it leaves. */
-const goodbyeMs = 60_000;
+const tombstoneMs = 60_000;
 
 /** Announced intervals are clamped to this range. */
 const intervalBoundsMs = { min: 10, max: 3_600_000 } as const;
@@ -29,7 +29,7 @@ export interface Node {
   readonly instanceId: bigint;
   /** True for a pyplexo node, whose heartbeat contains only its instance id. */
   readonly legacy: boolean;
-  readonly listened: HeardListenedTypes;
+  readonly listened: PeerListenedTypes;
   voter: boolean;
   /** Whether the node reads messages in the compact form. */
   compact: boolean;
@@ -52,7 +52,7 @@ export interface Node {
  * - `new`: the sender was not in view.
  * - `refused`: the node limit is reached, or the sender has already left.
  */
-export type HeardResult = "new" | "known" | "left" | "refused";
+export type HeartbeatResult = "new" | "known" | "left" | "refused";
 
 export class Membership {
   readonly #instanceId: bigint;
@@ -60,7 +60,7 @@ export class Membership {
   readonly #matches: (pattern: string, typeName: string) => boolean;
   readonly #nodes = new Map<bigint, Node>();
   readonly #typeIndex = new TypeIndex();
-  readonly #goneUntilMs = new Map<bigint, number>();
+  readonly #tombstonesUntilMs = new Map<bigint, number>();
   /** No node expires before this time. */
   #expiryMs = Number.POSITIVE_INFINITY;
   #isVoter = false;
@@ -72,7 +72,7 @@ export class Membership {
   #view: readonly bigint[] = [];
   #legacyCount = 0;
   #compactCount = 0;
-  #talkersVersion = 0;
+  #controlGroupVersion = 0;
 
   /**
    * @param instanceId The id of this node.
@@ -153,7 +153,7 @@ export class Membership {
 
   /** The types and patterns that other nodes listen to, as far as they have announced. */
   get listenedTypes(): string[] {
-    return [...this.#typeIndex.names].filter((typeName) => !isUnheard(typeName));
+    return [...this.#typeIndex.names].filter((typeName) => !isUnreceivable(typeName));
   }
 
   /**
@@ -168,7 +168,7 @@ export class Membership {
       const { listened } = node;
       const listens =
         listened.has(typeName) || patterns.some(([, index]) => listened.hasIndex(index));
-      if (listens && !listened.has(unheard(typeName))) yield node;
+      if (listens && !listened.has(markUnreceivable(typeName))) yield node;
     }
   }
 
@@ -185,8 +185,8 @@ export class Membership {
    * Changes whenever a node joins or leaves the group for control messages between plexuses, or
    * starts or stops inviting peers to it.
    */
-  get talkersVersion(): number {
-    return this.#talkersVersion;
+  get controlGroupVersion(): number {
+    return this.#controlGroupVersion;
   }
 
   get deadlineMs(): number {
@@ -208,10 +208,10 @@ export class Membership {
     this.#setVoter(this.#instanceId, true);
   }
 
-  hear(heartbeat: Heartbeat, nowMs: number): HeardResult {
+  handleHeartbeat(heartbeat: Heartbeat, nowMs: number): HeartbeatResult {
     const { instanceId } = heartbeat;
     if (heartbeat.leaving) {
-      this.#remember(instanceId, nowMs);
+      this.#addTombstone(instanceId, nowMs);
       return this.#remove(instanceId) ? "left" : "refused";
     }
     if (this.#hasLeft(instanceId, nowMs)) return "refused";
@@ -239,7 +239,7 @@ export class Membership {
     const node: Node = {
       instanceId,
       legacy: intervalMs === 0,
-      listened: new HeardListenedTypes(this.#typeIndex),
+      listened: new PeerListenedTypes(this.#typeIndex),
       voter: false,
       compact: false,
       talks: false,
@@ -263,11 +263,11 @@ export class Membership {
     if (node.digest !== heartbeat.digest) this.#digestVersion += 1;
     node.digest = heartbeat.digest;
     if (heartbeat.digest !== 0n) node.lastHeartbeat = ++this.#heartbeatCount;
-    if (node.listened.take(heartbeat)) this.#listeningVersion += 1;
+    if (node.listened.merge(heartbeat)) this.#listeningVersion += 1;
     if (node.compact !== heartbeat.compact) this.#compactCount += heartbeat.compact ? 1 : -1;
     node.compact = heartbeat.compact;
     const isSame = node.talks === heartbeat.talks && node.calls === heartbeat.calls;
-    if (!isSame) this.#talkersVersion += 1;
+    if (!isSame) this.#controlGroupVersion += 1;
     node.talks = heartbeat.talks;
     node.calls = heartbeat.calls;
     if (node.watches !== heartbeat.watches) this.#listeningVersion += 1;
@@ -284,7 +284,7 @@ export class Membership {
     node.listened.forget();
     if (node.legacy) this.#legacyCount -= 1;
     if (node.compact) this.#compactCount -= 1;
-    if (node.talks) this.#talkersVersion += 1;
+    if (node.talks) this.#controlGroupVersion += 1;
     this.#version += 1;
     if (node.voter) this.#setVoter(instanceId, false);
     return true;
@@ -299,19 +299,19 @@ export class Membership {
     else this.#voters.splice(at, 1);
   }
 
-  #remember(instanceId: bigint, nowMs: number): void {
-    const [oldest] = this.#goneUntilMs.keys();
-    if (this.#goneUntilMs.size >= this.#nodesMax && oldest !== undefined) {
-      this.#goneUntilMs.delete(oldest);
+  #addTombstone(instanceId: bigint, nowMs: number): void {
+    const [oldest] = this.#tombstonesUntilMs.keys();
+    if (this.#tombstonesUntilMs.size >= this.#nodesMax && oldest !== undefined) {
+      this.#tombstonesUntilMs.delete(oldest);
     }
-    this.#goneUntilMs.set(instanceId, nowMs + goodbyeMs);
+    this.#tombstonesUntilMs.set(instanceId, nowMs + tombstoneMs);
   }
 
   #hasLeft(instanceId: bigint, nowMs: number): boolean {
-    const untilMs = this.#goneUntilMs.get(instanceId);
+    const untilMs = this.#tombstonesUntilMs.get(instanceId);
     if (untilMs === undefined) return false;
     if (nowMs < untilMs) return true;
-    this.#goneUntilMs.delete(instanceId);
+    this.#tombstonesUntilMs.delete(instanceId);
     return false;
   }
 }

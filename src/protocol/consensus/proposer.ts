@@ -7,26 +7,26 @@
  */
 import type { Acceptor } from "./acceptor.ts";
 import { compareBallots, proposalIdMax } from "./ballot.ts";
+import { BallotQueue } from "./ballot-queue.ts";
 import { BallotRun } from "./ballot-run.ts";
+import { DeferralCounts } from "./deferral-counts.ts";
 import { legacyHintMs } from "./legacy/legacy-rounds.ts";
 import type { Membership } from "./membership.ts";
 import type { Approval, ControlMessage, PromiseMessage, Rejection } from "./messages/message.ts";
 import type { AgreementIncidentReason, AgreementOutput, BallotOutput } from "./output.ts";
-import { Tempo } from "./tempo.ts";
-import { Turns } from "./turns.ts";
-import { Yields } from "./yields.ts";
+import { RttEstimator } from "./rtt-estimator.ts";
 
 /** The maximum number of types with a ballot at the same time. Further types are queued. */
 const attemptsMax = 64;
 
 /** The pause before a queued type starts. It limits how many types one node decides per second. */
-const turnMs = 10;
+const dequeuePauseMs = 10;
 
 /**
  * The proposer retransmits an unanswered message after `first`, or after two round trips if that is
  * longer. The timeout then doubles each time, up to `most`.
  */
-const repeatMs = { first: 40, most: 1_000 } as const;
+const retransmitMs = { first: 40, most: 1_000 } as const;
 
 /**
  * The longest random back-off after the first rejection. It doubles with each rejection, up to
@@ -41,7 +41,7 @@ const renewMsMax = 10;
  * The minimum time for which a node defers to a rival whose ballot starts before its own. It waits
  * three round trips if that is longer: a ballot needs two, and the decision has to arrive.
  */
-const yieldMsMin = 30;
+const deferMsMin = 30;
 
 /** A type that cannot be decided is retried after `first`. The delay then doubles up to `most`. */
 const retryMs = { first: 10_000, most: 600_000 } as const;
@@ -50,7 +50,7 @@ const retryMs = { first: 10_000, most: 600_000 } as const;
  * If a voter in view has not replied to this many transmissions of a ballot, the proposer assumes
  * that the voter receives nothing from this node.
  */
-const silentSendings = 8;
+const unansweredSendsMax = 8;
 
 /**
  * The state of one type, which waits for its ballot to start, for votes, or for a back-off to end.
@@ -60,11 +60,11 @@ interface Attempt {
   run: BallotRun | undefined;
   /** When to start the ballot, or to retransmit its last message. */
   dueMs: number;
-  sendings: number;
+  sendCount: number;
   /** When the ballot's preparation, or its proposal, was first sent. */
-  askedMs: number;
+  firstSentMs: number;
   backOffMs: number;
-  readonly yields: Yields;
+  readonly deferrals: DeferralCounts;
   /**
    * Until when pyplexo nodes may report an address that they hold. All ballots of the attempt share
    * this deadline.
@@ -88,8 +88,8 @@ export interface ProposerOptions {
 export class Proposer {
   readonly #options: ProposerOptions;
   readonly #attempts = new Map<string, Attempt>();
-  readonly #turns = new Turns();
-  readonly #tempo = new Tempo();
+  readonly #queue = new BallotQueue();
+  readonly #rtt = new RttEstimator();
   /** Types that could not be decided, each with its last retry delay. */
   readonly #failed = new Map<string, number>();
   /** Voters that have been reported as unreachable. */
@@ -103,14 +103,14 @@ export class Proposer {
 
   get deadlineMs(): number {
     const hasRoom = this.#attempts.size < attemptsMax;
-    let deadlineMs = hasRoom ? this.#turns.deadlineMs : Number.POSITIVE_INFINITY;
+    let deadlineMs = hasRoom ? this.#queue.deadlineMs : Number.POSITIVE_INFINITY;
     for (const { dueMs } of this.#attempts.values()) deadlineMs = Math.min(deadlineMs, dueMs);
     return deadlineMs;
   }
 
   /** The number of types that are being decided or are queued. */
   get size(): number {
-    return this.#attempts.size + this.#turns.size;
+    return this.#attempts.size + this.#queue.size;
   }
 
   /** The addresses proposed in current ballots. */
@@ -133,21 +133,21 @@ export class Proposer {
    * @param delayMs The delay before the ballot; 0 for a first address, which the application is
    *   waiting for.
    */
-  want(typeName: string, nowMs: number, delayMs: number): void {
+  request(typeName: string, nowMs: number, delayMs: number): void {
     const attempt = this.#attempts.get(typeName);
     if (attempt?.run !== undefined && attempt.run.epoch !== this.#options.neededEpoch(typeName)) {
       // The epoch has been decided in the meantime, so no acceptor would vote in this ballot.
-      this.#giveUp(attempt, nowMs + delayMs);
+      this.#abandon(attempt, nowMs + delayMs);
     }
-    if (attempt !== undefined || this.#turns.has(typeName)) return;
-    if (delayMs > 0) this.#turns.addLater(typeName, nowMs + delayMs);
-    else if (this.#attempts.size >= attemptsMax) this.#turns.addFirst(typeName);
+    if (attempt !== undefined || this.#queue.has(typeName)) return;
+    if (delayMs > 0) this.#queue.addDelayed(typeName, nowMs + delayMs);
+    else if (this.#attempts.size >= attemptsMax) this.#queue.addFirst(typeName);
     else this.#begin(typeName, nowMs);
   }
 
   /** Cancels the attempt for a type that no longer needs a decision. */
-  drop(typeName: string, nowMs: number): void {
-    this.#turns.delete(typeName);
+  cancel(typeName: string, nowMs: number): void {
+    this.#queue.delete(typeName);
     this.#failed.delete(typeName);
     const attempt = this.#attempts.get(typeName);
     if (attempt === undefined) return;
@@ -162,26 +162,27 @@ export class Proposer {
       if (this.#options.membership.get(voterId) === undefined) this.#reported.delete(voterId);
     }
     for (const attempt of this.#attempts.values()) {
-      if (attempt.run !== undefined) this.#giveUp(attempt, nowMs + this.#upTo(renewMsMax));
+      if (attempt.run !== undefined) this.#abandon(attempt, nowMs + this.#randomUpTo(renewMsMax));
     }
   }
 
   /** Defers to another node that has started a ballot for the type. */
   rivalPrepared(typeName: string, rivalId: bigint, nowMs: number): void {
     const rival = this.#options.membership.get(rivalId) === undefined ? 0n : rivalId;
-    const yieldMs = Math.max(yieldMsMin, 3 * this.#tempo.answerMs);
-    const untilMs = nowMs + yieldMs + this.#upTo(yieldMs);
+    const deferMs = Math.max(deferMsMin, 3 * this.#rtt.roundTripMs);
+    const untilMs = nowMs + deferMs + this.#randomUpTo(deferMs);
     const attempt = this.#attempts.get(typeName);
-    if (attempt === undefined) this.#turns.putOff(typeName, rival, untilMs);
-    if (attempt === undefined || attempt.run !== undefined || !attempt.yields.take(rival)) return;
+    if (attempt === undefined) this.#queue.defer(typeName, rival, untilMs);
+    if (attempt === undefined || attempt.run !== undefined || !attempt.deferrals.tryDefer(rival))
+      return;
     attempt.dueMs = Math.max(attempt.dueMs, untilMs);
   }
 
-  takePromise(promise: PromiseMessage, nowMs: number): void {
-    const answered = this.#answeredBy(promise);
-    if (answered === undefined || answered.run.address !== undefined) return;
-    const { attempt, run } = answered;
-    run.takePromise(promise.voterId, promise.accepted, promise.address);
+  handlePromise(promise: PromiseMessage, nowMs: number): void {
+    const target = this.#ballotOf(promise);
+    if (target === undefined || target.run.address !== undefined) return;
+    const { attempt, run } = target;
+    run.addPromise(promise.voterId, promise.accepted, promise.address);
     this.#proceed(attempt, run, nowMs);
   }
 
@@ -189,7 +190,7 @@ export class Proposer {
    * Handles a pyplexo node's reply to a preparation. The reply is not a vote; it only shows whether
    * the node holds an address.
    */
-  takeHint({ typeName, ballot }: PromiseMessage, nowMs: number): void {
+  handleHint({ typeName, ballot }: PromiseMessage, nowMs: number): void {
     const attempt = this.#attempts.get(typeName);
     if (attempt?.run === undefined) return;
     const { run } = attempt;
@@ -198,32 +199,32 @@ export class Proposer {
     this.#proceed(attempt, run, nowMs);
   }
 
-  takeApproval(approval: Approval, nowMs: number): void {
-    const answered = this.#answeredBy(approval);
-    if (answered === undefined) return;
-    const { attempt, run } = answered;
+  handleApproval(approval: Approval, nowMs: number): void {
+    const target = this.#ballotOf(approval);
+    if (target === undefined) return;
+    const { attempt, run } = target;
     if (approval.address === undefined || approval.address !== run.address) return;
-    run.takeApproval(approval.voterId);
+    run.addApproval(approval.voterId);
     this.#proceed(attempt, run, nowMs);
   }
 
-  takeRejection(rejection: Rejection, nowMs: number): void {
-    const answered = this.#answeredBy(rejection);
-    if (answered === undefined) return;
-    const { attempt, run } = answered;
-    run.takeRefusal(rejection.voterId);
-    if (!run.isRefused) return;
-    this.#tempo.answered(nowMs - attempt.askedMs);
+  handleRejection(rejection: Rejection, nowMs: number): void {
+    const target = this.#ballotOf(rejection);
+    if (target === undefined) return;
+    const { attempt, run } = target;
+    run.addRejection(rejection.voterId);
+    if (!run.isRejected) return;
+    this.#rtt.addSample(nowMs - attempt.firstSentMs);
     this.#backOff(attempt, nowMs);
   }
 
   wake(nowMs: number): void {
-    this.#giveTurns(nowMs, nowMs);
+    this.#startQueued(nowMs, nowMs);
     for (const attempt of this.#attempts.values()) {
       if (attempt.dueMs > nowMs) continue;
       if (attempt.run === undefined) this.#prepare(attempt, nowMs);
       else if (!this.#proceed(attempt, attempt.run, nowMs))
-        this.#repeat(attempt, attempt.run, nowMs);
+        this.#retransmit(attempt, attempt.run, nowMs);
     }
   }
 
@@ -233,10 +234,10 @@ export class Proposer {
       typeName,
       run: undefined,
       dueMs,
-      sendings: 0,
-      askedMs: dueMs,
+      sendCount: 0,
+      firstSentMs: dueMs,
       backOffMs: first,
-      yields: new Yields(),
+      deferrals: new DeferralCounts(),
       hintsUntilMs: Number.POSITIVE_INFINITY,
     };
     this.#attempts.set(typeName, attempt);
@@ -244,12 +245,12 @@ export class Proposer {
 
   #end(typeName: string, nowMs: number): void {
     this.#attempts.delete(typeName);
-    this.#giveTurns(nowMs, nowMs + turnMs);
+    this.#startQueued(nowMs, nowMs + dequeuePauseMs);
   }
 
-  #giveTurns(nowMs: number, beginMs: number): void {
+  #startQueued(nowMs: number, beginMs: number): void {
     while (this.#attempts.size < attemptsMax) {
-      const typeName = this.#turns.shift(nowMs);
+      const typeName = this.#queue.shift(nowMs);
       if (typeName === undefined) return;
       this.#begin(typeName, beginMs);
     }
@@ -282,12 +283,12 @@ export class Proposer {
     const run = new BallotRun(epoch, ballot, this.#view);
     attempt.run = run;
     attempt.hintsUntilMs = Math.min(attempt.hintsUntilMs, nowMs + legacyHintMs);
-    attempt.sendings = 0;
-    attempt.askedMs = nowMs;
+    attempt.sendCount = 0;
+    attempt.firstSentMs = nowMs;
     this.#report(run, typeName, "prepared");
     const own = acceptor.prepare(typeName, epoch, ballot, nowMs);
-    if (own.kind === "promised") run.takePromise(instanceId, own.accepted, own.address);
-    else run.takeRefusal(instanceId);
+    if (own.kind === "promised") run.addPromise(instanceId, own.accepted, own.address);
+    else run.addRejection(instanceId);
     this.#send(attempt, run, nowMs);
     this.#proceed(attempt, run, nowMs);
   }
@@ -299,7 +300,7 @@ export class Proposer {
   #proceed(attempt: Attempt, run: BallotRun, nowMs: number): boolean {
     if (!run.hasQuorum) return false;
     if (run.address !== undefined) {
-      this.#tempo.answered(nowMs - attempt.askedMs);
+      this.#rtt.addSample(nowMs - attempt.firstSentMs);
       this.#decide(attempt.typeName, run, run.address, nowMs);
       return true;
     }
@@ -331,10 +332,10 @@ export class Proposer {
       return;
     }
     run.propose(address);
-    attempt.sendings = 0;
-    attempt.askedMs = nowMs;
+    attempt.sendCount = 0;
+    attempt.firstSentMs = nowMs;
     this.#report(run, typeName, "proposed");
-    if (own.kind === "accepted") run.takeApproval(instanceId);
+    if (own.kind === "accepted") run.addApproval(instanceId);
     this.#send(attempt, run, nowMs);
     this.#proceed(attempt, run, nowMs);
   }
@@ -346,13 +347,13 @@ export class Proposer {
   }
 
   /** Retransmits the ballot, or starts a higher one, because the votes have not arrived in time. */
-  #repeat(attempt: Attempt, run: BallotRun, nowMs: number): void {
-    if (attempt.sendings === silentSendings) this.#reportSilent(run);
+  #retransmit(attempt: Attempt, run: BallotRun, nowMs: number): void {
+    if (attempt.sendCount === unansweredSendsMax) this.#reportSilent(run);
     // Voters that rejected this ballot would vote for a higher one. The rest may never reply.
-    if (run.hasRefusal) {
+    if (run.hasRejection) {
       // Count the timeout as a round trip. Otherwise this node would preempt its rivals ever
       // faster.
-      this.#tempo.answered(nowMs - attempt.askedMs);
+      this.#rtt.addSample(nowMs - attempt.firstSentMs);
       this.#backOff(attempt, nowMs);
       return;
     }
@@ -369,26 +370,26 @@ export class Proposer {
         ? { kind: "preparation", typeName, epoch, ballot }
         : { kind: "proposal", typeName, epoch, ballot, address };
     this.#options.emit({ kind: "send", message });
-    const firstMs = Math.max(repeatMs.first, 2 * this.#tempo.answerMs);
-    const waitMs = Math.min(repeatMs.most, firstMs * 2 ** attempt.sendings);
-    attempt.sendings += 1;
-    attempt.dueMs = nowMs + waitMs * (0.75 + this.#upTo(0.5));
+    const firstMs = Math.max(retransmitMs.first, 2 * this.#rtt.roundTripMs);
+    const waitMs = Math.min(retransmitMs.most, firstMs * 2 ** attempt.sendCount);
+    attempt.sendCount += 1;
+    attempt.dueMs = nowMs + waitMs * (0.75 + this.#randomUpTo(0.5));
   }
 
   #backOff(attempt: Attempt, nowMs: number): void {
-    const rivalMs = 2 * this.#tempo.answerMs;
-    this.#giveUp(attempt, nowMs + rivalMs + this.#upTo(attempt.backOffMs + rivalMs));
+    const rivalMs = 2 * this.#rtt.roundTripMs;
+    this.#abandon(attempt, nowMs + rivalMs + this.#randomUpTo(attempt.backOffMs + rivalMs));
     attempt.backOffMs = Math.min(backOffMs.most, attempt.backOffMs * 2);
   }
 
-  #giveUp(attempt: Attempt, dueMs: number): void {
+  #abandon(attempt: Attempt, dueMs: number): void {
     if (attempt.run !== undefined) this.#report(attempt.run, attempt.typeName, "given-up");
     attempt.run = undefined;
     attempt.dueMs = dueMs;
   }
 
   /** The attempt and ballot that a vote belongs to; undefined if the ballot has ended. */
-  #answeredBy({
+  #ballotOf({
     typeName,
     epoch,
     ballot,
@@ -403,7 +404,7 @@ export class Proposer {
   }
 
   #reportSilent(run: BallotRun): void {
-    for (const instanceId of run.silent) {
+    for (const instanceId of run.silentVoters) {
       if (this.#reported.has(instanceId)) continue;
       this.#reported.add(instanceId);
       this.#options.emit({
@@ -423,7 +424,7 @@ export class Proposer {
     const failedMs = this.#failed.get(typeName);
     const waitMs = Math.min(retryMs.most, failedMs === undefined ? retryMs.first : failedMs * 2);
     this.#failed.set(typeName, waitMs);
-    this.#turns.addLater(typeName, nowMs + waitMs);
+    this.#queue.addDelayed(typeName, nowMs + waitMs);
     if (failedMs !== undefined) return;
     this.#options.emit({ kind: "incident", reason, message, typeName, instanceId: undefined });
   }
@@ -433,7 +434,7 @@ export class Proposer {
     this.#options.emit({ kind: "ballot", step, typeName, epoch, ballot, view, address });
   }
 
-  #upTo(bound: number): number {
+  #randomUpTo(bound: number): number {
     return this.#options.random() * bound;
   }
 }

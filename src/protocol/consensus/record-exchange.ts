@@ -24,13 +24,13 @@ const burst = { messages: 8, pauseMs: 5 } as const;
  * Three voters are scheduled, one after the other, to send their records to a new node. Each skips
  * that if another has already done so. The remaining voters send only if none of the three has.
  */
-const greeters = { count: 3, turnMs: 10 } as const;
+const helloResponders = { count: 3, staggerMs: 10 } as const;
 
 /**
  * When many nodes could send the same records, each first waits a random time for another to do so:
  * up to `perNode` for each node in view, and `most` in total.
  */
-const patienceMs = { perNode: 1, most: 200 } as const;
+const suppressionMs = { perNode: 1, most: 200 } as const;
 
 export interface RecordExchangeOptions {
   readonly instanceId: bigint;
@@ -43,7 +43,7 @@ export interface RecordExchangeOptions {
 export class RecordExchange {
   readonly #options: RecordExchangeOptions;
   /** Types whose records must be sent individually, each with its due time. */
-  readonly #news = new Map<string, number>();
+  readonly #updates = new Map<string, number>();
   /** Buckets that must be sent whole, each with its due time. */
   readonly #buckets = new Map<number, number>();
   /** When to offer all records, or a summary. */
@@ -61,39 +61,39 @@ export class RecordExchange {
   get deadlineMs(): number {
     this.#deadlineMs ??= Math.max(
       this.#burstMs,
-      Math.min(this.#offerMs, this.#helloMs, earliest(this.#news), earliest(this.#buckets)),
+      Math.min(this.#offerMs, this.#helloMs, earliest(this.#updates), earliest(this.#buckets)),
     );
     return this.#deadlineMs;
   }
 
   /** Sends the type's record at once. */
-  tell(typeName: string, nowMs: number): void {
-    this.#schedule(this.#news, typeName, nowMs);
+  publish(typeName: string, nowMs: number): void {
+    this.#schedule(this.#updates, typeName, nowMs);
   }
 
   /** Sends the type's record for a node that lacks it, unless another node sends it first. */
-  answer(typeName: string, nowMs: number): void {
-    this.#schedule(this.#news, typeName, nowMs + this.#patience());
+  reply(typeName: string, nowMs: number): void {
+    this.#schedule(this.#updates, typeName, nowMs + this.#suppressionDelayMs());
   }
 
   /**
    * Sends all records for a new node, unless another node with the same records sends them first.
    */
-  greet(newcomer: bigint, nowMs: number): void {
+  syncNewNode(newcomer: bigint, nowMs: number): void {
     if (this.#options.table.size === 0) return;
-    const turn = Math.min(this.#rankFor(newcomer), greeters.count);
-    const patienceInMs = turn < greeters.count ? 0 : this.#patience();
-    this.#helloMs = Math.min(this.#helloMs, nowMs + turn * greeters.turnMs + patienceInMs);
+    const rank = Math.min(this.#rankFor(newcomer), helloResponders.count);
+    const delayMs = rank < helloResponders.count ? 0 : this.#suppressionDelayMs();
+    this.#helloMs = Math.min(this.#helloMs, nowMs + rank * helloResponders.staggerMs + delayMs);
     this.#deadlineMs = undefined;
   }
 
   /**
    * Schedules a full exchange, at most one per `intervalMs`, because a peer has different records.
    */
-  differ(nowMs: number, intervalMs: number): void {
+  digestDiffers(nowMs: number, intervalMs: number): void {
     if (this.#offerMs !== Number.POSITIVE_INFINITY) return;
     const dueMs = Math.max(nowMs, this.#offeredMs + intervalMs);
-    this.#offerMs = dueMs + this.#patience();
+    this.#offerMs = dueMs + this.#suppressionDelayMs();
     this.#deadlineMs = undefined;
   }
 
@@ -101,23 +101,23 @@ export class RecordExchange {
    * Handles a peer's records after they have been merged. Schedules replies to outdated records,
    * and cancels transmissions that the message has made redundant.
    */
-  take(assignment: Assignment, nowMs: number): void {
+  handleAssignment(assignment: Assignment, nowMs: number): void {
     const { table } = this.#options;
     // All replies to one message get the same due time, so that they are sent together.
-    let answerMs: number | undefined;
-    const answer = (typeName: string): void => {
-      answerMs ??= nowMs + this.#patience();
-      this.#schedule(this.#news, typeName, answerMs);
+    let replyMs: number | undefined;
+    const reply = (typeName: string): void => {
+      replyMs ??= nowMs + this.#suppressionDelayMs();
+      this.#schedule(this.#updates, typeName, replyMs);
     };
     for (const record of assignment.records) {
       const own = table.get(record.typeName);
       if (own === undefined) continue;
-      if (isSameRecord(own, record)) this.#news.delete(record.typeName);
-      else answer(record.typeName);
+      if (isSameRecord(own, record)) this.#updates.delete(record.typeName);
+      else reply(record.typeName);
     }
     this.#deadlineMs = undefined;
-    if (assignment.bucketDigests.length > 0) this.#takeSummary(assignment, nowMs);
-    if (assignment.bucketCount > 0) this.#takeBuckets(assignment, answer);
+    if (assignment.bucketDigests.length > 0) this.#handleSummary(assignment, nowMs);
+    if (assignment.bucketCount > 0) this.#handleBuckets(assignment, reply);
     if (assignment.digest !== table.digest) return;
     // A peer with the same records is already multicasting what this node would have sent.
     if (assignment.bucketDigests.length > 0) this.#offerMs = Number.POSITIVE_INFINITY;
@@ -133,7 +133,7 @@ export class RecordExchange {
       this.#offer(nowMs);
       room -= 1;
     }
-    room = this.#sendNews(nowMs, room);
+    room = this.#sendUpdates(nowMs, room);
     room = this.#sendBuckets(nowMs, room);
     if (room <= 0) this.#burstMs = nowMs + burst.pauseMs;
   }
@@ -162,13 +162,13 @@ export class RecordExchange {
     this.#offerMs = Number.POSITIVE_INFINITY;
   }
 
-  #sendNews(nowMs: number, room: number): number {
+  #sendUpdates(nowMs: number, room: number): number {
     let left = room;
     let records: AddressRecord[] = [];
-    for (const [typeName, dueMs] of this.#news) {
+    for (const [typeName, dueMs] of this.#updates) {
       if (left <= 0) break;
       if (dueMs > nowMs) continue;
-      this.#news.delete(typeName);
+      this.#updates.delete(typeName);
       const record = this.#options.table.get(typeName);
       if (record !== undefined) records.push(record);
       if (records.length < recordsPerMessage) continue;
@@ -204,8 +204,8 @@ export class RecordExchange {
     return left;
   }
 
-  #takeSummary({ bucketDigests }: Assignment, nowMs: number): void {
-    const dueMs = nowMs + this.#patience();
+  #handleSummary({ bucketDigests }: Assignment, nowMs: number): void {
+    const dueMs = nowMs + this.#suppressionDelayMs();
     for (const [bucket, digest] of bucketDigests.entries()) {
       if (digest === this.#options.table.digestOf(bucket)) continue;
       this.#schedule(this.#buckets, bucket, dueMs);
@@ -216,9 +216,9 @@ export class RecordExchange {
    * Replies with the records that are missing from the sender's buckets. If a bucket was complete,
    * this node need not send it.
    */
-  #takeBuckets(
+  #handleBuckets(
     { firstBucket, bucketCount: count, records }: Assignment,
-    answer: (typeName: string) => void,
+    reply: (typeName: string) => void,
   ): void {
     const { table } = this.#options;
     const sent = new Map(records.map((record) => [record.typeName, record]));
@@ -228,7 +228,7 @@ export class RecordExchange {
         const theirs = sent.get(record.typeName);
         if (theirs !== undefined && isSameRecord(theirs, record)) continue;
         isSameBucket = false;
-        answer(record.typeName);
+        reply(record.typeName);
       }
       if (isSameBucket) this.#buckets.delete(bucket);
     }
@@ -263,9 +263,9 @@ export class RecordExchange {
     return membership.voters.filter((voterId) => (voterId ^ newcomer) < own).length;
   }
 
-  #patience(): number {
+  #suppressionDelayMs(): number {
     const { membership, random } = this.#options;
-    return random() * Math.min(patienceMs.most, membership.size * patienceMs.perNode);
+    return random() * Math.min(suppressionMs.most, membership.size * suppressionMs.perNode);
   }
 }
 

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { record } from "../../../test/support/consensus-messages.ts";
 import { AddressSpace } from "./address-space.ts";
-import { probe } from "./probe.ts";
+import { probe } from "./probe-sequence.ts";
 import type { AddressRecord } from "./record.ts";
 import { bucketCount, bucketOf, RecordTable } from "./record-table.ts";
 

@@ -8,7 +8,7 @@ import { fnv1a, mix } from "../hash.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { Digest, type Halves, halvesOf } from "./digest.ts";
-import { probeIndexOf } from "./probe.ts";
+import { probeIndexOf } from "./probe-sequence.ts";
 import { type AddressRecord, epochMax, isSameRecord } from "./record.ts";
 
 /** The number of buckets in which nodes compare their records. */
@@ -37,7 +37,7 @@ interface Entry {
 }
 
 /** The types that have the same address. */
-interface Place {
+interface AddressClaims {
   readonly entries: Set<Entry>;
   /** The type with the best claim, which keeps the address. */
   holder: Entry;
@@ -57,7 +57,7 @@ export type MergeResult = "adopted" | "known" | "lesser" | "refused";
 export class RecordTable {
   readonly #space: AddressSpace;
   readonly #entries = new Map<string, Entry>();
-  readonly #places = new Map<number, Place>();
+  readonly #claims = new Map<number, AddressClaims>();
   readonly #digest = new Digest();
   #version = 0;
   readonly #buckets: readonly Bucket[] = Array.from({ length: bucketCount }, () => ({
@@ -148,7 +148,7 @@ export class RecordTable {
   }
 
   isFree(address: number): boolean {
-    return this.#space.canLease(address) && !this.#places.has(address);
+    return this.#space.canLease(address) && !this.#claims.has(address);
   }
 
   /**
@@ -159,12 +159,12 @@ export class RecordTable {
   isDisplaced(typeName: string): boolean {
     const own = this.#entries.get(typeName);
     if (own === undefined || own.record.legacy) return false;
-    return this.#places.get(own.record.address)?.holder !== own;
+    return this.#claims.get(own.record.address)?.holder !== own;
   }
 
   /** The type with the best claim to an address. It displaces all other types at that address. */
   holderAt(address: number): string | undefined {
-    return this.#places.get(address)?.holder.record.typeName;
+    return this.#claims.get(address)?.holder.record.typeName;
   }
 
   #bucket(index: number): Bucket {
@@ -178,25 +178,25 @@ export class RecordTable {
     this.#entries.set(typeName, entry);
     entry.bucket.entries.set(typeName, entry);
     this.#toggle(entry);
-    const place = this.#places.get(address);
-    if (place === undefined) {
-      this.#places.set(address, { entries: new Set([entry]), holder: entry });
+    const claims = this.#claims.get(address);
+    if (claims === undefined) {
+      this.#claims.set(address, { entries: new Set([entry]), holder: entry });
       return;
     }
-    place.entries.add(entry);
-    if (hasBetterClaim(entry, place.holder)) place.holder = entry;
+    claims.entries.add(entry);
+    if (hasBetterClaim(entry, claims.holder)) claims.holder = entry;
   }
 
   #remove(entry: Entry): void {
     const { address } = entry.record;
     this.#toggle(entry);
-    const place = this.#places.get(address);
-    place?.entries.delete(entry);
-    if (place === undefined || place.holder !== entry) return;
-    const [first, ...others] = place.entries;
-    if (first === undefined) this.#places.delete(address);
+    const claims = this.#claims.get(address);
+    claims?.entries.delete(entry);
+    if (claims === undefined || claims.holder !== entry) return;
+    const [first, ...others] = claims.entries;
+    if (first === undefined) this.#claims.delete(address);
     else
-      place.holder = others.reduce((best, one) => (hasBetterClaim(one, best) ? one : best), first);
+      claims.holder = others.reduce((best, one) => (hasBetterClaim(one, best) ? one : best), first);
   }
 
   #toggle({ hash, bucket }: Entry): void {

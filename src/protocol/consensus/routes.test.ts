@@ -55,7 +55,7 @@ class World {
   }
 
   hear(message: Heartbeat): void {
-    this.membership.hear(message, this.nowMs);
+    this.membership.handleHeartbeat(message, this.nowMs);
     this.routes.viewChanged(this.nowMs);
   }
 
@@ -70,7 +70,7 @@ class World {
 
   shown(instanceId: bigint): void {
     const known = this.table.get(type);
-    if (known !== undefined) this.routes.shown(instanceId, known, this.nowMs);
+    if (known !== undefined) this.routes.acknowledge(instanceId, known, this.nowMs);
   }
 }
 
@@ -78,7 +78,7 @@ class World {
 function listener(instanceId: bigint, ...names: readonly string[]): Heartbeat {
   const types = new OwnListenedTypes(64);
   for (const name of names) types.set(name, true);
-  return heartbeat(instanceId, types.tell());
+  return heartbeat(instanceId, types.nextAnnouncement());
 }
 
 describe("R10: the first address", () => {
@@ -101,7 +101,7 @@ describe("R10: the first address", () => {
     world.hear(listener(3n, "dev.>"));
     world.routes.use(type, sends, 0);
     world.decide(77, 0n);
-    for (const id of [2n, 3n]) world.routes.shownAll(id, 0);
+    for (const id of [2n, 3n]) world.routes.acknowledgeAll(id, 0);
     expect(world.routes.receiverCount(type)).toBe(1);
   });
 
@@ -114,7 +114,7 @@ describe("R10: the first address", () => {
     world.decide(77, 0n);
     world.shown(2n);
     expect(world.last.send).toEqual([]);
-    world.routes.shownAll(3n, 0);
+    world.routes.acknowledgeAll(3n, 0);
     expect(world.last.send).toEqual([77]);
   });
 
@@ -179,7 +179,7 @@ describe("R10: a move", () => {
     expect(world.last.send).toEqual([77]);
     world.shown(2n);
     expect(world.last.send).toEqual([77]);
-    world.routes.shownAll(3n, 0);
+    world.routes.acknowledgeAll(3n, 0);
     // The word that it listens to this type, too, may be under way.
     expect(world.last.send).toEqual([77]);
     world.shown(4n);
@@ -255,10 +255,10 @@ describe("R10: a move", () => {
     world.routes.use(type, sends, 0);
     world.begin(77);
     world.decide(78, 1n);
-    world.routes.shown(2n, record(type, 77), 0);
+    world.routes.acknowledge(2n, record(type, 77), 0);
     expect(world.last.send).toEqual([77]);
     world.decide(79, 2n);
-    world.routes.shown(2n, record(type, 78, { epoch: 1n }), 0);
+    world.routes.acknowledge(2n, record(type, 78, { epoch: 1n }), 0);
     expect(world.last.send).toEqual([77]);
     world.shown(2n);
     expect(world.last.send).toEqual([79]);
@@ -336,7 +336,7 @@ describe("the number of receivers", () => {
     const world = new World();
     world.decide(77, 0n);
     world.hear({ ...listener(2n, type), digest: world.table.digest });
-    world.routes.shownAll(2n, 0);
+    world.routes.acknowledgeAll(2n, 0);
     world.table.merge(record("dev.Milk", 78));
     expect(world.routes.receiverCount(type)).toBe(1);
     world.routes.use(type, sends, 0);
@@ -368,7 +368,7 @@ test("G5: a receiver always listens at some address, including the one for sendi
         if ("address" in event) world.decide(event.address, (epoch += 1n));
         else if ("ms" in event) world.passTo(world.nowMs + event.ms);
         else if (event.kind === "shown") world.shown(event.id);
-        else if (event.kind === "all") world.routes.shownAll(event.id, world.nowMs);
+        else if (event.kind === "all") world.routes.acknowledgeAll(event.id, world.nowMs);
         else world.hear(heartbeat(event.id, { leaving: true }));
         expect(world.routes.deadlineMs).toBeGreaterThan(world.nowMs);
       }

@@ -50,11 +50,11 @@ interface Route {
   /** When that record arrived. */
   targetMs: number;
   /** The nodes that have sent that record, each with the `heartbeatCount` at the time. */
-  shownBy: Map<bigint, number>;
+  acknowledgedBy: Map<bigint, number>;
   /**
    * Old addresses still listened on, each with the time when all nodes had acknowledged the target.
    */
-  readonly old: Map<number, { readonly sinceMs: number; shownMs: number | undefined }>;
+  readonly old: Map<number, { readonly sinceMs: number; acknowledgedMs: number | undefined }>;
 }
 
 export interface RoutesOptions {
@@ -105,10 +105,11 @@ export class Routes {
   *#receivers(typeName: string): Generator<Node> {
     const { table, membership } = this.#options;
     if (table.get(typeName) === undefined) return;
-    const shownBy = this.#routes.get(typeName)?.shownBy;
+    const acknowledgedBy = this.#routes.get(typeName)?.acknowledgedBy;
     for (const node of membership.listenersTo(typeName)) {
-      const shownAt = shownBy?.get(node.instanceId) ?? Number.POSITIVE_INFINITY;
-      if (this.#sharesAll(node, typeName) || node.lastHeartbeat > shownAt) yield node;
+      const acknowledgedAt = acknowledgedBy?.get(node.instanceId) ?? Number.POSITIVE_INFINITY;
+      if (this.#hasMatchingDigest(node, typeName) || node.lastHeartbeat > acknowledgedAt)
+        yield node;
     }
   }
 
@@ -139,22 +140,22 @@ export class Routes {
     const route = this.#routes.get(typeName);
     if (route === undefined) return;
     const target = this.#options.table.get(typeName)?.address;
-    if (target !== route.target) this.#aimAt(route, target, nowMs);
+    if (target !== route.target) this.#setTarget(route, target, nowMs);
     this.#proceed(route, nowMs);
   }
 
   /** Records that a node has sent this record, and so acknowledged it. */
-  shown(instanceId: bigint, record: AddressRecord, nowMs: number): void {
+  acknowledge(instanceId: bigint, record: AddressRecord, nowMs: number): void {
     const route = this.#routes.get(record.typeName);
     if (route === undefined || record.address !== route.target) return;
-    if (!route.shownBy.has(instanceId)) {
-      route.shownBy.set(instanceId, this.#options.membership.heartbeatCount);
+    if (!route.acknowledgedBy.has(instanceId)) {
+      route.acknowledgedBy.set(instanceId, this.#options.membership.heartbeatCount);
     }
     if (this.#moving.has(route)) this.#proceed(route, nowMs);
   }
 
   /** Records that a node's digest matches, which acknowledges all records of this node. */
-  shownAll(instanceId: bigint, nowMs: number): void {
+  acknowledgeAll(instanceId: bigint, nowMs: number): void {
     const { table, membership } = this.#options;
     const node = membership.get(instanceId);
     if (node !== undefined) node.sharedVersion = table.version;
@@ -177,21 +178,21 @@ export class Routes {
       sendOn: undefined,
       target: undefined,
       targetMs: 0,
-      shownBy: new Map(),
+      acknowledgedBy: new Map(),
       old: new Map(),
     };
     this.#routes.set(typeName, route);
     return route;
   }
 
-  #aimAt(route: Route, target: number | undefined, nowMs: number): void {
+  #setTarget(route: Route, target: number | undefined, nowMs: number): void {
     if (route.target !== undefined && route.use.listens && route.old.size < oldMax) {
-      route.old.set(route.target, { sinceMs: nowMs, shownMs: undefined });
+      route.old.set(route.target, { sinceMs: nowMs, acknowledgedMs: undefined });
     }
     if (target !== undefined) route.old.delete(target);
     route.target = target;
     route.targetMs = nowMs;
-    route.shownBy = new Map();
+    route.acknowledgedBy = new Map();
   }
 
   #proceed(route: Route, nowMs: number): void {
@@ -211,7 +212,7 @@ export class Routes {
   #canBegin({ typeName, targetMs }: Route, nowMs: number): boolean {
     if (nowMs >= targetMs + beginMsMax) return true;
     for (const node of this.#options.membership.listenersTo(typeName)) {
-      if (!node.legacy && !this.#hasShown(node, typeName)) return false;
+      if (!node.legacy && !this.#hasAcknowledged(node, typeName)) return false;
     }
     return true;
   }
@@ -219,14 +220,14 @@ export class Routes {
   #canSwitch(route: Route, nowMs: number): boolean {
     if (route.sendOn === route.target) return false;
     if (nowMs >= route.targetMs + switchMsMax) return true;
-    return this.#isShownByAll(route);
+    return this.#isAcknowledgedByAll(route);
   }
 
   #leaveOld(route: Route, nowMs: number): void {
     if (route.old.size === 0) return;
-    const isShown = this.#isShownByAll(route);
+    const isAcknowledged = this.#isAcknowledgedByAll(route);
     for (const [address, leaving] of route.old) {
-      if (isShown) leaving.shownMs ??= nowMs;
+      if (isAcknowledged) leaving.acknowledgedMs ??= nowMs;
       if (leaveAtMs(leaving) <= nowMs) route.old.delete(address);
     }
   }
@@ -236,24 +237,24 @@ export class Routes {
    * listen, because their announcement may be in flight. pyplexo nodes never acknowledge, and do
    * not move.
    */
-  #isShownByAll({ typeName }: Route): boolean {
+  #isAcknowledgedByAll({ typeName }: Route): boolean {
     for (const node of this.#options.membership.nodes) {
-      if (!node.legacy && !this.#hasShown(node, typeName)) return false;
+      if (!node.legacy && !this.#hasAcknowledged(node, typeName)) return false;
     }
     return true;
   }
 
   /** Whether a node has acknowledged the type's address, by a record or by a digest. */
-  #hasShown(node: Node, typeName: string): boolean {
-    const { shownBy } = this.#routes.get(typeName) ?? {};
-    return this.#sharesAll(node, typeName) || shownBy?.has(node.instanceId) === true;
+  #hasAcknowledged(node: Node, typeName: string): boolean {
+    const { acknowledgedBy } = this.#routes.get(typeName) ?? {};
+    return this.#hasMatchingDigest(node, typeName) || acknowledgedBy?.has(node.instanceId) === true;
   }
 
   /**
    * Whether a node's digest has acknowledged the type's address. This stays true when other types
    * get addresses later.
    */
-  #sharesAll({ digest, sharedVersion }: Node, typeName: string): boolean {
+  #hasMatchingDigest({ digest, sharedVersion }: Node, typeName: string): boolean {
     const { table } = this.#options;
     return digest === table.digest || sharedVersion >= table.versionOf(typeName);
   }
@@ -287,10 +288,12 @@ function dueMs({ use, sendOn, target, targetMs, old }: Route): number {
 
 function leaveAtMs(leaving: {
   readonly sinceMs: number;
-  readonly shownMs: number | undefined;
+  readonly acknowledgedMs: number | undefined;
 }): number {
   const latestMs = leaving.sinceMs + leaveMsMax;
-  return leaving.shownMs === undefined ? latestMs : Math.min(latestMs, leaving.shownMs + leaveMs);
+  return leaving.acknowledgedMs === undefined
+    ? latestMs
+    : Math.min(latestMs, leaving.acknowledgedMs + leaveMs);
 }
 
 function isEqual(left: readonly number[], right: readonly number[]): boolean {

@@ -28,7 +28,7 @@ interface Stream<Message> {
   predecessor: Stream<Message> | undefined;
 }
 
-export interface SuccessionOptions<Message> {
+export interface HandoverOptions<Message> {
   /** Receives the messages of a sender in the order in which they were sent. */
   readonly deliver: (sender: bigint, message: Message) => void;
   /** Called when messages are missing, or arrived too late to be delivered in order. */
@@ -36,13 +36,13 @@ export interface SuccessionOptions<Message> {
 }
 
 export class StreamSuccession<Message> {
-  readonly #options: SuccessionOptions<Message>;
+  readonly #options: HandoverOptions<Message>;
   /** All streams, by sender and number. */
   readonly #senders = new Map<bigint, Map<number, Stream<Message>>>();
   /** The waiting streams with their senders, oldest first. */
   readonly #waiting = new Map<Stream<Message>, bigint>();
 
-  constructor(options: SuccessionOptions<Message>) {
+  constructor(options: HandoverOptions<Message>) {
     this.#options = options;
   }
 
@@ -102,7 +102,7 @@ export class StreamSuccession<Message> {
     const stream = this.#stream(this.#streamsOf(sender), id);
     stream.isFinished = true;
     // A stream may finish while it is held back. Its successor then waits until it has been delivered.
-    if (stream.held === undefined) this.#succeed(stream, sender);
+    if (stream.held === undefined) this.#handOver(stream, sender);
   }
 
   /** Delivers the held messages of a sender that is gone, and drops its state. */
@@ -130,24 +130,24 @@ export class StreamSuccession<Message> {
     if (stream.held === undefined) return;
     if (predecessor !== undefined) predecessor.isAbandoned = true;
     this.#options.gap(sender);
-    this.#flow(stream, sender);
+    this.#release(stream, sender);
   }
 
-  #flow(stream: Stream<Message>, sender: bigint): void {
+  #release(stream: Stream<Message>, sender: bigint): void {
     this.#waiting.delete(stream);
     stream.predecessor = undefined;
     const held = stream.held ?? [];
     stream.held = undefined;
     for (const message of held) this.#options.deliver(sender, message);
-    if (stream.isFinished) this.#succeed(stream, sender);
+    if (stream.isFinished) this.#handOver(stream, sender);
   }
 
   /** Removes a finished stream once it has a successor, and releases the successor's messages. */
-  #succeed(stream: Stream<Message>, sender: bigint): void {
+  #handOver(stream: Stream<Message>, sender: bigint): void {
     const { id, successor } = stream;
     if (successor === undefined) return;
     this.#senders.get(sender)?.delete(id);
-    if (successor.held !== undefined) this.#flow(successor, sender);
+    if (successor.held !== undefined) this.#release(successor, sender);
   }
 
   #streamsOf(sender: bigint): Map<number, Stream<Message>> {

@@ -11,10 +11,10 @@ import { formatTsi } from "./tsi.ts";
 const pauseMs = 50;
 
 /** The maximum number of NAKs forwarded per period. */
-const passedMax = 256;
+const forwardedMax = 256;
 
 export class NakRelay {
-  readonly #passed = new Set<string>();
+  readonly #forwarded = new Set<string>();
   #sinceMs = Number.NEGATIVE_INFINITY;
 
   /** Whether to send a NAK for another process's source to its group. */
@@ -23,11 +23,11 @@ export class NakRelay {
     if (!isMulticastIp(group)) return false;
     if (nowMs >= this.#sinceMs + pauseMs) {
       this.#sinceMs = nowMs;
-      this.#passed.clear();
+      this.#forwarded.clear();
     }
     const key = `${formatTsi(tsi)} ${group.join(".")} ${sequences.join(" ")}`;
-    if (this.#passed.has(key) || this.#passed.size >= passedMax) return false;
-    this.#passed.add(key);
+    if (this.#forwarded.has(key) || this.#forwarded.size >= forwardedMax) return false;
+    this.#forwarded.add(key);
     return true;
   }
 }

@@ -92,7 +92,7 @@ describe("while more than 5 % is requested again", () => {
     for (let review = 0; review < reviews; review += 1) {
       let sent = 0;
       for (let packet = 0; packet < 100; packet += 1) if (rate.take(100, nowMs)) sent += 1;
-      rate.asked("a", sent * (typeof share === "number" ? share : share(rate)));
+      rate.countRequested("a", sent * (typeof share === "number" ? share : share(rate)));
       nowMs += 250;
       rate.take(100, nowMs);
     }
@@ -158,7 +158,7 @@ describe("while more than 5 % is requested again", () => {
     loseFor(rate, { share: 0.04, reviews: 10 });
     expect(rate.bitsPerSecond).toBe(100_000_000);
     rate.take(100, 3_000);
-    rate.asked("a", 2);
+    rate.countRequested("a", 2);
     rate.take(100, 3_500);
     expect(rate.bitsPerSecond).toBe(100_000_000);
   });

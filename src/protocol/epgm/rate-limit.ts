@@ -35,9 +35,9 @@ const lossMax = 0.05;
  */
 const credibleMax = 0.5;
 /** How many requesters are distinguished. Further ones are ignored. */
-const askersMax = 256;
+const requestersMax = 256;
 /** Fewer lost packets than this may be random loss. */
-const askedMin = 3;
+const requestedMin = 3;
 /**
  * Halving the rate has helped if the loss has fallen to `lossMax` times its previous value, or if
  * the share that arrives has grown by `arrivalMin`. A receiver that can handle a tenth of the
@@ -45,7 +45,7 @@ const askedMin = 3;
  */
 const helped = { lossMax: 0.75, arrivalMin: 1.5 } as const;
 /** If the loss exceeds twice the baseline loss, the source tries lowering the rate again. */
-const ownLossFactor = { tolerated: 2, forgotten: 0.9 } as const;
+const baselineLossFactor = { tolerated: 2, forgotten: 0.9 } as const;
 const rateFactor = { least: 1 / 16, down: 0.5, up: 1.25 } as const;
 
 export class RateLimit {
@@ -53,16 +53,16 @@ export class RateLimit {
   #factor = 1;
   #isForeign = false;
   /** How many tokens the bucket was short of full at `#atMs`. */
-  #lackingBytes = 0;
+  #deficitBytes = 0;
   #atMs: number;
   #reviewedMs: number;
   #sentCount = 0;
   /** The share of lost packets when the last review halved the rate. */
   #lossBefore: number | undefined;
   /** The baseline loss: the share of packets that the network loses at any rate. */
-  #ownLoss = 0;
+  #baselineLoss = 0;
   /** The number of requested packets by requester. */
-  readonly #askedCounts = new Map<string, number>();
+  readonly #requestedCounts = new Map<string, number>();
 
   constructor(bitsPerSecond: number, nowMs: number) {
     this.#bitsPerSecond = bitsPerSecond;
@@ -102,7 +102,7 @@ export class RateLimit {
   ): boolean {
     if (!this.allows(byteCount, nowMs)) return false;
     const gainedBytes = Math.max(0, nowMs - this.#atMs) * this.#bytesPerMs;
-    this.#lackingBytes = Math.max(0, this.#lackingBytes - gainedBytes) + this.#cost(byteCount);
+    this.#deficitBytes = Math.max(0, this.#deficitBytes - gainedBytes) + this.#cost(byteCount);
     this.#atMs = Math.max(this.#atMs, nowMs);
     if (!isRepair) this.#sentCount += 1;
     return true;
@@ -110,15 +110,15 @@ export class RateLimit {
 
   /** When there will be enough tokens for a datagram; in the past if there are. */
   readyMs(byteCount: number): number {
-    const missing = this.#lackingBytes + this.#cost(byteCount) - this.#burstBytes;
+    const missing = this.#deficitBytes + this.#cost(byteCount) - this.#burstBytes;
     return this.#atMs + missing / this.#bytesPerMs;
   }
 
   /** Counts packets that `requester` has requested for the first time. */
-  asked(asker: string, count: number): void {
-    const known = this.#askedCounts.get(asker);
-    if (known === undefined && this.#askedCounts.size >= askersMax) return;
-    this.#askedCounts.set(asker, (known ?? 0) + count);
+  countRequested(requester: string, count: number): void {
+    const known = this.#requestedCounts.get(requester);
+    if (known === undefined && this.#requestedCounts.size >= requestersMax) return;
+    this.#requestedCounts.set(requester, (known ?? 0) + count);
   }
 
   /**
@@ -148,37 +148,37 @@ export class RateLimit {
     this.#factor = Math.min(1, this.#factor * rateFactor.up ** goodCount);
     this.#reviewedMs = nowMs;
     this.#sentCount = 0;
-    this.#askedCounts.clear();
+    this.#requestedCounts.clear();
   }
 
   #isTooFast(): boolean {
-    const askedCount = this.#isForeign ? this.#credibleCount() : this.#askedCount();
-    const loss = Math.min(1, askedCount / Math.max(1, this.#sentCount));
+    const requestedCount = this.#isForeign ? this.#credibleCount() : this.#requestedCount();
+    const loss = Math.min(1, requestedCount / Math.max(1, this.#sentCount));
     const before = this.#lossBefore;
     this.#lossBefore = undefined;
-    if (loss < this.#ownLoss) {
-      this.#ownLoss = Math.max(loss, this.#ownLoss * ownLossFactor.forgotten);
+    if (loss < this.#baselineLoss) {
+      this.#baselineLoss = Math.max(loss, this.#baselineLoss * baselineLossFactor.forgotten);
     }
-    if (askedCount < askedMin || loss <= lossMax) return false;
+    if (requestedCount < requestedMin || loss <= lossMax) return false;
     // With non-plexo receivers, always lower the rate: they ignore a source once packets have left
     // their windows.
     if (this.#isForeign) return true;
-    if (loss <= this.#ownLoss * ownLossFactor.tolerated) return false;
+    if (loss <= this.#baselineLoss * baselineLossFactor.tolerated) return false;
     if (before !== undefined && !hasHelped(before, loss)) {
-      this.#ownLoss = loss;
+      this.#baselineLoss = loss;
       return false;
     }
     this.#lossBefore = loss;
     return true;
   }
 
-  #askedCount(): number {
-    return [...this.#askedCounts.values()].reduce((sum, count) => sum + count, 0);
+  #requestedCount(): number {
+    return [...this.#requestedCounts.values()].reduce((sum, count) => sum + count, 0);
   }
 
   #credibleCount(): number {
     let sum = 0;
-    for (const count of this.#askedCounts.values()) {
+    for (const count of this.#requestedCounts.values()) {
       if (count <= this.#sentCount * credibleMax) sum += count;
     }
     return sum;

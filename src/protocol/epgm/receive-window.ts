@@ -78,7 +78,7 @@ export class ReceiveWindow {
    * Adds a wanted packet.
    * @returns `next` if the caller must deliver it now, `kept` if it waits for earlier packets.
    */
-  take(sequence: number, payload: Uint8Array): "next" | "kept" {
+  add(sequence: number, payload: Uint8Array): "next" | "kept" {
     const end = plus(sequence, 1);
     const isNext = sequence === this.#next;
     if (isNext) this.#next = end;
@@ -116,7 +116,7 @@ export class ReceiveWindow {
   }
 
   /** Gives up the next packet. Call it only before the end of the data. */
-  passOver(): void {
+  skip(): void {
     this.#next = plus(this.#next, 1);
   }
 

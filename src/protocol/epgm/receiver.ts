@@ -124,7 +124,7 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
     const session = this.#session(packet, from, nowMs);
     if (session === undefined) return;
     const bytesBefore = session.heldBytes;
-    session.take(packet, from, nowMs);
+    session.handlePacket(packet, from, nowMs);
     this.#heldBytes += session.heldBytes - bytesBefore;
     this.#deadlineMs = Math.min(this.#deadlineMs, session.deadlineMs);
     this.#shrink();
@@ -208,7 +208,7 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
   #evict(): void {
     let chosen: SourceSession | undefined;
     for (const session of this.#all()) {
-      if (chosen === undefined || goesBefore(session, chosen)) chosen = session;
+      if (chosen === undefined || isEvictedBefore(session, chosen)) chosen = session;
     }
     if (chosen === undefined) return;
     this.#forget(chosen);
@@ -243,7 +243,7 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
   }
 }
 
-function goesBefore(left: SourceSession, right: SourceSession): boolean {
-  if (left.isProven !== right.isProven) return !left.isProven;
-  return left.heardMs < right.heardMs;
+function isEvictedBefore(left: SourceSession, right: SourceSession): boolean {
+  if (left.hasDelivered !== right.hasDelivered) return !left.hasDelivered;
+  return left.lastReceivedMs < right.lastReceivedMs;
 }

@@ -2,15 +2,16 @@
  * The state that a receiver keeps for one source: the receive window, the missing packets, the
  * source's address, and the message being reassembled.
  */
-import { type Claim, Doubt } from "./doubt.ts";
-import { Inquiry, type InquiryOptions, repairTimesOf } from "./inquiry.ts";
-import { Missing } from "./missing.ts";
+
+import { MissingPackets } from "./missing-packets.ts";
+import { NakSender, type NakSenderOptions, repairTimesOf } from "./nak-sender.ts";
 import type { Data, Nak, PgmPacket, Spm } from "./packet.ts";
 import { type ReceiveLimits, ReceiveWindow } from "./receive-window.ts";
+import { type Claim, ResyncGuard } from "./resync-guard.ts";
 import { distance, plus } from "./sequence.ts";
 import { SpmFilter } from "./spm-filter.ts";
 import { type StreamLimits, StreamReader } from "./stream-reader.ts";
-import { isOwnKind, type Tsi } from "./tsi.ts";
+import { isPlexoSource, type Tsi } from "./tsi.ts";
 
 /** A source is forgotten this long after its last packet. */
 const expiryMs = 300_000;
@@ -19,10 +20,10 @@ const expiryMs = 300_000;
  * The receiver does not trust a single packet that skips more than this many, because each missing
  * packet takes memory.
  */
-const leapMax = 1_024;
+const jumpMax = 1_024;
 
 /** A gap of at most this many packets may be random, recent loss, even after a silence. */
-const chanceMax = 4;
+const randomLossMax = 4;
 
 /** With a trail of 0: the source has no transmit window (RFC 3208, section 8.1). */
 const leadWithoutWindow = 0x80000000;
@@ -58,7 +59,7 @@ export type GapReason =
   | "oversized"
   | "gone";
 
-export interface SessionOptions extends InquiryOptions {
+export interface SessionOptions extends NakSenderOptions {
   readonly limits: SessionLimits;
   readonly random: () => number;
   readonly message: (tsi: Tsi, parts: Uint8Array[]) => void;
@@ -73,13 +74,13 @@ export interface SessionOptions extends InquiryOptions {
 export class SourceSession {
   readonly #options: SessionOptions;
   readonly #reader: StreamReader;
-  readonly #missing: Missing;
-  readonly #doubt: Doubt;
+  readonly #missing: MissingPackets;
+  readonly #resyncGuard: ResyncGuard;
   readonly #spmFilter = new SpmFilter();
-  readonly #inquiry: Inquiry;
+  readonly #nakSender: NakSender;
   /** Undefined until the first packet determines the starting sequence number. */
   #window: ReceiveWindow | undefined;
-  #heardMs: number;
+  #lastReceivedMs: number;
   readonly #staleMs: number;
   /** The longest silence since the last check for stale packets. */
   #silentMs = 0;
@@ -88,26 +89,26 @@ export class SourceSession {
   #isFinished = false;
   #messageCount = 0;
   /** The reason of the last reported gap, and whether no message has been delivered since. */
-  #toldReason: GapReason = "unanswered";
-  #isTold = false;
+  #reportedReason: GapReason = "unanswered";
+  #isGapReported = false;
 
   /** @param from The sender's address of the first packet. */
   constructor(options: SessionOptions, from: Uint8Array, nowMs: number) {
     this.#options = options;
-    this.#heardMs = nowMs;
+    this.#lastReceivedMs = nowMs;
     const { tsi, limits, random } = options;
-    this.#staleMs = (isOwnKind(tsi) ? limits.staleMs : undefined) ?? Number.POSITIVE_INFINITY;
-    this.#missing = new Missing(repairTimesOf(tsi, this.#staleMs), random);
-    this.#inquiry = new Inquiry(options, this.#missing, from);
-    this.#doubt = new Doubt(options.limits.packetsMax);
+    this.#staleMs = (isPlexoSource(tsi) ? limits.staleMs : undefined) ?? Number.POSITIVE_INFINITY;
+    this.#missing = new MissingPackets(repairTimesOf(tsi, this.#staleMs), random);
+    this.#nakSender = new NakSender(options, this.#missing, from);
+    this.#resyncGuard = new ResyncGuard(options.limits.packetsMax);
     this.#reader = new StreamReader(
       options.limits,
       (parts) => {
         this.#messageCount += 1;
-        this.#isTold = false;
+        this.#isGapReported = false;
         options.message(options.tsi, parts);
       },
-      (fault) => this.#tell(fault === "frame" ? "malformed" : "oversized", 0),
+      (error) => this.#reportGap(error === "frame" ? "malformed" : "oversized", 0),
     );
   }
 
@@ -126,12 +127,12 @@ export class SourceSession {
   }
 
   /** True once a whole message has arrived. An attacker who forges sessions rarely sends one. */
-  get isProven(): boolean {
+  get hasDelivered(): boolean {
     return this.#messageCount > 0;
   }
 
-  get heardMs(): number {
-    return this.#heardMs;
+  get lastReceivedMs(): number {
+    return this.#lastReceivedMs;
   }
 
   /** The memory for waiting packets, the current message, and missing packets. */
@@ -140,31 +141,31 @@ export class SourceSession {
   }
 
   get deadlineMs(): number {
-    return Math.min(this.#inquiry.deadlineMs, this.#heardMs + expiryMs);
+    return Math.min(this.#nakSender.deadlineMs, this.#lastReceivedMs + expiryMs);
   }
 
   isExpired(nowMs: number): boolean {
-    return nowMs >= this.#heardMs + expiryMs;
+    return nowMs >= this.#lastReceivedMs + expiryMs;
   }
 
   /** Handles a packet of this session, sent by the source or by another receiver. */
-  take(packet: PgmPacket, from: Uint8Array, nowMs: number): void {
+  handlePacket(packet: PgmPacket, from: Uint8Array, nowMs: number): void {
     switch (packet.kind) {
       case "spm":
-        this.#takeSpm(packet, from, nowMs);
+        this.#handleSpm(packet, from, nowMs);
         break;
       case "odata":
       case "rdata":
-        this.#takeData(packet, nowMs);
+        this.#handleData(packet, nowMs);
         break;
       case "ncf":
-        this.#takeNcf(packet, nowMs);
+        this.#handleNcf(packet, nowMs);
         break;
       case "nak":
-        for (const sequence of packet.sequences) this.#missing.askedByOther(sequence, nowMs);
+        for (const sequence of packet.sequences) this.#missing.suppress(sequence, nowMs);
         break;
       case "spmr":
-        this.#inquiry.spmAsked();
+        this.#nakSender.cancelSpmr();
         break;
       default:
         packet satisfies never;
@@ -172,8 +173,8 @@ export class SourceSession {
   }
 
   wake(nowMs: number): void {
-    const hopeless = this.#inquiry.wake(nowMs);
-    if (hopeless !== undefined) this.#giveUpBefore(plus(hopeless, 1), "unanswered");
+    const exhausted = this.#nakSender.wake(nowMs);
+    if (exhausted !== undefined) this.#giveUpBefore(plus(exhausted, 1), "unanswered");
   }
 
   /**
@@ -200,7 +201,7 @@ export class SourceSession {
     if (this.#window !== undefined) this.#giveUpBefore(this.#window.end, "gone");
     if (isMissing) return;
     // A source that has closed may have done so in the middle of a message.
-    const mayHaveMore = this.isProven && !this.#isFinished;
+    const mayHaveMore = this.hasDelivered && !this.#isFinished;
     if (mayHaveMore || this.#reader.isMidMessage) this.#loseMessage("gone", 0);
   }
 
@@ -211,14 +212,14 @@ export class SourceSession {
     if (this.#window !== undefined) this.#giveUpBefore(this.#window.end, "unanswered");
   }
 
-  #takeSpm(spm: Spm, from: Uint8Array, nowMs: number): void {
+  #handleSpm(spm: Spm, from: Uint8Array, nowMs: number): void {
     const end = plus(spm.lead, 1);
     const hasWindow = spm.trail !== 0 || spm.lead !== leadWithoutWindow;
     // Invalid: the window cannot contain packets that the source has not sent.
     if (hasWindow && distance(end, spm.trail) > 0) return;
     if (!this.#spmFilter.accepts(spm.sequence)) return;
-    this.#heard(nowMs);
-    this.#inquiry.spmCame(spm.nla, from);
+    this.#markReceived(nowMs);
+    this.#nakSender.handleSpm(spm.nla, from);
     if (!hasWindow) return;
     // A receiver that joins late does not request earlier packets.
     this.#window ??= new ReceiveWindow(end, this.#options.limits);
@@ -227,10 +228,10 @@ export class SourceSession {
     if (isBehind || this.#isTooFar(window, end)) {
       // An SPM that is ahead cannot be late. Trust it sooner, because a closing source may soon be
       // gone.
-      this.#contradict(window, { sequence: end, payload: undefined }, nowMs, isBehind);
+      this.#considerResync(window, { sequence: end, payload: undefined }, nowMs, isBehind);
       return;
     }
-    this.#doubt.settle();
+    this.#resyncGuard.reset();
     this.#applyLead(window, end, nowMs);
     if (!this.#isFinished) this.#finishAt = spm.fin ? end : undefined;
     this.#giveUpBefore(spm.trail, "unrepairable");
@@ -251,31 +252,31 @@ export class SourceSession {
   }
 
   #extendTo(window: ReceiveWindow, end: number, nowMs: number): void {
-    this.#miss(window, end, nowMs);
+    this.#markMissing(window, end, nowMs);
     window.extendTo(end);
   }
 
-  #heard(nowMs: number): void {
+  #markReceived(nowMs: number): void {
     // If several packets are trusted only together, the first one has ended the silence.
-    this.#silentMs = Math.max(this.#silentMs, nowMs - this.#heardMs);
-    this.#heardMs = nowMs;
+    this.#silentMs = Math.max(this.#silentMs, nowMs - this.#lastReceivedMs);
+    this.#lastReceivedMs = nowMs;
   }
 
   /**
    * Marks the unseen packets before `end` as missing. Stale ones are not requested, and count as
    * given up.
    */
-  #miss(window: ReceiveWindow, end: number, nowMs: number): void {
-    const isStale = this.#silentMs >= this.#staleMs && distance(window.end, end) > chanceMax;
+  #markMissing(window: ReceiveWindow, end: number, nowMs: number): void {
+    const isStale = this.#silentMs >= this.#staleMs && distance(window.end, end) > randomLossMax;
     this.#silentMs = 0;
     if (!isStale) this.#missing.add(window.end, end, nowMs);
   }
 
   #isTooFar(window: ReceiveWindow, end: number): boolean {
-    return !window.reaches(end) || distance(window.end, end) > leapMax;
+    return !window.reaches(end) || distance(window.end, end) > jumpMax;
   }
 
-  #takeData(data: Data, nowMs: number): void {
+  #handleData(data: Data, nowMs: number): void {
     const { kind, sequence, trail, payload } = data;
     if (distance(sequence, trail) > 0) return;
     const window = this.#window ?? this.#begin(data, nowMs);
@@ -284,9 +285,9 @@ export class SourceSession {
     if (behind > 0 || this.#isTooFar(window, plus(sequence, 1))) {
       // A repair may be any old packet for another receiver. Only ODATA is meant for all.
       const mayBeLate = behind > 0 && behind < lateMax;
-      if (kind === "odata") this.#contradict(window, { sequence, payload }, nowMs, mayBeLate);
+      if (kind === "odata") this.#considerResync(window, { sequence, payload }, nowMs, mayBeLate);
     } else if (window.wants(sequence)) {
-      this.#doubt.settle();
+      this.#resyncGuard.reset();
       this.#accept(window, sequence, payload, nowMs);
       this.#giveUpBefore(trail, "unrepairable");
     }
@@ -294,30 +295,30 @@ export class SourceSession {
 
   /** Accepts wanted data, which may have to wait for earlier packets. */
   #accept(window: ReceiveWindow, sequence: number, payload: Uint8Array, nowMs: number): void {
-    this.#heard(nowMs);
-    this.#inquiry.dataCame();
-    if (!this.#missing.delete(sequence)) this.#miss(window, sequence, nowMs);
-    if (window.take(sequence, payload) === "next") this.#reader.push(payload);
+    this.#markReceived(nowMs);
+    this.#nakSender.handleData();
+    if (!this.#missing.delete(sequence)) this.#markMissing(window, sequence, nowMs);
+    if (window.add(sequence, payload) === "next") this.#reader.push(payload);
     this.#advance(window);
     while (window.isFull) this.#giveUpFirstGap(window);
   }
 
-  #takeNcf({ sequences }: Nak, nowMs: number): void {
+  #handleNcf({ sequences }: Nak, nowMs: number): void {
     // Ignore NCFs for packets that are not missing: their repair goes to the whole group anyway.
-    for (const sequence of sequences) this.#missing.confirmed(sequence, nowMs);
-    this.#inquiry.ncfCame(nowMs);
+    for (const sequence of sequences) this.#missing.confirm(sequence, nowMs);
+    this.#nakSender.handleNcf(nowMs);
   }
 
   /** Starts the window at the first ODATA. Earlier repairs are for other receivers. */
   #begin({ kind, sequence }: Data, nowMs: number): ReceiveWindow | undefined {
     if (kind === "rdata") return undefined;
-    this.#inquiry.spmWanted(nowMs);
+    this.#nakSender.scheduleSpmr(nowMs);
     this.#window = new ReceiveWindow(sequence, this.#options.limits);
     return this.#window;
   }
 
-  #contradict(window: ReceiveWindow, claim: Claim, nowMs: number, mayBeLate: boolean): void {
-    const claims = this.#doubt.add(claim, nowMs, mayBeLate);
+  #considerResync(window: ReceiveWindow, claim: Claim, nowMs: number, mayBeLate: boolean): void {
+    const claims = this.#resyncGuard.add(claim, nowMs, mayBeLate);
     const first = claims?.at(0);
     const last = claims?.at(-1);
     if (claims === undefined || first === undefined || last === undefined) return;
@@ -368,7 +369,7 @@ export class SourceSession {
         at = plus(at, 1);
         continue;
       }
-      this.#tell(reason, packetCount);
+      this.#reportGap(reason, packetCount);
       this.#advance(window);
     }
     this.#finish(window);
@@ -383,9 +384,9 @@ export class SourceSession {
       } else if (distance(window.next, window.dataEnd) > 0 && !this.#missing.has(window.next)) {
         // This packet was given up and reported before. But some packets given up at the end of the
         // data may have arrived since.
-        window.passOver();
+        window.skip();
         this.#reader.reset();
-        if (!this.#isTold) this.#tell(this.#toldReason, 0);
+        if (!this.#isGapReported) this.#reportGap(this.#reportedReason, 0);
       } else {
         return;
       }
@@ -403,12 +404,12 @@ export class SourceSession {
   /** Drops the current message, which can no longer be completed, and reports a gap. */
   #loseMessage(reason: GapReason, packetCount: number): void {
     this.#reader.reset();
-    this.#tell(reason, packetCount);
+    this.#reportGap(reason, packetCount);
   }
 
-  #tell(reason: GapReason, packetCount: number): void {
-    this.#toldReason = reason;
-    this.#isTold = true;
+  #reportGap(reason: GapReason, packetCount: number): void {
+    this.#reportedReason = reason;
+    this.#isGapReported = true;
     this.#options.gap(this.#options.tsi, reason, packetCount);
   }
 }

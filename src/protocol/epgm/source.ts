@@ -10,7 +10,7 @@ import type { Nak, Spmr } from "./packet.ts";
 import { readPacket } from "./packet-reader.ts";
 import { dataPayloadAt, writeDataHead, writeNak, writeSpm } from "./packet-writer.ts";
 import { RateLimit } from "./rate-limit.ts";
-import { Repairs } from "./repairs.ts";
+import { RepairQueue } from "./repair-queue.ts";
 import { distance, plus } from "./sequence.ts";
 import { Slab } from "./slab.ts";
 import { SpmSchedule } from "./spm-schedule.ts";
@@ -26,7 +26,7 @@ const spmCount = 3;
  * If no receiver has ever sent a NAK, a closing source waits no longer than this. By then it has
  * announced its last packet again, and a receiver that lacks the packet has requested it.
  */
-const calmGraceMs = 150;
+const losslessGraceMs = 150;
 
 /** The next packet to send. New data and repairs alternate if both are pending. */
 interface NextPacket {
@@ -83,7 +83,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   readonly #writer: StreamWriter;
   readonly #slab = new Slab();
   readonly #window: TransmitWindow;
-  readonly #repairs: Repairs;
+  readonly #repairs: RepairQueue;
   readonly #schedule = new SpmSchedule();
   readonly #rate: RateLimit;
   readonly #counts: SourceCounts = { packets: 0, repairs: 0, unrepairable: 0, malformed: 0 };
@@ -92,20 +92,20 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   #isFull = false;
   #isForeign = false;
   #hasNewcomers = false;
-  #isDataTurn = false;
+  #prefersData = false;
   /** True while packets wait for `flush`, not for the rate. */
   #isHeld = false;
   #graceMs: number;
   /** When the last message was sent, and the grace period began. */
   #finishedMs = Number.POSITIVE_INFINITY;
-  #wasAsked = false;
+  #hasReceivedNak = false;
 
   constructor(options: SourceOptions, nowMs: number) {
     this.#options = options;
     this.#graceMs = options.graceMs;
     this.#writer = new StreamWriter(options.payloadBytesMax);
     this.#window = new TransmitWindow(options.pool, options.window, options.firstSequence);
-    this.#repairs = new Repairs(this.#window);
+    this.#repairs = new RepairQueue(this.#window);
     this.#rate = new RateLimit(options.bitsPerSecond, nowMs);
   }
 
@@ -220,10 +220,10 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
         this.#counts.malformed += 1;
         break;
       case "nak":
-        this.#takeNak(packet, datagram.from.join("."), nowMs);
+        this.#handleNak(packet, datagram.from.join("."), nowMs);
         break;
       case "spmr":
-        this.#takeSpmr(packet, nowMs);
+        this.#handleSpmr(packet, nowMs);
         break;
       default: // Packets of other sources, and this one's own.
     }
@@ -247,8 +247,10 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   }
 
   get #graceEndsMs(): number {
-    const isCalm = !this.#wasAsked && !this.#isForeign;
-    return this.#finishedMs + (isCalm ? Math.min(this.#graceMs, calmGraceMs) : this.#graceMs);
+    const isLossless = !this.#hasReceivedNak && !this.#isForeign;
+    return (
+      this.#finishedMs + (isLossless ? Math.min(this.#graceMs, losslessGraceMs) : this.#graceMs)
+    );
   }
 
   #nextPacketMs(): number {
@@ -258,7 +260,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
 
   #nextPacket(): NextPacket | undefined {
     const isDataNext = !this.#writer.isEmpty;
-    const repair = isDataNext && this.#isDataTurn ? undefined : this.#repairs.next();
+    const repair = isDataNext && this.#prefersData ? undefined : this.#repairs.next();
     if (repair !== undefined) return { byteCount: repair.packet.length, repair };
     if (!isDataNext) return undefined;
     return { byteCount: dataPayloadAt + this.#writer.nextPayloadBytes, repair };
@@ -277,7 +279,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
     this.#isHeld = this.#options.hasTurn?.() === false;
     if (this.#isHeld) return false;
     this.#rate.take(next.byteCount, nowMs, { isRepair });
-    this.#isDataTurn = isRepair;
+    this.#prefersData = isRepair;
     if (next.repair === undefined) this.#sendData(next.byteCount, nowMs);
     else this.#sendRepair(next.repair, nowMs);
     return true;
@@ -308,7 +310,7 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
     // Copy the packet: the original may still be in a socket's queue, and must not change.
     const packet = repair.packet.slice();
     writeDataHead(packet, { kind: "rdata", tsi, port, sequence, trail: this.#window.trail });
-    this.#repairs.repeated(sequence, nowMs);
+    this.#repairs.markRepaired(sequence, nowMs);
     this.#counts.repairs += 1;
     this.#schedule.beginSeries(nowMs);
     this.#toGroup(packet);
@@ -319,11 +321,15 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
    * numbers. For packets that have left the window or were never sent, it sends an SPM with the
    * window's bounds instead.
    */
-  #takeNak(nak: Nak, asker: string, nowMs: number): void {
+  #handleNak(nak: Nak, requester: string, nowMs: number): void {
     const { tsi, port, nla, group } = this.#options;
     if (!isSameTsi(nak.tsi, tsi) || nak.port !== port) return;
-    this.#wasAsked = true;
-    const { confirmed, newCount, absentCount } = this.#repairs.ask(asker, nak.sequences, nowMs);
+    this.#hasReceivedNak = true;
+    const { confirmed, newCount, absentCount } = this.#repairs.request(
+      requester,
+      nak.sequences,
+      nowMs,
+    );
     if (confirmed.length > 0) {
       this.#toGroup(writeNak({ kind: "ncf", tsi, port, sequences: confirmed, nla, group }));
     }
@@ -331,9 +337,9 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
       this.#counts.unrepairable += nak.sequences.filter((sequence) =>
         this.#hasLeft(sequence),
       ).length;
-      this.#askForSpm(nowMs);
+      this.#scheduleSpm(nowMs);
     }
-    this.#rate.asked(asker, newCount);
+    this.#rate.countRequested(requester, newCount);
     this.flush(nowMs);
   }
 
@@ -342,12 +348,12 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
     return distance(this.#window.trail, sequence) < 0;
   }
 
-  #takeSpmr({ tsi, port }: Spmr, nowMs: number): void {
-    if (isSameTsi(tsi, this.#options.tsi) && port === this.#options.port) this.#askForSpm(nowMs);
+  #handleSpmr({ tsi, port }: Spmr, nowMs: number): void {
+    if (isSameTsi(tsi, this.#options.tsi) && port === this.#options.port) this.#scheduleSpm(nowMs);
   }
 
-  #askForSpm(nowMs: number): void {
-    this.#schedule.asked();
+  #scheduleSpm(nowMs: number): void {
+    this.#schedule.request();
     if (this.#schedule.deadlineMs <= nowMs) this.#sendSpm(nowMs);
   }
 

@@ -41,9 +41,9 @@ test("new data restart the series", () => {
 test("requests are answered, but at most every 10 ms", () => {
   const schedule = new SpmSchedule();
   schedule.sent(0);
-  schedule.asked();
+  schedule.request();
   expect(run(schedule, 100)).toEqual([10]);
-  schedule.asked();
+  schedule.request();
   expect(schedule.deadlineMs).toBe(20);
 });
 

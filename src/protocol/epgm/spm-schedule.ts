@@ -10,7 +10,7 @@ const heartbeatsMs = [100, 200, 300, 400, 500, 1_800, 8_800, 24_800] as const;
 const ambientMs = 30_000;
 
 /** The minimum pause before an SPM that responds to a request. */
-const answerPauseMs = 10;
+const responsePauseMs = 10;
 
 /** While a source sends data to non-plexo receivers, it sends an SPM at least this often. */
 const introductionMs = 10;
@@ -21,11 +21,13 @@ export class SpmSchedule {
   /** How many SPMs of the series have been sent. */
   #heartbeatCount = 0;
   #sentMs = Number.NEGATIVE_INFINITY;
-  #isAsked = false;
+  #isRequested = false;
 
   get deadlineMs(): number {
-    const answerDueMs = this.#isAsked ? this.#sentMs + answerPauseMs : Number.POSITIVE_INFINITY;
-    return Math.min(this.#sentMs + ambientMs, this.#heartbeatDueMs, answerDueMs);
+    const responseDueMs = this.#isRequested
+      ? this.#sentMs + responsePauseMs
+      : Number.POSITIVE_INFINITY;
+    return Math.min(this.#sentMs + ambientMs, this.#heartbeatDueMs, responseDueMs);
   }
 
   /** Restarts the series of heartbeat SPMs, because data was sent or the source is closing. */
@@ -35,14 +37,14 @@ export class SpmSchedule {
   }
 
   /** Schedules an SPM that a receiver has requested. */
-  asked(): void {
-    this.#isAsked = true;
+  request(): void {
+    this.#isRequested = true;
   }
 
   /** Records that an SPM was sent, which replaces all SPMs that were due by now. */
   sent(nowMs: number): void {
     this.#sentMs = nowMs;
-    this.#isAsked = false;
+    this.#isRequested = false;
     while (this.#heartbeatDueMs <= nowMs) this.#heartbeatCount += 1;
   }
 

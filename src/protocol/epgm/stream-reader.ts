@@ -21,13 +21,13 @@ export interface StreamLimits {
  * - `frame`: a frame has length 0.
  * - `message`: a message has more bytes or parts than allowed.
  */
-export type StreamFault = "frame" | "message";
+export type StreamError = "frame" | "message";
 
 export class StreamReader {
   readonly #limits: StreamLimits;
   readonly #sink: (parts: Uint8Array[]) => void;
-  readonly #tell: (fault: StreamFault) => void;
-  #isJoined = false;
+  readonly #report: (error: StreamError) => void;
+  #isSynchronized = false;
   /** The parts of the current message, and their total length. */
   #parts: Uint8Array[] = [];
   #messageBytes = 0;
@@ -48,11 +48,11 @@ export class StreamReader {
   constructor(
     limits: StreamLimits,
     sink: (parts: Uint8Array[]) => void,
-    tell: (fault: StreamFault) => void = () => {},
+    report: (error: StreamError) => void = () => {},
   ) {
     this.#limits = limits;
     this.#sink = sink;
-    this.#tell = tell;
+    this.#report = report;
   }
 
   get isMidMessage(): boolean {
@@ -66,7 +66,7 @@ export class StreamReader {
 
   /** Drops the current message after a loss, and looks for the beginning of the next one. */
   reset(): void {
-    this.#isJoined = false;
+    this.#isSynchronized = false;
     this.#parts = [];
     this.#chunks = [];
     this.#messageBytes = 0;
@@ -79,11 +79,11 @@ export class StreamReader {
   push(payload: Uint8Array): void {
     if (payload.length < offsetBytes) return;
     let at = offsetBytes;
-    if (!this.#isJoined) {
+    if (!this.#isSynchronized) {
       const offset = readUint16(payload, 0);
       if (offset === noStart || offset > payload.length - offsetBytes) return;
       at += offset;
-      this.#isJoined = true;
+      this.#isSynchronized = true;
     }
     this.#read(payload, at);
     // The offset in a later packet shows where the next message starts.
@@ -105,7 +105,7 @@ export class StreamReader {
       if (this.#headBytes < wanted) continue;
       if (!this.#beginBody()) {
         this.reset();
-        this.#tell("frame");
+        this.#report("frame");
         return;
       }
     }
@@ -127,7 +127,7 @@ export class StreamReader {
       this.#messageBytes + length - 1 > messageBytesMax || this.#parts.length >= partsMax;
     if (isOver && !this.#isTooLong) {
       this.#isTooLong = true;
-      this.#tell("message");
+      this.#report("message");
     }
     this.#more = (flags & moreFlag) !== 0;
     this.#missingBytes = length - 1;

@@ -10,17 +10,17 @@ export interface WindowLimits {
 }
 
 /** A packet, with the times of its transmission, its last NCF and its last repair. */
-export interface Kept {
+export interface WindowEntry {
   readonly packet: Uint8Array;
   readonly sentMs: number;
   confirmedMs: number;
-  repeatedMs: number;
+  repairedMs: number;
 }
 
 export class TransmitWindow {
   readonly #pool: WindowPool;
   readonly #limits: WindowLimits;
-  readonly #kept = new Map<number, Kept>();
+  readonly #entries = new Map<number, WindowEntry>();
   #trail: number;
   #next: number;
   #bytes = 0;
@@ -55,53 +55,53 @@ export class TransmitWindow {
   }
 
   get packetCount(): number {
-    return this.#kept.size;
+    return this.#entries.size;
   }
 
   /** Adds the packet with the next sequence number. The newest packet is always kept. */
   add(packet: Uint8Array, nowMs: number): void {
     const sequence = this.#next;
     this.#next = plus(sequence, 1);
-    this.#kept.set(sequence, {
+    this.#entries.set(sequence, {
       packet,
       sentMs: nowMs,
       confirmedMs: Number.NEGATIVE_INFINITY,
-      repeatedMs: Number.NEGATIVE_INFINITY,
+      repairedMs: Number.NEGATIVE_INFINITY,
     });
     this.#bytes += packet.length;
     this.#pool.added(this, sequence, packet.length);
     const { bytesMax, packetsMax } = this.#limits;
-    while (this.#kept.size > 1 && (this.#kept.size > packetsMax || this.#bytes > bytesMax)) {
+    while (this.#entries.size > 1 && (this.#entries.size > packetsMax || this.#bytes > bytesMax)) {
       this.dropOldest();
     }
     this.expire(nowMs);
   }
 
   has(sequence: number): boolean {
-    return this.#kept.has(sequence);
+    return this.#entries.has(sequence);
   }
 
-  get(sequence: number): Kept | undefined {
-    return this.#kept.get(sequence);
+  get(sequence: number): WindowEntry | undefined {
+    return this.#entries.get(sequence);
   }
 
   /** Removes packets that are too old. */
   expire(nowMs: number): void {
     for (;;) {
-      const oldest = this.#kept.get(this.#trail);
+      const oldest = this.#entries.get(this.#trail);
       if (oldest === undefined || nowMs < oldest.sentMs + this.#limits.ageMsMax) return;
       this.dropOldest();
     }
   }
 
   clear(): void {
-    while (this.#kept.size > 0) this.dropOldest();
+    while (this.#entries.size > 0) this.dropOldest();
   }
 
   dropOldest(): void {
-    const oldest = this.#kept.get(this.#trail);
+    const oldest = this.#entries.get(this.#trail);
     if (oldest === undefined) return;
-    this.#kept.delete(this.#trail);
+    this.#entries.delete(this.#trail);
     this.#trail = plus(this.#trail, 1);
     this.#bytes -= oldest.packet.length;
     this.#pool.dropped(oldest.packet.length);

@@ -12,16 +12,16 @@ export interface Tsi {
  * The first 16 bits of the GSI of every plexo process. They distinguish plexo sources, which
  * receive NAKs in the group, from others. One non-plexo source in 65,536 has them by chance.
  */
-const ownGsiPrefix = 0x706c;
+const plexoGsiPrefix = 0x706c;
 
 /** Makes a GSI for a process: the common prefix and 32 random bits. */
 export function makeGsi(random32: number): number {
-  return ownGsiPrefix * 2 ** 32 + (random32 >>> 0);
+  return plexoGsiPrefix * 2 ** 32 + (random32 >>> 0);
 }
 
 /** Whether a source seems to be a plexo source. */
-export function isOwnKind({ gsi }: Tsi): boolean {
-  return Math.floor(gsi / 2 ** 32) === ownGsiPrefix;
+export function isPlexoSource({ gsi }: Tsi): boolean {
+  return Math.floor(gsi / 2 ** 32) === plexoGsiPrefix;
 }
 
 /** Returns the text form: `706c0123abcd.5560`. */

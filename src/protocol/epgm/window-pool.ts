@@ -5,7 +5,7 @@
 import type { TransmitWindow } from "./transmit-window.ts";
 
 /** Up to this many stale entries, compaction is not worth its cost. */
-const untidyMin = 1_024;
+const staleEntriesMin = 1_024;
 
 export class WindowPool {
   readonly #bytesMax: number;
@@ -39,7 +39,7 @@ export class WindowPool {
     this.#packetCount += 1;
     this.#added.push({ window, sequence });
     while (this.#bytes > this.#bytesMax && this.#head < this.#added.length - 1) this.#dropOldest();
-    if (this.#added.length > 2 * this.#packetCount + untidyMin) this.#tidy();
+    if (this.#added.length > 2 * this.#packetCount + staleEntriesMin) this.#compact();
   }
 
   dropped(byteCount: number): void {
@@ -54,7 +54,7 @@ export class WindowPool {
     if (oldest?.window.has(oldest.sequence)) oldest.window.dropOldest();
   }
 
-  #tidy(): void {
+  #compact(): void {
     this.#added = this.#added
       .slice(this.#head)
       .filter(({ window, sequence }) => window.has(sequence));

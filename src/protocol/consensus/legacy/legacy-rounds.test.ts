@@ -12,7 +12,7 @@ import {
   record,
 } from "../../../../test/support/consensus-messages.ts";
 import { AddressSpace } from "../address-space.ts";
-import { probe } from "../probe.ts";
+import { probe } from "../probe-sequence.ts";
 
 const type = "dev.Tea.json";
 const space = new AddressSpace("239.255.0.0/16");

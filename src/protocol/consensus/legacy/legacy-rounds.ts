@@ -22,7 +22,7 @@ export const legacyHintMs = 100;
  * The voter with the lowest id responds. If it does not, the next two take over, one after the
  * other.
  */
-const answerers = { count: 3, turnMs: 10 } as const;
+const responders = { count: 3, staggerMs: 10 } as const;
 
 /**
  * A response is repeated after `firstMs`, and the delay then doubles. The proposer may count more
@@ -51,7 +51,7 @@ interface Round {
   dueMs: number;
   /** How many copies of the current response are still to be sent. */
   leftCount: number;
-  sendings: number;
+  sendCount: number;
 }
 
 export interface LegacyRoundsOptions {
@@ -63,14 +63,14 @@ export interface LegacyRoundsOptions {
   /** Chooses a free address for the type; undefined if there is none. */
   readonly choose: (typeName: string) => number | undefined;
   /** Sends a reply, unless the rate limit is reached. */
-  readonly answer: (message: PromiseMessage | Approval, nowMs: number) => void;
+  readonly reply: (message: PromiseMessage | Approval, nowMs: number) => void;
 }
 
 export class LegacyRounds {
   readonly #options: LegacyRoundsOptions;
   /** The rounds by proposer and type. */
   readonly #rounds = new Map<string, Round>();
-  #restMs = Number.NEGATIVE_INFINITY;
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LegacyRoundsOptions) {
     this.#options = options;
@@ -81,67 +81,67 @@ export class LegacyRounds {
     if (!this.#options.membership.isVoter) return Number.POSITIVE_INFINITY;
     let deadlineMs = Number.POSITIVE_INFINITY;
     for (const { dueMs } of this.#rounds.values()) deadlineMs = Math.min(deadlineMs, dueMs);
-    return Math.max(this.#restMs, deadlineMs);
+    return Math.max(this.#pausedUntilMs, deadlineMs);
   }
 
   /** The addresses that other types are about to get. */
-  *offeredBut(typeName: string): Generator<number> {
+  *offeredExcept(typeName: string): Generator<number> {
     for (const round of this.#rounds.values()) {
       if (round.typeName !== typeName && round.offered !== undefined) yield round.offered;
     }
   }
 
   /** Handles the preparation of a pyplexo node. */
-  prepared({ typeName, ballot }: Preparation, nowMs: number): void {
+  handlePreparation({ typeName, ballot }: Preparation, nowMs: number): void {
     // A proposer that retries has already waited for hints.
     const before = this.#rounds.get(keyOf(typeName, ballot));
     const hintsUntilMs = before?.hintsUntilMs ?? nowMs + legacyHintMs;
-    this.#follow({ typeName, ballot, proposed: undefined, hintsUntilMs }, nowMs);
+    this.#track({ typeName, ballot, proposed: undefined, hintsUntilMs }, nowMs);
   }
 
   /** Handles the proposal of a pyplexo node. */
-  proposed({ typeName, ballot, address }: Proposal, nowMs: number): void {
-    this.#follow({ typeName, ballot, proposed: address, hintsUntilMs: nowMs }, nowMs);
+  handleProposal({ typeName, ballot, address }: Proposal, nowMs: number): void {
+    this.#track({ typeName, ballot, proposed: address, hintsUntilMs: nowMs }, nowMs);
   }
 
   /** Handles the promise of another pyplexo node, which the proposer itself does not receive. */
-  promised({ typeName, ballot }: PromiseMessage, nowMs: number): void {
+  handlePromise({ typeName, ballot }: PromiseMessage, nowMs: number): void {
     const round = this.#find(typeName, ballot);
     if (round === undefined) return;
     round.promiseCount += 1;
-    if (round.sendings === 0) round.dueMs = Math.min(round.dueMs, this.#dueMs(round, nowMs));
+    if (round.sendCount === 0) round.dueMs = Math.min(round.dueMs, this.#dueMs(round, nowMs));
   }
 
   /**
    * Cancels this node's response, because another plexo node has responded. Ignores this node's own
    * responses, which may loop back.
    */
-  answered({ kind, typeName, ballot }: PromiseMessage | Approval): void {
+  handleOtherResponse({ kind, typeName, ballot }: PromiseMessage | Approval): void {
     const round = this.#find(typeName, ballot);
     // Promises may still arrive after the proposal.
-    const isAsked = (kind === "approval") === (round?.proposed !== undefined);
-    if (isAsked && round?.leftCount === 0 && round.sendings === 0) this.#end(round);
+    const isSamePhase = (kind === "approval") === (round?.proposed !== undefined);
+    if (isSamePhase && round?.leftCount === 0 && round.sendCount === 0) this.#end(round);
   }
 
   wake(nowMs: number): void {
     if (this.deadlineMs > nowMs) return;
     let room: number = burst.messages;
     for (const round of this.#rounds.values()) {
-      if (round.dueMs <= nowMs) room -= this.#answer(round, room, nowMs);
+      if (round.dueMs <= nowMs) room -= this.#respond(round, room, nowMs);
       if (room === 0) break;
     }
-    this.#restMs = nowMs + burst.pauseMs;
+    this.#pausedUntilMs = nowMs + burst.pauseMs;
   }
 
-  #follow(
-    asked: Pick<Round, "typeName" | "ballot" | "proposed" | "hintsUntilMs">,
+  #track(
+    request: Pick<Round, "typeName" | "ballot" | "proposed" | "hintsUntilMs">,
     nowMs: number,
   ): void {
-    const key = keyOf(asked.typeName, asked.ballot);
+    const key = keyOf(request.typeName, request.ballot);
     const hasRoom = this.#rounds.size < roundsMax || this.#rounds.has(key);
-    if (!hasRoom || this.#turn >= answerers.count) return;
+    if (!hasRoom || this.#rank >= responders.count) return;
     const offered = this.#rounds.get(key)?.offered;
-    const round = { ...asked, promiseCount: 0, offered, dueMs: 0, leftCount: 0, sendings: 0 };
+    const round = { ...request, promiseCount: 0, offered, dueMs: 0, leftCount: 0, sendCount: 0 };
     round.dueMs = this.#dueMs(round, nowMs);
     this.#rounds.set(key, round);
   }
@@ -152,7 +152,7 @@ export class LegacyRounds {
   }
 
   /** How many plexo nodes respond before this one. */
-  get #turn(): number {
+  get #rank(): number {
     const { membership, instanceId } = this.#options;
     const rank = membership.voters.indexOf(instanceId);
     return rank < 0 ? membership.voters.length : rank;
@@ -163,17 +163,17 @@ export class LegacyRounds {
     const { held, membership } = this.#options;
     const isKnown =
       proposed !== undefined || held.has(typeName) || promiseCount >= membership.legacyCount - 1;
-    return (isKnown ? nowMs : Math.max(nowMs, hintsUntilMs)) + this.#turn * answerers.turnMs;
+    return (isKnown ? nowMs : Math.max(nowMs, hintsUntilMs)) + this.#rank * responders.staggerMs;
   }
 
   /** @returns How many messages were sent, at most `countMax`. */
-  #answer(round: Round, countMax: number, nowMs: number): number {
+  #respond(round: Round, countMax: number, nowMs: number): number {
     if (round.leftCount === 0) round.leftCount = this.#copyCount(round);
     const count = Math.min(countMax, round.leftCount);
-    const message = this.#answerTo(round);
-    for (let copy = 0; copy < count; copy += 1) this.#options.answer(message, nowMs);
+    const message = this.#responseTo(round);
+    for (let copy = 0; copy < count; copy += 1) this.#options.reply(message, nowMs);
     round.leftCount -= count;
-    if (round.leftCount === 0) this.#putOff(round, nowMs);
+    if (round.leftCount === 0) this.#scheduleRepeat(round, nowMs);
     return count;
   }
 
@@ -181,25 +181,25 @@ export class LegacyRounds {
    * How many copies to send. The proposer counts all other nodes, and itself too if its messages
    * loop back.
    */
-  #copyCount({ proposed, sendings }: Round): number {
-    const heardMax = this.#options.membership.size + 1;
-    if (proposed === undefined) return heardMax;
+  #copyCount({ proposed, sendCount }: Round): number {
+    const nodeCountMax = this.#options.membership.size + 1;
+    if (proposed === undefined) return nodeCountMax;
     // One more than half of the nodes ends the proposer's wait.
-    return sendings === 0 ? Math.floor(heardMax / 2) + 1 : 1;
+    return sendCount === 0 ? Math.floor(nodeCountMax / 2) + 1 : 1;
   }
 
-  #putOff(round: Round, nowMs: number): void {
-    round.dueMs = nowMs + repeat.firstMs * 2 ** round.sendings;
-    round.sendings += 1;
-    const sendingsMax = round.proposed === undefined ? repeat.promises : repeat.approvals;
-    if (round.sendings === sendingsMax) this.#end(round);
+  #scheduleRepeat(round: Round, nowMs: number): void {
+    round.dueMs = nowMs + repeat.firstMs * 2 ** round.sendCount;
+    round.sendCount += 1;
+    const sendCountMax = round.proposed === undefined ? repeat.promises : repeat.approvals;
+    if (round.sendCount === sendCountMax) this.#end(round);
   }
 
   #end({ typeName, ballot }: Round): void {
     this.#rounds.delete(keyOf(typeName, ballot));
   }
 
-  #answerTo(round: Round): PromiseMessage | Approval {
+  #responseTo(round: Round): PromiseMessage | Approval {
     const { instanceId } = this.#options;
     const { typeName, ballot, proposed } = round;
     const about = { typeName, epoch: 0n, ballot };

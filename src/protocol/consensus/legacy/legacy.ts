@@ -14,9 +14,9 @@ import type { Routes } from "../routes.ts";
 import { LegacyRounds, type LegacyRoundsOptions } from "./legacy-rounds.ts";
 
 /** The pause between the queries for two types. */
-const inquiryPauseMs = 10;
+const queryPauseMs = 10;
 
-export interface LegacyOptions extends Omit<LegacyRoundsOptions, "choose"> {
+export interface LegacyInteropOptions extends Omit<LegacyRoundsOptions, "choose"> {
   readonly decisions: Decisions;
   readonly exchange: RecordExchange;
   readonly routes: Routes;
@@ -24,14 +24,14 @@ export interface LegacyOptions extends Omit<LegacyRoundsOptions, "choose"> {
   readonly emit: (output: AgreementOutput) => void;
 }
 
-export class Legacy {
+export class LegacyInterop {
   readonly rounds: LegacyRounds;
-  readonly #options: LegacyOptions;
+  readonly #options: LegacyInteropOptions;
   /** The types still to query, in order. */
-  readonly #inquiries = new Set<string>();
-  #inquiryMs = Number.POSITIVE_INFINITY;
+  readonly #queries = new Set<string>();
+  #nextQueryMs = Number.POSITIVE_INFINITY;
 
-  constructor(options: LegacyOptions) {
+  constructor(options: LegacyInteropOptions) {
     const { decisions } = options;
     this.#options = options;
     this.rounds = new LegacyRounds({
@@ -41,55 +41,55 @@ export class Legacy {
   }
 
   get deadlineMs(): number {
-    return Math.min(this.#inquiryMs, this.rounds.deadlineMs);
+    return Math.min(this.#nextQueryMs, this.rounds.deadlineMs);
   }
 
   /** Forgets the held addresses, because the last pyplexo node has left the view. */
   forget(nowMs: number): void {
     const { held, routes } = this.#options;
     for (const typeName of held.clear()) routes.update(typeName, nowMs);
-    this.#inquiries.clear();
-    this.#inquiryMs = Number.POSITIVE_INFINITY;
+    this.#queries.clear();
+    this.#nextQueryMs = Number.POSITIVE_INFINITY;
   }
 
   /** Queues queries for the types in use, because a new pyplexo node has appeared. */
-  ask(typeNames: Iterable<string>, nowMs: number): void {
-    for (const typeName of typeNames) this.#inquiries.add(typeName);
-    if (this.#inquiries.size === 0) return;
-    this.#inquiryMs = Math.min(this.#inquiryMs, nowMs + this.#options.random() * inquiryPauseMs);
+  query(typeNames: Iterable<string>, nowMs: number): void {
+    for (const typeName of typeNames) this.#queries.add(typeName);
+    if (this.#queries.size === 0) return;
+    this.#nextQueryMs = Math.min(this.#nextQueryMs, nowMs + this.#options.random() * queryPauseMs);
   }
 
   /** Cancels the query for a type, because another node has sent a preparation for it. */
-  asked(typeName: string): void {
-    this.#inquiries.delete(typeName);
+  cancelQuery(typeName: string): void {
+    this.#queries.delete(typeName);
   }
 
   /** Handles the proposal of a pyplexo node, which will keep the proposed address. */
-  proposed(proposal: Proposal & { readonly address: number }, nowMs: number): void {
+  handleProposal(proposal: Proposal & { readonly address: number }, nowMs: number): void {
     const { typeName, address, ballot } = proposal;
     this.#hold(typeName, address, ballot.instanceId, nowMs);
-    this.rounds.proposed(proposal, nowMs);
+    this.rounds.handleProposal(proposal, nowMs);
   }
 
   /**
    * Handles the promise of a pyplexo node. It arrives on the channel of proposals, and names the
    * address that the node holds, if any.
    */
-  promised(promise: PromiseMessage, nowMs: number): void {
+  handlePromise(promise: PromiseMessage, nowMs: number): void {
     const { typeName, address } = promise;
     if (address !== undefined) this.#hold(typeName, address, undefined, nowMs);
-    this.rounds.promised(promise, nowMs);
+    this.rounds.handlePromise(promise, nowMs);
   }
 
   wake(nowMs: number): void {
     this.rounds.wake(nowMs);
-    if (this.#inquiryMs > nowMs) return;
-    const [typeName] = this.#inquiries;
+    if (this.#nextQueryMs > nowMs) return;
+    const [typeName] = this.#queries;
     if (typeName !== undefined) {
-      this.#inquiries.delete(typeName);
-      this.#inquire(typeName, nowMs);
+      this.#queries.delete(typeName);
+      this.#sendQuery(typeName, nowMs);
     }
-    this.#inquiryMs = this.#inquiries.size > 0 ? nowMs + inquiryPauseMs : Number.POSITIVE_INFINITY;
+    this.#nextQueryMs = this.#queries.size > 0 ? nowMs + queryPauseMs : Number.POSITIVE_INFINITY;
   }
 
   #hold(typeName: string, address: number, holder: bigint | undefined, nowMs: number): void {
@@ -107,12 +107,12 @@ export class Legacy {
     }
     const epoch = table.get(typeName)?.epoch ?? 0n;
     const isRecord = decisions.adopt({ typeName, epoch, address, legacy: true }, nowMs);
-    if (isRecord) exchange.tell(typeName, nowMs);
+    if (isRecord) exchange.publish(typeName, nowMs);
     routes.update(typeName, nowMs);
   }
 
   /** Asks all pyplexo nodes for their address of a type. */
-  #inquire(typeName: string, nowMs: number): void {
+  #sendQuery(typeName: string, nowMs: number): void {
     const { acceptor, instanceId, emit } = this.#options;
     const proposalId = acceptor.takeProposalId(typeName, nowMs);
     if (proposalId > proposalIdMax) return;

@@ -9,7 +9,7 @@ import type { AddressRecord } from "../record.ts";
 import type { Assignment } from "./message.ts";
 import {
   encodeTypeName,
-  readGivenAddress,
+  readRequiredAddress,
   readTypeName,
   startMessage,
   writeAddress,
@@ -69,7 +69,7 @@ function readRecords(
     return {
       typeName: readTypeName(bytes, struct.text(recordPointers.typeName)),
       epoch: struct.uint64(0),
-      address: readGivenAddress(struct, recordPointers.multicastIp, space),
+      address: readRequiredAddress(struct, recordPointers.multicastIp, space),
       legacy: (struct.uint64(1) & legacyBit) !== 0n,
     };
   });

@@ -46,7 +46,7 @@ export class ControlMessageCodec {
       return write(message, this.#space).finish();
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
-      throw new UsageError(...named(channelOf(message.kind), error));
+      throw new UsageError(...errorArguments(channelOf(message.kind), error));
     }
   }
 
@@ -66,7 +66,7 @@ export class ControlMessageCodec {
       return message;
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
-      throw new PeerError(...named(channel, error));
+      throw new PeerError(...errorArguments(channel, error));
     }
   }
 }
@@ -129,7 +129,7 @@ function write(message: ControlMessage, space: AddressSpace): CapnpWriter {
 }
 
 /** Returns the arguments for an error that names the channel. */
-function named(
+function errorArguments(
   { kind, topic }: ControlChannel,
   error: PeerError,
 ): ConstructorParameters<typeof PeerError> {

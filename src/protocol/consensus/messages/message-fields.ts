@@ -43,7 +43,11 @@ export function readAddress(
  * Like {@link readAddress}, for a required address.
  * @throws {PeerError} also if the address is missing.
  */
-export function readGivenAddress(struct: CapnpStruct, index: number, space: AddressSpace): number {
+export function readRequiredAddress(
+  struct: CapnpStruct,
+  index: number,
+  space: AddressSpace,
+): number {
   const address = readAddress(struct, index, space);
   if (address === undefined) throw new PeerError("record without an address; one must be given");
   return address;

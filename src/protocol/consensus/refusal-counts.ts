@@ -18,7 +18,7 @@ export type RefusalReason =
   | "buckets"
   | "throttled";
 
-export class Refusals {
+export class RefusalCounts {
   readonly #counts: Record<RefusalReason, number> = {
     node: 0,
     address: 0,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { Turns } from "./turns.ts";
+import { BallotQueue } from "./ballot-queue.ts";
 
 describe("turns", () => {
   test("types without an address come before moves, each in their order", () => {
-    const turns = new Turns();
-    turns.addLater("dev.Move", 0);
+    const turns = new BallotQueue();
+    turns.addDelayed("dev.Move", 0);
     turns.addFirst("dev.A");
     turns.addFirst("dev.B");
     const given = [turns.shift(1), turns.shift(1), turns.shift(1), turns.shift(1)];
@@ -12,9 +12,9 @@ describe("turns", () => {
   });
 
   test("a type whose time has not come gets no turn, but a deadline", () => {
-    const turns = new Turns();
-    turns.addLater("dev.Late", 500);
-    turns.addLater("dev.Soon", 100);
+    const turns = new BallotQueue();
+    turns.addDelayed("dev.Late", 500);
+    turns.addDelayed("dev.Soon", 100);
     expect(turns.deadlineMs).toBe(100);
     expect(turns.shift(99)).toBeUndefined();
     expect(turns.shift(100)).toBe("dev.Soon");
@@ -23,9 +23,9 @@ describe("turns", () => {
   });
 
   test("a deleted type does not wait any more", () => {
-    const turns = new Turns();
+    const turns = new BallotQueue();
     turns.addFirst("dev.A");
-    turns.addLater("dev.B", 10);
+    turns.addDelayed("dev.B", 10);
     turns.delete("dev.A");
     turns.delete("dev.B");
     expect(turns.size).toBe(0);

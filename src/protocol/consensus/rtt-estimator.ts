@@ -4,7 +4,7 @@
  */
 
 /** The upper limit of the estimate, however slow the voters seem. */
-const answerMsMax = 2_000;
+const roundTripMsMax = 2_000;
 
 /**
  * With each sample, the estimate at most doubles, plus this much: a single reply may be late
@@ -12,18 +12,18 @@ const answerMsMax = 2_000;
  */
 const stepMs = 100;
 
-export class Tempo {
-  #answerMs = 0;
+export class RttEstimator {
+  #roundTripMs = 0;
 
   /** The estimate; 0 until the first sample. */
-  get answerMs(): number {
-    return this.#answerMs;
+  get roundTripMs(): number {
+    return this.#roundTripMs;
   }
 
   /** Adds the time that a ballot took to get enough votes or rejections. */
-  answered(afterMs: number): void {
-    const mostMs = Math.min(answerMsMax, 2 * this.#answerMs + stepMs);
+  addSample(afterMs: number): void {
+    const mostMs = Math.min(roundTripMsMax, 2 * this.#roundTripMs + stepMs);
     // The estimate falls slowly, because one quick reply does not mean that all are quick.
-    this.#answerMs = Math.min(mostMs, Math.max(afterMs, this.#answerMs / 2));
+    this.#roundTripMs = Math.min(mostMs, Math.max(afterMs, this.#roundTripMs / 2));
   }
 }

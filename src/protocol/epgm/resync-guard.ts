@@ -19,7 +19,7 @@ const claimsMin = 3;
 /** Claims that may come from late or duplicated packets must span this time. */
 const spanMs = 500;
 
-export class Doubt {
+export class ResyncGuard {
   readonly #nearMax: number;
   #claims: Claim[] = [];
   #sinceMs = 0;
@@ -30,7 +30,7 @@ export class Doubt {
   }
 
   /** Discards the claims: a packet fits the window, so they were forged or late. */
-  settle(): void {
+  reset(): void {
     if (this.#claims.length > 0) this.#claims = [];
   }
 

@@ -1,5 +1,5 @@
 /** A token bucket that limits both the rate of an event and its bursts, to one second's worth. */
-export class Throttle {
+export class TokenBucket {
   readonly #perSecond: number;
   #tokens: number;
   #atMs: number | undefined;

@@ -1,15 +1,15 @@
 import { describe, expect, test } from "vitest";
-import { Missing } from "./missing.ts";
+import { MissingPackets } from "./missing-packets.ts";
 
 const times = { backOffMs: 11, ncfMs: 50, dataMs: 100, retriesMax: 3 };
 
 /** Its random waits are of 6 ms. */
-function make(): Missing {
-  return new Missing(times, () => 0.5);
+function make(): MissingPackets {
+  return new MissingPackets(times, () => 0.5);
 }
 
 /** Goes on to the next deadline at which something is asked for or given up. */
-function next(missing: Missing): {
+function next(missing: MissingPackets): {
   atMs: number;
   asked: readonly number[];
   hopeless: number | undefined;
@@ -19,7 +19,7 @@ function next(missing: Missing): {
     expect(atMs).toBeLessThan(Number.POSITIVE_INFINITY);
     const due = missing.takeDue(atMs);
     expect(missing.deadlineMs).toBeGreaterThan(atMs);
-    if (due.asked.length > 0 || due.hopeless !== undefined) return { atMs, ...due };
+    if (due.requested.length > 0 || due.exhausted !== undefined) return { atMs, ...due };
   }
 }
 
@@ -54,7 +54,7 @@ test("a confirmed packet that never arrives is also given up", () => {
   const missing = make();
   missing.add(5, 6, 0);
   next(missing);
-  missing.confirmed(5, 10);
+  missing.confirm(5, 10);
   expect(missing.firstConfirmed()).toBe(5);
   expect(next(missing)).toEqual({ atMs: 116, asked: [5], hopeless: undefined });
 });
@@ -72,10 +72,10 @@ describe("requests of other receivers", () => {
   test("replace an own NAK, and so does the NCF to them", () => {
     const missing = make();
     missing.add(5, 7, 0);
-    missing.askedByOther(5, 2);
-    missing.confirmed(6, 2);
-    missing.confirmed(77, 2);
-    expect(missing.takeDue(6).asked).toEqual([]);
+    missing.suppress(5, 2);
+    missing.confirm(6, 2);
+    missing.confirm(77, 2);
+    expect(missing.takeDue(6).requested).toEqual([]);
     expect(missing.has(77)).toBe(false);
   });
 
@@ -84,9 +84,9 @@ describe("requests of other receivers", () => {
     missing.add(5, 6, 0);
     const askedMs: number[] = [];
     for (let nowMs = 0; nowMs < 150; nowMs += 1) {
-      missing.askedByOther(5, nowMs);
-      missing.confirmed(5, nowMs);
-      if (missing.takeDue(nowMs).asked.length > 0) askedMs.push(nowMs);
+      missing.suppress(5, nowMs);
+      missing.confirm(5, nowMs);
+      if (missing.takeDue(nowMs).requested.length > 0) askedMs.push(nowMs);
     }
     expect(askedMs).toEqual([106]);
   });
@@ -94,11 +94,11 @@ describe("requests of other receivers", () => {
   test("count again after an own request", () => {
     const missing = make();
     missing.add(5, 6, 0);
-    missing.askedByOther(5, 0);
+    missing.suppress(5, 0);
     expect(next(missing)).toMatchObject({ atMs: 56, asked: [5] });
-    expect(missing.takeDue(106).asked).toEqual([]);
-    missing.askedByOther(5, 107);
-    expect(missing.takeDue(120).asked).toEqual([]);
+    expect(missing.takeDue(106).requested).toEqual([]);
+    missing.suppress(5, 107);
+    expect(missing.takeDue(120).requested).toEqual([]);
   });
 
   test("do not extend the wait by further NCFs", () => {
@@ -106,8 +106,8 @@ describe("requests of other receivers", () => {
     missing.add(5, 6, 0);
     next(missing);
     for (let nowMs = 7; nowMs < 220; nowMs += 1) {
-      missing.confirmed(5, nowMs);
-      if (missing.takeDue(nowMs).asked.length > 0) return;
+      missing.confirm(5, nowMs);
+      if (missing.takeDue(nowMs).requested.length > 0) return;
     }
     expect.unreachable();
   });
@@ -126,7 +126,7 @@ test("of very many missing packets, the first 1,008 are requested first, the res
 });
 
 test("a wait is never 0, for any random number", () => {
-  const missing = new Missing(times, () => 0);
+  const missing = new MissingPackets(times, () => 0);
   missing.add(5, 6, 100);
   expect(missing.deadlineMs).toBe(101);
 });

@@ -22,8 +22,8 @@ export interface RepairTimes {
  * How many packets are requested at a time. The rest follow after a pause, because a source sends
  * repairs one by one.
  */
-const askedMax = 1_008;
-const askPauseMs = 10;
+const requestedMax = 1_008;
+const requestPauseMs = 10;
 
 /** The estimated memory for each missing packet. */
 const gapBytes = 96;
@@ -36,19 +36,19 @@ interface Gap {
   dueMs: number;
   retries: number;
   /** Whether another receiver's NAK may suppress this receiver's NAK in this round. */
-  isYielding: boolean;
+  isSuppressible: boolean;
 }
 
 export interface Due {
   /** The sequence numbers to request now. */
-  readonly asked: readonly number[];
+  readonly requested: readonly number[];
   /** The highest number whose retries are exhausted. It and all before it must be given up. */
-  readonly hopeless: number | undefined;
+  readonly exhausted: number | undefined;
 }
 
-const nothingDue: Due = { asked: [], hopeless: undefined };
+const nothingDue: Due = { requested: [], exhausted: undefined };
 
-export class Missing {
+export class MissingPackets {
   readonly #times: RepairTimes;
   readonly #random: () => number;
   readonly #gaps = new Map<number, Gap>();
@@ -93,10 +93,10 @@ export class Missing {
         state: "back-off",
         dueMs,
         retries: 0,
-        isYielding: true,
+        isSuppressible: true,
       });
     }
-    this.#noteDue(dueMs);
+    this.#updateDeadline(dueMs);
   }
 
   /**
@@ -122,20 +122,20 @@ export class Missing {
   }
 
   /** Suppresses the NAK for a packet, because another receiver has requested it. */
-  askedByOther(sequence: number, nowMs: number): void {
+  suppress(sequence: number, nowMs: number): void {
     const gap = this.#gaps.get(sequence);
-    if (gap?.state !== "back-off" || !gap.isYielding) return;
-    gap.isYielding = false;
+    if (gap?.state !== "back-off" || !gap.isSuppressible) return;
+    gap.isSuppressible = false;
     this.#enter(gap, "wait-ncf", nowMs + this.#times.ncfMs);
   }
 
   /** Handles the source's NCF for a packet. Further NCFs do not extend the wait. */
-  confirmed(sequence: number, nowMs: number): void {
+  confirm(sequence: number, nowMs: number): void {
     const gap = this.#gaps.get(sequence);
     if (gap === undefined || gap.state === "wait-data") return;
     if (gap.state === "back-off") {
-      if (!gap.isYielding) return;
-      gap.isYielding = false;
+      if (!gap.isSuppressible) return;
+      gap.isSuppressible = false;
     }
     this.#enter(gap, "wait-data", nowMs + this.#times.dataMs);
   }
@@ -146,26 +146,26 @@ export class Missing {
    */
   takeDue(nowMs: number): Due {
     if (nowMs < this.deadlineMs) return nothingDue;
-    const asked: number[] = [];
-    let hopeless: number | undefined;
+    const requested: number[] = [];
+    let exhausted: number | undefined;
     const backOffEndsMs = this.#backOffEndsMs(nowMs);
     this.#deadlineMs = Number.POSITIVE_INFINITY;
     for (const gap of this.#gaps.values()) {
       if (gap.dueMs > nowMs) {
-        this.#noteDue(gap.dueMs);
+        this.#updateDeadline(gap.dueMs);
       } else if (gap.state !== "back-off") {
         gap.retries += 1;
-        if (gap.retries >= this.#times.retriesMax) hopeless = laterOf(hopeless, gap.sequence);
+        if (gap.retries >= this.#times.retriesMax) exhausted = laterOf(exhausted, gap.sequence);
         this.#enter(gap, "back-off", backOffEndsMs);
-      } else if (asked.length < askedMax) {
-        asked.push(gap.sequence);
-        gap.isYielding = true;
+      } else if (requested.length < requestedMax) {
+        requested.push(gap.sequence);
+        gap.isSuppressible = true;
         this.#enter(gap, "wait-ncf", nowMs + this.#times.ncfMs);
       } else {
-        this.#enter(gap, "back-off", nowMs + askPauseMs);
+        this.#enter(gap, "back-off", nowMs + requestPauseMs);
       }
     }
-    return { asked, hopeless };
+    return { requested, exhausted };
   }
 
   /** The first packet that the source has confirmed with an NCF, but not yet repaired. */
@@ -184,10 +184,10 @@ export class Missing {
   #enter(gap: Gap, state: State, dueMs: number): void {
     gap.state = state;
     gap.dueMs = dueMs;
-    this.#noteDue(dueMs);
+    this.#updateDeadline(dueMs);
   }
 
-  #noteDue(dueMs: number): void {
+  #updateDeadline(dueMs: number): void {
     if (dueMs < this.#deadlineMs) this.#deadlineMs = dueMs;
   }
 }

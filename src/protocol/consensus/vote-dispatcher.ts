@@ -5,28 +5,28 @@
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { proposalIdMax } from "./ballot.ts";
-import type { Legacy } from "./legacy/legacy.ts";
+import type { LegacyInterop } from "./legacy/legacy.ts";
 import type { Approval, PromiseMessage, Rejection } from "./messages/message.ts";
 import type { Proposer } from "./proposer.ts";
-import type { Refusals } from "./refusals.ts";
+import type { RefusalCounts } from "./refusal-counts.ts";
 
-interface AnswersOptions {
+interface VoteDispatcherOptions {
   readonly instanceId: bigint;
   readonly space: AddressSpace;
   readonly acceptor: Acceptor;
-  readonly refusals: Refusals;
+  readonly refusals: RefusalCounts;
   readonly proposer: Proposer;
-  readonly legacy: Legacy;
+  readonly legacy: LegacyInterop;
 }
 
-export class Answers {
-  readonly #options: AnswersOptions;
+export class VoteDispatcher {
+  readonly #options: VoteDispatcherOptions;
 
-  constructor(options: AnswersOptions) {
+  constructor(options: VoteDispatcherOptions) {
     this.#options = options;
   }
 
-  takePromise(promise: PromiseMessage, nowMs: number): void {
+  handlePromise(promise: PromiseMessage, nowMs: number): void {
     const { instanceId, space, refusals, legacy, proposer } = this.#options;
     const { voterId, address, misdirected } = promise;
     if (voterId === instanceId) return;
@@ -35,30 +35,30 @@ export class Answers {
       return;
     }
     if (voterId !== 0n) {
-      proposer.takePromise(promise, nowMs);
+      proposer.handlePromise(promise, nowMs);
     } else if (misdirected) {
-      legacy.promised(promise, nowMs);
-      proposer.takeHint(promise, nowMs);
+      legacy.handlePromise(promise, nowMs);
+      proposer.handleHint(promise, nowMs);
     } else {
-      legacy.rounds.answered(promise);
+      legacy.rounds.handleOtherResponse(promise);
     }
   }
 
-  takeRejection(rejection: Rejection, nowMs: number): void {
+  handleRejection(rejection: Rejection, nowMs: number): void {
     const { instanceId, refusals, acceptor, proposer } = this.#options;
     const { typeName, ballot, voterId, promised } = rejection;
     if (voterId === instanceId || ballot.instanceId !== instanceId) return;
     if (promised.proposalId > proposalIdMax) refusals.count("proposal-id");
-    else acceptor.see(typeName, promised.proposalId, nowMs);
-    proposer.takeRejection(rejection, nowMs);
+    else acceptor.observeProposalId(typeName, promised.proposalId, nowMs);
+    proposer.handleRejection(rejection, nowMs);
   }
 
-  takeApproval(approval: Approval, nowMs: number): void {
+  handleApproval(approval: Approval, nowMs: number): void {
     const { instanceId, legacy, proposer } = this.#options;
     if (approval.voterId === instanceId) return;
     // A pyplexo node that mistakes a promise for a proposal sends an approval without an address.
     if (approval.voterId === 0n || approval.address === undefined) return;
-    legacy.rounds.answered(approval);
-    proposer.takeApproval(approval, nowMs);
+    legacy.rounds.handleOtherResponse(approval);
+    proposer.handleApproval(approval, nowMs);
   }
 }

@@ -1,9 +1,9 @@
 /** Counts how often this node has deferred to each rival proposer for one type. */
 
 /** The limit per rival: a rival that never finishes must not block the type forever. */
-const yieldsMax = 3;
+const deferralsMax = 3;
 
-export class Yields {
+export class DeferralCounts {
   readonly #counts = new Map<bigint, number>();
 
   /**
@@ -12,9 +12,9 @@ export class Yields {
    *   unknown rivals.
    * @returns false if this node has deferred to the rival too often.
    */
-  take(rival: bigint): boolean {
+  tryDefer(rival: bigint): boolean {
     const count = this.#counts.get(rival) ?? 0;
-    if (count >= yieldsMax) return false;
+    if (count >= deferralsMax) return false;
     this.#counts.set(rival, count + 1);
     return true;
   }

@@ -18,7 +18,7 @@ const jitter = 0.2;
 /** With many nodes the interval grows, so that all together send at most 100 heartbeats a second. */
 const msPerNode = 10;
 
-export class Pulse {
+export class HeartbeatSchedule {
   readonly #intervalMs: number;
   readonly #random: () => number;
   #dueMs = Number.POSITIVE_INFINITY;
@@ -49,7 +49,7 @@ export class Pulse {
    * Schedules the next heartbeat within `withinMs` to announce a change, but not too soon after the
    * last heartbeat.
    */
-  hurry(nowMs: number, withinMs = 0): void {
+  sendSoon(nowMs: number, withinMs = 0): void {
     const dueMs = Math.max(nowMs + this.#random() * withinMs, this.#sentMs + pauseMs);
     this.#dueMs = Math.min(this.#dueMs, dueMs);
   }

@@ -11,10 +11,10 @@ const pauseMs = 10;
 const waitingMax = 1_024;
 
 /** The maximum number of requesters with queued repairs. Others must repeat their NAKs. */
-const askersMax = 32;
+const requestersMax = 32;
 
 /** The result of a NAK. */
-export interface Asked {
+export interface NakResult {
   /** The sequence numbers to confirm with an NCF. */
   readonly confirmed: readonly number[];
   /** How many packets were requested for the first time. */
@@ -23,7 +23,7 @@ export interface Asked {
   readonly absentCount: number;
 }
 
-export class Repairs {
+export class RepairQueue {
   readonly #window: TransmitWindow;
   /** The waiting repairs by requester. The next one to serve comes first. */
   readonly #waiting = new Map<string, Set<number>>();
@@ -36,22 +36,22 @@ export class Repairs {
    * Queues the repairs for a NAK.
    * @param requester The address of the NAK's sender.
    */
-  ask(asker: string, sequences: readonly number[], nowMs: number): Asked {
+  request(requester: string, sequences: readonly number[], nowMs: number): NakResult {
     const confirmed: number[] = [];
     let newCount = 0;
     let absentCount = 0;
     for (const sequence of sequences) {
-      const kept = this.#window.get(sequence);
-      if (kept === undefined) {
+      const entry = this.#window.get(sequence);
+      if (entry === undefined) {
         absentCount += 1;
         continue;
       }
       // Queue the packet even if another receiver's NAK for it was just confirmed, because that
       // receiver may have many repairs ahead of it.
-      if (nowMs >= kept.repeatedMs + pauseMs && !this.#add(asker, sequence)) continue;
-      if (nowMs < Math.max(kept.confirmedMs, kept.repeatedMs) + pauseMs) continue;
-      if (kept.confirmedMs === Number.NEGATIVE_INFINITY) newCount += 1;
-      kept.confirmedMs = nowMs;
+      if (nowMs >= entry.repairedMs + pauseMs && !this.#add(requester, sequence)) continue;
+      if (nowMs < Math.max(entry.confirmedMs, entry.repairedMs) + pauseMs) continue;
+      if (entry.confirmedMs === Number.NEGATIVE_INFINITY) newCount += 1;
+      entry.confirmedMs = nowMs;
       confirmed.push(sequence);
     }
     return { confirmed, newCount, absentCount };
@@ -59,13 +59,13 @@ export class Repairs {
 
   /** The next packet to repair, if any. Skips packets that have left the window. */
   next(): { readonly sequence: number; readonly packet: Uint8Array } | undefined {
-    for (const [asker, waiting] of this.#waiting) {
+    for (const [requester, waiting] of this.#waiting) {
       for (const sequence of waiting) {
-        const kept = this.#window.get(sequence);
-        if (kept !== undefined) return { sequence, packet: kept.packet };
+        const entry = this.#window.get(sequence);
+        if (entry !== undefined) return { sequence, packet: entry.packet };
         waiting.delete(sequence);
       }
-      this.#waiting.delete(asker);
+      this.#waiting.delete(requester);
     }
     return undefined;
   }
@@ -74,15 +74,15 @@ export class Repairs {
    * Records that a repair was multicast, which serves all its requesters. Moves the first requester
    * to the back of the queue.
    */
-  repeated(sequence: number, nowMs: number): void {
-    const kept = this.#window.get(sequence);
-    if (kept !== undefined) kept.repeatedMs = nowMs;
+  markRepaired(sequence: number, nowMs: number): void {
+    const entry = this.#window.get(sequence);
+    if (entry !== undefined) entry.repairedMs = nowMs;
     for (const waiting of this.#waiting.values()) waiting.delete(sequence);
     const [first] = this.#waiting;
     if (first === undefined) return;
-    const [asker, waiting] = first;
-    this.#waiting.delete(asker);
-    if (waiting.size > 0) this.#waiting.set(asker, waiting);
+    const [requester, waiting] = first;
+    this.#waiting.delete(requester);
+    if (waiting.size > 0) this.#waiting.set(requester, waiting);
   }
 
   clear(): void {
@@ -90,13 +90,13 @@ export class Repairs {
   }
 
   /** @returns false if there is no room. */
-  #add(asker: string, sequence: number): boolean {
-    const waiting = this.#waiting.get(asker) ?? new Set();
+  #add(requester: string, sequence: number): boolean {
+    const waiting = this.#waiting.get(requester) ?? new Set();
     if (waiting.has(sequence)) return true;
     if (waiting.size >= waitingMax) return false;
     if (waiting.size === 0) {
-      if (this.#waiting.size >= askersMax && !this.#waiting.has(asker)) return false;
-      this.#waiting.set(asker, waiting);
+      if (this.#waiting.size >= requestersMax && !this.#waiting.has(requester)) return false;
+      this.#waiting.set(requester, waiting);
     }
     waiting.add(sequence);
     return true;

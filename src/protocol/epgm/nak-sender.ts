@@ -1,19 +1,19 @@
 /**
  * Sends a receiver's requests to one source: NAKs for missing packets, and SPM requests (SPMRs).
  */
-import type { Missing, RepairTimes } from "./missing.ts";
+import type { MissingPackets, RepairTimes } from "./missing-packets.ts";
 import { sequencesPerNak } from "./packet.ts";
 import { writeNak, writeSpmr } from "./packet-writer.ts";
-import { isOwnKind, type Tsi } from "./tsi.ts";
+import { isPlexoSource, type Tsi } from "./tsi.ts";
 
 /**
  * For plexo sources, which respond at once. All attempts together take about 10 s, which is how
  * long a source keeps packets by default.
  */
-const ownTimes: RepairTimes = { backOffMs: 10, ncfMs: 50, dataMs: 100, retriesMax: 180 };
+const plexoTimes: RepairTimes = { backOffMs: 10, ncfMs: 50, dataMs: 100, retriesMax: 180 };
 
 /** For libzmq sources, as in libzmq's own receivers. */
-const foreignTimes: RepairTimes = { backOffMs: 20, ncfMs: 200, dataMs: 200, retriesMax: 50 };
+const libzmqTimes: RepairTimes = { backOffMs: 20, ncfMs: 200, dataMs: 200, retriesMax: 50 };
 
 /**
  * libzmq sends one repair each time it wakes up. A NAK wakes it, so the receiver repeats a NAK at
@@ -30,7 +30,7 @@ const groupRoundsMax = 3;
 /** If a source's first packet was not an SPM, the receiver requests one after this time. */
 const spmrMs = 25;
 
-export interface InquiryOptions {
+export interface NakSenderOptions {
   readonly tsi: Tsi;
   readonly port: number;
   readonly group: Uint8Array;
@@ -41,16 +41,16 @@ export interface InquiryOptions {
  * Returns the timeouts for repairs from a source.
  * @param timeoutMs The receiver gives up a packet after this time at the latest.
  */
-export function repairTimesOf(tsi: Tsi, patienceMs: number): RepairTimes {
-  const times = isOwnKind(tsi) ? ownTimes : foreignTimes;
-  const retriesMax = Math.ceil(patienceMs / (times.backOffMs + times.dataMs));
+export function repairTimesOf(tsi: Tsi, timeoutMs: number): RepairTimes {
+  const times = isPlexoSource(tsi) ? plexoTimes : libzmqTimes;
+  const retriesMax = Math.ceil(timeoutMs / (times.backOffMs + times.dataMs));
   return { ...times, retriesMax: Math.min(times.retriesMax, retriesMax) };
 }
 
-export class Inquiry {
-  readonly #options: InquiryOptions;
-  readonly #missing: Missing;
-  readonly #isOwnKind: boolean;
+export class NakSender {
+  readonly #options: NakSenderOptions;
+  readonly #missing: MissingPackets;
+  readonly #isPlexoSource: boolean;
   /** The network-layer address (NLA) for unicast NAKs: the sender's, until an SPM names one. */
   #nla: Uint8Array;
   #spmrDueMs = Number.POSITIVE_INFINITY;
@@ -59,10 +59,10 @@ export class Inquiry {
   #unansweredRounds = 0;
 
   /** @param from The sender's address of the source's first packet. */
-  constructor(options: InquiryOptions, missing: Missing, from: Uint8Array) {
+  constructor(options: NakSenderOptions, missing: MissingPackets, from: Uint8Array) {
     this.#options = options;
     this.#missing = missing;
-    this.#isOwnKind = isOwnKind(options.tsi);
+    this.#isPlexoSource = isPlexoSource(options.tsi);
     this.#nla = from.slice();
   }
 
@@ -74,12 +74,12 @@ export class Inquiry {
    * Schedules an SPMR, because only data has arrived from the source. An SPM, or the SPMR of
    * another receiver, cancels it.
    */
-  spmWanted(nowMs: number): void {
+  scheduleSpmr(nowMs: number): void {
     this.#spmrDueMs = nowMs + spmrMs;
   }
 
   /** Cancels the SPMR: another receiver has sent one, and the SPM goes to the whole group. */
-  spmAsked(): void {
+  cancelSpmr(): void {
     this.#spmrDueMs = Number.POSITIVE_INFINITY;
   }
 
@@ -87,49 +87,49 @@ export class Inquiry {
    * @param nla The address in the SPM, which may be unusable.
    * @param from The sender's address.
    */
-  spmCame(nla: Uint8Array, from: Uint8Array): void {
+  handleSpm(nla: Uint8Array, from: Uint8Array): void {
     this.#spmrDueMs = Number.POSITIVE_INFINITY;
     this.#nla = (isHost(nla) ? nla : from).slice();
   }
 
-  dataCame(): void {
+  handleData(): void {
     this.#nudgeCount = 0;
     this.#unansweredRounds = 0;
   }
 
-  ncfCame(nowMs: number): void {
+  handleNcf(nowMs: number): void {
     this.#unansweredRounds = 0;
-    if (this.#isOwnKind || this.#missing.firstConfirmed() === undefined) return;
+    if (this.#isPlexoSource || this.#missing.firstConfirmed() === undefined) return;
     this.#nudgeDueMs = Math.min(this.#nudgeDueMs, nowMs + nudgeMs);
   }
 
   /** @returns The highest sequence number that is given up, if any. */
   wake(nowMs: number): number | undefined {
-    if (this.#spmrDueMs <= nowMs) this.#askForSpm();
-    const { asked, hopeless } = this.#missing.takeDue(nowMs);
-    if (asked.length > 0) this.#unansweredRounds += 1;
-    for (let at = 0; at < asked.length; at += sequencesPerNak) {
-      this.#askFor(asked.slice(at, at + sequencesPerNak));
+    if (this.#spmrDueMs <= nowMs) this.#sendSpmr();
+    const { requested, exhausted } = this.#missing.takeDue(nowMs);
+    if (requested.length > 0) this.#unansweredRounds += 1;
+    for (let at = 0; at < requested.length; at += sequencesPerNak) {
+      this.#sendNak(requested.slice(at, at + sequencesPerNak));
     }
     if (this.#nudgeDueMs <= nowMs) this.#nudge(nowMs);
-    return hopeless;
+    return exhausted;
   }
 
   /**
    * Sends a NAK. plexo sources receive it in the group. Other sources get it by unicast, and so
    * does a plexo source that does not respond to multicast NAKs.
    */
-  #askFor(sequences: readonly number[]): void {
+  #sendNak(sequences: readonly number[]): void {
     const { tsi, port, group, send } = this.#options;
     const nak = writeNak({ kind: "nak", tsi, port, sequences, nla: this.#nla, group });
-    if (this.#isOwnKind) send(nak, "group");
-    if (!this.#isOwnKind || this.#unansweredRounds > groupRoundsMax) send(nak, this.#nla);
+    if (this.#isPlexoSource) send(nak, "group");
+    if (!this.#isPlexoSource || this.#unansweredRounds > groupRoundsMax) send(nak, this.#nla);
   }
 
-  #askForSpm(): void {
+  #sendSpmr(): void {
     const { tsi, port, send } = this.#options;
     this.#spmrDueMs = Number.POSITIVE_INFINITY;
-    send(writeSpmr({ kind: "spmr", tsi, port }), this.#isOwnKind ? "group" : this.#nla);
+    send(writeSpmr({ kind: "spmr", tsi, port }), this.#isPlexoSource ? "group" : this.#nla);
   }
 
   #nudge(nowMs: number): void {
@@ -140,7 +140,7 @@ export class Inquiry {
     }
     this.#nudgeCount += 1;
     this.#nudgeDueMs = nowMs + nudgeMs;
-    this.#askFor([sequence]);
+    this.#sendNak([sequence]);
   }
 }
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { Pulse } from "./pulse.ts";
+import { HeartbeatSchedule } from "./heartbeat-schedule.ts";
 
 const middle = (): number => 0.5;
 
 describe("R2: when heartbeats are due", () => {
   test("R2: hello at 0, 40 and 100 ms", () => {
-    const pulse = new Pulse(1_000, middle);
+    const pulse = new HeartbeatSchedule(1_000, middle);
     pulse.start(500);
     const hellosMs: number[] = [];
     for (let index = 0; index < 4; index += 1) {
@@ -16,7 +16,7 @@ describe("R2: when heartbeats are due", () => {
   });
 
   test("after a late wake there is only one hello for all missed ones", () => {
-    const pulse = new Pulse(1_000, middle);
+    const pulse = new HeartbeatSchedule(1_000, middle);
     pulse.start(0);
     expect(pulse.sent(0, 1)).toBe(true);
     expect(pulse.sent(5_000, 1)).toBe(true);
@@ -24,25 +24,25 @@ describe("R2: when heartbeats are due", () => {
   });
 
   test("then they are due once an interval, a tenth of it early on average", () => {
-    const pulse = new Pulse(1_000, middle);
+    const pulse = new HeartbeatSchedule(1_000, middle);
     pulse.sent(0, 1);
     expect(pulse.deadlineMs).toBe(900);
   });
 
   test("news are sent at once, but at least 20 ms after the last heartbeat", () => {
-    const pulse = new Pulse(1_000, middle);
+    const pulse = new HeartbeatSchedule(1_000, middle);
     pulse.sent(0, 1);
-    pulse.hurry(5);
+    pulse.sendSoon(5);
     expect(pulse.deadlineMs).toBe(20);
     pulse.sent(20, 1);
-    pulse.hurry(300, 30);
+    pulse.sendSoon(300, 30);
     expect(pulse.deadlineMs).toBe(315);
-    pulse.hurry(300);
+    pulse.sendSoon(300);
     expect(pulse.deadlineMs).toBe(300);
   });
 
   test("L2: over 100 nodes send 100 heartbeats a second together, however many they are", () => {
-    const pulse = new Pulse(1_000, middle);
+    const pulse = new HeartbeatSchedule(1_000, middle);
     expect([1, 100, 101, 1_000].map((count) => pulse.intervalMs(count))).toEqual([
       1_000, 1_000, 1_010, 10_000,
     ]);

@@ -2,48 +2,48 @@
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { type Ballot, proposalIdMax } from "./ballot.ts";
-import type { Legacy } from "./legacy/legacy.ts";
+import type { LegacyInterop } from "./legacy/legacy.ts";
 import type { Membership } from "./membership.ts";
 import type { ControlMessage, Preparation, Proposal } from "./messages/message.ts";
 import type { RecordExchange } from "./record-exchange.ts";
 import type { RecordTable } from "./record-table.ts";
-import type { Refusals } from "./refusals.ts";
+import type { RefusalCounts } from "./refusal-counts.ts";
 
-export interface VotingOptions {
+export interface BallotResponderOptions {
   readonly instanceId: bigint;
   readonly space: AddressSpace;
   readonly table: RecordTable;
   readonly membership: Membership;
   readonly acceptor: Acceptor;
   readonly exchange: RecordExchange;
-  readonly refusals: Refusals;
-  readonly legacy: Legacy;
+  readonly refusals: RefusalCounts;
+  readonly legacy: LegacyInterop;
   /** Sends a reply, unless the rate limit is reached. */
-  readonly answer: (message: ControlMessage, nowMs: number) => void;
+  readonly reply: (message: ControlMessage, nowMs: number) => void;
 }
 
-export class Voting {
-  readonly #options: VotingOptions;
+export class BallotResponder {
+  readonly #options: BallotResponderOptions;
 
-  constructor(options: VotingOptions) {
+  constructor(options: BallotResponderOptions) {
     this.#options = options;
   }
 
-  takePreparation(preparation: Preparation, nowMs: number): void {
-    const { instanceId: voterId, membership, acceptor, legacy, answer } = this.#options;
+  handlePreparation(preparation: Preparation, nowMs: number): void {
+    const { instanceId: voterId, membership, acceptor, legacy, reply } = this.#options;
     const { typeName, epoch, ballot } = preparation;
-    if (!this.#isAsked(ballot) || !this.#notice(preparation, nowMs)) return;
+    if (!this.#shouldRespond(ballot) || !this.#observe(preparation, nowMs)) return;
     if (membership.isLegacy(ballot.instanceId)) {
-      legacy.rounds.prepared(preparation, nowMs);
+      legacy.rounds.handlePreparation(preparation, nowMs);
       return;
     }
-    if (this.#answerWithRecord(preparation, nowMs)) return;
+    if (this.#replyWithRecord(preparation, nowMs)) return;
     const result = acceptor.prepare(typeName, epoch, ballot, nowMs);
     switch (result.kind) {
       case "promised": {
         const { accepted, address } = result;
         const about = { typeName, epoch, ballot, voterId };
-        answer({ kind: "promise", ...about, accepted, address, misdirected: false }, nowMs);
+        reply({ kind: "promise", ...about, accepted, address, misdirected: false }, nowMs);
         break;
       }
       case "rejected":
@@ -57,20 +57,20 @@ export class Voting {
     }
   }
 
-  takeProposal(proposal: Proposal, nowMs: number): void {
+  handleProposal(proposal: Proposal, nowMs: number): void {
     const { space, membership, acceptor, refusals, legacy } = this.#options;
     const { typeName, epoch, ballot, address } = proposal;
-    if (!this.#isAsked(ballot)) return;
+    if (!this.#shouldRespond(ballot)) return;
     if (address === undefined || !space.canLease(address)) {
       refusals.count("address");
       return;
     }
-    if (!this.#notice(proposal, nowMs)) return;
+    if (!this.#observe(proposal, nowMs)) return;
     if (membership.isLegacy(ballot.instanceId)) {
-      legacy.proposed({ ...proposal, address }, nowMs);
+      legacy.handleProposal({ ...proposal, address }, nowMs);
       return;
     }
-    if (this.#answerWithRecord(proposal, nowMs)) return;
+    if (this.#replyWithRecord(proposal, nowMs)) return;
     const result = acceptor.accept(typeName, epoch, ballot, address, nowMs);
     switch (result.kind) {
       case "accepted":
@@ -87,7 +87,7 @@ export class Voting {
     }
   }
 
-  #isAsked({ instanceId }: Ballot): boolean {
+  #shouldRespond({ instanceId }: Ballot): boolean {
     const { instanceId: own, membership } = this.#options;
     return instanceId !== own && (membership.isElector || membership.isLegacy(instanceId));
   }
@@ -96,13 +96,13 @@ export class Voting {
    * Records a ballot's proposal id.
    * @returns false if this node cannot respond to the ballot.
    */
-  #notice({ typeName, ballot }: Preparation | Proposal, nowMs: number): boolean {
+  #observe({ typeName, ballot }: Preparation | Proposal, nowMs: number): boolean {
     const { acceptor, refusals } = this.#options;
     if (ballot.proposalId > proposalIdMax) {
       refusals.count("proposal-id");
       return false;
     }
-    const hasRoom = acceptor.see(typeName, ballot.proposalId, nowMs);
+    const hasRoom = acceptor.observeProposalId(typeName, ballot.proposalId, nowMs);
     if (!hasRoom) refusals.count("types");
     return hasRoom;
   }
@@ -112,17 +112,17 @@ export class Voting {
    * node holds is valid in every epoch.
    * @returns Whether the type is decided.
    */
-  #answerWithRecord({ typeName, epoch }: Preparation | Proposal, nowMs: number): boolean {
+  #replyWithRecord({ typeName, epoch }: Preparation | Proposal, nowMs: number): boolean {
     const { table, exchange } = this.#options;
     const record = table.get(typeName);
     if (record === undefined || (record.epoch < epoch && !record.legacy)) return false;
-    exchange.answer(typeName, nowMs);
+    exchange.reply(typeName, nowMs);
     return true;
   }
 
   #approve({ typeName, epoch, ballot, address }: Proposal, nowMs: number): void {
-    const { instanceId: voterId, answer } = this.#options;
-    answer({ kind: "approval", typeName, epoch, ballot, address, voterId }, nowMs);
+    const { instanceId: voterId, reply } = this.#options;
+    reply({ kind: "approval", typeName, epoch, ballot, address, voterId }, nowMs);
   }
 
   #reject(
@@ -130,7 +130,7 @@ export class Voting {
     promised: Ballot,
     nowMs: number,
   ): void {
-    const { instanceId: voterId, answer } = this.#options;
-    answer({ kind: "rejection", typeName, epoch, ballot, voterId, promised }, nowMs);
+    const { instanceId: voterId, reply } = this.#options;
+    reply({ kind: "rejection", typeName, epoch, ballot, voterId, promised }, nowMs);
   }
 }

@@ -7,7 +7,7 @@ import type { Assignment } from "./messages/message.ts";
 import { bucketCount, type RecordTable } from "./record-table.ts";
 
 /** The phase can end once no new node has appeared for this long. */
-const calmMs = 60;
+const quietMs = 60;
 
 /** The phase ends after this time, even if replies are still outstanding. */
 const joiningMsMax = 200;
@@ -15,16 +15,16 @@ const joiningMsMax = 200;
 /** The maximum number of different record sets, by digest, whose arrival is tracked. */
 const digestsMax = 16;
 
-export class Joining {
+export class JoinPhase {
   readonly #membership: Membership;
   readonly #table: RecordTable;
   /** The buckets that have arrived, by the digest of their senders. */
   readonly #arrived = new Map<bigint, Set<number>>();
   #startedMs = Number.NEGATIVE_INFINITY;
-  #newFaceMs: number | undefined;
+  #newNodeMs: number | undefined;
   /** The number of messages with records so far. */
   #arrivedCount = 0;
-  #lookedAt = "";
+  #cacheKey = "";
   #hasAll = true;
 
   constructor(membership: Membership, table: RecordTable) {
@@ -37,11 +37,11 @@ export class Joining {
   }
 
   /** Records that a new node has appeared. */
-  newFace(nowMs: number): void {
-    this.#newFaceMs = nowMs;
+  nodeAppeared(nowMs: number): void {
+    this.#newNodeMs = nowMs;
   }
 
-  take({ digest, firstBucket, bucketCount: count }: Assignment): void {
+  handleAssignment({ digest, firstBucket, bucketCount: count }: Assignment): void {
     this.#arrivedCount += 1;
     let buckets = this.#arrived.get(digest);
     if (buckets === undefined) {
@@ -55,9 +55,9 @@ export class Joining {
   /** The earliest time at which the phase can end. */
   get deadlineMs(): number {
     const endMs = this.#startedMs + joiningMsMax;
-    if (this.#newFaceMs === undefined) return endMs;
-    const calmAtMs = this.#newFaceMs + calmMs;
-    return this.#hasAllRecords() ? Math.min(endMs, calmAtMs) : endMs;
+    if (this.#newNodeMs === undefined) return endMs;
+    const quietAtMs = this.#newNodeMs + quietMs;
+    return this.#hasAllRecords() ? Math.min(endMs, quietAtMs) : endMs;
   }
 
   /** Whether the node may vote. */
@@ -72,14 +72,14 @@ export class Joining {
   #hasAllRecords(): boolean {
     const { version, digestVersion } = this.#membership;
     const state = `${version} ${digestVersion} ${this.#arrivedCount} ${this.#table.digest}`;
-    if (state !== this.#lookedAt) {
-      this.#lookedAt = state;
-      this.#hasAll = this.#looksComplete();
+    if (state !== this.#cacheKey) {
+      this.#cacheKey = state;
+      this.#hasAll = this.#computeHasAllRecords();
     }
     return this.#hasAll;
   }
 
-  #looksComplete(): boolean {
+  #computeHasAllRecords(): boolean {
     for (const { legacy, digest } of this.#membership.nodes) {
       if (legacy || digest === 0n || digest === this.#table.digest) continue;
       if (this.#arrived.get(digest)?.size !== bucketCount) return false;

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hashVectors } from "../../../test/consensus/hash-vectors.ts";
 import { AddressSpace } from "./address-space.ts";
-import { chooseAddress, probe, probeIndexOf, probesRanked } from "./probe.ts";
+import { chooseAddress, probe, probeIndexOf, probesRanked } from "./probe-sequence.ts";
 
 const vectors = hashVectors().probe;
 
