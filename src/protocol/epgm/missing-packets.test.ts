@@ -11,8 +11,8 @@ function make(): MissingPackets {
 /** Goes on to the next deadline at which something is asked for or given up. */
 function next(missing: MissingPackets): {
   atMs: number;
-  asked: readonly number[];
-  hopeless: number | undefined;
+  requested: readonly number[];
+  exhausted: number | undefined;
 } {
   for (;;) {
     const atMs = missing.deadlineMs;
@@ -28,25 +28,25 @@ test("packets found missing at the same time are requested together, after a ran
   missing.add(5, 8, 0);
   missing.add(9, 9, 0);
   expect([missing.size, missing.has(7), missing.has(8)]).toEqual([3, true, false]);
-  expect(missing.takeDue(5)).toEqual({ asked: [], hopeless: undefined });
-  expect(next(missing)).toEqual({ atMs: 6, asked: [5, 6, 7], hopeless: undefined });
-  expect(missing.takeDue(6)).toEqual({ asked: [], hopeless: undefined });
+  expect(missing.takeDue(5)).toEqual({ requested: [], exhausted: undefined });
+  expect(next(missing)).toEqual({ atMs: 6, requested: [5, 6, 7], exhausted: undefined });
+  expect(missing.takeDue(6)).toEqual({ requested: [], exhausted: undefined });
 });
 
 test("sequence numbers wrap", () => {
   const missing = make();
   missing.add(0xffff_ffff, 1, 0);
-  expect(next(missing).asked).toEqual([0xffff_ffff, 0]);
+  expect(next(missing).requested).toEqual([0xffff_ffff, 0]);
 });
 
 test("an unanswered request is repeated, and finally given up", () => {
   const missing = make();
   missing.add(5, 6, 0);
   expect([next(missing), next(missing), next(missing), next(missing)]).toEqual([
-    { atMs: 6, asked: [5], hopeless: undefined },
-    { atMs: 62, asked: [5], hopeless: undefined },
-    { atMs: 118, asked: [5], hopeless: undefined },
-    { atMs: 168, asked: [], hopeless: 5 },
+    { atMs: 6, requested: [5], exhausted: undefined },
+    { atMs: 62, requested: [5], exhausted: undefined },
+    { atMs: 118, requested: [5], exhausted: undefined },
+    { atMs: 168, requested: [], exhausted: 5 },
   ]);
 });
 
@@ -56,14 +56,14 @@ test("a confirmed packet that never arrives is also given up", () => {
   next(missing);
   missing.confirm(5, 10);
   expect(missing.firstConfirmed()).toBe(5);
-  expect(next(missing)).toEqual({ atMs: 116, asked: [5], hopeless: undefined });
+  expect(next(missing)).toEqual({ atMs: 116, requested: [5], exhausted: undefined });
 });
 
 test("a packet that has arrived is not requested", () => {
   const missing = make();
   missing.add(5, 7, 0);
   expect([missing.delete(5), missing.delete(5)]).toEqual([true, false]);
-  expect(next(missing).asked).toEqual([6]);
+  expect(next(missing).requested).toEqual([6]);
   missing.delete(6);
   expect(missing.deadlineMs).toBe(Number.POSITIVE_INFINITY);
 });
@@ -95,7 +95,7 @@ describe("requests of other receivers", () => {
     const missing = make();
     missing.add(5, 6, 0);
     missing.suppress(5, 0);
-    expect(next(missing)).toMatchObject({ atMs: 56, asked: [5] });
+    expect(next(missing)).toMatchObject({ atMs: 56, requested: [5] });
     expect(missing.takeDue(106).requested).toEqual([]);
     missing.suppress(5, 107);
     expect(missing.takeDue(120).requested).toEqual([]);
@@ -117,7 +117,10 @@ test("of very many missing packets, the first 1,008 are requested first, the res
   const missing = make();
   missing.add(0, 2_500, 0);
   expect(
-    [next(missing), next(missing), next(missing)].map(({ atMs, asked }) => [atMs, asked.length]),
+    [next(missing), next(missing), next(missing)].map(({ atMs, requested }) => [
+      atMs,
+      requested.length,
+    ]),
   ).toEqual([
     [6, 1_008],
     [16, 1_008],
