@@ -1,6 +1,6 @@
 /**
- * KnownTopics: the topics that a peer has given numbers, with their homes. All are in a few arrays,
- * because a peer may number thousands.
+ * The receiver's table of the topics that a peer has numbered, each with its home (default) origin.
+ * It uses a few flat arrays, because a peer may number thousands of topics.
  */
 import { PeerError } from "../../errors.ts";
 import { Chunk, noChunk } from "../chunk.ts";
@@ -15,35 +15,35 @@ const lowAt = 3;
 const entryLength = 4;
 
 /**
- * A topic has a place besides its number: places are given one after the other, while a subscriber may
- * learn the highest number first.
+ * A topic has a slot in addition to its number. Slots are assigned consecutively, whereas a
+ * subscriber may learn the highest number first.
  */
 export class KnownTopics {
-  /** The places, by number. 0 if a number is not known. */
-  #places = new Uint16Array(0);
+  /** The slots, by topic number; 0 for an unknown number. */
+  #slots = new Uint16Array(0);
   #count = 0;
   #entries = new Int32Array(0);
   #names: Chunk = noChunk;
   #namesEnd = 0;
 
-  /** The place of a topic, from 1; 0 or undefined if the number is not known. */
-  placeOf(number: number): number | undefined {
-    return this.#places[number];
+  /** The slot of a topic, from 1; 0 or undefined if the number is unknown. */
+  slotOf(number: number): number | undefined {
+    return this.#slots[number];
   }
 
-  /** The upper half of the home of the topic at this place. */
-  homeHigh(place: number): number {
-    return this.#entries[place * entryLength + highAt] as number;
+  /** The upper half of the home origin of the topic in this slot. */
+  homeHigh(slot: number): number {
+    return this.#entries[slot * entryLength + highAt] as number;
   }
 
   /** The lower half. */
-  homeLow(place: number): number {
-    return this.#entries[place * entryLength + lowAt] as number;
+  homeLow(slot: number): number {
+    return this.#entries[slot * entryLength + lowAt] as number;
   }
 
-  /** Moves `span` to the name of the topic at this place. */
-  locate(place: number, span: Span): void {
-    const entry = place * entryLength;
+  /** Points `span` at the name of the topic in this slot. */
+  locate(slot: number, span: Span): void {
+    const entry = slot * entryLength;
     const start = this.#entries[entry + startAt] as number;
     span.move(this.#names, start, this.#entries[entry + endAt] as number);
   }
@@ -61,18 +61,18 @@ export class KnownTopics {
         { details: { nameByteCount, numberedNameBytesMax } },
       );
     }
-    if (this.placeOf(number)) {
+    if (this.slotOf(number)) {
       throw new PeerError(`topic number ${number} is given twice`, { details: { number } });
     }
   }
 
-  /** Adds a topic that `check` has accepted, and returns its place. Its name is copied. */
+  /** Adds a topic that `check` has accepted, and returns its slot. Copies the name. */
   add(number: number, name: Span, homeHigh: number, homeLow: number): number {
     const start = this.#namesEnd;
     const end = start + name.byteCount;
     this.#count += 1;
     this.#makeRoom(number, end);
-    this.#places[number] = this.#count;
+    this.#slots[number] = this.#count;
     this.#names.put(name.bytes, start);
     this.#namesEnd = end;
     this.#entries.set([start, end, homeHigh, homeLow], this.#count * entryLength);
@@ -80,10 +80,10 @@ export class KnownTopics {
   }
 
   #makeRoom(number: number, namesEnd: number): void {
-    if (number >= this.#places.length) {
-      const places = new Uint16Array(Math.min(2 * (number + 1), topicNumberMax + 1));
-      places.set(this.#places);
-      this.#places = places;
+    if (number >= this.#slots.length) {
+      const slots = new Uint16Array(Math.min(2 * (number + 1), topicNumberMax + 1));
+      slots.set(this.#slots);
+      this.#slots = slots;
     }
     const entriesEnd = (this.#count + 1) * entryLength;
     if (entriesEnd > this.#entries.length) {

@@ -1,26 +1,26 @@
 /**
- * Acceptor: the votes of a node. For each type and epoch it promises only to ballots higher than all it
- * has promised to before, accepts only in ballots not below its promise, and reports the highest ballot
- * in which it has accepted, with the address. ("Promise" and "accept" are terms of Paxos.)
+ * The Paxos acceptor, which holds the votes of this node. For each type and epoch, it promises and
+ * accepts only ballots that are not below its last promise. With a promise, it reports the highest
+ * ballot that it has accepted, and the address in that ballot.
  */
 import { type Ballot, compareBallots, isLegacyId, noBallot } from "./ballot.ts";
 
 /**
- * A promise is forgotten after this time without a message about its type. By then the proposer has
- * given up its ballot, because its view has changed. Accepted addresses stay, because a node that is
- * cut off may have decided on one.
+ * The acceptor forgets a promise after this long without a message about its type. By then the
+ * proposer has abandoned its ballot, because its view has changed. Accepted addresses stay, because
+ * a partitioned node may have decided on one.
  */
-const promiseMs = 600_000;
+const promiseExpiryMs = 600_000;
 
 /** How many epochs of one type can be undecided at once. All but one of them come from collisions. */
 const epochsMax = 8;
 
 /**
- * After forgetting a type, a node begins the proposal ids of all others above those it has used for
- * that one. If somebody has raised them further than this, the type is kept instead: one forged id must
- * not use up the ids of all types.
+ * After forgetting a type, the acceptor starts the proposal ids of all unknown types above the ids
+ * that it used for the forgotten one. If that would raise them by more than this, it keeps the type
+ * instead: one forged id must not use up the ids of all types.
  */
-const leapMax = 2n ** 44n;
+const proposalIdJumpMax = 2n ** 44n;
 
 /** The state for one type and epoch. */
 interface Vote {
@@ -52,19 +52,19 @@ export class Acceptor {
   readonly #types = new Map<string, TypeState>();
   readonly #typesMax: number;
   /**
-   * The first proposal id for an unknown type: above all that this node used for types it has
-   * forgotten.
+   * The first proposal id for an unknown type. It is above every id that this node used for the
+   * types it has forgotten.
    */
   #firstProposalId: bigint;
   #sweepMs = Number.POSITIVE_INFINITY;
 
-  /** @param typesMax How many types can have state. */
+  /** @param typesMax The maximum number of types with state. */
   constructor(firstProposalId: bigint, typesMax: number) {
     this.#firstProposalId = firstProposalId;
     this.#typesMax = typesMax;
   }
 
-  /** How many types have state. */
+  /** The number of types with state. */
   get size(): number {
     return this.#types.size;
   }
@@ -74,8 +74,9 @@ export class Acceptor {
   }
 
   /**
-   * Returns a proposal id for a new ballot of this node: higher than any seen for the type, and so
-   * never used before. There is always room for a type that this node itself needs.
+   * Returns a proposal id for a new ballot of this node. The id is higher than any seen for the
+   * type, and therefore unused. The limit on types does not apply to a type that this node itself
+   * needs.
    */
   takeProposalId(typeName: string, nowMs: number): bigint {
     const state = this.#types.get(typeName) ?? this.#add(typeName, nowMs);
@@ -85,15 +86,18 @@ export class Acceptor {
     return state.proposalId;
   }
 
-  /** Notes a proposal id used by any node. @returns false if there is no room for the type. */
-  see(typeName: string, proposalId: bigint, nowMs: number): boolean {
+  /**
+   * Records a proposal id that any node has used.
+   * @returns false if there is no room for the type.
+   */
+  observeProposalId(typeName: string, proposalId: bigint, nowMs: number): boolean {
     const state = this.#state(typeName, nowMs);
     if (state === undefined) return false;
     if (proposalId > state.proposalId) state.proposalId = proposalId;
     return true;
   }
 
-  /** The address that this node has accepted, while it knows no decision. */
+  /** The address that this node has accepted in an epoch that is still undecided. */
   acceptedAddress(typeName: string, epoch: bigint): number | undefined {
     return this.#types.get(typeName)?.votes.get(epoch)?.address;
   }
@@ -101,7 +105,7 @@ export class Acceptor {
   prepare(typeName: string, epoch: bigint, ballot: Ballot, nowMs: number): PrepareResult {
     const vote = this.#vote(typeName, epoch, nowMs);
     if (vote === undefined) return { kind: "full" };
-    // An equal ballot is allowed: the proposer asks again because an answer was lost.
+    // An equal ballot is allowed: the proposer retransmits when a promise was lost.
     if (compareBallots(ballot, vote.promised) < 0) {
       return { kind: "rejected", promised: vote.promised };
     }
@@ -128,13 +132,13 @@ export class Acceptor {
   }
 
   /** Removes the votes for `epoch` and earlier ones, because `epoch` is decided. */
-  settle(typeName: string, epoch: bigint): void {
+  discardDecided(typeName: string, epoch: bigint): void {
     const state = this.#types.get(typeName);
     if (state === undefined) return;
     for (const undecided of state.votes.keys()) {
       if (undecided <= epoch) state.votes.delete(undecided);
     }
-    this.#sweepMs = Math.min(this.#sweepMs, state.touchedMs + promiseMs);
+    this.#sweepMs = Math.min(this.#sweepMs, state.touchedMs + promiseExpiryMs);
   }
 
   /** Forgets promises after 10 minutes without a message about their type. */
@@ -142,14 +146,14 @@ export class Acceptor {
     if (nowMs < this.#sweepMs) return;
     this.#sweepMs = Number.POSITIVE_INFINITY;
     for (const [typeName, state] of this.#types) {
-      const endMs = state.touchedMs + promiseMs;
+      const endMs = state.touchedMs + promiseExpiryMs;
       if (endMs > nowMs) this.#sweepMs = Math.min(this.#sweepMs, endMs);
       else if (this.#canForget(state)) this.#forget(typeName, state);
     }
   }
 
   #canForget({ votes, ownProposalId }: TypeState): boolean {
-    if (ownProposalId - this.#firstProposalId > leapMax) return false;
+    if (ownProposalId - this.#firstProposalId > proposalIdJumpMax) return false;
     return ![...votes.values()].some(hasAccepted);
   }
 
@@ -187,7 +191,7 @@ export class Acceptor {
       touchedMs: nowMs,
     };
     this.#types.set(typeName, state);
-    this.#sweepMs = Math.min(this.#sweepMs, nowMs + promiseMs);
+    this.#sweepMs = Math.min(this.#sweepMs, nowMs + promiseExpiryMs);
     return state;
   }
 }

@@ -1,4 +1,4 @@
-/** Ballot run: the state of one of this node's ballots: its view, votes and refusals. */
+/** The state of one running ballot of this node: its view, votes and rejections. */
 import { type Ballot, compareBallots, noBallot } from "./ballot.ts";
 
 export class BallotRun {
@@ -8,12 +8,12 @@ export class BallotRun {
   readonly view: readonly bigint[];
   /** The proposed address; undefined in phase 1. */
   address: number | undefined;
-  /** How many pyplexo nodes have answered. */
+  /** How many pyplexo nodes have replied to the preparation. */
   hintCount = 0;
   readonly #voters: ReadonlySet<bigint>;
-  readonly #answered = new Set<bigint>();
+  readonly #responded = new Set<bigint>();
   #votes = new Set<bigint>();
-  readonly #refusals = new Set<bigint>();
+  readonly #rejections = new Set<bigint>();
   #accepted: Ballot = noBallot;
   #acceptedAddress: number | undefined;
 
@@ -34,48 +34,48 @@ export class BallotRun {
     return this.#votes.size * 2 > this.view.length;
   }
 
-  /** Whether the voters that have not refused are too few for a quorum. */
-  get isRefused(): boolean {
-    return (this.view.length - this.#refusals.size) * 2 <= this.view.length;
+  /** Whether so many voters have rejected the ballot that the rest cannot form a quorum. */
+  get isRejected(): boolean {
+    return (this.view.length - this.#rejections.size) * 2 <= this.view.length;
   }
 
-  /** Whether a voter has promised to a higher ballot. */
-  get hasRefusal(): boolean {
-    return this.#refusals.size > 0;
+  /** Whether a voter has rejected the ballot, because it has promised a higher one. */
+  get hasRejection(): boolean {
+    return this.#rejections.size > 0;
   }
 
-  /** The voters of the view that have neither voted in any phase nor refused. */
-  get silent(): bigint[] {
-    return this.view.filter((voterId) => !this.#answered.has(voterId));
+  /** The voters of the view that have neither voted in any phase nor rejected the ballot. */
+  get silentVoters(): bigint[] {
+    return this.view.filter((voterId) => !this.#responded.has(voterId));
   }
 
-  takePromise(voterId: bigint, accepted: Ballot, address: number | undefined): void {
-    if (!this.#takeVote(voterId) || address === undefined) return;
+  addPromise(voterId: bigint, accepted: Ballot, address: number | undefined): void {
+    if (!this.#addVote(voterId) || address === undefined) return;
     if (compareBallots(accepted, this.#accepted) <= 0) return;
     this.#accepted = accepted;
     this.#acceptedAddress = address;
   }
 
-  /** Begins phase 2, with votes for `address`. */
+  /** Begins phase 2, which collects votes for `address`. */
   propose(address: number): void {
     this.address = address;
     this.#votes = new Set();
   }
 
-  takeApproval(voterId: bigint): void {
-    this.#takeVote(voterId);
+  addApproval(voterId: bigint): void {
+    this.#addVote(voterId);
   }
 
-  takeRefusal(voterId: bigint): void {
+  addRejection(voterId: bigint): void {
     if (!this.#voters.has(voterId)) return;
-    this.#answered.add(voterId);
-    this.#refusals.add(voterId);
+    this.#responded.add(voterId);
+    this.#rejections.add(voterId);
   }
 
   /** Counts a vote, once for each voter, and only from the view. */
-  #takeVote(voterId: bigint): boolean {
+  #addVote(voterId: bigint): boolean {
     if (!this.#voters.has(voterId)) return false;
-    this.#answered.add(voterId);
+    this.#responded.add(voterId);
     this.#votes.add(voterId);
     return true;
   }

@@ -1,25 +1,25 @@
 /**
- * Membership: the nodes that this one hears, and which of them vote.
+ * Tracks the nodes whose heartbeats this node receives, and which of them vote.
  *
  * A node is in view while its last heartbeat is at most 3.5 of its own announced intervals old.
  */
-import { HeardListenedTypes, isUnheard, unheard } from "./listened-types.ts";
+import { isUnreceivable, markUnreceivable, PeerListenedTypes } from "./listened-types.ts";
 import type { Heartbeat } from "./messages/message.ts";
 import { TypeIndex } from "./type-index.ts";
 
 /**
- * How many nodes vote on a ballot: those with the lowest ids. So a ballot costs the same in a network
- * of a thousand nodes as in one of nine.
+ * How many nodes vote on a ballot: those with the lowest ids. A ballot therefore costs the same in
+ * a network of a thousand nodes as in a network of nine.
  */
 const electorsMax = 9;
 
-/** After how many of its intervals without a heartbeat a node is given up. */
+/** A node expires after this many of its intervals without a heartbeat. */
 const intervalsMax = 3.5;
 
-/** For how long heartbeats may still arrive from a node that has said goodbye. */
-const goodbyeMs = 60_000;
+/** How long late heartbeats are ignored from a node that has announced that it leaves. */
+const tombstoneMs = 60_000;
 
-/** The limits for announced intervals. Others are moved to the nearer limit. */
+/** Announced intervals are clamped to this range. */
 const intervalBoundsMs = { min: 10, max: 3_600_000 } as const;
 
 /** pyplexo does not announce its interval. This is its default. */
@@ -29,30 +29,30 @@ export interface Node {
   readonly instanceId: bigint;
   /** True for a pyplexo node, whose heartbeat contains only its instance id. */
   readonly legacy: boolean;
-  readonly listened: HeardListenedTypes;
+  readonly listened: PeerListenedTypes;
   voter: boolean;
-  /** Whether it reads messages in the compact form. */
+  /** Whether the node reads messages in the compact form. */
   compact: boolean;
-  /** Whether it has joined the group where plexuses talk to each other. */
+  /** Whether the node has joined the group for control messages between plexuses. */
   talks: boolean;
-  /** Whether it wants others there. */
+  /** Whether the node invites its peers to that group. */
   calls: boolean;
-  /** Whether it only watches, so that nobody need wait for it. */
+  /** Whether the node is passive, so that senders need not wait for it. */
   watches: boolean;
   intervalMs: number;
   digest: bigint;
   /** The number of its last heartbeat with a digest other than 0; see `Membership.heartbeatCount`. */
   lastHeartbeat: number;
-  /**
-   * The version of this node's record table when the other node last showed the same records; 0 for
-   * never.
-   */
+  /** The version of the local record table when the peer's digest last matched it; 0 for never. */
   sharedVersion: number;
   expiresMs: number;
 }
 
-/** - `new`: a node that was not there. - `refused`: one node too many, or one that has said goodbye. */
-export type HeardResult = "new" | "known" | "left" | "refused";
+/**
+ * - `new`: the sender was not in view.
+ * - `refused`: the node limit is reached, or the sender has already left.
+ */
+export type HeartbeatResult = "new" | "known" | "left" | "refused";
 
 export class Membership {
   readonly #instanceId: bigint;
@@ -60,7 +60,7 @@ export class Membership {
   readonly #matches: (pattern: string, typeName: string) => boolean;
   readonly #nodes = new Map<bigint, Node>();
   readonly #typeIndex = new TypeIndex();
-  readonly #goneUntilMs = new Map<bigint, number>();
+  readonly #tombstonesUntilMs = new Map<bigint, number>();
   /** No node expires before this time. */
   #expiryMs = Number.POSITIVE_INFINITY;
   #isVoter = false;
@@ -72,12 +72,11 @@ export class Membership {
   #view: readonly bigint[] = [];
   #legacyCount = 0;
   #compactCount = 0;
-  #talkersVersion = 0;
+  #controlGroupVersion = 0;
 
   /**
    * @param instanceId The id of this node.
-   * @param matches Whether a pattern among the names that a node listens to matches a type. Default:
-   *   never.
+   * @param matches Whether a pattern that a node listens to matches a type. Default: never.
    */
   constructor(
     instanceId: bigint,
@@ -89,7 +88,7 @@ export class Membership {
     this.#matches = matches;
   }
 
-  /** The voters this node hears, in ascending order, including itself once it votes. */
+  /** The voters in view, in ascending order, including this node once it votes. */
   get voters(): readonly bigint[] {
     return this.#voters;
   }
@@ -109,15 +108,15 @@ export class Membership {
   }
 
   /**
-   * Whether this node answers ballots. Nodes that hear slightly different voters may count others among
-   * the lowest, so twice as many answer.
+   * Whether this node responds to ballots. Proposers with slightly different views may count other
+   * voters among the lowest, so twice as many nodes respond as a ballot needs.
    */
   get isElector(): boolean {
     const rank = this.voters.indexOf(this.#instanceId);
     return rank >= 0 && rank < 2 * electorsMax;
   }
 
-  /** Changes whenever a node comes, goes or begins to vote. */
+  /** Changes whenever a node joins, leaves or becomes a voter. */
   get version(): number {
     return this.#version;
   }
@@ -128,15 +127,17 @@ export class Membership {
   }
 
   /**
-   * How many heartbeats with a digest other than 0 have arrived, from all nodes. With 0, a node has no
-   * records, or has not yet sent the names of all types that it cannot hear. The count does not start
-   * again when a node returns.
+   * The number of heartbeats with a nonzero digest received from all nodes. A digest of 0 means
+   * that the sender has no records, or has not yet announced all types that it cannot receive. The
+   * count does not restart when a node returns.
    */
   get heartbeatCount(): number {
     return this.#heartbeatCount;
   }
 
-  /** A text that changes whenever a node may begin to listen to a type, or to listen on another address. */
+  /**
+   * A version string that changes whenever a node may start listening, or move to another address.
+   */
   get audience(): string {
     return `${this.#version} ${this.#digestVersion} ${this.#listeningVersion}`;
   }
@@ -152,11 +153,11 @@ export class Membership {
 
   /** The types and patterns that other nodes listen to, as far as they have announced. */
   get listenedTypes(): string[] {
-    return [...this.#typeIndex.names].filter((typeName) => !isUnheard(typeName));
+    return [...this.#typeIndex.names].filter((typeName) => !isUnreceivable(typeName));
   }
 
   /**
-   * The nodes that listen to a type, by its name or a pattern, and can hear it, as far as they have
+   * The nodes that listen to a type, by name or by pattern, and can receive it, as far as they have
    * announced.
    */
   *listenersTo(typeName: string): Generator<Node> {
@@ -167,7 +168,7 @@ export class Membership {
       const { listened } = node;
       const listens =
         listened.has(typeName) || patterns.some(([, index]) => listened.hasIndex(index));
-      if (listens && !listened.has(unheard(typeName))) yield node;
+      if (listens && !listened.has(markUnreceivable(typeName))) yield node;
     }
   }
 
@@ -180,9 +181,12 @@ export class Membership {
     return this.#compactCount > 0 && this.#compactCount === this.#nodes.size;
   }
 
-  /** Changes whenever a node that talks comes or goes, or calls others. */
-  get talkersVersion(): number {
-    return this.#talkersVersion;
+  /**
+   * Changes whenever a node joins or leaves the group for control messages between plexuses, or
+   * starts or stops inviting peers to it.
+   */
+  get controlGroupVersion(): number {
+    return this.#controlGroupVersion;
   }
 
   get deadlineMs(): number {
@@ -204,10 +208,10 @@ export class Membership {
     this.#setVoter(this.#instanceId, true);
   }
 
-  hear(heartbeat: Heartbeat, nowMs: number): HeardResult {
+  handleHeartbeat(heartbeat: Heartbeat, nowMs: number): HeartbeatResult {
     const { instanceId } = heartbeat;
     if (heartbeat.leaving) {
-      this.#remember(instanceId, nowMs);
+      this.#addTombstone(instanceId, nowMs);
       return this.#remove(instanceId) ? "left" : "refused";
     }
     if (this.#hasLeft(instanceId, nowMs)) return "refused";
@@ -235,7 +239,7 @@ export class Membership {
     const node: Node = {
       instanceId,
       legacy: intervalMs === 0,
-      listened: new HeardListenedTypes(this.#typeIndex),
+      listened: new PeerListenedTypes(this.#typeIndex),
       voter: false,
       compact: false,
       talks: false,
@@ -259,11 +263,11 @@ export class Membership {
     if (node.digest !== heartbeat.digest) this.#digestVersion += 1;
     node.digest = heartbeat.digest;
     if (heartbeat.digest !== 0n) node.lastHeartbeat = ++this.#heartbeatCount;
-    if (node.listened.take(heartbeat)) this.#listeningVersion += 1;
+    if (node.listened.merge(heartbeat)) this.#listeningVersion += 1;
     if (node.compact !== heartbeat.compact) this.#compactCount += heartbeat.compact ? 1 : -1;
     node.compact = heartbeat.compact;
     const isSame = node.talks === heartbeat.talks && node.calls === heartbeat.calls;
-    if (!isSame) this.#talkersVersion += 1;
+    if (!isSame) this.#controlGroupVersion += 1;
     node.talks = heartbeat.talks;
     node.calls = heartbeat.calls;
     if (node.watches !== heartbeat.watches) this.#listeningVersion += 1;
@@ -280,13 +284,13 @@ export class Membership {
     node.listened.forget();
     if (node.legacy) this.#legacyCount -= 1;
     if (node.compact) this.#compactCount -= 1;
-    if (node.talks) this.#talkersVersion += 1;
+    if (node.talks) this.#controlGroupVersion += 1;
     this.#version += 1;
     if (node.voter) this.#setVoter(instanceId, false);
     return true;
   }
 
-  /** Keeps the voters sorted. Sorting them again for each change would cost more than everything else. */
+  /** Keeps the voters sorted. A full sort on each change would cost more than all other work. */
   #setVoter(instanceId: bigint, votes: boolean): void {
     this.#version += 1;
     let at = this.#voters.findIndex((voterId) => voterId >= instanceId);
@@ -295,19 +299,19 @@ export class Membership {
     else this.#voters.splice(at, 1);
   }
 
-  #remember(instanceId: bigint, nowMs: number): void {
-    const [oldest] = this.#goneUntilMs.keys();
-    if (this.#goneUntilMs.size >= this.#nodesMax && oldest !== undefined) {
-      this.#goneUntilMs.delete(oldest);
+  #addTombstone(instanceId: bigint, nowMs: number): void {
+    const [oldest] = this.#tombstonesUntilMs.keys();
+    if (this.#tombstonesUntilMs.size >= this.#nodesMax && oldest !== undefined) {
+      this.#tombstonesUntilMs.delete(oldest);
     }
-    this.#goneUntilMs.set(instanceId, nowMs + goodbyeMs);
+    this.#tombstonesUntilMs.set(instanceId, nowMs + tombstoneMs);
   }
 
   #hasLeft(instanceId: bigint, nowMs: number): boolean {
-    const untilMs = this.#goneUntilMs.get(instanceId);
+    const untilMs = this.#tombstonesUntilMs.get(instanceId);
     if (untilMs === undefined) return false;
     if (nowMs < untilMs) return true;
-    this.#goneUntilMs.delete(instanceId);
+    this.#tombstonesUntilMs.delete(instanceId);
     return false;
   }
 }

@@ -1,76 +1,73 @@
 /**
- * Proposer: gets addresses decided, by ballots, for the types that need one.
+ * The Paxos proposer, which runs ballots for the types that need an address.
  *
- * The view of a ballot is fixed at its preparation. If the view changes, the ballot is given up. A
- * refused ballot is followed by a higher one after a random time, which doubles up to 1 s.
+ * A ballot's view is fixed at its preparation. If the view changes, the proposer abandons the
+ * ballot. After a rejection, it starts a higher ballot after a random back-off, which doubles up to
+ * 1 s.
  */
 import type { Acceptor } from "./acceptor.ts";
 import { compareBallots, proposalIdMax } from "./ballot.ts";
+import { BallotQueue } from "./ballot-queue.ts";
 import { BallotRun } from "./ballot-run.ts";
+import { DeferralCounts } from "./deferral-counts.ts";
 import { legacyHintMs } from "./legacy/legacy-rounds.ts";
 import type { Membership } from "./membership.ts";
 import type { Approval, ControlMessage, PromiseMessage, Rejection } from "./messages/message.ts";
 import type { AgreementIncidentReason, AgreementOutput, BallotOutput } from "./output.ts";
-import { Tempo } from "./tempo.ts";
-import { Turns } from "./turns.ts";
-import { Yields } from "./yields.ts";
+import { RttEstimator } from "./rtt-estimator.ts";
 
-/** For how many types there can be a ballot at once. The others wait for their turn. */
+/** The maximum number of types with a ballot at the same time. Further types are queued. */
 const attemptsMax = 64;
 
-/**
- * The pause before a type that has waited for its turn. It limits how many types a single node decides
- * in a second.
- */
-const turnMs = 10;
+/** The pause before a queued type starts. It limits how many types one node decides per second. */
+const dequeuePauseMs = 10;
 
 /**
- * An unanswered message is repeated after this time, or twice the time that answers take, and then
- * after twice as long each time, up to the limit.
+ * The proposer retransmits an unanswered message after `first`, or after two round trips if that is
+ * longer. The timeout then doubles each time, up to `most`.
  */
-const repeatMs = { first: 40, most: 1_000 } as const;
+const retransmitMs = { first: 40, most: 1_000 } as const;
 
 /**
- * The longest random wait after the first refusal. It doubles with each refusal, up to the limit.
- * Before it, the rival gets the time of two answers, so that it can finish.
+ * The longest random back-off after the first rejection. It doubles with each rejection, up to
+ * `most`. The proposer also waits two round trips, so that the rival can finish.
  */
 const backOffMs = { first: 20, most: 1_000 } as const;
 
-/** A ballot whose view has changed is followed by another within this time. */
+/** After a view change, a new ballot replaces the abandoned one within this time. */
 const renewMsMax = 10;
 
 /**
- * The shortest time that a node gives a rival that it hears before its own ballot. If three answers
- * take longer, it waits that long: a ballot needs two, and its decision has to arrive.
+ * The minimum time for which a node defers to a rival whose ballot starts before its own. It waits
+ * three round trips if that is longer: a ballot needs two, and the decision has to arrive.
  */
-const yieldMsMin = 30;
+const deferMsMin = 30;
 
-/**
- * A type that cannot be decided is tried again after this time, and then after twice as long each time,
- * up to the limit.
- */
+/** A type that cannot be decided is retried after `first`. The delay then doubles up to `most`. */
 const retryMs = { first: 10_000, most: 600_000 } as const;
 
 /**
- * A voter that is heard, but has not answered this many messages of a ballot, is assumed to hear
- * nothing.
+ * If a voter in view has not replied to this many transmissions of a ballot, the proposer assumes
+ * that the voter receives nothing from this node.
  */
-const silentSendings = 8;
+const unansweredSendsMax = 8;
 
-/** The wait for one type: for its turn, for votes, or for the end of a back-off. */
+/**
+ * The state of one type, which waits for its ballot to start, for votes, or for a back-off to end.
+ */
 interface Attempt {
   readonly typeName: string;
   run: BallotRun | undefined;
-  /** When to begin the attempt, or to repeat its last message. */
+  /** When to start the ballot, or to retransmit its last message. */
   dueMs: number;
-  sendings: number;
-  /** When the ballot's preparation, or its proposal, was sent first. */
-  askedMs: number;
+  sendCount: number;
+  /** When the ballot's preparation, or its proposal, was first sent. */
+  firstSentMs: number;
   backOffMs: number;
-  readonly yields: Yields;
+  readonly deferrals: DeferralCounts;
   /**
-   * Until when pyplexo nodes may report an address that they hold. The same for all ballots of the
-   * type.
+   * Until when pyplexo nodes may report an address that they hold. All ballots of the attempt share
+   * this deadline.
    */
   hintsUntilMs: number;
 }
@@ -80,7 +77,7 @@ export interface ProposerOptions {
   readonly acceptor: Acceptor;
   readonly membership: Membership;
   readonly random: () => number;
-  /** The epoch of a type that has to be decided; undefined if none. */
+  /** The epoch that must be decided for a type; undefined if the type needs no decision. */
   readonly neededEpoch: (typeName: string) => bigint | undefined;
   /** Chooses a free address for the type; undefined if there is none. */
   readonly choose: (typeName: string) => number | undefined;
@@ -91,11 +88,11 @@ export interface ProposerOptions {
 export class Proposer {
   readonly #options: ProposerOptions;
   readonly #attempts = new Map<string, Attempt>();
-  readonly #turns = new Turns();
-  readonly #tempo = new Tempo();
-  /** Types that could not be decided, with the length of the next wait. */
+  readonly #queue = new BallotQueue();
+  readonly #rtt = new RttEstimator();
+  /** Types that could not be decided, each with its last retry delay. */
   readonly #failed = new Map<string, number>();
-  /** Voters that were reported because they hear nothing. */
+  /** Voters that have been reported as unreachable. */
   readonly #reported = new Set<bigint>();
   #view: readonly bigint[] = [];
   #startMs = Number.NEGATIVE_INFINITY;
@@ -106,14 +103,14 @@ export class Proposer {
 
   get deadlineMs(): number {
     const hasRoom = this.#attempts.size < attemptsMax;
-    let deadlineMs = hasRoom ? this.#turns.deadlineMs : Number.POSITIVE_INFINITY;
+    let deadlineMs = hasRoom ? this.#queue.deadlineMs : Number.POSITIVE_INFINITY;
     for (const { dueMs } of this.#attempts.values()) deadlineMs = Math.min(deadlineMs, dueMs);
     return deadlineMs;
   }
 
-  /** The number of types that are being decided or wait for it. */
+  /** The number of types that are being decided or are queued. */
   get size(): number {
-    return this.#attempts.size + this.#turns.size;
+    return this.#attempts.size + this.#queue.size;
   }
 
   /** The addresses proposed in current ballots. */
@@ -122,7 +119,7 @@ export class Proposer {
       if (run?.address !== undefined) yield run.address;
   }
 
-  /** This node votes from now on, and its ballots begin at `startMs` or later. Can be called again. */
+  /** Lets ballots start at `startMs` or later, once this node is a voter. Can be called again. */
   startAt(startMs: number): void {
     for (const attempt of this.#attempts.values()) {
       const waits = attempt.dueMs === this.#startMs || attempt.dueMs === Number.POSITIVE_INFINITY;
@@ -132,24 +129,25 @@ export class Proposer {
   }
 
   /**
-   * Gets the type decided, unless another node does.
-   * @param delayMs The wait before the ballot; 0 for a first address, because somebody waits for it.
+   * Gets the type decided, unless another node does so first.
+   * @param delayMs The delay before the ballot; 0 for a first address, which the application is
+   *   waiting for.
    */
-  want(typeName: string, nowMs: number, delayMs: number): void {
+  request(typeName: string, nowMs: number, delayMs: number): void {
     const attempt = this.#attempts.get(typeName);
     if (attempt?.run !== undefined && attempt.run.epoch !== this.#options.neededEpoch(typeName)) {
-      // The epoch has been decided meanwhile, so nobody would vote in this ballot.
-      this.#giveUp(attempt, nowMs + delayMs);
+      // The epoch has been decided in the meantime, so no acceptor would vote in this ballot.
+      this.#abandon(attempt, nowMs + delayMs);
     }
-    if (attempt !== undefined || this.#turns.has(typeName)) return;
-    if (delayMs > 0) this.#turns.addLater(typeName, nowMs + delayMs);
-    else if (this.#attempts.size >= attemptsMax) this.#turns.addFirst(typeName);
+    if (attempt !== undefined || this.#queue.has(typeName)) return;
+    if (delayMs > 0) this.#queue.addDelayed(typeName, nowMs + delayMs);
+    else if (this.#attempts.size >= attemptsMax) this.#queue.addFirst(typeName);
     else this.#begin(typeName, nowMs);
   }
 
-  /** Ends the attempt for a type that needs no decision any more. */
-  drop(typeName: string, nowMs: number): void {
-    this.#turns.delete(typeName);
+  /** Cancels the attempt for a type that no longer needs a decision. */
+  cancel(typeName: string, nowMs: number): void {
+    this.#queue.delete(typeName);
     this.#failed.delete(typeName);
     const attempt = this.#attempts.get(typeName);
     if (attempt === undefined) return;
@@ -157,41 +155,42 @@ export class Proposer {
     this.#end(typeName, nowMs);
   }
 
-  /** The voters for ballots of this node have changed, so current ballots begin anew. */
+  /** Restarts the running ballots, because the voters for this node's ballots have changed. */
   viewChanged(nowMs: number): void {
     this.#view = this.#options.membership.view;
     for (const voterId of this.#reported) {
       if (this.#options.membership.get(voterId) === undefined) this.#reported.delete(voterId);
     }
     for (const attempt of this.#attempts.values()) {
-      if (attempt.run !== undefined) this.#giveUp(attempt, nowMs + this.#upTo(renewMsMax));
+      if (attempt.run !== undefined) this.#abandon(attempt, nowMs + this.#randomUpTo(renewMsMax));
     }
   }
 
-  /** Another node has begun a ballot for the type. */
+  /** Defers to another node that has started a ballot for the type. */
   rivalPrepared(typeName: string, rivalId: bigint, nowMs: number): void {
     const rival = this.#options.membership.get(rivalId) === undefined ? 0n : rivalId;
-    const yieldMs = Math.max(yieldMsMin, 3 * this.#tempo.answerMs);
-    const untilMs = nowMs + yieldMs + this.#upTo(yieldMs);
+    const deferMs = Math.max(deferMsMin, 3 * this.#rtt.roundTripMs);
+    const untilMs = nowMs + deferMs + this.#randomUpTo(deferMs);
     const attempt = this.#attempts.get(typeName);
-    if (attempt === undefined) this.#turns.putOff(typeName, rival, untilMs);
-    if (attempt === undefined || attempt.run !== undefined || !attempt.yields.take(rival)) return;
+    if (attempt === undefined) this.#queue.defer(typeName, rival, untilMs);
+    if (attempt === undefined || attempt.run !== undefined || !attempt.deferrals.tryDefer(rival))
+      return;
     attempt.dueMs = Math.max(attempt.dueMs, untilMs);
   }
 
-  takePromise(promise: PromiseMessage, nowMs: number): void {
-    const answered = this.#answeredBy(promise);
-    if (answered === undefined || answered.run.address !== undefined) return;
-    const { attempt, run } = answered;
-    run.takePromise(promise.voterId, promise.accepted, promise.address);
+  handlePromise(promise: PromiseMessage, nowMs: number): void {
+    const target = this.#ballotOf(promise);
+    if (target === undefined || target.run.address !== undefined) return;
+    const { attempt, run } = target;
+    run.addPromise(promise.voterId, promise.accepted, promise.address);
     this.#proceed(attempt, run, nowMs);
   }
 
   /**
-   * A pyplexo node has answered a preparation. This is not a vote, but tells whether it holds an
-   * address.
+   * Handles a pyplexo node's reply to a preparation. The reply is not a vote; it only shows whether
+   * the node holds an address.
    */
-  takeHint({ typeName, ballot }: PromiseMessage, nowMs: number): void {
+  handleHint({ typeName, ballot }: PromiseMessage, nowMs: number): void {
     const attempt = this.#attempts.get(typeName);
     if (attempt?.run === undefined) return;
     const { run } = attempt;
@@ -200,32 +199,32 @@ export class Proposer {
     this.#proceed(attempt, run, nowMs);
   }
 
-  takeApproval(approval: Approval, nowMs: number): void {
-    const answered = this.#answeredBy(approval);
-    if (answered === undefined) return;
-    const { attempt, run } = answered;
+  handleApproval(approval: Approval, nowMs: number): void {
+    const target = this.#ballotOf(approval);
+    if (target === undefined) return;
+    const { attempt, run } = target;
     if (approval.address === undefined || approval.address !== run.address) return;
-    run.takeApproval(approval.voterId);
+    run.addApproval(approval.voterId);
     this.#proceed(attempt, run, nowMs);
   }
 
-  takeRejection(rejection: Rejection, nowMs: number): void {
-    const answered = this.#answeredBy(rejection);
-    if (answered === undefined) return;
-    const { attempt, run } = answered;
-    run.takeRefusal(rejection.voterId);
-    if (!run.isRefused) return;
-    this.#tempo.answered(nowMs - attempt.askedMs);
+  handleRejection(rejection: Rejection, nowMs: number): void {
+    const target = this.#ballotOf(rejection);
+    if (target === undefined) return;
+    const { attempt, run } = target;
+    run.addRejection(rejection.voterId);
+    if (!run.isRejected) return;
+    this.#rtt.addSample(nowMs - attempt.firstSentMs);
     this.#backOff(attempt, nowMs);
   }
 
   wake(nowMs: number): void {
-    this.#giveTurns(nowMs, nowMs);
+    this.#startQueued(nowMs, nowMs);
     for (const attempt of this.#attempts.values()) {
       if (attempt.dueMs > nowMs) continue;
       if (attempt.run === undefined) this.#prepare(attempt, nowMs);
       else if (!this.#proceed(attempt, attempt.run, nowMs))
-        this.#repeat(attempt, attempt.run, nowMs);
+        this.#retransmit(attempt, attempt.run, nowMs);
     }
   }
 
@@ -235,10 +234,10 @@ export class Proposer {
       typeName,
       run: undefined,
       dueMs,
-      sendings: 0,
-      askedMs: dueMs,
+      sendCount: 0,
+      firstSentMs: dueMs,
       backOffMs: first,
-      yields: new Yields(),
+      deferrals: new DeferralCounts(),
       hintsUntilMs: Number.POSITIVE_INFINITY,
     };
     this.#attempts.set(typeName, attempt);
@@ -246,12 +245,12 @@ export class Proposer {
 
   #end(typeName: string, nowMs: number): void {
     this.#attempts.delete(typeName);
-    this.#giveTurns(nowMs, nowMs + turnMs);
+    this.#startQueued(nowMs, nowMs + dequeuePauseMs);
   }
 
-  #giveTurns(nowMs: number, beginMs: number): void {
+  #startQueued(nowMs: number, beginMs: number): void {
     while (this.#attempts.size < attemptsMax) {
-      const typeName = this.#turns.shift(nowMs);
+      const typeName = this.#queue.shift(nowMs);
       if (typeName === undefined) return;
       this.#begin(typeName, beginMs);
     }
@@ -276,7 +275,7 @@ export class Proposer {
     }
     const proposalId = acceptor.takeProposalId(typeName, nowMs);
     if (proposalId > proposalIdMax) {
-      const message = `no proposal id below 2^63 is left for ${typeName}; somebody has used the last one`;
+      const message = `no proposal id below 2^63 is left for ${typeName}; a node has used the last one`;
       this.#fail(typeName, "proposals-exhausted", message, nowMs);
       return;
     }
@@ -284,24 +283,24 @@ export class Proposer {
     const run = new BallotRun(epoch, ballot, this.#view);
     attempt.run = run;
     attempt.hintsUntilMs = Math.min(attempt.hintsUntilMs, nowMs + legacyHintMs);
-    attempt.sendings = 0;
-    attempt.askedMs = nowMs;
+    attempt.sendCount = 0;
+    attempt.firstSentMs = nowMs;
     this.#report(run, typeName, "prepared");
     const own = acceptor.prepare(typeName, epoch, ballot, nowMs);
-    if (own.kind === "promised") run.takePromise(instanceId, own.accepted, own.address);
-    else run.takeRefusal(instanceId);
+    if (own.kind === "promised") run.addPromise(instanceId, own.accepted, own.address);
+    else run.addRejection(instanceId);
     this.#send(attempt, run, nowMs);
     this.#proceed(attempt, run, nowMs);
   }
 
   /**
-   * Continues with the next phase or the decision if there are enough votes. @returns Whether there
-   * were.
+   * Moves on to the next phase, or to the decision, if there are enough votes.
+   * @returns Whether the ballot has moved on.
    */
   #proceed(attempt: Attempt, run: BallotRun, nowMs: number): boolean {
     if (!run.hasQuorum) return false;
     if (run.address !== undefined) {
-      this.#tempo.answered(nowMs - attempt.askedMs);
+      this.#rtt.addSample(nowMs - attempt.firstSentMs);
       this.#decide(attempt.typeName, run, run.address, nowMs);
       return true;
     }
@@ -333,10 +332,10 @@ export class Proposer {
       return;
     }
     run.propose(address);
-    attempt.sendings = 0;
-    attempt.askedMs = nowMs;
+    attempt.sendCount = 0;
+    attempt.firstSentMs = nowMs;
     this.#report(run, typeName, "proposed");
-    if (own.kind === "accepted") run.takeApproval(instanceId);
+    if (own.kind === "accepted") run.addApproval(instanceId);
     this.#send(attempt, run, nowMs);
     this.#proceed(attempt, run, nowMs);
   }
@@ -347,18 +346,19 @@ export class Proposer {
     this.#options.decide(typeName, run.epoch, address, nowMs);
   }
 
-  /** Repeats the ballot, or begins a higher one, because the votes have not arrived in time. */
-  #repeat(attempt: Attempt, run: BallotRun, nowMs: number): void {
-    if (attempt.sendings === silentSendings) this.#reportSilent(run);
-    // Nodes that have refused would vote for a higher ballot. The others may never answer this one.
-    if (run.hasRefusal) {
-      // Counted as an answer that took this long. Otherwise this node would refuse its rivals ever faster.
-      this.#tempo.answered(nowMs - attempt.askedMs);
+  /** Retransmits the ballot, or starts a higher one, because the votes have not arrived in time. */
+  #retransmit(attempt: Attempt, run: BallotRun, nowMs: number): void {
+    if (attempt.sendCount === unansweredSendsMax) this.#reportSilent(run);
+    // Voters that rejected this ballot would vote for a higher one. The rest may never reply.
+    if (run.hasRejection) {
+      // Count the timeout as a round trip. Otherwise this node would preempt its rivals ever
+      // faster.
+      this.#rtt.addSample(nowMs - attempt.firstSentMs);
       this.#backOff(attempt, nowMs);
       return;
     }
     this.#send(attempt, run, nowMs);
-    // With enough votes, it only waits for pyplexo nodes, until their time is over.
+    // With a quorum, the ballot only waits for pyplexo nodes, until their deadline.
     if (run.hasQuorum) attempt.dueMs = Math.min(attempt.dueMs, attempt.hintsUntilMs);
   }
 
@@ -370,26 +370,26 @@ export class Proposer {
         ? { kind: "preparation", typeName, epoch, ballot }
         : { kind: "proposal", typeName, epoch, ballot, address };
     this.#options.emit({ kind: "send", message });
-    const firstMs = Math.max(repeatMs.first, 2 * this.#tempo.answerMs);
-    const waitMs = Math.min(repeatMs.most, firstMs * 2 ** attempt.sendings);
-    attempt.sendings += 1;
-    attempt.dueMs = nowMs + waitMs * (0.75 + this.#upTo(0.5));
+    const firstMs = Math.max(retransmitMs.first, 2 * this.#rtt.roundTripMs);
+    const waitMs = Math.min(retransmitMs.most, firstMs * 2 ** attempt.sendCount);
+    attempt.sendCount += 1;
+    attempt.dueMs = nowMs + waitMs * (0.75 + this.#randomUpTo(0.5));
   }
 
   #backOff(attempt: Attempt, nowMs: number): void {
-    const rivalMs = 2 * this.#tempo.answerMs;
-    this.#giveUp(attempt, nowMs + rivalMs + this.#upTo(attempt.backOffMs + rivalMs));
+    const rivalMs = 2 * this.#rtt.roundTripMs;
+    this.#abandon(attempt, nowMs + rivalMs + this.#randomUpTo(attempt.backOffMs + rivalMs));
     attempt.backOffMs = Math.min(backOffMs.most, attempt.backOffMs * 2);
   }
 
-  #giveUp(attempt: Attempt, dueMs: number): void {
+  #abandon(attempt: Attempt, dueMs: number): void {
     if (attempt.run !== undefined) this.#report(attempt.run, attempt.typeName, "given-up");
     attempt.run = undefined;
     attempt.dueMs = dueMs;
   }
 
   /** The attempt and ballot that a vote belongs to; undefined if the ballot has ended. */
-  #answeredBy({
+  #ballotOf({
     typeName,
     epoch,
     ballot,
@@ -404,13 +404,13 @@ export class Proposer {
   }
 
   #reportSilent(run: BallotRun): void {
-    for (const instanceId of run.silent) {
+    for (const instanceId of run.silentVoters) {
       if (this.#reported.has(instanceId)) continue;
       this.#reported.add(instanceId);
       this.#options.emit({
         kind: "incident",
         reason: "one-way",
-        message: `node ${instanceId} is heard but answers nothing; is what this node sends filtered on the way to it?`,
+        message: `node ${instanceId} sends heartbeats but does not reply; does a firewall block this node's packets to it?`,
         typeName: undefined,
         instanceId,
       });
@@ -424,7 +424,7 @@ export class Proposer {
     const failedMs = this.#failed.get(typeName);
     const waitMs = Math.min(retryMs.most, failedMs === undefined ? retryMs.first : failedMs * 2);
     this.#failed.set(typeName, waitMs);
-    this.#turns.addLater(typeName, nowMs + waitMs);
+    this.#queue.addDelayed(typeName, nowMs + waitMs);
     if (failedMs !== undefined) return;
     this.#options.emit({ kind: "incident", reason, message, typeName, instanceId: undefined });
   }
@@ -434,7 +434,7 @@ export class Proposer {
     this.#options.emit({ kind: "ballot", step, typeName, epoch, ballot, view, address });
   }
 
-  #upTo(bound: number): number {
+  #randomUpTo(bound: number): number {
     return this.#options.random() * bound;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Record table: the greatest known record of each type.
+ * Holds the greatest known record of each type.
  *
  * Merging is a join: the same records give the same table in any order, also if some arrive twice.
  */
@@ -8,21 +8,21 @@ import { fnv1a, mix } from "../hash.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { Digest, type Halves, halvesOf } from "./digest.ts";
-import { probeIndexOf } from "./probe.ts";
+import { probeIndexOf } from "./probe-sequence.ts";
 import { type AddressRecord, epochMax, isSameRecord } from "./record.ts";
 
-/** The number of parts in which nodes compare their records. */
+/** The number of buckets in which nodes compare their records. */
 export const bucketCount = 256;
 
 /**
- * With 65,504 types, a bucket has about 256. The limit keeps messages small if somebody invents names
- * that fall into one bucket.
+ * With 65,504 types, a bucket has about 256. The limit keeps messages small if an attacker invents
+ * names that fall into one bucket.
  */
 const bucketTypesMax = 2048;
 
 /**
- * How many of them may be types that this node does not use, so that invented records leave room for
- * its own.
+ * The limit per bucket for types that this node does not use, so that forged records leave room for
+ * its own types.
  */
 const bucketUnusedTypesMax = 1024;
 
@@ -37,7 +37,7 @@ interface Entry {
 }
 
 /** The types that have the same address. */
-interface Place {
+interface AddressClaims {
   readonly entries: Set<Entry>;
   /** The type with the best claim, which keeps the address. */
   holder: Entry;
@@ -48,13 +48,16 @@ interface Bucket {
   readonly entries: Map<string, Entry>;
 }
 
-/** - `adopted`: it is new, or greater than the known one. - `refused`: it breaks a rule or a limit. */
+/**
+ * - `adopted`: the record is new, or greater than the known one.
+ * - `refused`: the record breaks a rule or a limit.
+ */
 export type MergeResult = "adopted" | "known" | "lesser" | "refused";
 
 export class RecordTable {
   readonly #space: AddressSpace;
   readonly #entries = new Map<string, Entry>();
-  readonly #places = new Map<number, Place>();
+  readonly #claims = new Map<number, AddressClaims>();
   readonly #digest = new Digest();
   #version = 0;
   readonly #buckets: readonly Bucket[] = Array.from({ length: bucketCount }, () => ({
@@ -106,9 +109,8 @@ export class RecordTable {
   }
 
   /**
-   * Takes a record, unless the known one is at least as great.
-   * @param isUsed Whether this node uses the type. There is room for it even if there is none for
-   *   others.
+   * Stores a record, unless the known one is at least as great.
+   * @param isUsed Whether this node uses the type. Such a type gets room even if others do not.
    */
   merge(record: AddressRecord, isUsed = false): MergeResult {
     const known = this.#entries.get(record.typeName);
@@ -146,7 +148,7 @@ export class RecordTable {
   }
 
   isFree(address: number): boolean {
-    return this.#space.canLease(address) && !this.#places.has(address);
+    return this.#space.canLease(address) && !this.#claims.has(address);
   }
 
   /**
@@ -157,12 +159,12 @@ export class RecordTable {
   isDisplaced(typeName: string): boolean {
     const own = this.#entries.get(typeName);
     if (own === undefined || own.record.legacy) return false;
-    return this.#places.get(own.record.address)?.holder !== own;
+    return this.#claims.get(own.record.address)?.holder !== own;
   }
 
-  /** The type with the best claim to an address. It displaces all others that have it. */
+  /** The type with the best claim to an address. It displaces all other types at that address. */
   holderAt(address: number): string | undefined {
-    return this.#places.get(address)?.holder.record.typeName;
+    return this.#claims.get(address)?.holder.record.typeName;
   }
 
   #bucket(index: number): Bucket {
@@ -176,25 +178,25 @@ export class RecordTable {
     this.#entries.set(typeName, entry);
     entry.bucket.entries.set(typeName, entry);
     this.#toggle(entry);
-    const place = this.#places.get(address);
-    if (place === undefined) {
-      this.#places.set(address, { entries: new Set([entry]), holder: entry });
+    const claims = this.#claims.get(address);
+    if (claims === undefined) {
+      this.#claims.set(address, { entries: new Set([entry]), holder: entry });
       return;
     }
-    place.entries.add(entry);
-    if (hasBetterClaim(entry, place.holder)) place.holder = entry;
+    claims.entries.add(entry);
+    if (hasBetterClaim(entry, claims.holder)) claims.holder = entry;
   }
 
   #remove(entry: Entry): void {
     const { address } = entry.record;
     this.#toggle(entry);
-    const place = this.#places.get(address);
-    place?.entries.delete(entry);
-    if (place === undefined || place.holder !== entry) return;
-    const [first, ...others] = place.entries;
-    if (first === undefined) this.#places.delete(address);
+    const claims = this.#claims.get(address);
+    claims?.entries.delete(entry);
+    if (claims === undefined || claims.holder !== entry) return;
+    const [first, ...others] = claims.entries;
+    if (first === undefined) this.#claims.delete(address);
     else
-      place.holder = others.reduce((best, one) => (hasBetterClaim(one, best) ? one : best), first);
+      claims.holder = others.reduce((best, one) => (hasBetterClaim(one, best) ? one : best), first);
   }
 
   #toggle({ hash, bucket }: Entry): void {
@@ -209,8 +211,8 @@ export function bucketOf(typeName: string): number {
 }
 
 /**
- * Compares two records of a type. In this order, the greater has: a legacy holder, the higher epoch,
- * the lower probe index, the lower address.
+ * Compares two records of a type. The greater record is, in order of precedence, the one with a
+ * legacy holder, the higher epoch, the lower probe index, or the lower address.
  */
 function compareEntries(
   left: Pick<Entry, "record" | "probeIndex">,

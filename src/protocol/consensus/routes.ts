@@ -1,11 +1,12 @@
 /**
- * Routes: the addresses on which this node sends and listens for each type it uses, and how it moves to
- * another one without losing, repeating or reordering a message.
+ * Decides on which addresses this node sends and listens for each type it uses, and moves a type to
+ * another address without losing, duplicating or reordering a message.
  *
- * The first message waits until all nodes known to listen have shown that they know the address.
+ * A peer acknowledges a record by sending the record itself, or a heartbeat with a matching digest.
+ * A type's first message waits until all known listeners have acknowledged its record.
  *
- * A receiver joins a new address at once and keeps the old one. A sender stays on the old one until
- * every node in view has shown that it knows the new one.
+ * In a move, a receiver joins the new address at once and keeps the old one. A sender stays on the
+ * old address until every node in view has acknowledged the new record.
  */
 import type { Membership, Node } from "./membership.ts";
 import type { RouteOutput } from "./output.ts";
@@ -13,25 +14,25 @@ import type { AddressRecord } from "./record.ts";
 import type { RecordTable } from "./record-table.ts";
 
 /**
- * A receiver leaves an old address this long after everybody it hears has shown the new record. By then
- * everything under way on it is repaired or given up.
+ * A receiver leaves an old address this long after all nodes in view have acknowledged the new
+ * record. By then, all packets in flight on the old address are repaired or given up.
  */
 const leaveMs = 30_000;
 
-/** It leaves after this time in any case. */
+/** A receiver leaves an old address after this time at the latest. */
 const leaveMsMax = 600_000;
 
 /**
- * How many old addresses of one type are kept. Each is a group to listen to, and no real network moves
- * a type more often in this time. If there are more, the first ones are kept, because those are the
- * ones on which somebody sends.
+ * The maximum number of old addresses per type. Each is a group to listen to, and no real network
+ * moves a type more often in this time. Beyond the limit, the earliest addresses are kept, because
+ * senders still use those.
  */
 const oldMax = 8;
 
-/** The longest time that a sender waits for nodes that are heard, but show nothing. */
+/** The longest time that a sender waits for nodes in view that do not acknowledge the record. */
 const switchMsMax = 20_000;
 
-/** The longest time that the first message waits for nodes that listen and are about to join. */
+/** The longest time that the first message waits for listeners that are about to join the group. */
 const beginMsMax = 500;
 
 export interface Use {
@@ -48,10 +49,12 @@ interface Route {
   target: number | undefined;
   /** When that record arrived. */
   targetMs: number;
-  /** The nodes that have shown that record, each with the `heartbeatCount` at that time. */
-  shownBy: Map<bigint, number>;
-  /** Further addresses to listen on, with the time when everybody had shown the target, if so. */
-  readonly old: Map<number, { readonly sinceMs: number; shownMs: number | undefined }>;
+  /** The nodes that have sent that record, each with the `heartbeatCount` at the time. */
+  acknowledgedBy: Map<bigint, number>;
+  /**
+   * Old addresses still listened on, each with the time when all nodes had acknowledged the target.
+   */
+  readonly old: Map<number, { readonly sinceMs: number; acknowledgedMs: number | undefined }>;
 }
 
 export interface RoutesOptions {
@@ -85,15 +88,16 @@ export class Routes {
   }
 
   /**
-   * The number of nodes that listen to the type and can hear it. A node that has sent the record may
-   * still have failed to join the group, which its next heartbeat says. So it counts only from that
-   * heartbeat on. The two use different groups, so the record may arrive first.
+   * The number of nodes that listen to the type and can receive it. A node that has sent the record
+   * may still have failed to join the group, which it reports in its next heartbeat, so it counts
+   * only from that heartbeat on. Records and heartbeats use different groups, so the record may
+   * arrive first.
    */
   receiverCount(typeName: string): number {
     return [...this.#receivers(typeName)].length;
   }
 
-  /** How many of them only watch. */
+  /** How many of the type's receivers are passive. */
   watcherCount(typeName: string): number {
     return [...this.#receivers(typeName)].filter(({ watches }) => watches).length;
   }
@@ -101,10 +105,11 @@ export class Routes {
   *#receivers(typeName: string): Generator<Node> {
     const { table, membership } = this.#options;
     if (table.get(typeName) === undefined) return;
-    const shownBy = this.#routes.get(typeName)?.shownBy;
+    const acknowledgedBy = this.#routes.get(typeName)?.acknowledgedBy;
     for (const node of membership.listenersTo(typeName)) {
-      const shownAt = shownBy?.get(node.instanceId) ?? Number.POSITIVE_INFINITY;
-      if (this.#sharesAll(node, typeName) || node.lastHeartbeat > shownAt) yield node;
+      const acknowledgedAt = acknowledgedBy?.get(node.instanceId) ?? Number.POSITIVE_INFINITY;
+      if (this.#hasMatchingDigest(node, typeName) || node.lastHeartbeat > acknowledgedAt)
+        yield node;
     }
   }
 
@@ -114,7 +119,7 @@ export class Routes {
 
   use(typeName: string, use: Use, nowMs: number): void {
     const route = this.#routes.get(typeName) ?? this.#add(typeName, use);
-    // It has not waited for anybody so far.
+    // The wait for listeners starts only now that this node sends.
     if (use.sends && !route.use.sends) route.targetMs = nowMs;
     route.use = use;
     if (!use.sends) route.sendOn = undefined;
@@ -135,29 +140,29 @@ export class Routes {
     const route = this.#routes.get(typeName);
     if (route === undefined) return;
     const target = this.#options.table.get(typeName)?.address;
-    if (target !== route.target) this.#aimAt(route, target, nowMs);
+    if (target !== route.target) this.#setTarget(route, target, nowMs);
     this.#proceed(route, nowMs);
   }
 
-  /** A node has shown that it has this record. */
-  shown(instanceId: bigint, record: AddressRecord, nowMs: number): void {
+  /** Records that a node has sent this record, and so acknowledged it. */
+  acknowledge(instanceId: bigint, record: AddressRecord, nowMs: number): void {
     const route = this.#routes.get(record.typeName);
     if (route === undefined || record.address !== route.target) return;
-    if (!route.shownBy.has(instanceId)) {
-      route.shownBy.set(instanceId, this.#options.membership.heartbeatCount);
+    if (!route.acknowledgedBy.has(instanceId)) {
+      route.acknowledgedBy.set(instanceId, this.#options.membership.heartbeatCount);
     }
     if (this.#moving.has(route)) this.#proceed(route, nowMs);
   }
 
-  /** A node has shown that it has all records of this one. */
-  shownAll(instanceId: bigint, nowMs: number): void {
+  /** Records that a node's digest matches, which acknowledges all records of this node. */
+  acknowledgeAll(instanceId: bigint, nowMs: number): void {
     const { table, membership } = this.#options;
     const node = membership.get(instanceId);
     if (node !== undefined) node.sharedVersion = table.version;
     for (const route of this.#moving) this.#proceed(route, nowMs);
   }
 
-  /** Nodes have come or gone. */
+  /** Call this when nodes have joined or left. */
   viewChanged(nowMs: number): void {
     for (const route of this.#moving) this.#proceed(route, nowMs);
   }
@@ -173,21 +178,21 @@ export class Routes {
       sendOn: undefined,
       target: undefined,
       targetMs: 0,
-      shownBy: new Map(),
+      acknowledgedBy: new Map(),
       old: new Map(),
     };
     this.#routes.set(typeName, route);
     return route;
   }
 
-  #aimAt(route: Route, target: number | undefined, nowMs: number): void {
+  #setTarget(route: Route, target: number | undefined, nowMs: number): void {
     if (route.target !== undefined && route.use.listens && route.old.size < oldMax) {
-      route.old.set(route.target, { sinceMs: nowMs, shownMs: undefined });
+      route.old.set(route.target, { sinceMs: nowMs, acknowledgedMs: undefined });
     }
     if (target !== undefined) route.old.delete(target);
     route.target = target;
     route.targetMs = nowMs;
-    route.shownBy = new Map();
+    route.acknowledgedBy = new Map();
   }
 
   #proceed(route: Route, nowMs: number): void {
@@ -207,7 +212,7 @@ export class Routes {
   #canBegin({ typeName, targetMs }: Route, nowMs: number): boolean {
     if (nowMs >= targetMs + beginMsMax) return true;
     for (const node of this.#options.membership.listenersTo(typeName)) {
-      if (!node.legacy && !this.#hasShown(node, typeName)) return false;
+      if (!node.legacy && !this.#hasAcknowledged(node, typeName)) return false;
     }
     return true;
   }
@@ -215,40 +220,41 @@ export class Routes {
   #canSwitch(route: Route, nowMs: number): boolean {
     if (route.sendOn === route.target) return false;
     if (nowMs >= route.targetMs + switchMsMax) return true;
-    return this.#isShownByAll(route);
+    return this.#isAcknowledgedByAll(route);
   }
 
   #leaveOld(route: Route, nowMs: number): void {
     if (route.old.size === 0) return;
-    const isShown = this.#isShownByAll(route);
+    const isAcknowledged = this.#isAcknowledgedByAll(route);
     for (const [address, leaving] of route.old) {
-      if (isShown) leaving.shownMs ??= nowMs;
+      if (isAcknowledged) leaving.acknowledgedMs ??= nowMs;
       if (leaveAtMs(leaving) <= nowMs) route.old.delete(address);
     }
   }
 
   /**
-   * Whether every node has shown that it has the record, even nodes that are not known to listen: news
-   * about that may be under way. pyplexo nodes show nothing, and do not move.
+   * Whether every node has acknowledged the record. That includes nodes that are not known to
+   * listen, because their announcement may be in flight. pyplexo nodes never acknowledge, and do
+   * not move.
    */
-  #isShownByAll({ typeName }: Route): boolean {
+  #isAcknowledgedByAll({ typeName }: Route): boolean {
     for (const node of this.#options.membership.nodes) {
-      if (!node.legacy && !this.#hasShown(node, typeName)) return false;
+      if (!node.legacy && !this.#hasAcknowledged(node, typeName)) return false;
     }
     return true;
   }
 
-  /** Whether a node has shown, by a record or a digest, that it knows the type's address. */
-  #hasShown(node: Node, typeName: string): boolean {
-    const { shownBy } = this.#routes.get(typeName) ?? {};
-    return this.#sharesAll(node, typeName) || shownBy?.has(node.instanceId) === true;
+  /** Whether a node has acknowledged the type's address, by a record or by a digest. */
+  #hasAcknowledged(node: Node, typeName: string): boolean {
+    const { acknowledgedBy } = this.#routes.get(typeName) ?? {};
+    return this.#hasMatchingDigest(node, typeName) || acknowledgedBy?.has(node.instanceId) === true;
   }
 
   /**
-   * Whether a heartbeat has shown that a node knows the type's address. This stays true when other
-   * types get addresses later.
+   * Whether a node's digest has acknowledged the type's address. This stays true when other types
+   * get addresses later.
    */
-  #sharesAll({ digest, sharedVersion }: Node, typeName: string): boolean {
+  #hasMatchingDigest({ digest, sharedVersion }: Node, typeName: string): boolean {
     const { table } = this.#options;
     return digest === table.digest || sharedVersion >= table.versionOf(typeName);
   }
@@ -256,8 +262,8 @@ export class Routes {
   #publish({ typeName, use, sendOn, target, old }: Route): void {
     const held = target === undefined ? [] : [...this.#options.heldAddresses(typeName)];
     const send = new Set(sendOn === undefined ? [] : [sendOn]);
-    // Not during a move: listeners hear the old address and the held ones, and would get every message
-    // twice.
+    // Not during a move: listeners receive on both the old and the held addresses, and would get
+    // every message twice.
     if (sendOn === target) for (const address of held) send.add(address);
     const listen = new Set(
       use.listens && target !== undefined ? [target, ...held, ...old.keys()] : [],
@@ -282,10 +288,12 @@ function dueMs({ use, sendOn, target, targetMs, old }: Route): number {
 
 function leaveAtMs(leaving: {
   readonly sinceMs: number;
-  readonly shownMs: number | undefined;
+  readonly acknowledgedMs: number | undefined;
 }): number {
   const latestMs = leaving.sinceMs + leaveMsMax;
-  return leaving.shownMs === undefined ? latestMs : Math.min(latestMs, leaving.shownMs + leaveMs);
+  return leaving.acknowledgedMs === undefined
+    ? latestMs
+    : Math.min(latestMs, leaving.acknowledgedMs + leaveMs);
 }
 
 function isEqual(left: readonly number[], right: readonly number[]): boolean {

@@ -1,20 +1,20 @@
 /**
- * NAK relay: forwards NAKs that the system gave to the wrong process. If several processes share a
- * port, the system gives a unicast datagram to only one of them. That one sends it to the group, where
- * the right source hears it.
+ * Decides whether to forward a NAK that reached the wrong process. If several processes share a
+ * port, the operating system delivers a unicast datagram to only one of them. That process forwards
+ * the NAK to the group, where the right source receives it.
  */
 import { isMulticastIp } from "../ip.ts";
 import type { Nak } from "./packet.ts";
 import { formatTsi } from "./tsi.ts";
 
-/** How long the same NAK is not forwarded again. */
+/** The same NAK is forwarded at most once in a period of this length. */
 const pauseMs = 50;
 
-/** How many NAKs are forwarded in this time. */
-const passedMax = 256;
+/** The maximum number of NAKs forwarded per period. */
+const forwardedMax = 256;
 
 export class NakRelay {
-  readonly #passed = new Set<string>();
+  readonly #forwarded = new Set<string>();
   #sinceMs = Number.NEGATIVE_INFINITY;
 
   /** Whether to send a NAK for another process's source to its group. */
@@ -23,11 +23,11 @@ export class NakRelay {
     if (!isMulticastIp(group)) return false;
     if (nowMs >= this.#sinceMs + pauseMs) {
       this.#sinceMs = nowMs;
-      this.#passed.clear();
+      this.#forwarded.clear();
     }
     const key = `${formatTsi(tsi)} ${group.join(".")} ${sequences.join(" ")}`;
-    if (this.#passed.has(key) || this.#passed.size >= passedMax) return false;
-    this.#passed.add(key);
+    if (this.#forwarded.has(key) || this.#forwarded.size >= forwardedMax) return false;
+    this.#forwarded.add(key);
     return true;
   }
 }

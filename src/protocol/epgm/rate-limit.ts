@@ -1,10 +1,11 @@
 /**
- * Rate limit: how fast a source may send, including repairs. It is a bucket of tokens, one per byte,
- * that fills at the rate. Its size is the longest burst.
+ * Limits the send rate of a source, including repairs, with a token bucket of one token per byte.
+ * The size of the bucket is the longest burst.
  *
- * The rate halves while more than 5 % of the packets are requested again, and recovers afterwards. If
- * halving does not help, it is not repeated: many receivers that each miss one packet in a hundred
- * request more than 5 % at any rate, and a forger can request anything.
+ * The rate halves while receivers request more than 5 % of the packets again, and recovers
+ * afterwards. If halving does not help, the source does not repeat it: many receivers that each
+ * miss one packet in a hundred request more than 5 % at any rate, and an attacker can request
+ * anything.
  */
 
 /** The additional cost of a datagram: the IPv4 and UDP headers, as in libzmq. */
@@ -14,46 +15,54 @@ const packetOverheadBytes = 28;
 const burstPackets = 64;
 const fullPacketBytes = 1500;
 
-/** At high rates, a burst contains the packets of this time, because timers are not more precise. */
+/**
+ * At high rates, a burst holds this much time's worth of packets, because timers are no more
+ * precise.
+ */
 const burstMs = 2;
 
-/** A libzmq receiver with its default window of 80 packets ignores a source for good if it misses more. */
+/**
+ * A libzmq receiver that misses more than its default window of 80 packets ignores the source
+ * forever.
+ */
 const foreignBitsPerSecondMax = 10_000_000;
 
 /** The interval between reviews of the rate. */
 const reviewMs = 250;
 const lossMax = 0.05;
-/** With foreign receivers, a requester of more than this share is ignored. */
+/**
+ * With non-plexo receivers, a receiver that requests more than this share of packets is ignored.
+ */
 const credibleMax = 0.5;
 /** How many requesters are distinguished. Further ones are ignored. */
-const askersMax = 256;
-/** Fewer lost packets than this may be chance. */
-const askedMin = 3;
+const requestersMax = 256;
+/** Fewer lost packets than this may be random loss. */
+const requestedMin = 3;
 /**
- * Halving the rate has helped if the loss is at most this part of the loss before, or if the part that
- * arrives has grown this much. A receiver that can take a tenth of the packets misses 90 % at first,
- * and then still 80 %, but gets twice the share.
+ * Halving the rate has helped if the loss has fallen to `lossMax` times its previous value, or if
+ * the share that arrives has grown by `arrivalMin`. A receiver that can handle a tenth of the
+ * packets misses 90 % at first and still 80 % afterwards, but gets twice the share.
  */
 const helped = { lossMax: 0.75, arrivalMin: 1.5 } as const;
-/** If the loss is twice what the network loses at any rate, lowering the rate is tried again. */
-const ownLossFactor = { tolerated: 2, forgotten: 0.9 } as const;
+/** If the loss exceeds twice the baseline loss, the source tries lowering the rate again. */
+const baselineLossFactor = { tolerated: 2, forgotten: 0.9 } as const;
 const rateFactor = { least: 1 / 16, down: 0.5, up: 1.25 } as const;
 
 export class RateLimit {
   readonly #bitsPerSecond: number;
   #factor = 1;
   #isForeign = false;
-  /** How many tokens the bucket lacked to be full at `#atMs`. */
-  #lackingBytes = 0;
+  /** How many tokens the bucket was short of full at `#atMs`. */
+  #deficitBytes = 0;
   #atMs: number;
   #reviewedMs: number;
   #sentCount = 0;
   /** The share of lost packets when the last review halved the rate. */
   #lossBefore: number | undefined;
-  /** The share of packets that the network loses at any rate. */
-  #ownLoss = 0;
+  /** The baseline loss: the share of packets that the network loses at any rate. */
+  #baselineLoss = 0;
   /** The number of requested packets by requester. */
-  readonly #askedCounts = new Map<string, number>();
+  readonly #requestedCounts = new Map<string, number>();
 
   constructor(bitsPerSecond: number, nowMs: number) {
     this.#bitsPerSecond = bitsPerSecond;
@@ -69,7 +78,7 @@ export class RateLimit {
     return limit * this.#factor;
   }
 
-  /** Whether there are foreign receivers, whose windows are small. */
+  /** Sets whether there are non-plexo receivers, whose windows are small. */
   setForeign(isForeign: boolean): void {
     this.#isForeign = isForeign;
   }
@@ -77,7 +86,8 @@ export class RateLimit {
   /** Whether there are enough tokens for a datagram. */
   allows(byteCount: number, nowMs: number): boolean {
     this.#review(nowMs);
-    // The same computation as for the deadline. Otherwise rounding could make the tokens late.
+    // Use the same computation as the deadline. Otherwise rounding could refuse a datagram that is
+    // due.
     return nowMs >= this.readyMs(byteCount);
   }
 
@@ -92,7 +102,7 @@ export class RateLimit {
   ): boolean {
     if (!this.allows(byteCount, nowMs)) return false;
     const gainedBytes = Math.max(0, nowMs - this.#atMs) * this.#bytesPerMs;
-    this.#lackingBytes = Math.max(0, this.#lackingBytes - gainedBytes) + this.#cost(byteCount);
+    this.#deficitBytes = Math.max(0, this.#deficitBytes - gainedBytes) + this.#cost(byteCount);
     this.#atMs = Math.max(this.#atMs, nowMs);
     if (!isRepair) this.#sentCount += 1;
     return true;
@@ -100,18 +110,20 @@ export class RateLimit {
 
   /** When there will be enough tokens for a datagram; in the past if there are. */
   readyMs(byteCount: number): number {
-    const missing = this.#lackingBytes + this.#cost(byteCount) - this.#burstBytes;
+    const missing = this.#deficitBytes + this.#cost(byteCount) - this.#burstBytes;
     return this.#atMs + missing / this.#bytesPerMs;
   }
 
-  /** Counts packets that `asker` has requested for the first time. */
-  asked(asker: string, count: number): void {
-    const known = this.#askedCounts.get(asker);
-    if (known === undefined && this.#askedCounts.size >= askersMax) return;
-    this.#askedCounts.set(asker, (known ?? 0) + count);
+  /** Counts packets that `requester` has requested for the first time. */
+  countRequested(requester: string, count: number): void {
+    const known = this.#requestedCounts.get(requester);
+    if (known === undefined && this.#requestedCounts.size >= requestersMax) return;
+    this.#requestedCounts.set(requester, (known ?? 0) + count);
   }
 
-  /** The windows of foreign receivers count packets, so each costs as much as a full one. */
+  /**
+   * The windows of non-plexo receivers count packets, so every packet costs as much as a full one.
+   */
   #cost(byteCount: number): number {
     const costBytes = byteCount + packetOverheadBytes;
     return this.#isForeign ? Math.max(costBytes, fullPacketBytes) : costBytes;
@@ -136,37 +148,37 @@ export class RateLimit {
     this.#factor = Math.min(1, this.#factor * rateFactor.up ** goodCount);
     this.#reviewedMs = nowMs;
     this.#sentCount = 0;
-    this.#askedCounts.clear();
+    this.#requestedCounts.clear();
   }
 
   #isTooFast(): boolean {
-    const askedCount = this.#isForeign ? this.#credibleCount() : this.#askedCount();
-    const loss = Math.min(1, askedCount / Math.max(1, this.#sentCount));
+    const requestedCount = this.#isForeign ? this.#credibleCount() : this.#requestedCount();
+    const loss = Math.min(1, requestedCount / Math.max(1, this.#sentCount));
     const before = this.#lossBefore;
     this.#lossBefore = undefined;
-    if (loss < this.#ownLoss) {
-      this.#ownLoss = Math.max(loss, this.#ownLoss * ownLossFactor.forgotten);
+    if (loss < this.#baselineLoss) {
+      this.#baselineLoss = Math.max(loss, this.#baselineLoss * baselineLossFactor.forgotten);
     }
-    if (askedCount < askedMin || loss <= lossMax) return false;
-    // Foreign receivers always need a lower rate: they ignore a source once packets have left their
-    // windows.
+    if (requestedCount < requestedMin || loss <= lossMax) return false;
+    // With non-plexo receivers, always lower the rate: they ignore a source once packets have left
+    // their windows.
     if (this.#isForeign) return true;
-    if (loss <= this.#ownLoss * ownLossFactor.tolerated) return false;
+    if (loss <= this.#baselineLoss * baselineLossFactor.tolerated) return false;
     if (before !== undefined && !hasHelped(before, loss)) {
-      this.#ownLoss = loss;
+      this.#baselineLoss = loss;
       return false;
     }
     this.#lossBefore = loss;
     return true;
   }
 
-  #askedCount(): number {
-    return [...this.#askedCounts.values()].reduce((sum, count) => sum + count, 0);
+  #requestedCount(): number {
+    return [...this.#requestedCounts.values()].reduce((sum, count) => sum + count, 0);
   }
 
   #credibleCount(): number {
     let sum = 0;
-    for (const count of this.#askedCounts.values()) {
+    for (const count of this.#requestedCounts.values()) {
       if (count <= this.#sentCount * credibleMax) sum += count;
     }
     return sum;

@@ -1,51 +1,54 @@
 /**
- * Source session: the state that a receiver keeps for one source: its window, missing packets, address,
- * and the current message.
+ * The state that a receiver keeps for one source: the receive window, the missing packets, the
+ * source's address, and the message being reassembled.
  */
-import { type Claim, Doubt } from "./doubt.ts";
-import { Inquiry, type InquiryOptions, repairTimesOf } from "./inquiry.ts";
-import { Missing } from "./missing.ts";
+
+import { MissingPackets } from "./missing-packets.ts";
+import { NakSender, type NakSenderOptions, repairTimesOf } from "./nak-sender.ts";
 import type { Data, Nak, PgmPacket, Spm } from "./packet.ts";
 import { type ReceiveLimits, ReceiveWindow } from "./receive-window.ts";
+import { type Claim, ResyncGuard } from "./resync-guard.ts";
 import { distance, plus } from "./sequence.ts";
 import { SpmFilter } from "./spm-filter.ts";
 import { type StreamLimits, StreamReader } from "./stream-reader.ts";
-import { isOwnKind, type Tsi } from "./tsi.ts";
+import { isPlexoSource, type Tsi } from "./tsi.ts";
 
 /** A source is forgotten this long after its last packet. */
 const expiryMs = 300_000;
 
 /**
- * A single packet that skips more than this is not believed at once, because each missing packet takes
- * memory.
+ * The receiver does not trust a single packet that skips more than this many, because each missing
+ * packet takes memory.
  */
-const leapMax = 1_024;
+const jumpMax = 1_024;
 
-/** This few packets may have been lost by chance, and may be new, even after a silence. */
-const chanceMax = 4;
+/** A gap of at most this many packets may be random, recent loss, even after a silence. */
+const randomLossMax = 4;
 
 /** With a trail of 0: the source has no transmit window (RFC 3208, section 8.1). */
 const leadWithoutWindow = 0x80000000;
 
-/** New data this far behind may be late or repeated. Farther behind it cannot be. */
+/** ODATA up to this far behind may be late or duplicated. Farther behind, it cannot be. */
 const lateMax = 65_536;
 
 export interface SessionLimits extends ReceiveLimits, StreamLimits {
   /**
-   * After a silence of this length, older packets of a plexo source are not requested, and a missing
-   * packet is waited for no longer than this. Undefined: everything is requested that the source still
-   * has.
+   * After a silence of this length, the receiver does not request a plexo source's older packets.
+   * It also waits no longer than this for a missing packet. If undefined, it requests everything
+   * that the source still has.
    */
   readonly staleMs?: number | undefined;
 }
 
 /**
- * Why packets are lost for good.
- * - `unrepairable`: the source no longer has them. - `unanswered`: the source did not answer, or not
- *   before the receiver closed.
- * - `overrun`: too much had to wait for them. - `jump`: the source continued far from where it was.
- * - `malformed`: the stream is invalid. - `oversized`: a message has more bytes or parts than allowed.
- * - `gone`: the source fell silent without closing, or was replaced by another.
+ * Why packets are unrecoverably lost.
+ * - `unrepairable`: the source (the sender) no longer has them.
+ * - `unanswered`: the source did not respond to repair requests, or not before the receiver closed.
+ * - `overrun`: too much later data was buffered while waiting for them.
+ * - `jump`: the source continued at a distant sequence number.
+ * - `malformed`: the stream is invalid.
+ * - `oversized`: a message has more bytes or parts than allowed.
+ * - `gone`: the source fell silent without closing, or was evicted for another source.
  */
 export type GapReason =
   | "unrepairable"
@@ -56,7 +59,7 @@ export type GapReason =
   | "oversized"
   | "gone";
 
-export interface SessionOptions extends InquiryOptions {
+export interface SessionOptions extends NakSenderOptions {
   readonly limits: SessionLimits;
   readonly random: () => number;
   readonly message: (tsi: Tsi, parts: Uint8Array[]) => void;
@@ -71,41 +74,41 @@ export interface SessionOptions extends InquiryOptions {
 export class SourceSession {
   readonly #options: SessionOptions;
   readonly #reader: StreamReader;
-  readonly #missing: Missing;
-  readonly #doubt: Doubt;
+  readonly #missing: MissingPackets;
+  readonly #resyncGuard: ResyncGuard;
   readonly #spmFilter = new SpmFilter();
-  readonly #inquiry: Inquiry;
-  /** Undefined until the first packet tells where to begin. */
+  readonly #nakSender: NakSender;
+  /** Undefined until the first packet determines the starting sequence number. */
   #window: ReceiveWindow | undefined;
-  #heardMs: number;
+  #lastReceivedMs: number;
   readonly #staleMs: number;
-  /** The longest silence since it was last checked whether missing packets are stale. */
+  /** The longest silence since the last check for stale packets. */
   #silentMs = 0;
-  /** One more than the last sequence number; defined once the source has said that it closes. */
+  /** One more than the last sequence number; defined once the source has sent OPT_FIN. */
   #finishAt: number | undefined;
   #isFinished = false;
   #messageCount = 0;
-  /** The reason of the last reported gap, and whether there has been no message since. */
-  #toldReason: GapReason = "unanswered";
-  #isTold = false;
+  /** The reason of the last reported gap, and whether no message has been delivered since. */
+  #reportedReason: GapReason = "unanswered";
+  #isGapReported = false;
 
   /** @param from The sender's address of the first packet. */
   constructor(options: SessionOptions, from: Uint8Array, nowMs: number) {
     this.#options = options;
-    this.#heardMs = nowMs;
+    this.#lastReceivedMs = nowMs;
     const { tsi, limits, random } = options;
-    this.#staleMs = (isOwnKind(tsi) ? limits.staleMs : undefined) ?? Number.POSITIVE_INFINITY;
-    this.#missing = new Missing(repairTimesOf(tsi, this.#staleMs), random);
-    this.#inquiry = new Inquiry(options, this.#missing, from);
-    this.#doubt = new Doubt(options.limits.packetsMax);
+    this.#staleMs = (isPlexoSource(tsi) ? limits.staleMs : undefined) ?? Number.POSITIVE_INFINITY;
+    this.#missing = new MissingPackets(repairTimesOf(tsi, this.#staleMs), random);
+    this.#nakSender = new NakSender(options, this.#missing, from);
+    this.#resyncGuard = new ResyncGuard(options.limits.packetsMax);
     this.#reader = new StreamReader(
       options.limits,
       (parts) => {
         this.#messageCount += 1;
-        this.#isTold = false;
+        this.#isGapReported = false;
         options.message(options.tsi, parts);
       },
-      (fault) => this.#tell(fault === "frame" ? "malformed" : "oversized", 0),
+      (error) => this.#reportGap(error === "frame" ? "malformed" : "oversized", 0),
     );
   }
 
@@ -123,13 +126,13 @@ export class SourceSession {
     return this.#window?.next;
   }
 
-  /** True if a whole message has arrived. A forger of sessions does not bother to send one. */
-  get isProven(): boolean {
+  /** True once a whole message has arrived. An attacker who forges sessions rarely sends one. */
+  get hasDelivered(): boolean {
     return this.#messageCount > 0;
   }
 
-  get heardMs(): number {
-    return this.#heardMs;
+  get lastReceivedMs(): number {
+    return this.#lastReceivedMs;
   }
 
   /** The memory for waiting packets, the current message, and missing packets. */
@@ -138,31 +141,31 @@ export class SourceSession {
   }
 
   get deadlineMs(): number {
-    return Math.min(this.#inquiry.deadlineMs, this.#heardMs + expiryMs);
+    return Math.min(this.#nakSender.deadlineMs, this.#lastReceivedMs + expiryMs);
   }
 
   isExpired(nowMs: number): boolean {
-    return nowMs >= this.#heardMs + expiryMs;
+    return nowMs >= this.#lastReceivedMs + expiryMs;
   }
 
-  /** Takes a packet about this source, sent by it or by another receiver. */
-  take(packet: PgmPacket, from: Uint8Array, nowMs: number): void {
+  /** Handles a packet of this session, sent by the source or by another receiver. */
+  handlePacket(packet: PgmPacket, from: Uint8Array, nowMs: number): void {
     switch (packet.kind) {
       case "spm":
-        this.#takeSpm(packet, from, nowMs);
+        this.#handleSpm(packet, from, nowMs);
         break;
       case "odata":
       case "rdata":
-        this.#takeData(packet, nowMs);
+        this.#handleData(packet, nowMs);
         break;
       case "ncf":
-        this.#takeNcf(packet, nowMs);
+        this.#handleNcf(packet, nowMs);
         break;
       case "nak":
-        for (const sequence of packet.sequences) this.#missing.askedByOther(sequence, nowMs);
+        for (const sequence of packet.sequences) this.#missing.suppress(sequence, nowMs);
         break;
       case "spmr":
-        this.#inquiry.spmAsked();
+        this.#nakSender.cancelSpmr();
         break;
       default:
         packet satisfies never;
@@ -170,13 +173,13 @@ export class SourceSession {
   }
 
   wake(nowMs: number): void {
-    const hopeless = this.#inquiry.wake(nowMs);
-    if (hopeless !== undefined) this.#giveUpBefore(plus(hopeless, 1), "unanswered");
+    const exhausted = this.#nakSender.wake(nowMs);
+    if (exhausted !== undefined) this.#giveUpBefore(plus(exhausted, 1), "unanswered");
   }
 
   /**
-   * Gives up as little as possible, because memory is short. Waiting packets may become part of the
-   * current message, so it can take several calls until less is kept.
+   * Gives up as little as possible to free memory. Buffered packets may become part of the current
+   * message, so it can take several calls until `heldBytes` falls.
    * @returns false if there is nothing to give up.
    */
   shrink(): boolean {
@@ -190,49 +193,53 @@ export class SourceSession {
   }
 
   /**
-   * Ends the session, and reports missing packets and incomplete messages. A source that has not closed
-   * may have sent more, which nobody can know.
+   * Ends the session, and reports missing packets and incomplete messages. A source that has not
+   * closed may have sent more, which the receiver cannot know.
    */
   end(): void {
     const isMissing = this.#missing.size > 0;
     if (this.#window !== undefined) this.#giveUpBefore(this.#window.end, "gone");
     if (isMissing) return;
     // A source that has closed may have done so in the middle of a message.
-    const mayHaveMore = this.isProven && !this.#isFinished;
+    const mayHaveMore = this.hasDelivered && !this.#isFinished;
     if (mayHaveMore || this.#reader.isMidMessage) this.#loseMessage("gone", 0);
   }
 
-  /** Ends the session because nobody listens any more, and reports what was still awaited. */
+  /**
+   * Ends the session because the receiver closes, and reports the packets that are still missing.
+   */
   leave(): void {
     if (this.#window !== undefined) this.#giveUpBefore(this.#window.end, "unanswered");
   }
 
-  #takeSpm(spm: Spm, from: Uint8Array, nowMs: number): void {
+  #handleSpm(spm: Spm, from: Uint8Array, nowMs: number): void {
     const end = plus(spm.lead, 1);
     const hasWindow = spm.trail !== 0 || spm.lead !== leadWithoutWindow;
-    // Invalid: the source cannot repeat packets that it has not sent.
+    // Invalid: the window cannot contain packets that the source has not sent.
     if (hasWindow && distance(end, spm.trail) > 0) return;
     if (!this.#spmFilter.accepts(spm.sequence)) return;
-    this.#heard(nowMs);
-    this.#inquiry.spmCame(spm.nla, from);
+    this.#markReceived(nowMs);
+    this.#nakSender.handleSpm(spm.nla, from);
     if (!hasWindow) return;
     // A receiver that joins late does not request earlier packets.
     this.#window ??= new ReceiveWindow(end, this.#options.limits);
     const window = this.#window;
     const isBehind = distance(window.next, end) < 0;
     if (isBehind || this.#isTooFar(window, end)) {
-      // An SPM that is ahead is not a late one. It is believed sooner, because a closing source may
-      // soon be gone.
-      this.#contradict(window, { sequence: end, payload: undefined }, nowMs, isBehind);
+      // An SPM that is ahead cannot be late. Trust it sooner, because a closing source may soon be
+      // gone.
+      this.#considerResync(window, { sequence: end, payload: undefined }, nowMs, isBehind);
       return;
     }
-    this.#doubt.settle();
+    this.#resyncGuard.reset();
     this.#applyLead(window, end, nowMs);
     if (!this.#isFinished) this.#finishAt = spm.fin ? end : undefined;
     this.#giveUpBefore(spm.trail, "unrepairable");
   }
 
-  /** The source has sent everything before `end`, and nothing from `end` on. */
+  /**
+   * Applies an SPM's leading edge: the source has sent everything before `end`, and nothing more.
+   */
   #applyLead(window: ReceiveWindow, end: number, nowMs: number): void {
     if (distance(window.end, end) >= 0) {
       this.#extendTo(window, end, nowMs);
@@ -245,70 +252,73 @@ export class SourceSession {
   }
 
   #extendTo(window: ReceiveWindow, end: number, nowMs: number): void {
-    this.#miss(window, end, nowMs);
+    this.#markMissing(window, end, nowMs);
     window.extendTo(end);
   }
 
-  #heard(nowMs: number): void {
-    // If several packets are believed only together, the first one has ended the silence.
-    this.#silentMs = Math.max(this.#silentMs, nowMs - this.#heardMs);
-    this.#heardMs = nowMs;
+  #markReceived(nowMs: number): void {
+    // If several packets are trusted only together, the first one has ended the silence.
+    this.#silentMs = Math.max(this.#silentMs, nowMs - this.#lastReceivedMs);
+    this.#lastReceivedMs = nowMs;
   }
 
-  /** Everything before `end` has been sent. Stale packets are not requested, and count as given up. */
-  #miss(window: ReceiveWindow, end: number, nowMs: number): void {
-    const isStale = this.#silentMs >= this.#staleMs && distance(window.end, end) > chanceMax;
+  /**
+   * Marks the unseen packets before `end` as missing. Stale ones are not requested, and count as
+   * given up.
+   */
+  #markMissing(window: ReceiveWindow, end: number, nowMs: number): void {
+    const isStale = this.#silentMs >= this.#staleMs && distance(window.end, end) > randomLossMax;
     this.#silentMs = 0;
     if (!isStale) this.#missing.add(window.end, end, nowMs);
   }
 
   #isTooFar(window: ReceiveWindow, end: number): boolean {
-    return !window.reaches(end) || distance(window.end, end) > leapMax;
+    return !window.reaches(end) || distance(window.end, end) > jumpMax;
   }
 
-  #takeData(data: Data, nowMs: number): void {
+  #handleData(data: Data, nowMs: number): void {
     const { kind, sequence, trail, payload } = data;
     if (distance(sequence, trail) > 0) return;
     const window = this.#window ?? this.#begin(data, nowMs);
     if (window === undefined) return;
     const behind = distance(sequence, window.next);
     if (behind > 0 || this.#isTooFar(window, plus(sequence, 1))) {
-      // A repair may be for another receiver and any old packet. New data are for all.
+      // A repair may be any old packet for another receiver. Only ODATA is meant for all.
       const mayBeLate = behind > 0 && behind < lateMax;
-      if (kind === "odata") this.#contradict(window, { sequence, payload }, nowMs, mayBeLate);
+      if (kind === "odata") this.#considerResync(window, { sequence, payload }, nowMs, mayBeLate);
     } else if (window.wants(sequence)) {
-      this.#doubt.settle();
+      this.#resyncGuard.reset();
       this.#accept(window, sequence, payload, nowMs);
       this.#giveUpBefore(trail, "unrepairable");
     }
   }
 
-  /** Takes wanted data, which may have to wait for earlier packets. */
+  /** Accepts wanted data, which may have to wait for earlier packets. */
   #accept(window: ReceiveWindow, sequence: number, payload: Uint8Array, nowMs: number): void {
-    this.#heard(nowMs);
-    this.#inquiry.dataCame();
-    if (!this.#missing.delete(sequence)) this.#miss(window, sequence, nowMs);
-    if (window.take(sequence, payload) === "next") this.#reader.push(payload);
+    this.#markReceived(nowMs);
+    this.#nakSender.handleData();
+    if (!this.#missing.delete(sequence)) this.#markMissing(window, sequence, nowMs);
+    if (window.add(sequence, payload) === "next") this.#reader.push(payload);
     this.#advance(window);
     while (window.isFull) this.#giveUpFirstGap(window);
   }
 
-  #takeNcf({ sequences }: Nak, nowMs: number): void {
-    // A confirmation tells nothing new about packets that are not missing: their repair goes to all anyway.
-    for (const sequence of sequences) this.#missing.confirmed(sequence, nowMs);
-    this.#inquiry.ncfCame(nowMs);
+  #handleNcf({ sequences }: Nak, nowMs: number): void {
+    // Ignore NCFs for packets that are not missing: their repair goes to the whole group anyway.
+    for (const sequence of sequences) this.#missing.confirm(sequence, nowMs);
+    this.#nakSender.handleNcf(nowMs);
   }
 
-  /** Starts with the first new data. Repairs are for other receivers. */
+  /** Starts the window at the first ODATA. Earlier repairs are for other receivers. */
   #begin({ kind, sequence }: Data, nowMs: number): ReceiveWindow | undefined {
     if (kind === "rdata") return undefined;
-    this.#inquiry.spmWanted(nowMs);
+    this.#nakSender.scheduleSpmr(nowMs);
     this.#window = new ReceiveWindow(sequence, this.#options.limits);
     return this.#window;
   }
 
-  #contradict(window: ReceiveWindow, claim: Claim, nowMs: number, mayBeLate: boolean): void {
-    const claims = this.#doubt.add(claim, nowMs, mayBeLate);
+  #considerResync(window: ReceiveWindow, claim: Claim, nowMs: number, mayBeLate: boolean): void {
+    const claims = this.#resyncGuard.add(claim, nowMs, mayBeLate);
     const first = claims?.at(0);
     const last = claims?.at(-1);
     if (claims === undefined || first === undefined || last === undefined) return;
@@ -320,8 +330,8 @@ export class SourceSession {
   }
 
   /**
-   * Follows the source to `first` and up to `end`, where the window does not reach. If the source is
-   * ahead, the window first gives up only what it must, and starts again there if that is not enough.
+   * Moves the window to cover `first` up to `end`, which it does not reach. If the source is ahead,
+   * the window first gives up only what it must, and restarts there if that is not enough.
    */
   #moveTo(window: ReceiveWindow, first: number, end: number): void {
     const start = window.startFor(end);
@@ -359,7 +369,7 @@ export class SourceSession {
         at = plus(at, 1);
         continue;
       }
-      this.#tell(reason, packetCount);
+      this.#reportGap(reason, packetCount);
       this.#advance(window);
     }
     this.#finish(window);
@@ -372,11 +382,11 @@ export class SourceSession {
       if (payload !== undefined) {
         this.#reader.push(payload);
       } else if (distance(window.next, window.dataEnd) > 0 && !this.#missing.has(window.next)) {
-        // Given up and reported before. But some packets given up at the end of the data may have
-        // arrived since.
-        window.passOver();
+        // This packet was given up and reported before. But some packets given up at the end of the
+        // data may have arrived since.
+        window.skip();
         this.#reader.reset();
-        if (!this.#isTold) this.#tell(this.#toldReason, 0);
+        if (!this.#isGapReported) this.#reportGap(this.#reportedReason, 0);
       } else {
         return;
       }
@@ -391,15 +401,15 @@ export class SourceSession {
     this.#options.finished(this.#options.tsi);
   }
 
-  /** The current message can no longer be completed. */
+  /** Drops the current message, which can no longer be completed, and reports a gap. */
   #loseMessage(reason: GapReason, packetCount: number): void {
     this.#reader.reset();
-    this.#tell(reason, packetCount);
+    this.#reportGap(reason, packetCount);
   }
 
-  #tell(reason: GapReason, packetCount: number): void {
-    this.#toldReason = reason;
-    this.#isTold = true;
+  #reportGap(reason: GapReason, packetCount: number): void {
+    this.#reportedReason = reason;
+    this.#isGapReported = true;
     this.#options.gap(this.#options.tsi, reason, packetCount);
   }
 }

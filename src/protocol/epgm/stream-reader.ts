@@ -1,6 +1,6 @@
 /**
- * Stream reader: assembles messages from the payloads of one source's data packets, in order. It starts
- * at the first message that begins in a packet, and does so again after a loss.
+ * Reassembles messages from the payloads of one source's data packets, in order. At the start and
+ * after a loss, the reader synchronizes on the first message that begins in a packet.
  */
 import { readUint16, readUint32 } from "../big-endian.ts";
 import { longLength, moreFlag } from "./frame.ts";
@@ -9,7 +9,7 @@ import { noStart, offsetBytes } from "./payload.ts";
 /** The longest head of a frame. */
 const headBytesMax = 10;
 
-/** The memory for a part, or a piece of one, besides its bytes. */
+/** The estimated memory overhead of a part, or of a piece of a part. */
 const pieceOverheadBytes = 128;
 
 export interface StreamLimits {
@@ -17,14 +17,17 @@ export interface StreamLimits {
   readonly partsMax: number;
 }
 
-/** - `frame`: a frame without a length. - `message`: more bytes or parts than allowed. */
-export type StreamFault = "frame" | "message";
+/**
+ * - `frame`: a frame has length 0.
+ * - `message`: a message has more bytes or parts than allowed.
+ */
+export type StreamError = "frame" | "message";
 
 export class StreamReader {
   readonly #limits: StreamLimits;
   readonly #sink: (parts: Uint8Array[]) => void;
-  readonly #tell: (fault: StreamFault) => void;
-  #isJoined = false;
+  readonly #report: (error: StreamError) => void;
+  #isSynchronized = false;
   /** The parts of the current message, and their total length. */
   #parts: Uint8Array[] = [];
   #messageBytes = 0;
@@ -39,17 +42,17 @@ export class StreamReader {
   #isTooLong = false;
 
   /**
-   * @param sink Takes each message. A part that lies in one payload is a view of it.
-   * @param tell Called when something is wrong, in order with the messages.
+   * @param sink Receives each message. A part that lies within one payload is a view of it.
+   * @param report Receives each error, in order with the messages.
    */
   constructor(
     limits: StreamLimits,
     sink: (parts: Uint8Array[]) => void,
-    tell: (fault: StreamFault) => void = () => {},
+    report: (error: StreamError) => void = () => {},
   ) {
     this.#limits = limits;
     this.#sink = sink;
-    this.#tell = tell;
+    this.#report = report;
   }
 
   get isMidMessage(): boolean {
@@ -63,7 +66,7 @@ export class StreamReader {
 
   /** Drops the current message after a loss, and looks for the beginning of the next one. */
   reset(): void {
-    this.#isJoined = false;
+    this.#isSynchronized = false;
     this.#parts = [];
     this.#chunks = [];
     this.#messageBytes = 0;
@@ -72,18 +75,18 @@ export class StreamReader {
     this.#isTooLong = false;
   }
 
-  /** Takes the payload of the next packet. */
+  /** Reads the payload of the next packet. */
   push(payload: Uint8Array): void {
     if (payload.length < offsetBytes) return;
     let at = offsetBytes;
-    if (!this.#isJoined) {
+    if (!this.#isSynchronized) {
       const offset = readUint16(payload, 0);
       if (offset === noStart || offset > payload.length - offsetBytes) return;
       at += offset;
-      this.#isJoined = true;
+      this.#isSynchronized = true;
     }
     this.#read(payload, at);
-    // A later packet tells where the next message starts in it.
+    // The offset in a later packet shows where the next message starts.
     if (this.#isTooLong) this.reset();
   }
 
@@ -102,15 +105,15 @@ export class StreamReader {
       if (this.#headBytes < wanted) continue;
       if (!this.#beginBody()) {
         this.reset();
-        this.#tell("frame");
+        this.#report("frame");
         return;
       }
     }
   }
 
   /**
-   * Begins a body after a complete head. @returns false if the head is invalid, and with it all that
-   * follows.
+   * Begins a body after a complete head.
+   * @returns false if the head is invalid, which invalidates the rest of the payload.
    */
   #beginBody(): boolean {
     const head = this.#head;
@@ -124,7 +127,7 @@ export class StreamReader {
       this.#messageBytes + length - 1 > messageBytesMax || this.#parts.length >= partsMax;
     if (isOver && !this.#isTooLong) {
       this.#isTooLong = true;
-      this.#tell("message");
+      this.#report("message");
     }
     this.#more = (flags & moreFlag) !== 0;
     this.#missingBytes = length - 1;

@@ -1,11 +1,11 @@
 /**
- * Window pool: limits the memory of all transmit windows of a process together. Beyond the limit, the
- * oldest packets are removed first, whichever window they are in.
+ * Limits the total memory of all transmit windows of a process. Beyond the limit, the pool evicts
+ * the oldest packets first, whichever window they are in.
  */
 import type { TransmitWindow } from "./transmit-window.ts";
 
-/** Up to this many entries, cleaning up is not worth it. */
-const untidyMin = 1_024;
+/** Up to this many stale entries, compaction is not worth its cost. */
+const staleEntriesMin = 1_024;
 
 export class WindowPool {
   readonly #bytesMax: number;
@@ -33,13 +33,13 @@ export class WindowPool {
     return this.#added.length;
   }
 
-  /** Notes a new packet of a window. Older packets may have to be removed, but not this one. */
+  /** Records a window's new packet. This may evict older packets, but never the new one. */
   added(window: TransmitWindow, sequence: number, byteCount: number): void {
     this.#bytes += byteCount;
     this.#packetCount += 1;
     this.#added.push({ window, sequence });
     while (this.#bytes > this.#bytesMax && this.#head < this.#added.length - 1) this.#dropOldest();
-    if (this.#added.length > 2 * this.#packetCount + untidyMin) this.#tidy();
+    if (this.#added.length > 2 * this.#packetCount + staleEntriesMin) this.#compact();
   }
 
   dropped(byteCount: number): void {
@@ -54,7 +54,7 @@ export class WindowPool {
     if (oldest?.window.has(oldest.sequence)) oldest.window.dropOldest();
   }
 
-  #tidy(): void {
+  #compact(): void {
     this.#added = this.#added
       .slice(this.#head)
       .filter(({ window, sequence }) => window.has(sequence));

@@ -1,4 +1,7 @@
-/** The structs of an assignment and of a record. pyplexo has neither, and all fields are written. */
+/**
+ * Reads and writes the Cap'n Proto structs of an assignment and its records. pyplexo has neither
+ * struct, so all fields are always written.
+ */
 import type { CapnpStruct } from "../../capnp/reader.ts";
 import type { CapnpWriter } from "../../capnp/writer.ts";
 import type { AddressSpace } from "../address-space.ts";
@@ -6,7 +9,7 @@ import type { AddressRecord } from "../record.ts";
 import type { Assignment } from "./message.ts";
 import {
   encodeTypeName,
-  readGivenAddress,
+  readRequiredAddress,
   readTypeName,
   startMessage,
   writeAddress,
@@ -66,7 +69,7 @@ function readRecords(
     return {
       typeName: readTypeName(bytes, struct.text(recordPointers.typeName)),
       epoch: struct.uint64(0),
-      address: readGivenAddress(struct, recordPointers.multicastIp, space),
+      address: readRequiredAddress(struct, recordPointers.multicastIp, space),
       legacy: (struct.uint64(1) & legacyBit) !== 0n,
     };
   });

@@ -1,5 +1,6 @@
 /**
- * Control messages as bytes: each is an unpacked Cap'n Proto struct without an envelope.
+ * Encodes and decodes the messages of the address agreement. Each is an unpacked Cap'n Proto struct
+ * without an envelope.
  *
  * Source: `docs/protocols/plexo-control.capnp`, which names the structs of pyplexo 1.0.0.
  */
@@ -45,16 +46,17 @@ export class ControlMessageCodec {
       return write(message, this.#space).finish();
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
-      throw new UsageError(...named(channelOf(message.kind), error));
+      throw new UsageError(...errorArguments(channelOf(message.kind), error));
     }
   }
 
   /**
    * Decodes a message that arrived on `channel`. The result does not refer to `bytes`.
    *
-   * The channel determines its kind, with one exception: pyplexo 1.0.0 sends its promises on the
-   * channel of proposals. Their size tells them apart.
-   * @throws {PeerError} that names the channel, if the bytes are malformed, too many, or break a rule.
+   * The channel determines the kind of message, with one exception: pyplexo 1.0.0 sends its
+   * promises on the channel of proposals. Their size distinguishes them from proposals.
+   * @throws {PeerError} that names the channel, if the message is malformed, too long, or breaks a
+   *   rule.
    */
   decode(channel: ControlChannel, bytes: Uint8Array): ControlMessage {
     try {
@@ -64,7 +66,7 @@ export class ControlMessageCodec {
       return message;
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
-      throw new PeerError(...named(channel, error));
+      throw new PeerError(...errorArguments(channel, error));
     }
   }
 }
@@ -127,7 +129,7 @@ function write(message: ControlMessage, space: AddressSpace): CapnpWriter {
 }
 
 /** Returns the arguments for an error that names the channel. */
-function named(
+function errorArguments(
   { kind, topic }: ControlChannel,
   error: PeerError,
 ): ConstructorParameters<typeof PeerError> {

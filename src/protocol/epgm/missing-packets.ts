@@ -1,11 +1,11 @@
 /**
- * Missing: the packets that a receiver lacks from one source, and the state of the request for each.
- * Per sequence number (RFC 3208, section 6):
+ * Tracks the packets that a receiver lacks from one source, and the NAK state of each. The states
+ * per sequence number are (RFC 3208, section 6):
  *
- *   back-off --(random time)--> NAK sent, wait for NCF --(NCF)--> wait for data --(RDATA)--> there
+ *   back-off --(random time)--> NAK sent, wait for NCF --(NCF)--> wait for data --(RDATA)--> done
  *
- * A NAK of another receiver, or the NCF for it, replaces one's own, but only every other time, because
- * either may be forged. Requests are repeated, and given up in the end.
+ * Another receiver's NAK, or the NCF for it, suppresses this receiver's NAK, but only every other
+ * time, because either may be forged. NAKs are repeated up to a retry limit.
  */
 import { distance, plus } from "./sequence.ts";
 
@@ -19,13 +19,13 @@ export interface RepairTimes {
 }
 
 /**
- * How many packets are requested at a time. The rest follows after a pause, because a source sends
+ * How many packets are requested at a time. The rest follow after a pause, because a source sends
  * repairs one by one.
  */
-const askedMax = 1_008;
-const askPauseMs = 10;
+const requestedMax = 1_008;
+const requestPauseMs = 10;
 
-/** The memory for each missing packet. */
+/** The estimated memory for each missing packet. */
 const gapBytes = 96;
 
 type State = "back-off" | "wait-ncf" | "wait-data";
@@ -35,24 +35,24 @@ interface Gap {
   state: State;
   dueMs: number;
   retries: number;
-  /** Whether a request of another receiver can replace its own this time. */
-  isYielding: boolean;
+  /** Whether another receiver's NAK may suppress this receiver's NAK in this round. */
+  isSuppressible: boolean;
 }
 
 export interface Due {
   /** The sequence numbers to request now. */
-  readonly asked: readonly number[];
-  /** The highest number that has been requested too often. It and all before it have to be given up. */
-  readonly hopeless: number | undefined;
+  readonly requested: readonly number[];
+  /** The highest number whose retries are exhausted. It and all before it must be given up. */
+  readonly exhausted: number | undefined;
 }
 
-const nothingDue: Due = { asked: [], hopeless: undefined };
+const nothingDue: Due = { requested: [], exhausted: undefined };
 
-export class Missing {
+export class MissingPackets {
   readonly #times: RepairTimes;
   readonly #random: () => number;
   readonly #gaps = new Map<number, Gap>();
-  /** No packet is due before this time, and perhaps none at it. */
+  /** A lower bound of the time when the next packet is due. */
   #deadlineMs = Number.POSITIVE_INFINITY;
 
   constructor(times: RepairTimes, random: () => number) {
@@ -93,13 +93,16 @@ export class Missing {
         state: "back-off",
         dueMs,
         retries: 0,
-        isYielding: true,
+        isSuppressible: true,
       });
     }
-    this.#noteDue(dueMs);
+    this.#updateDeadline(dueMs);
   }
 
-  /** Removes a packet that has arrived or is no longer wanted. @returns Whether it was missing. */
+  /**
+   * Removes a packet that has arrived or is no longer wanted.
+   * @returns Whether it was missing.
+   */
   delete(sequence: number): boolean {
     if (!this.#gaps.delete(sequence)) return false;
     if (this.#gaps.size === 0) this.#deadlineMs = Number.POSITIVE_INFINITY;
@@ -118,51 +121,54 @@ export class Missing {
     this.#deadlineMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Another receiver has requested the packet, and the source will answer that. */
-  askedByOther(sequence: number, nowMs: number): void {
+  /** Suppresses the NAK for a packet, because another receiver has requested it. */
+  suppress(sequence: number, nowMs: number): void {
     const gap = this.#gaps.get(sequence);
-    if (gap?.state !== "back-off" || !gap.isYielding) return;
-    gap.isYielding = false;
+    if (gap?.state !== "back-off" || !gap.isSuppressible) return;
+    gap.isSuppressible = false;
     this.#enter(gap, "wait-ncf", nowMs + this.#times.ncfMs);
   }
 
-  /** The source has confirmed a request. Further confirmations do not prolong the wait. */
-  confirmed(sequence: number, nowMs: number): void {
+  /** Handles the source's NCF for a packet. Further NCFs do not extend the wait. */
+  confirm(sequence: number, nowMs: number): void {
     const gap = this.#gaps.get(sequence);
     if (gap === undefined || gap.state === "wait-data") return;
     if (gap.state === "back-off") {
-      if (!gap.isYielding) return;
-      gap.isYielding = false;
+      if (!gap.isSuppressible) return;
+      gap.isSuppressible = false;
     }
     this.#enter(gap, "wait-data", nowMs + this.#times.dataMs);
   }
 
-  /** Continues with all packets whose wait is over. @returns What has to be done for them. */
+  /**
+   * Advances the state of every packet whose timer has expired.
+   * @returns The packets to request, and those to give up.
+   */
   takeDue(nowMs: number): Due {
     if (nowMs < this.deadlineMs) return nothingDue;
-    const asked: number[] = [];
-    let hopeless: number | undefined;
+    const requested: number[] = [];
+    let exhausted: number | undefined;
     const backOffEndsMs = this.#backOffEndsMs(nowMs);
     this.#deadlineMs = Number.POSITIVE_INFINITY;
     for (const gap of this.#gaps.values()) {
       if (gap.dueMs > nowMs) {
-        this.#noteDue(gap.dueMs);
+        this.#updateDeadline(gap.dueMs);
       } else if (gap.state !== "back-off") {
         gap.retries += 1;
-        if (gap.retries >= this.#times.retriesMax) hopeless = laterOf(hopeless, gap.sequence);
+        if (gap.retries >= this.#times.retriesMax) exhausted = laterOf(exhausted, gap.sequence);
         this.#enter(gap, "back-off", backOffEndsMs);
-      } else if (asked.length < askedMax) {
-        asked.push(gap.sequence);
-        gap.isYielding = true;
+      } else if (requested.length < requestedMax) {
+        requested.push(gap.sequence);
+        gap.isSuppressible = true;
         this.#enter(gap, "wait-ncf", nowMs + this.#times.ncfMs);
       } else {
-        this.#enter(gap, "back-off", nowMs + askPauseMs);
+        this.#enter(gap, "back-off", nowMs + requestPauseMs);
       }
     }
-    return { asked, hopeless };
+    return { requested, exhausted };
   }
 
-  /** A packet that the source has confirmed, but not sent yet. */
+  /** The first packet that the source has confirmed with an NCF, but not yet repaired. */
   firstConfirmed(): number | undefined {
     for (const { sequence, state } of this.#gaps.values()) {
       if (state === "wait-data") return sequence;
@@ -170,7 +176,7 @@ export class Missing {
     return undefined;
   }
 
-  /** At least a moment, so that some time passes between two attempts. */
+  /** The back-off is at least 1 ms, so that some time passes between two attempts. */
   #backOffEndsMs(nowMs: number): number {
     return nowMs + 1 + this.#random() * (this.#times.backOffMs - 1);
   }
@@ -178,10 +184,10 @@ export class Missing {
   #enter(gap: Gap, state: State, dueMs: number): void {
     gap.state = state;
     gap.dueMs = dueMs;
-    this.#noteDue(dueMs);
+    this.#updateDeadline(dueMs);
   }
 
-  #noteDue(dueMs: number): void {
+  #updateDeadline(dueMs: number): void {
     if (dueMs < this.#deadlineMs) this.#deadlineMs = dueMs;
   }
 }

@@ -1,30 +1,30 @@
 /**
- * Joining: the wait of a new node before it votes. It first learns which nodes are there and what they
- * have decided, so that it does not decide otherwise.
+ * The join phase, in which a new node does not vote yet. The node first learns its peers and their
+ * decisions, so that it does not contradict them.
  */
 import type { Membership } from "./membership.ts";
 import type { Assignment } from "./messages/message.ts";
 import { bucketCount, type RecordTable } from "./record-table.ts";
 
-/** It ends when no new node has appeared for this time. */
-const calmMs = 60;
+/** The phase can end once no new node has appeared for this long. */
+const quietMs = 60;
 
-/** The longest wait for nodes, whether or not they would still answer. */
+/** The phase ends after this time, even if replies are still outstanding. */
 const joiningMsMax = 200;
 
-/** How many different sets of records are followed at a time. */
+/** The maximum number of different record sets, by digest, whose arrival is tracked. */
 const digestsMax = 16;
 
-export class Joining {
+export class JoinPhase {
   readonly #membership: Membership;
   readonly #table: RecordTable;
   /** The buckets that have arrived, by the digest of their senders. */
   readonly #arrived = new Map<bigint, Set<number>>();
   #startedMs = Number.NEGATIVE_INFINITY;
-  #newFaceMs: number | undefined;
+  #newNodeMs: number | undefined;
   /** The number of messages with records so far. */
   #arrivedCount = 0;
-  #lookedAt = "";
+  #cacheKey = "";
   #hasAll = true;
 
   constructor(membership: Membership, table: RecordTable) {
@@ -36,12 +36,12 @@ export class Joining {
     this.#startedMs = nowMs;
   }
 
-  /** Notes a node that was heard for the first time. */
-  newFace(nowMs: number): void {
-    this.#newFaceMs = nowMs;
+  /** Records that a new node has appeared. */
+  nodeAppeared(nowMs: number): void {
+    this.#newNodeMs = nowMs;
   }
 
-  take({ digest, firstBucket, bucketCount: count }: Assignment): void {
+  handleAssignment({ digest, firstBucket, bucketCount: count }: Assignment): void {
     this.#arrivedCount += 1;
     let buckets = this.#arrived.get(digest);
     if (buckets === undefined) {
@@ -52,12 +52,12 @@ export class Joining {
     for (let bucket = firstBucket; bucket < firstBucket + count; bucket += 1) buckets.add(bucket);
   }
 
-  /** The time when the wait may be over. */
+  /** The earliest time at which the phase can end. */
   get deadlineMs(): number {
     const endMs = this.#startedMs + joiningMsMax;
-    if (this.#newFaceMs === undefined) return endMs;
-    const calmAtMs = this.#newFaceMs + calmMs;
-    return this.#hasAllRecords() ? Math.min(endMs, calmAtMs) : endMs;
+    if (this.#newNodeMs === undefined) return endMs;
+    const quietAtMs = this.#newNodeMs + quietMs;
+    return this.#hasAllRecords() ? Math.min(endMs, quietAtMs) : endMs;
   }
 
   /** Whether the node may vote. */
@@ -66,20 +66,20 @@ export class Joining {
   }
 
   /**
-   * Called for each message, but it has to look at all nodes, so the result is cached until something
+   * Runs for every message and has to scan all nodes, so the result is cached until an input
    * changes.
    */
   #hasAllRecords(): boolean {
     const { version, digestVersion } = this.#membership;
     const state = `${version} ${digestVersion} ${this.#arrivedCount} ${this.#table.digest}`;
-    if (state !== this.#lookedAt) {
-      this.#lookedAt = state;
-      this.#hasAll = this.#looksComplete();
+    if (state !== this.#cacheKey) {
+      this.#cacheKey = state;
+      this.#hasAll = this.#computeHasAllRecords();
     }
     return this.#hasAll;
   }
 
-  #looksComplete(): boolean {
+  #computeHasAllRecords(): boolean {
     for (const { legacy, digest } of this.#membership.nodes) {
       if (legacy || digest === 0n || digest === this.#table.digest) continue;
       if (this.#arrived.get(digest)?.size !== bucketCount) return false;
