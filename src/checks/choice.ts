@@ -1,4 +1,4 @@
-/** Choice: checks an option that has to be one of a few words. */
+/** Validates an option that must be one of a few strings. */
 import { UsageError } from "../errors.ts";
 import { describe } from "../text/describe.ts";
 

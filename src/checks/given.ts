@@ -1,4 +1,4 @@
-/** Given: errors for arguments of the wrong type, which no compiler has checked. */
+/** Runtime checks and errors for arguments of the wrong type, as from plain JavaScript. */
 
 import { UsageError } from "../errors.ts";
 import { describe } from "../text/describe.ts";
@@ -12,8 +12,8 @@ export function wrongArgument(what: string, given: unknown, expected: string): U
 }
 
 /**
- * Checks whether an object that is no instance of a class comes from another copy of plexo.
- * @param fields Fields that all instances have. The class name would not do: minifiers shorten it.
+ * Call it after a failed `instanceof`: detects an object from another installed copy of plexo.
+ * @param fields Fields that all instances have. The class name is unreliable: minifiers shorten it.
  * @throws {UsageError} if `given` has them all.
  */
 export function checkCopy(what: string, given: unknown, fields: readonly string[]): void {
@@ -30,7 +30,7 @@ export function checkFunction(what: string, given: unknown): void {
   if (typeof given !== "function") throw wrongArgument(what, given, "a function");
 }
 
-/** Whether `given` has functions by these names. For arguments that need the right shape, not a class. */
+/** Whether `given` has methods with these names. For arguments that are checked by shape. */
 export function hasFunctions<Shape extends object>(
   given: Shape,
   names: readonly (keyof Shape)[],

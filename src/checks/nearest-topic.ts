@@ -1,21 +1,22 @@
-/** NearestTopic: the topic that was probably meant by another one. */
+/** Finds the known topic that a user probably meant, for "did you mean" hints. */
 import { comparedMax, nearest } from "./nearest.ts";
 
 export interface NearTopic {
   readonly topic: string;
   /**
-   * - `slip`: a few letters differ, as after a typing mistake;
-   * - `part`: it has another namespace, or one part more or less;
-   * - `abbreviation`: a part is the beginning of the other one;
-   * - `no-codec`: it is the same with a codec, the last part.
+   * How the two topics differ:
+   * - `slip`: in a few letters, as after a typo;
+   * - `part`: in the namespace, or one topic has an extra part;
+   * - `abbreviation`: one part is a prefix of the corresponding part;
+   * - `no-codec`: one topic lacks the last part, which names the codec.
    */
   readonly kind: "abbreviation" | "part" | "slip" | "no-codec";
 }
 
-/** In this order, the kinds say more and more likely that the two were meant to be the same. */
+/** Ordered from the weakest to the strongest evidence that the same topic was meant. */
 const kinds: readonly NearTopic["kind"][] = ["abbreviation", "part", "slip", "no-codec"];
 
-/** The one of `topics` that is most like `topic`, if there is one like it. */
+/** The topic in `topics` that is most similar to `topic`, if any is similar. */
 export function nearestTopic(topic: string, topics: readonly string[]): NearTopic | undefined {
   const near = topics.slice(0, comparedMax).flatMap((each) => {
     const kind = kindOf(topic.toLowerCase().split("."), each.toLowerCase().split("."));
@@ -54,7 +55,7 @@ function isSlip(one: string, other: string): boolean {
   return !isNumbered(one, other) && nearest(one, [other]) !== undefined;
 }
 
-/** Whether they differ only in digits, as the names of two tanks do on purpose. */
+/** Whether the names differ only in digits, which is usually intended: `tank1` and `tank2`. */
 function isNumbered(one: string, other: string): boolean {
   return one.replaceAll(/\d+/g, "0") === other.replaceAll(/\d+/g, "0");
 }

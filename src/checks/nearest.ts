@@ -1,11 +1,13 @@
-/** Nearest: the name that was probably meant by a misspelt one. */
+/** Finds the closest match for a misspelt name, by edit distance. */
 
-/** A comparison of long names takes a millisecond, and there may be any number of topics. */
+/**
+ * Limits the work: comparing long names takes a millisecond, and there may be any number of topics.
+ */
 export const comparedMax = 1_000;
 
 /**
- * The one of `names` that differs least from `name`, in at most a third of its letters. Only the first
- * thousand are compared.
+ * Returns the candidate that is closest to `name` and differs in at most a third of its letters.
+ * Only the first thousand candidates are compared.
  */
 export function nearest(name: string, names: readonly string[]): string | undefined {
   let best: string | undefined;
@@ -19,16 +21,20 @@ export function nearest(name: string, names: readonly string[]): string | undefi
   return best;
 }
 
-/** Both without their common beginning: topics mostly share a namespace. */
+/** Strips the common prefix, because most topics share a namespace. */
 function differentEnds(one: string, other: string): [string, string] {
   let start = 0;
   while (start < one.length && one[start] === other[start]) start += 1;
   return [one.slice(start), other.slice(start)];
 }
 
-/** Letters to insert, to delete, to replace, or to swap with the next (optimal string alignment). */
+/**
+ * The edit distance: insertions, deletions, substitutions and adjacent swaps (optimal string
+ * alignment).
+ */
 function countEdits(from: string, to: string): number {
-  // Edits from the letters of `from` so far to each beginning of `to`; and from one letter less.
+  // `row` has the distances from the letters of `from` so far to each prefix of `to`. `rowBefore`
+  // is the previous row.
   let row = Array.from({ length: to.length + 1 }, (_, index) => index);
   let rowBefore: number[] = [];
   let letterBefore: string | undefined;

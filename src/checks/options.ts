@@ -1,4 +1,4 @@
-/** Options: checks names and types of options that no compiler has checked. */
+/** Validates the names and types of options at runtime, as needed for plain JavaScript callers. */
 import { UsageError } from "../errors.ts";
 import { wrongArgument } from "./given.ts";
 import { nearest } from "./nearest.ts";
@@ -23,10 +23,10 @@ const fits: Readonly<Record<Kind, (value: unknown) => boolean>> = {
   "a function": (value) => typeof value === "function",
   "an array": (value) => Array.isArray(value),
   "an object": (value) => typeof value === "object" && value !== null,
-  // Not by its class: a test or a polyfill may bring its own.
+  // Not `instanceof`: a test or a polyfill may bring its own class.
   "an AbortSignal": (value) =>
     typeof (value as { throwIfAborted?: unknown } | null)?.throwIfAborted === "function",
-  // Nor this: a test runner may give a program other classes than Node has.
+  // Not `instanceof`: a test runner may run the program in a realm with its own classes.
   "a Uint8Array": (value) => Object.prototype.toString.call(value) === "[object Uint8Array]",
 };
 
@@ -47,14 +47,15 @@ type KindOf<Value> = Value extends string
               : OptionTable<Value> | "an object";
 
 /**
- * What each option has to be: a kind, or a table for a nested object. A table that lacks an option of
- * the interface, or has one too many or of another type, does not compile. Neither does one for an
- * option that may be absent, but lacks `| undefined`: people pass on options they may not have.
+ * The required type of each option: a kind, or a table for a nested object. A table does not
+ * compile if it lacks an option of the interface, has an extra one, or has a wrong kind. It also
+ * does not compile if an optional property lacks `| undefined`, because callers forward options
+ * that may be undefined.
  */
 export type OptionTable<Options> = {
   readonly [Name in keyof Options]-?: IsExact<Pick<Options, Name>> extends true
     ? never
-    : // Never is the type of an option that one member of a union has and another must not have.
+    : // `never` marks an option that one member of a union has and another forbids.
       [NonNullable<Options[Name]>] extends [never]
       ? Kind
       : KindOf<NonNullable<Options[Name]>>;
@@ -73,9 +74,9 @@ interface Table {
 }
 
 /**
- * Checks names and types, not ranges. An option that is undefined is absent.
- * @param what Whose options they are, for errors: the call or the class.
- * @throws {UsageError} that says what is wrong, and what would be right.
+ * Checks names and types, not ranges. An undefined option counts as absent.
+ * @param what The function or class that takes the options, for error messages.
+ * @throws {UsageError} that says what is wrong, and what is expected.
  */
 export function checkOptions<Options>(
   what: string,
@@ -86,12 +87,12 @@ export function checkOptions<Options>(
   checkTable(`what was given to ${what} as options`, what, given, table);
 }
 
-/** The fast path of `checkTable`: it builds no texts. */
+/** The fast path of `checkTable`: it builds no strings. */
 function isPlainlyValid(given: unknown, table: Table): boolean {
   if (typeof given !== "object" || given?.constructor !== Object) return false;
   for (const name in given) {
     const kind = table[name];
-    // "as": it has this member.
+    // "as": `name` is one of its keys.
     const value = (given as Record<string, unknown>)[name];
     if (typeof kind !== "string" || (value !== undefined && !fits[kind](value))) return false;
   }
@@ -114,7 +115,9 @@ function checkTable(subject: string, what: string, given: unknown, table: Table)
   }
 }
 
-/** An instance of a class may hold options, but a signal or a promise given by mistake has none of them. */
+/**
+ * A class instance may hold options, but a signal or promise passed by mistake has no known option.
+ */
 function canBeOptions(given: unknown, table: Table): given is object {
   if (typeof given !== "object" || given === null || Array.isArray(given)) return false;
   const prototype: unknown = Object.getPrototypeOf(given);
@@ -123,7 +126,10 @@ function canBeOptions(given: unknown, table: Table): given is object {
   return isPlain || Object.keys(table).some((name) => name in given);
 }
 
-/** Bytes given as an option are a key, so a message must not show text that was given in their place. */
+/**
+ * Options of type Uint8Array are keys. The message must not show a key or secret, even a mistyped
+ * one.
+ */
 function wrongKind(option: string, value: unknown, kind: Kind): UsageError {
   if (kind === "a Uint8Array") return new UsageError(`${option} must be a Uint8Array`);
   if (kind === "a secret") return new UsageError(`${option} must be a string`);

@@ -1,4 +1,4 @@
-/** Checks of options that are numbers: NaN and wrong signs are reported at once. */
+/** Range checks for numeric options, which report NaN and wrong signs early. */
 import { UsageError } from "../errors.ts";
 
 /** @throws {UsageError} unless `value` is a whole number of at least `min`, or infinite. */
@@ -18,7 +18,7 @@ export function checkRange(name: string, value: number, min: number, max: number
   });
 }
 
-/** @throws {UsageError} unless `value` is a time of at least 0, or infinite. */
+/** @throws {UsageError} unless `value` is a duration of at least 0, or infinite. */
 export function checkMilliseconds(name: string, value: number): number {
   if (value >= 0) return value;
   throw new UsageError(`${name} is ${value}; give milliseconds, at least 0`, {

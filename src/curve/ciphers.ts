@@ -1,4 +1,4 @@
-/** The ciphers of CURVE, which are in a package that only its users install. */
+/** Loads the CURVE ciphers from `@noble/ciphers`, an optional peer dependency. */
 import { isMissing } from "../codec/optional-package.ts";
 import { UsageError } from "../errors.ts";
 import type { CurveCiphers } from "../protocol/zmtp/curve-crypto.ts";
@@ -6,7 +6,7 @@ import type { CurveCiphers } from "../protocol/zmtp/curve-crypto.ts";
 /** @throws {UsageError} (rejects) if the package is not installed. */
 export async function loadCiphers(): Promise<CurveCiphers> {
   try {
-    // Bundlers accept that a package is missing only for an import that is awaited in a `try` itself.
+    // Bundlers tolerate a missing package only if the import is awaited directly inside a `try`.
     const { hsalsa, salsa20 } = await import("@noble/ciphers/salsa.js");
     const { poly1305 } = await import("@noble/ciphers/_poly1305.js");
     return { hsalsa, salsa20, poly1305 };

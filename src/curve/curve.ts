@@ -1,4 +1,4 @@
-/** Prepares the keys of one end, and the keys it trusts, for use by ganglia. */
+/** Builds the `curve` option of transports from a key pair and the trusted public keys. */
 
 import { wrongArgument } from "../checks/given.ts";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
@@ -14,28 +14,29 @@ import { loadCiphers } from "./ciphers.ts";
 import { type CurveKeys, parseKey } from "./keys.ts";
 import type { Curve } from "./option.ts";
 
-/** Options of `curve`. Keys are text of 40 characters, in Z85. */
+/** Options of `curve`. Each key is a Z85 string of 40 characters. */
 export interface CurveOptions {
-  /** The keys of this end, from `generateCurveKeys`. */
+  /** This node's key pair, from `generateCurveKeys`. */
   readonly keys: CurveKeys;
   /**
-   * The public keys of clients that may connect to this end. `"*"` admits everyone who knows this
-   * end's public key. Default: nobody.
+   * The public keys of the clients that may connect. `"*"` allows any client that knows this node's
+   * public key. Default: none.
    */
   readonly clients?: readonly string[] | undefined;
   /**
-   * The public keys of the servers this end connects to, by address: `{ "10.0.0.2:5570": key }`.
-   * Paths must be absolute. The key at `"*"` applies to all other servers.
+   * The public keys of the servers that this node connects to, by address:
+   * `{ "10.0.0.2:5570": key }`. Socket paths must be absolute. The key at `"*"` applies to all
+   * other servers.
    */
   readonly servers?: Readonly<Record<string, string>> | undefined;
   /**
-   * Which end of a connection is the server, whose key the client has to know. Both ends must agree.
-   * Default: `binder`.
+   * Which side of a connection is the CURVE server, whose public key the client must know: the side
+   * that binds (listens) or the side that connects. Both peers must agree. Default: `binder`.
    */
   readonly serverIs?: "binder" | "connector" | undefined;
 }
 
-/** The options without the keys, because errors show invalid values. */
+/** The options without the keys, because validation errors show the invalid value. */
 type CheckedOptions = Omit<CurveOptions, "keys"> & { readonly keys: undefined };
 
 const curveOptionTable: OptionTable<CheckedOptions> = {
@@ -49,11 +50,11 @@ const curveOptionTable: OptionTable<CheckedOptions> = {
 const all = "*";
 
 /**
- * Creates the `curve` option of pairs and pub/sub nodes, which encrypts their connections and
- * authenticates both ends.
+ * Creates the `curve` option for the pair and pub/sub transports, which encrypts their connections
+ * and authenticates both peers.
  *
- * @throws {UsageError} (rejects) if a key is invalid, the two keys of this end do not belong
- *   together, or the package `@noble/ciphers` is not installed.
+ * @throws {UsageError} (rejects) if a key is invalid, the secret and public key are not a pair, or
+ *   the package `@noble/ciphers` is not installed.
  */
 export async function curve(options: CurveOptions): Promise<Curve> {
   checkOptions<CheckedOptions>("curve", { ...options, keys: undefined }, curveOptionTable);
@@ -80,8 +81,8 @@ export async function curve(options: CurveOptions): Promise<Curve> {
 }
 
 /**
- * Returns a check of client keys. A plain Set will do: public keys are no secret, and the handshake has
- * proved that the client has the secret one.
+ * Returns a function that authorizes client keys. A Set needs no constant-time lookup here: public
+ * keys are not secret, and the handshake has proved that the client owns the secret key.
  */
 function guardOf(clients: readonly string[]): (clientKey: Uint8Array) => void {
   if (clients.includes(all)) return () => {};

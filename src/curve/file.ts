@@ -1,5 +1,6 @@
 /**
- * The key file of one end: its own keys, who may connect to it, and whom it connects to, a line each:
+ * Creates and reads CURVE key files. A file holds a node's key pair, the clients that it allows and
+ * the servers that it connects to, one per line:
  *
  *     public-key KEY
  *     secret-key KEY
@@ -17,8 +18,9 @@ const head = `# Keys of one end of plexo, for CURVE. Anybody who reads this file
 `;
 
 /**
- * Creates new keys and a file with them that only its user can read. It never overwrites a file.
- * @returns The keys. Give the public one to the peers.
+ * Generates a key pair, and writes it to a file that only its owner can read. Never overwrites a
+ * file.
+ * @returns The key pair. Give the public key to the peers.
  * @throws {TransportError} (rejects) if the file exists already or cannot be created.
  */
 export async function createCurveFile(path: string): Promise<CurveKeys> {
@@ -29,8 +31,8 @@ export async function createCurveFile(path: string): Promise<CurveKeys> {
 }
 
 /**
- * Reads the options of `curve` from a file that `createCurveFile` has created and people have
- * extended.
+ * Reads the options of `curve` from a file made by `createCurveFile`, including the `client` and
+ * `server` lines that you have added.
  * @throws {UsageError} (rejects) if other users can read the file, or a line is invalid, missing or
  *   repeated.
  * @throws {TransportError} (rejects) if the file cannot be read.

@@ -1,6 +1,6 @@
 /**
- * `plexo/curve`: keys that encrypt the connections of pairs and pub/sub nodes and authenticate both
- * ends. It is ZeroMQ's CURVE, so the peer can be a libzmq program.
+ * `plexo/curve`: encryption and mutual authentication for the pair and pub/sub transports. It
+ * implements ZeroMQ's CURVE mechanism (CurveZMQ), so the peer can be a libzmq program.
  */
 
 export { type CurveOptions, curve } from "./curve.ts";

@@ -1,26 +1,26 @@
-/** CURVE keys as text in Z85, as in all ZeroMQ programs. */
+/** Generates and parses CURVE keys, which are Z85 strings as in all ZeroMQ programs. */
 import { UsageError } from "../errors.ts";
 import { newCurveKeys } from "../io/curve-crypto.ts";
 import { decodeZ85, encodeZ85 } from "../protocol/zmtp/z85.ts";
 
-/** A pair of keys, 40 characters each. */
+/** A CURVE key pair. Each key is a Z85 string of 40 characters. */
 export interface CurveKeys {
-  /** Give it to everyone who should know this end. */
+  /** Identifies this node. Give it to the peers. */
   readonly publicKey: string;
-  /** Keep it on this end. */
+  /** Proves this node's identity. Never share it. */
   readonly secretKey: string;
 }
 
 const keyLength = 40;
 
-/** Generates a new pair of keys. */
+/** Generates a new CURVE key pair. */
 export function generateCurveKeys(): CurveKeys {
   const { publicKey, secretKey } = newCurveKeys();
   return { publicKey: encodeZ85(publicKey), secretKey: encodeZ85(secretKey) };
 }
 
 /**
- * @param what Names the key in the error, which does not show the key itself: it may be a secret one.
+ * @param what Names the key in the error. The error omits the key itself, which may be secret.
  * @throws {UsageError} if the text is not a key.
  */
 export function parseKey(what: string, text: unknown): Uint8Array {

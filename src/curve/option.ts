@@ -1,28 +1,31 @@
 /**
- * The type of the option `curve`. In a file of its own, because the function that makes its value
- * loads ciphers.
+ * The type of the `curve` option. It has its own file so that transports can use it without loading
+ * the ciphers.
  */
 import { UsageError } from "../errors.ts";
 import type { StreamAddress } from "../io/address.ts";
 import type { MechanismMaker } from "../protocol/zmtp/mechanism.ts";
 
 /**
- * The keys of one end and those that it trusts, ready for use, from `await curve({ … })` of
- * `plexo/curve`. Any number of ganglia can share it.
+ * A node's key pair and its trusted public keys, ready for use. Create it with `await curve({ … })`
+ * from `plexo/curve`. Any number of ganglia (transports) can share it.
  */
 export interface Curve {
-  /** The key that identifies this end. */
+  /** The public key that identifies this node. */
   readonly publicKey: string;
   /**
-   * Makes the security mechanism of a connection.
-   * @param address The address this end connects to; undefined if the peer connects.
-   * @throws {UsageError} if the key expected at this address is not known.
+   * Returns the factory for the security mechanism of a connection.
+   * @param address The address of an outgoing connection; undefined for an incoming one.
+   * @throws {UsageError} if the server key for this address is unknown.
    * @internal
    */
   mechanismAt(address: StreamAddress | undefined): MechanismMaker;
 }
 
-/** @throws {UsageError} if it is something else, most likely a promise that was not awaited. */
+/**
+ * @throws {UsageError} if `given` is not a `Curve`; most likely it is a promise that was not
+ *   awaited.
+ */
 export function checkCurve(given: Curve): Curve {
   if (typeof given.mechanismAt === "function") return given;
   throw new UsageError("the option curve is invalid; give it `await curve({ … })` of plexo/curve");

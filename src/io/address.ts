@@ -1,46 +1,49 @@
-/** Addresses of stream sockets, as they are written. */
+/** The types of TCP and Unix-domain socket addresses, and their formatting. */
 import { TransportError } from "../errors.ts";
 
-/** A host and a port of TCP. */
+/** A TCP host and port. */
 export interface TcpAddress {
   /**
-   * A name or an address. Listening at a name means at each of its addresses that this machine has.
-   * `*` means all addresses of this machine, `0.0.0.0` and `::` those of one kind.
+   * A host name or an IP address. Listening at a name binds each of its addresses that is local.
+   * `*` means all local addresses, `0.0.0.0` all IPv4 addresses and `::` all IPv6 addresses.
    */
   readonly host: string;
-  /** To listen, 0 lets the system choose one. */
+  /** When listening, 0 lets the system choose a free port. */
   readonly port: number;
   readonly path?: undefined;
 }
 
-/** A Unix-domain socket: a file through which processes of one machine connect. Not on Windows. */
+/** A Unix-domain socket: a file through which processes on one machine connect. Not on Windows. */
 export interface IpcAddress {
-  /** The path of the socket file. A relative one starts from the working directory when it is given. */
+  /**
+   * The path of the socket file. A relative path is resolved against the working directory at the
+   * time of the call.
+   */
   readonly path: string;
   readonly host?: undefined;
   readonly port?: undefined;
 }
 
 /**
- * The address where one end listens and to which the other connects. The protocol is the same for both
- * kinds.
+ * The address at which one peer listens and to which the other connects. The protocol is the same
+ * over TCP and Unix-domain sockets.
  */
 export type StreamAddress = TcpAddress | IpcAddress;
 
 /** The address of a peer. */
 export interface Place {
-  /** For people. */
+  /** The peer's address, for display. */
   readonly remote: string;
-  /** The address this end connected to; undefined if the peer connected. */
+  /** The address of an outgoing connection; undefined for an incoming one. */
   readonly address?: StreamAddress | undefined;
 }
 
 export const portMax: number = 0xffff;
 
-/** As a host: all addresses of this machine, to listen at. */
+/** The wildcard host, for listening on all local addresses. */
 export const allHosts = "*";
 
-/** For people: `127.0.0.1:5580`, `[::1]:5580`, `/run/brewery.sock`. */
+/** Formats an address for display: `127.0.0.1:5580`, `[::1]:5580`, `/run/brewery.sock`. */
 export function formatAddress({ host, port, path }: StreamAddress): string {
   if (path !== undefined) return path;
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;

@@ -1,4 +1,4 @@
-/** Alarm: one deadline that often moves, with at most one timer. */
+/** A timer for one deadline that moves often. It uses at most one system timer. */
 import type { Clock, ClockTimer } from "./clock.ts";
 
 const never = Number.POSITIVE_INFINITY;
@@ -17,8 +17,8 @@ export class Alarm {
   }
 
   /**
-   * Rings once when the clock shows `deadlineMs`, which replaces any earlier deadline; undefined for
-   * never. A later deadline costs nothing: the running timer is kept, and started anew when it ends.
+   * Fires once when the clock reaches `deadlineMs`, which replaces the previous deadline; undefined
+   * cancels it. Postponing is free: the running timer is kept, and restarted when it expires.
    */
   set(deadlineMs: number | undefined): void {
     this.#deadlineMs = deadlineMs ?? never;
@@ -26,7 +26,7 @@ export class Alarm {
     else if (this.#deadlineMs < this.#timerEndsMs) this.#startTimer();
   }
 
-  /** Keeps the process alive until it rings; the default. */
+  /** Keeps the process alive until the alarm fires; the default. */
   ref(): void {
     this.#referenced = true;
     this.#timer?.ref();

@@ -1,6 +1,6 @@
 /**
- * AsyncContext: the context of `AsyncLocalStorage` at one moment. A queued callback runs in the
- * context of its own message. Otherwise it would inherit that of the callback before it.
+ * Captures the `AsyncLocalStorage` context, so that a queued callback runs in the context of its
+ * own message. Otherwise it would inherit the context of the previous callback.
  */
 import type { AsyncResource } from "node:async_hooks";
 
@@ -16,7 +16,7 @@ let Resource: typeof AsyncResource | null | undefined;
 /** Returns the current context. */
 export function captureContext(): AsyncContext {
   if (Resource === undefined) {
-    // Not an import: a bundle for browsers cannot contain one, and most programs never get here.
+    // Not an import: a browser bundle cannot contain it, and most programs never get here.
     const { process } = globalThis as { readonly process?: NodeJS.Process };
     Resource = process?.getBuiltinModule?.("node:async_hooks").AsyncResource ?? null;
   }

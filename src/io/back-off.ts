@@ -1,11 +1,13 @@
-/** Back-off: the waits between attempts. */
+/** Exponential backoff with jitter, for the delays between retries. */
 import { UsageError } from "../errors.ts";
 import { randomUint32 } from "./entropy.ts";
 
 export interface BackOffOptions {
-  /** The first wait. Default: 100 ms. It doubles with each failure. */
+  /** The first retry delay. It doubles with each failure. Default: 100 ms. */
   readonly retryMinMs?: number | undefined;
-  /** The longest wait, and the one after an error that will not go away soon. Default: 5,000 ms. */
+  /**
+   * The longest retry delay, also used after an error that is likely to persist. Default: 5,000 ms.
+   */
   readonly retryMaxMs?: number | undefined;
 }
 
@@ -26,8 +28,8 @@ export function completeBackOff(options: BackOffOptions): {
 }
 
 /**
- * Each wait is a random one between half of its length and the whole, so that processes that lost
- * the same peer at once do not come back at once.
+ * Each delay is random, between 50% and 100% of its nominal length, so that processes that lose the
+ * same peer at the same time do not all reconnect at once.
  */
 export class BackOff {
   readonly #minMs: number;
@@ -35,7 +37,7 @@ export class BackOff {
   /** 32 random bits. */
   readonly #random: () => number;
   #nextMs: number;
-  /** The length of the last wait. */
+  /** The nominal length of the last delay. */
   #lastMs = 0;
 
   /** @throws {UsageError} as `completeBackOff`. */
@@ -47,7 +49,7 @@ export class BackOff {
     this.#nextMs = this.#minMs;
   }
 
-  /** The wait after another failure. */
+  /** The delay after another failure. */
   next(): number {
     const waitMs = this.#nextMs;
     this.#lastMs = waitMs;
@@ -55,16 +57,16 @@ export class BackOff {
     return this.#jitter(waitMs);
   }
 
-  /** The wait after a failure that will most likely repeat itself. */
+  /** The delay after a failure that is likely to persist. */
   longest(): number {
     this.#nextMs = this.#maxMs;
     return this.next();
   }
 
   /**
-   * Notes that an attempt has worked for `lastedMs`. If that is at least as long as the wait before it,
-   * the next wait is the shortest again. If not, it counts as another failure, so that a peer that
-   * accepts and drops connections at once is not tried at the first pace for ever.
+   * Records a connection that worked for `lastedMs`. If it lasted at least as long as the preceding
+   * delay, the backoff resets. Otherwise it counts as another failure, so that a peer that accepts
+   * and immediately drops connections is not retried at the fastest rate forever.
    */
   worked(lastedMs: number): void {
     if (lastedMs >= this.#lastMs) this.#nextMs = this.#minMs;

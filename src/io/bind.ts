@@ -1,13 +1,13 @@
-/** Bind: opens servers at a path, or at one port of all addresses that are meant. */
+/** Opens listening servers: at a socket path, or at one port on all addresses of a host. */
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { allHosts, type TcpAddress } from "./address.ts";
 import { type LookUp, systemNames } from "./names.ts";
 import { isOneOf } from "./system-error.ts";
 
-/** What servers need of their owner. */
+/** The callbacks through which servers report to their owner. */
 export interface Door {
   enters(socket: Socket): void;
-  /** A server that listens has met an error, and continues. */
+  /** A listening server has had an error, and keeps listening. */
   failed(cause: Error): void;
 }
 
@@ -15,7 +15,7 @@ type Place =
   | { readonly path: string }
   | { readonly host: string; readonly port: number; readonly ipv6Only?: boolean };
 
-/** How often another free port is tried, because the last one was taken at another address. */
+/** How many free ports to try, since a port may be free on one address but in use on another. */
 const triesMax = 10;
 
 /** Rejects with the system's error. */
@@ -24,8 +24,9 @@ export function bind(place: Place, door: Door): Promise<Server> {
     const server = createServer({ allowHalfOpen: true });
     server.on("connection", (socket) => door.enters(socket));
     server.once("error", reject);
-    // Exclusive, because in a cluster the primary process would bind otherwise, with its permissions, and
-    // deal out the connections to all workers that have asked for the same place.
+    // Exclusive, because in a cluster the primary process would otherwise bind with its own
+    // permissions, and distribute the connections among all workers that listen at the same
+    // address.
     server.listen({ ...place, exclusive: true }, () => {
       server.off("error", reject);
       server.on("error", (cause) => door.failed(cause));
@@ -35,8 +36,8 @@ export function bind(place: Place, door: Door): Promise<Server> {
 }
 
 /**
- * Listens at each address that the host has and this machine knows. Port 0 selects one that is free at all
- * of them. Rejects with the system's error, and has closed everything then.
+ * Listens at each local address of the host. Port 0 selects a port that is free on all of them. On
+ * failure, closes all servers and rejects with the system's error.
  * @returns The servers, and the address of the first.
  */
 export async function bindTcp(
@@ -44,7 +45,7 @@ export async function bindTcp(
   door: Door,
   addressesOf: LookUp = (name) => systemNames.addressesOf(name),
 ): Promise<{ readonly bound: readonly Server[]; readonly first: TcpAddress }> {
-  // Two sockets, because one for both kinds fails where there is no IPv6.
+  // Two sockets, because a dual-stack socket fails on machines without IPv6.
   const all = [{ host: "0.0.0.0" }, { host: "::", ipv6Only: true }];
   const named = async () => (await addressesOf(host)).map((each) => ({ host: each }));
   const hosts: readonly Host[] = host === allHosts ? all : await named();
@@ -65,7 +66,7 @@ interface Host {
   readonly ipv6Only?: boolean;
 }
 
-/** @param bound Gets the servers that have been opened. */
+/** @param bound Collects the servers that have been opened. */
 async function bindEach(
   hosts: readonly Host[],
   port: number,
@@ -80,7 +81,7 @@ async function bindEach(
       bound.push(server);
       address ??= addressOf(server);
     } catch (cause) {
-      // A file of hosts often has ::1 for localhost on machines without IPv6.
+      // The hosts file often maps localhost to ::1 even on machines without IPv6.
       if (!isOneOf(cause, "EADDRNOTAVAIL", "EAFNOSUPPORT")) throw cause;
       missing ??= cause;
     }

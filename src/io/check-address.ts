@@ -1,13 +1,13 @@
-/** Whether a stream socket can have an address. Apart from `address.ts`, since a path needs Node. */
+/** Validates socket addresses. Separate from `address.ts`, because checking a path needs Node. */
 import { resolve } from "node:path";
 import { wrongArgument } from "../checks/given.ts";
 import { UsageError } from "../errors.ts";
 import { allHosts, type IpcAddress, portMax, type StreamAddress } from "./address.ts";
 
 /**
- * The longest path that fits `sun_path` of a `sockaddr_un` with its closing NUL: 108 bytes by unix(7)
- * of Linux, 104 by unix(4) of macOS and the BSDs. Node cuts off the rest of a longer one, and so would
- * use another file.
+ * The longest path that fits `sun_path` of a `sockaddr_un` with its terminating NUL: 108 bytes on
+ * Linux (unix(7)), 104 on macOS and the BSDs (unix(4)). Node truncates a longer path, and so would
+ * use a different file.
  */
 export const pathBytesMax: number = process.platform === "linux" ? 107 : 103;
 
@@ -35,7 +35,7 @@ export function checkAddress(address: StreamAddress): StreamAddress {
 }
 
 /**
- * The same for an address to connect to, where port 0 and `*` are invalid.
+ * Like `checkAddress`, for an address to connect to, where port 0 and `*` are invalid.
  * @throws {UsageError}
  */
 export function checkRemoteAddress(address: StreamAddress): StreamAddress {
@@ -53,7 +53,7 @@ export function checkRemoteAddress(address: StreamAddress): StreamAddress {
   );
 }
 
-/** Refuses an address with a path and a host or port, which only a program without types can give. */
+/** Rejects an address that has both a path and a host or port, which only untyped code can pass. */
 function checkPathAlone({ path, host, port }: IpcAddress): void {
   if (host === undefined && port === undefined) return;
   throw new UsageError(
@@ -72,7 +72,7 @@ function checkPath(given: string): string {
     const file = `./@${given.slice(1)}`;
     throw pathError(given, `abstract names are not supported; a file of that name is ${file}`);
   }
-  // The system would get another character instead of half a surrogate pair.
+  // A lone surrogate would reach the system as a different character.
   if (/[\0\p{Surrogate}]/u.test(given)) throw pathError(given, "no file can have such a name");
   const path = resolve(given);
   const byteCount = Buffer.byteLength(path);

@@ -1,36 +1,36 @@
-/** Clock: the time and timers, of the system or of a test. */
+/** The clock interface (time and timers), which tests can replace, and the system clock. */
 
 export interface Clock {
   /** Monotonic milliseconds; the origin has no meaning. */
   nowMs(): number;
   /**
-   * Calls `ring` once after `delayMs`, perhaps a little early, unless cancelled. A negative delay
-   * counts as 0.
+   * Calls `callback` once after `delayMs`, perhaps slightly early, unless cancelled. A negative
+   * delay counts as 0.
    */
   startTimer(delayMs: number, ring: () => void): ClockTimer;
 }
 
 export interface ClockTimer {
   cancel(): void;
-  /** Keeps the process alive until it rings; the default, as in Node. */
+  /** Keeps the process alive until the timer fires; the default, as in Node. */
   ref(): void;
   unref(): void;
 }
 
-/** The longest delay for a timer of Node, about 25 days. With a longer one it would ring at once. */
+/** The longest delay of a Node timer, about 25 days. A timer with a longer delay fires at once. */
 export const timerMsMax: number = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
   startTimer(delayMs, ring) {
-    // A longer delay is made of several. Newer versions of Node warn about negative ones.
+    // Longer delays chain several timers. Newer versions of Node warn about negative delays.
     let leftMs = Math.max(0, delayMs);
     let isReferenced = true;
     const startNext = (): NodeJS.Timeout => {
       const nextMs = Math.min(leftMs, timerMsMax);
       leftMs -= nextMs;
       const next = setTimeout(leftMs > 0 ? () => (handle = startNext()) : ring, nextMs);
-      // In a browser a timer is a number: nothing has to be kept alive there.
+      // In a browser a timer is a number, and has no `unref`.
       if (!isReferenced) next.unref?.();
       return next;
     };
@@ -51,13 +51,13 @@ export const systemClock: Clock = {
 
 const { setTimeout: realSetTimeout, clearTimeout: realClearTimeout } = globalThis;
 
-/** For work that repeats without end. */
+/** Timers for background work that repeats forever. */
 export const background: {
   startTimer(delayMs: number, ring: () => void): Pick<ClockTimer, "cancel">;
 } = {
   /**
-   * The timer does not keep the process alive. Fake timers that a test installs after the import do
-   * not see it, so that "run all timers" ends.
+   * The timer does not keep the process alive. It bypasses fake timers that a test installs after
+   * the import, so that "run all timers" terminates.
    */
   startTimer(delayMs, ring) {
     const handle = realSetTimeout(ring, delayMs);

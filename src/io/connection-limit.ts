@@ -1,16 +1,16 @@
 /**
- * ConnectionLimit: limits the connections of a listener, and chooses which one gives way.
+ * Limits the connections of a listener, and chooses which one to evict.
  *
- * A client that connects and sends nothing keeps a place until its handshake times out. So that many of
- * them lock nobody out, a newcomer without a place replaces the oldest connection in its handshake, if
- * that has had at least a second, which is ample for a working client. Connections after their
- * handshake never give way.
+ * A client that connects and sends nothing occupies a slot until its handshake times out. To keep
+ * many such clients from locking others out, a new connection evicts the oldest one that is still
+ * in its handshake, provided that one has had at least a second, which is ample for a working
+ * client. Established connections are never evicted.
  */
 import { TransportError } from "../errors.ts";
 import type { Clock } from "./clock.ts";
 import type { Connection } from "./connection.ts";
 
-/** A connection younger than this never gives way. */
+/** A connection younger than this is never evicted. */
 const handshakeMsMin = 1_000;
 
 export class ConnectionLimit {
@@ -26,8 +26,8 @@ export class ConnectionLimit {
   }
 
   /**
-   * Whether there is room for another connection. If necessary, one in its handshake is closed, with
-   * the reason.
+   * Whether there is room for another connection. If necessary, evicts one that is in its
+   * handshake, and closes it with an error.
    */
   makeRoom(): boolean {
     if (this.#present.size < this.#max) return true;
@@ -53,7 +53,7 @@ export class ConnectionLimit {
     this.#shaking.set(connection, this.#clock.nowMs());
   }
 
-  /** Notes that the handshake is over, so that the connection never has to give way. */
+  /** Records that the handshake is over, so that the connection is never evicted. */
   settle(connection: Connection): void {
     this.#shaking.delete(connection);
   }

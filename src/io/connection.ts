@@ -1,4 +1,4 @@
-/** Connection: connects a socket with a ZMTP session, and cleans up both at the end. */
+/** Runs a ZMTP session over a socket, and cleans up both when the connection ends. */
 import type { Socket } from "node:net";
 import { PeerError, TransportError } from "../errors.ts";
 import { FrameSealer } from "../protocol/zmtp/frame-sealer.ts";
@@ -13,32 +13,32 @@ import { SendBuffer, type SendTarget } from "./send-buffer.ts";
 
 export interface ConnectionOptions extends Omit<SessionOptions, "mechanism"> {
   /**
-   * Makes the security mechanism of a connection. Its argument is the address this end connected to;
-   * undefined if the peer connected. Default: NULL for all.
+   * Returns the factory for the security mechanism of a connection. `address` is the address of an
+   * outgoing connection, and undefined for an incoming one. Default: NULL for all connections.
    */
   readonly mechanismAt?: ((address: StreamAddress | undefined) => MechanismMaker) | undefined;
-  /** Bytes not taken by the system at which `writable` becomes false. Default: 1 MiB. */
+  /** The number of pending bytes at which `writable` becomes false. Default: 1 MiB. */
   readonly sendHighWaterBytes?: number | undefined;
 }
 
-/** Why a connection has ended. Undefined if one of the ends closed it normally. */
+/** Why a connection has ended. Undefined if either side closed it normally. */
 export type CloseReason = PeerError | TransportError | undefined;
 
-/** What a connection needs of its owner. */
+/** The callbacks through which a connection reports to its owner. */
 export interface ConnectionSink extends Omit<SessionSink, "send" | "ready">, MessageSink {
   /**
-   * The handshake is over: `frame` takes the messages.
-   * @param output Where messages go from now on, frames with their heads. All frames of a message
-   *   have to be written in one go.
+   * The handshake is over. Incoming messages go to `frame` from now on.
+   * @param output Takes outgoing messages, as frames with their headers. All frames of a message
+   *   must be written together.
    */
   ready(peer: Peer, output: SendBuffer): void;
-  /** `output` is writable again after it was not. */
+  /** `output` has become writable again. */
   writable(): void;
-  /** The last call, once: socket, timers and listeners are gone. */
+  /** The last call, made once. The socket, timers and listeners have been released. */
   closed(reason: CloseReason): void;
 }
 
-/** What a connection needs of the listener or connector that has made it. */
+/** The callbacks of the listener or connector that created a connection. */
 export interface ConnectionMaker {
   /** Returns the sink for a new connection. Called in the constructor of the connection. */
   accept(connection: Connection): ConnectionSink;
@@ -49,17 +49,21 @@ export interface ConnectionMaker {
 }
 
 const sendHighWaterDefault = 1024 * 1024;
-/** After this much silence the system checks whether the other system still has the connection. */
+/**
+ * After this much idle time, TCP keepalive checks whether the peer's host still has the connection.
+ */
 const keepAliveMs = 30_000;
-/** How long a peer that has ended, or is sent an error, can read what is under way. */
+/**
+ * How long a peer that has ended its stream, or is sent an ERROR, has to read the data in flight.
+ */
 const partingMs = 1_000;
-// How an abrupt end of the peer shows. Whether it was normal, the session decides.
+// The codes of an abrupt disconnect. The session decides whether it counts as a normal end.
 const endCodes: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", "ECONNABORTED"]);
 
 export class Connection {
-  /** The peer's address, for people. */
+  /** The peer's address, for display. */
   readonly remote: string;
-  /** The address this end connected to; undefined if the peer connected. */
+  /** The address of an outgoing connection; undefined for an incoming one. */
   readonly address: StreamAddress | undefined;
   readonly #socket: Socket;
   readonly #clock: Clock;
@@ -71,7 +75,9 @@ export class Connection {
   #reason: CloseReason;
   /** When to destroy a connection that is ending. */
   #endsMs: number | undefined;
-  /** True if the peer has ended behind frames that were read ahead. */
+  /**
+   * True if the peer has ended its stream, but frames that were read ahead are still undelivered.
+   */
   #isEndUnread = false;
   #writeWaits = false;
   #roomCount = 0;
@@ -81,8 +87,8 @@ export class Connection {
 
   /**
    * Does nothing until `start`.
-   * @param socket Must be connected, and made with `allowHalfOpen`.
-   * @throws {UsageError} if an option is not in its range.
+   * @param socket Must be connected, and created with `allowHalfOpen`.
+   * @throws {UsageError} if an option is out of range.
    */
   constructor(
     socket: Socket,
@@ -109,7 +115,8 @@ export class Connection {
   start(): void {
     const socket = this.#socket;
     socket.setNoDelay(true);
-    // For peers without heartbeats. Without it a connection with a cut cable would stay for ever.
+    // For peers without heartbeats. Without keepalive, a connection would outlive a cut cable
+    // forever.
     socket.setKeepAlive(true, keepAliveMs);
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("end", () => this.#peerEnded());
@@ -133,24 +140,24 @@ export class Connection {
     return this.#addedByteCount;
   }
 
-  /** Bytes that the system has not taken yet. */
+  /** Bytes that the kernel has not accepted yet. */
   get pendingBytes(): number {
     return this.#output.pendingBytes;
   }
 
-  /** How often the system has taken bytes again after it was full, which shows that the peer reads. */
+  /** How often the socket has drained after being full, which shows that the peer is reading. */
   get roomCount(): number {
     return this.#roomCount;
   }
 
-  /** The number of bytes that the system had not taken when the connection ended. */
+  /** The number of bytes that the kernel had not accepted when the connection ended. */
   get unsentBytes(): number {
     return this.#unsentBytes;
   }
 
   /**
-   * Stops passing on frames, even in the middle of a chunk, and stops reading the socket. If the peer
-   * ends meanwhile, everything read before is still passed on.
+   * Stops delivering frames, even in the middle of a chunk, and stops reading the socket. If the
+   * peer ends its stream meanwhile, all frames already read are still delivered.
    */
   pause(): void {
     this.#session.pause();
@@ -158,7 +165,7 @@ export class Connection {
     this.#setAlarm();
   }
 
-  /** Continues, first with what has been read already. */
+  /** Resumes, starting with the data already read. */
   resume(): void {
     this.#guard(() => this.#session.resume(this.#clock.nowMs()));
     this.#readOrNot();
@@ -177,26 +184,26 @@ export class Connection {
     this.#readOrNot();
   }
 
-  /** From now on PONGs return no context, because this end drops incoming messages. */
+  /** From now on PONGs carry no context, because the owner is dropping incoming messages. */
   stopEchoing(): void {
     this.#session.stopEchoing();
   }
 
   /**
-   * Sends a PING after everything sent before, with the context of the sink: now, or when the system
-   * takes bytes again. One waiting PING serves all callers. Does nothing before `ready`.
+   * Sends a PING with the sink's context behind all earlier data: now, or when the socket drains.
+   * All callers share one deferred PING. Does nothing before `ready`.
    */
   ping(): void {
     this.#guard(() => this.#session.ping(this.#clock.nowMs()));
   }
 
   /**
-   * Sends what is pending, and ends when the peer has ended, too. Frames that arrive until then are
-   * still passed on. While paused, the peer's end is noticed only after everything before it has been
-   * read.
-   * @param lingerMs The connection is destroyed after this time. If bytes are still pending then, that
-   *   becomes its close reason. With 0, only what the system takes at once is sent. Of several calls,
-   *   the one that ends first decides.
+   * Closes gracefully: sends the pending data, then waits for the peer to end its stream. Frames
+   * that arrive until then are still delivered. While paused, the connection notices the peer's end
+   * only after reading all data before it.
+   * @param lingerMs The connection is destroyed after this time. If bytes are still pending then,
+   *   that becomes the close reason. With 0, only what the kernel accepts at once is sent. Across
+   *   several calls, the earliest deadline applies.
    */
   end(lingerMs: number): void {
     const endsMs = this.#clock.nowMs() + lingerMs;
@@ -208,20 +215,20 @@ export class Connection {
     else this.#setAlarm();
   }
 
-  /** Ends the connection, and tells the peer why if it can understand that (see `Session.refuse`). */
+  /** Ends the connection, and sends the reason to a plexo peer (see `Session.refuse`). */
   refuse(reason: string): void {
     this.#session.refuse(reason);
     this.#part();
   }
 
-  /** The same because the peer broke a rule. */
+  /** Like `refuse`, after a protocol violation. `cause` becomes the close reason. */
   giveUp(cause: PeerError): void {
     this.#reason ??= cause;
     this.refuse(cause.message);
   }
 
   /**
-   * Ends the connection at once and drops what is pending. `closed` is called afterwards.
+   * Ends the connection at once and drops pending data. `closed` is called afterwards.
    * @param reason Undefined for a normal end.
    */
   destroy(reason?: PeerError | TransportError): void {
@@ -293,7 +300,7 @@ export class Connection {
     if (this.#session.hasReadAhead) this.#readOrNot();
   }
 
-  /** @returns True if the system has taken everything. */
+  /** @returns True if the kernel has accepted everything. */
   #write(pieces: readonly Uint8Array[]): boolean {
     const socket = this.#socket;
     socket.cork();
@@ -307,8 +314,8 @@ export class Connection {
   }
 
   /**
-   * Called late for a write that the system took at once, when nothing waits. Node also calls it,
-   * without an error, for data that a closed socket never wrote.
+   * The write callback. For a write that the kernel accepted at once, it comes late, when no write
+   * is waiting. Node also calls it, without an error, for data that a closed socket never wrote.
    */
   #written(): void {
     if (!this.#writeWaits || this.#socket.writableLength > 0 || this.#isGone) return;
@@ -319,14 +326,14 @@ export class Connection {
   }
 
   /**
-   * True from the end of the socket to the call of `closed`. The system takes nothing more, so
-   * everything pending counts as unsent.
+   * True from the end of the socket until the call of `closed`. The kernel accepts nothing more, so
+   * all pending data counts as unsent.
    */
   get #isGone(): boolean {
     return this.#socket.destroyed || this.#socket.errored !== null;
   }
 
-  /** Runs `act`, in which the session may find a reason to end the connection. */
+  /** Runs `act`, and ends the connection if the session throws. */
   #guard(act: () => void): void {
     try {
       act();
@@ -347,9 +354,10 @@ export class Connection {
     this.#reason ??= error;
   }
 
-  /** Ends after an error of the peer, but lets it read first what the session may have told it. */
+  /** Ends the connection, but gives the peer time to read any ERROR that the session has sent. */
   #part(): void {
-    // With unread bytes the system would reset the connection, and the peer would lose what was sent.
+    // Closing with unread bytes would send a TCP reset, and the peer would lose the data sent to
+    // it.
     this.#socket.resume();
     this.end(partingMs);
   }
@@ -368,7 +376,8 @@ export class Connection {
     this.#isEndUnread = this.#session.hasReadAhead;
     if (this.#isEndUnread) return;
     this.#endSession();
-    // If this end is ending already, the peer has the rest of `lingerMs` to read what is pending.
+    // If the connection is already ending, the peer has the rest of `lingerMs` to read pending
+    // data.
     if (this.#endsMs === undefined) this.end(partingMs);
   }
 

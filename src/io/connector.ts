@@ -1,4 +1,4 @@
-/** Connector: makes a connection over TCP or to a path, and makes it again when it has ended. */
+/** Connects to a TCP or Unix-domain address, and reconnects when the connection ends. */
 import type { Socket } from "node:net";
 import { PeerError, TransportError } from "../errors.ts";
 import { checkSessionOptions } from "../protocol/zmtp/session.ts";
@@ -20,20 +20,20 @@ import { systemNames } from "./names.ts";
 import { isOneOf, type Judgement, judge } from "./system-error.ts";
 
 export interface ConnectorOptions extends ConnectionOptions, BackOffOptions {
-  /** Time until the connection is made; the handshake has its own limit. Default: 10,000. */
+  /** The timeout for connecting; the handshake has its own timeout. Default: 10,000. */
   readonly connectTimeoutMs?: number | undefined;
-  /** Added to the error if nobody listens at the address: what the user may have forgotten. */
+  /** Appended to the error if nothing listens at the address: what the user may have forgotten. */
   readonly absenceHint?: string | undefined;
 }
 
 const connectTimeoutMsDefault = 10_000;
-/** How often an unreferenced connector looks whether it alone keeps the process alive. */
+/** How often an unreferenced connector checks whether it alone keeps the process alive. */
 const lookAroundMs = 200;
 
 /**
- * Connects, and reconnects whenever there is no connection, until closed. The waits grow with each
- * failure, and are longest after the peer broke a rule or refused this end. They become short again
- * after a connection that completed its handshake and lasted as long as the wait before it.
+ * Connects and reconnects until closed. The retry delay grows with each failure, and is longest
+ * after the peer violated the protocol or refused the connection. The delay resets after a
+ * connection that completed its handshake and lasted as long as the preceding delay.
  */
 export class Connector {
   readonly address: StreamAddress;
@@ -41,22 +41,26 @@ export class Connector {
   readonly #owner: EndpointOwner;
   readonly #clock: Clock;
   readonly #backOff: BackOff;
-  /** Ends the wait before the next attempt, or an attempt that takes too long. */
+  /** Fires at the end of the retry delay, or at the connect timeout. */
   readonly #alarm: Alarm;
-  /** Only while unreferenced: rings when it is time to look whether the process could end. */
+  /** Only while unreferenced: fires when it is time to check whether the process could exit. */
   readonly #lookout: Alarm;
   #dial: Dial | undefined;
   #isWaiting = false;
-  /** The last attempt was given up so that the process could end, but it lives on. */
+  /**
+   * True if the last attempt was aborted to let the process exit, but the process is still running.
+   */
   #hasLetGo = false;
-  /** The end of the last wait. An attempt before it does not count for the later waits if it fails. */
+  /**
+   * The end of the last retry delay. An earlier attempt that fails does not increase the backoff.
+   */
   #waitEndsMs = Number.NEGATIVE_INFINITY;
   #referenced = true;
   #closed = false;
 
   /**
-   * Starts to connect. Calls the owner only after it has returned.
-   * @throws {UsageError} if the address or an option is not in its range.
+   * Starts connecting. Never calls the owner synchronously.
+   * @throws {UsageError} if the address or an option is out of range.
    */
   constructor(
     address: StreamAddress,
@@ -79,8 +83,8 @@ export class Connector {
   }
 
   /**
-   * Makes the next attempt now, for somebody who waits for it.
-   * @returns False if it makes none: it is connected, is connecting already, or is closed.
+   * Skips the rest of the retry delay, for a caller that needs the connection now.
+   * @returns False if no attempt starts: the connector is connected, connecting or closed.
    */
   tryNow(): boolean {
     if (!this.#isWaiting) return false;
@@ -88,7 +92,9 @@ export class Connector {
     return true;
   }
 
-  /** Stops trying. An existing connection stays, and belongs to the owner. Can be called again. */
+  /**
+   * Stops reconnecting. An existing connection stays open, and belongs to the owner. Idempotent.
+   */
   close(): void {
     this.#closed = true;
     this.#isWaiting = false;
@@ -186,7 +192,7 @@ export class Connector {
     this.#failed({ codes: text, text, blame: "network", isFinal: false });
   }
 
-  // The event loop waits for a request to connect even if its socket is unreferenced.
+  // A pending connect keeps the event loop alive even if its socket is unreferenced.
 
   #keepLookout(): void {
     if (this.#referenced || this.#dial === undefined) return;
@@ -199,7 +205,7 @@ export class Connector {
       return;
     }
     this.#endDial();
-    // If something else keeps the process alive, the next attempt has all its time.
+    // If the process stays alive for another reason, the next attempt gets its full timeout.
     this.#hasLetGo = true;
     this.#retry(this.#backOff.next());
   }

@@ -1,16 +1,16 @@
 /**
- * Credentials file: read synchronously, for a library that asks for credentials and certificates while it
- * connects.
+ * Reads credential and certificate files synchronously, for a client library that asks for them
+ * while it connects.
  */
 import { readFileSync, statSync } from "node:fs";
 import { TransportError } from "../errors.ts";
 
 const credentialsBytesMax = 65_536;
-/** The authorities that a system trusts take a quarter of this. */
+/** A system's bundle of trusted certificate authorities takes a quarter of this. */
 const certificatesBytesMax = 1024 * 1024;
 
 /**
- * Reads the file. No error shows its contents.
+ * Reads a credentials file. Errors never show its contents.
  * @throws {TransportError} if it cannot be read, or is too long for credentials.
  */
 export function readCredentialsFile(path: string): Uint8Array {
@@ -18,8 +18,8 @@ export function readCredentialsFile(path: string): Uint8Array {
 }
 
 /**
- * Reads certificates, or the key of one, in PEM.
- * @throws {TransportError} if they cannot be read, or the file is too long for them.
+ * Reads certificates or a private key in PEM format.
+ * @throws {TransportError} if the file cannot be read, or is too long.
  */
 export function readCertificateFile(path: string): string {
   return new TextDecoder().decode(read(path, "certificate", certificatesBytesMax));

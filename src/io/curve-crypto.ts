@@ -1,4 +1,4 @@
-/** Curve crypto: the platform's key agreement and random bytes for CURVE. */
+/** Key agreement and random bytes for CURVE, from `node:crypto`. */
 import { createPrivateKey, createPublicKey, diffieHellman, randomBytes } from "node:crypto";
 import {
   type CurveCiphers,
@@ -6,7 +6,7 @@ import {
   curveKeyByteCount,
 } from "../protocol/zmtp/curve-crypto.ts";
 
-// The bytes before the 32 bytes of an X25519 key in the encodings that Node reads (RFC 8410).
+// The DER prefixes of a 32-byte X25519 key in the encodings that Node reads (RFC 8410).
 const secretKeyHead = Buffer.from("302e020100300506032b656e04220420", "hex");
 const publicKeyHead = Buffer.from("302a300506032b656e032100", "hex");
 
@@ -33,7 +33,7 @@ export function curveCryptoOf(ciphers: CurveCiphers): CurveCrypto {
   };
 }
 
-/** New keys of X25519. */
+/** Generates an X25519 key pair. */
 export function newCurveKeys(): { readonly publicKey: Uint8Array; readonly secretKey: Uint8Array } {
   const secretKey = new Uint8Array(randomBytes(curveKeyByteCount));
   return { publicKey: publicKeyOf(secretKey), secretKey };

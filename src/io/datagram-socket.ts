@@ -1,4 +1,4 @@
-/** Datagram socket: a UDP socket on an address that several processes of a host may bind. */
+/** A UDP socket for multicast, on an address that several processes on a host may bind. */
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { TransportError } from "../errors.ts";
 import { parseIp } from "../protocol/ip.ts";
@@ -7,29 +7,32 @@ import type { InterfaceNetworks } from "./interface-networks.ts";
 import type { MulticastInterface } from "./multicast-interface.ts";
 import { isOneOf, judge } from "./system-error.ts";
 
-/** The kernel's buffer for the time when the process is busy. The system may allow less. */
+/**
+ * The kernel's receive buffer, which holds datagrams while the process is busy. The system may
+ * allow less.
+ */
 const receiveBufferBytes = 4 * 1024 * 1024;
 
-/** How many datagrams the kernel may be taking at a time. Further ones are not sent, but reported. */
+/** The most sends that may be pending. Further datagrams are dropped and reported. */
 const sendsMax = 4_096;
 
 /**
- * Deno sends datagrams that are under way together in any order, most often the last one first. It reads each
+ * Deno reorders concurrent sends, usually sending the last one first. It also reads each datagram
  * into memory as large as the receive buffer.
  */
 const isDeno = "Deno" in globalThis;
 
 export interface DatagramSocketOptions {
   readonly via: MulticastInterface;
-  /** The address to bind: a group, or that of the interface. */
+  /** The address to bind: a multicast group, or the interface's address. */
   readonly address: string;
-  /** 0 lets the system choose one that nobody else has. */
+  /** 0 lets the system choose an unused port. */
   readonly port: number;
-  /** A group to receive from. */
+  /** A multicast group to join. */
   readonly group?: string;
-  /** If given, datagrams to the group that arrived by another interface are ignored. */
+  /** If given, datagrams that arrived on another interface are ignored. */
   readonly networks?: InterfaceNetworks;
-  /** How many routers a packet to a group may pass, plus one. */
+  /** The multicast TTL: how many routers a packet may pass, plus one. */
   readonly hops?: number;
   readonly receive?: (bytes: Uint8Array, from: Uint8Array) => void;
   /** The system refused to send or to receive. */
@@ -41,7 +44,7 @@ export class DatagramSocket {
   readonly #options: DatagramSocketOptions;
   readonly #scope: string;
   #pendingCount = 0;
-  /** In Deno, resolves when everything so far is sent. */
+  /** Only in Deno: resolves when all datagrams so far have been sent. */
   #sent: Promise<void> | undefined;
   #fromText = "";
   #from: Uint8Array = new Uint8Array(4);
@@ -54,10 +57,10 @@ export class DatagramSocket {
     const isShared = options.port !== 0;
     const socket = createSocket({
       type: options.via.family === "IPv4" ? "udp4" : "udp6",
-      // Otherwise the system may choose a port that another such socket has.
+      // With port 0, reuse would let the system choose a port that another such socket has bound.
       reuseAddr: isShared,
       ...(canReusePort && isShared ? { reusePort: true } : {}),
-      // Skips the look-up, and the turn of the event loop it takes, because all addresses are numeric.
+      // All addresses are numeric, so skip the DNS lookup and the event-loop tick that it takes.
       lookup: (hostname, _options, callback) => {
         callback(null, hostname, options.via.family === "IPv4" ? 4 : 6);
       },
@@ -89,7 +92,7 @@ export class DatagramSocket {
     });
   }
 
-  /** The port it is bound to. */
+  /** The bound port. */
   get port(): number {
     return this.#socket.address().port;
   }

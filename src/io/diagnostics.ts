@@ -1,10 +1,10 @@
-/** Publishes incidents that nobody listens to. */
+/** Publishes incidents that have no listener, on a diagnostics channel or as process warnings. */
 import type { Channel } from "node:diagnostics_channel";
 import { News } from "../text/news.ts";
 
 /**
- * The channel of `node:diagnostics_channel`, whose subscribers get the `Incident`; undefined in a browser.
- * It is asked for at the first incident: a bundle for browsers cannot contain an import of it.
+ * The `node:diagnostics_channel` channel, whose subscribers get the `Incident`; undefined in a
+ * browser. It is loaded at the first incident, because a browser bundle cannot import the module.
  */
 let incidents: Channel | undefined;
 
@@ -16,17 +16,17 @@ let unsaid = 0;
 /** An incident as a warning. */
 export interface Warning {
   readonly kind: string;
-  /** Equal for warnings of one kind that only repeat each other. */
+  /** Equal for warnings of one kind that repeat each other. */
   readonly subject: string;
   readonly text: string;
-  /** Printed below the text, if there is any. */
+  /** Printed below the text, unless empty. */
   readonly detail: string;
 }
 
 /**
- * Publishes to the channel `plexo:incident`. Without a subscriber there, it emits a process warning,
- * or in a browser one of the console: at once if it is new, and at most once a second if it repeats
- * an earlier one. All plexuses of the process share the rate limit, as they share the process's
+ * Publishes to the channel `plexo:incident`. If the channel has no subscriber, emits a process
+ * warning, or a console warning in a browser: at once for a new incident, and at most once a second
+ * for repeats. All plexuses in the process share this rate limit, as they share the process's
  * warnings.
  */
 export function publishUnheard(message: unknown, warning: () => Warning): void {

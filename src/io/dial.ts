@@ -1,8 +1,8 @@
 /**
- * Dial: one attempt to connect, to a path or to all addresses of a name.
+ * One attempt to connect: to a socket path, or to all addresses of a host name (Happy Eyeballs).
  *
- * Node's own choice among addresses ends each attempt but the last after 250 ms, so that a distant host
- * cannot be reached by a name. Here, as in RFC 8305, an attempt goes on while the next one begins.
+ * Node's own address selection aborts each attempt but the last after 250 ms, so a distant host
+ * cannot be reached by name. Here, as in RFC 8305, an attempt continues while the next one starts.
  */
 import { connect, isIP, type Socket } from "node:net";
 import type { StreamAddress, TcpAddress } from "./address.ts";
@@ -16,9 +16,9 @@ const staggerMs = 250;
 export interface DialOptions {
   readonly clock: Clock;
   readonly addressesOf: LookUp;
-  /** Gets the socket, which was made with `allowHalfOpen`. */
+  /** Receives the socket, which was created with `allowHalfOpen`. */
   readonly connected: (socket: Socket) => void;
-  /** No address has answered well. Neither of the two is called before the constructor has returned. */
+  /** All addresses have failed. Neither callback runs before the constructor has returned. */
   readonly failed: (cause: unknown) => void;
 }
 
@@ -26,7 +26,7 @@ export class Dial {
   readonly #options: DialOptions;
   /** Begins the next attempt. */
   readonly #alarm: Alarm;
-  /** Those that have not been tried yet; undefined while the name is looked up. */
+  /** The addresses not tried yet; undefined while the name is being resolved. */
   #untried: StreamAddress[] | undefined;
   readonly #connecting = new Set<Socket>();
   readonly #causes: unknown[] = [];
@@ -44,12 +44,12 @@ export class Dial {
     }
   }
 
-  /** True while the addresses of the name are unknown. */
+  /** True while the name is being resolved. */
   get isLookingUp(): boolean {
     return this.#untried === undefined;
   }
 
-  /** Ends it without another call. */
+  /** Aborts all attempts without calling a callback. */
   abort(): void {
     this.#isOver = true;
     this.#alarm.set(undefined);
@@ -99,7 +99,7 @@ export class Dial {
     socket.on("close", closed);
     socket.on("connect", () => {
       if (isConnectedToItself(socket)) {
-        // A reset, because an orderly end would keep the port in use for some time.
+        // Reset, because an orderly close would keep the port in use for some time.
         socket.resetAndDestroy();
         noteCause(new SelfConnection());
         return;
@@ -122,15 +122,15 @@ export class Dial {
 }
 
 /**
- * The port of a connecting socket is any free one. Where nobody listens at a port of this machine, it can
- * be that very port, and TCP connects the socket to itself: RFC 9293, 3.5, simultaneous open.
+ * A connecting socket gets an ephemeral port. If nothing listens at a local target port, the socket
+ * may get that very port, and TCP connects it to itself (simultaneous open: RFC 9293, 3.5).
  */
 export function isConnectedToItself(socket: Socket): boolean {
   const { localPort, remotePort, localAddress, remoteAddress } = socket;
   return localPort !== undefined && localPort === remotePort && localAddress === remoteAddress;
 }
 
-/** The error that the system would have given with another port for this end. */
+/** Stands for the error that the system would have returned with a different local port. */
 class SelfConnection extends Error {
   readonly code = "ECONNREFUSED";
 

@@ -1,4 +1,6 @@
-/** Drive: runs a protocol machine on a clock: gives it inputs and the time, and performs its outputs. */
+/**
+ * Runs a protocol state machine on a clock: feeds it inputs and the time, and performs its outputs.
+ */
 import type { Machine } from "../protocol/machine.ts";
 import { Alarm } from "./alarm.ts";
 import { type Clock, systemClock } from "./clock.ts";
@@ -32,14 +34,14 @@ export class Drive<Input, Output> {
 
   /** Performs all outputs of the machine. Call it after calling a method of the machine. */
   settle(): void {
-    // While performing one, the owner may call the machine, which causes more.
+    // While performing an output, the owner may call the machine, which produces more outputs.
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain()) {
       for (const output of outputs) this.#perform(output);
     }
     if (!this.#isStopped) this.#alarm.set(this.#machine.deadlineMs);
   }
 
-  /** Keeps the process alive while the machine waits for a time; the default. */
+  /** Keeps the process alive while the machine has a deadline; the default. */
   ref(): void {
     this.#alarm.ref();
   }
@@ -48,7 +50,7 @@ export class Drive<Input, Output> {
     this.#alarm.unref();
   }
 
-  /** Gives the machine no more inputs. */
+  /** Stops feeding the machine inputs and timer events. */
   stop(): void {
     this.#isStopped = true;
     this.#alarm.set(undefined);

@@ -1,6 +1,6 @@
 /**
- * The only source of random numbers. Uses the global `crypto`, which loads 30 modules of Node at first
- * use.
+ * The only source of random numbers. It uses the global `crypto`, whose first use loads 30 Node
+ * modules.
  */
 
 /** 32 random bits, unsigned. */

@@ -1,9 +1,9 @@
 /**
- * FairAlarm: an alarm for a deadline that a peer has to meet.
+ * An alarm for peer timeouts, which lets pending input be read before it fires.
  *
- * After a long computation, timers run before the bytes that have arrived meanwhile are read, and an
- * active peer would seem silent. So this rings one turn of the event loop later. By then the deadline
- * may have moved, so check the clock.
+ * After a long computation, timers run before the bytes that arrived meanwhile are read, so an
+ * active peer would seem silent. This alarm therefore fires one event-loop tick later. By then the
+ * deadline may have moved, so the callback must check the clock.
  */
 import { Alarm } from "./alarm.ts";
 import type { Clock } from "./clock.ts";
@@ -29,7 +29,7 @@ export class FairAlarm {
     this.#turn = undefined;
   }
 
-  /** Keeps the process alive until it rings; the default. */
+  /** Keeps the process alive until the alarm fires; the default. */
   ref(): void {
     this.#alarm.ref();
   }

@@ -1,4 +1,4 @@
-/** Host interfaces: all network interfaces of the host, with their addresses. */
+/** Lists the host's network interfaces and their addresses. */
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { getSystemErrorMap } from "node:util";
 import { TransportError } from "../errors.ts";
@@ -14,7 +14,7 @@ export function hostInterfaces(): ReadonlyMap<string, readonly NetworkInterfaceI
   } catch (cause) {
     const { code, errno = 0, message } = cause as NodeJS.ErrnoException;
     if (code !== "ERR_SYSTEM_ERROR") throw cause;
-    // Node gives this number without its sign, and so does not know its name.
+    // Node reports this errno without its sign, and so cannot name it.
     const [name] = getSystemErrorMap().get(-Math.abs(errno)) ?? [];
     const why = judge("read", { code: name, message }).text;
     throw new TransportError(`cannot list the network interfaces: ${why}`, { cause });
@@ -22,16 +22,17 @@ export function hostInterfaces(): ReadonlyMap<string, readonly NetworkInterfaceI
 }
 
 /**
- * The interface that an address with a label belongs to. On Linux, `os.networkInterfaces` lists such an
- * address under its label, `eth0:1`, as if it had an interface of its own.
+ * Strips the label from an interface name. On Linux, `os.networkInterfaces` lists a labelled
+ * address under its label, `eth0:1`, as if that were a separate interface.
  */
 export function deviceOf(name: string): string {
   return name.split(":")[0] ?? name;
 }
 
 /**
- * How the interface is written in an IPv6 address, after the `%`: by its name, on Windows by its number.
- * @param addresses Those of the interface.
+ * The interface's IPv6 zone id, which follows the `%` in an address: its name, or its number on
+ * Windows.
+ * @param addresses The interface's addresses.
  */
 export function scopeOf(
   name: string,
@@ -39,7 +40,7 @@ export function scopeOf(
   platform: string = process.platform,
 ): string {
   if (platform !== "win32") return name;
-  // Only link-local addresses have it.
+  // Only link-local addresses have a scope id.
   const ids = addresses.map((each) => (each.family === "IPv6" ? each.scopeid : 0));
   return String(ids.find((id) => id > 0) ?? name);
 }

@@ -1,9 +1,9 @@
 /**
- * Interface networks: tells by which network interface a datagram has arrived.
+ * Filters out datagrams that arrived on another network interface, judging by the sender's address.
  *
- * On Linux, a socket bound to a group gets everything that arrives for the group on any interface, once
- * any program of the host has joined it there (IP_MULTICAST_ALL, which Node cannot switch off). A node
- * would hear others that cannot hear it.
+ * On Linux, a socket bound to a group receives the group's datagrams from every interface on which
+ * any program on the host has joined it (IP_MULTICAST_ALL, which Node cannot turn off). A node
+ * would receive from peers that cannot receive from it.
  */
 import { BlockList } from "node:net";
 import { TransportError } from "../errors.ts";
@@ -11,10 +11,12 @@ import { systemClock } from "./clock.ts";
 import { deviceOf, hostInterfaces, scopeOf } from "./host-interfaces.ts";
 import type { MulticastInterface } from "./multicast-interface.ts";
 
-/** How long what is known about addresses holds. Interfaces and their addresses may change. */
+/**
+ * How long the cached networks and results are valid. Interfaces and their addresses may change.
+ */
 const knownMs = 2_000;
 
-/** How many senders are remembered. */
+/** How many senders are cached. */
 const sendersMax = 1_024;
 
 export class InterfaceNetworks {
@@ -22,7 +24,7 @@ export class InterfaceNetworks {
   #own = new BlockList();
   #others = new BlockList();
   readonly #otherScopes = new Set<string>();
-  /** Whether senders are elsewhere, by their addresses. */
+  /** Cached results of `isOnOtherInterface`, by sender address. */
   readonly #known = new Map<string, boolean>();
   #ignoredCount = 0;
   #readMs = systemClock.nowMs();
@@ -33,12 +35,12 @@ export class InterfaceNetworks {
     this.#read();
   }
 
-  /** How many datagrams from elsewhere were ignored. */
+  /** How many datagrams from other interfaces were ignored. */
   get ignoredCount(): number {
     return this.#ignoredCount;
   }
 
-  /** Whether to ignore a datagram because it is from elsewhere. Counts it, if so. */
+  /** Whether to ignore a datagram because it came from another interface. If so, counts it. */
   ignores(from: string): boolean {
     const isIgnored = this.isElsewhere(from);
     if (isIgnored) this.#ignoredCount += 1;
@@ -73,7 +75,7 @@ export class InterfaceNetworks {
     try {
       this.#read();
     } catch (error) {
-      // Too many files are open: what was known still holds.
+      // Too many files are open: keep using the cached networks.
       if (!(error instanceof TransportError)) throw error;
     }
   }

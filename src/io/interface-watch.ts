@@ -1,27 +1,27 @@
 /**
- * Interface watch: notices when a host has to use another interface or address for multicast: a new
- * lease, a laptop that wakes up elsewhere, a route that comes, an interface that comes back.
+ * Detects when a host must switch to another interface or address for multicast: after a new DHCP
+ * lease, when a laptop wakes up on another network, or when a route or an interface appears.
  */
 import { TransportError } from "../errors.ts";
 import { type ClockTimer, systemClock } from "./clock.ts";
 import { hostInterfaces } from "./host-interfaces.ts";
 import { isSameInterface, type MulticastInterface } from "./multicast-interface.ts";
 
-/** The interval between checks, because no system reports such changes to Node. */
+/** The polling interval. No system reports such changes to Node. */
 const lookMs = 2_000;
 
 export interface InterfaceWatchOptions {
   /**
    * Finds the interface to use now; rejects if there is none.
-   * @param home The last one that reached other hosts.
+   * @param lastExternal The last interface used that reached other hosts.
    */
   readonly find: (home: MulticastInterface | undefined) => Promise<MulticastInterface>;
   /**
-   * The interface or its address has changed, or it was away. Resolves with whether the new one could
-   * be used. If not, this is called again.
+   * Called when the interface or its address has changed, or the interface is back. Resolves with
+   * whether the owner could use it. If not, the next poll calls this again.
    */
   readonly changed: (via: MulticastInterface) => Promise<boolean>;
-  /** There is no interface any more. Called once, until there is one again. */
+  /** Called when no interface is left; once per outage. */
   readonly gone: (cause: unknown) => void;
 }
 
@@ -42,8 +42,8 @@ export class InterfaceWatch {
   }
 
   /**
-   * Notes that the sockets no longer work. The interface may be another one, with the same name and
-   * address.
+   * Records that the sockets no longer work. The interface may have been replaced by one with the
+   * same name and address.
    */
   replaced(): void {
     this.#isReplaced = true;
@@ -88,7 +88,7 @@ export class InterfaceWatch {
   }
 }
 
-/** Whether the system lists its interfaces. It does not while too many files are open. */
+/** Whether the system can list its interfaces. It cannot while too many files are open. */
 function canList(): boolean {
   try {
     hostInterfaces();

@@ -1,12 +1,12 @@
-/** Whether requests to connect are all that keeps the process alive. */
+/** Detects whether only pending connects keep the process alive. */
 
 /**
- * True if the event loop waits for nothing but requests to connect. It does so for each one, also if
- * its socket is unreferenced. Computations in other threads are not seen, so this can be wrong: a
- * caller that gives up an attempt because of it has to make another.
+ * True if the event loop waits only for pending connects, which keep it alive even if their sockets
+ * are unreferenced. Work in other threads is invisible here, so the result can be wrong: a caller
+ * that aborts an attempt because of it must retry later.
  *
- * @param resources What keeps the event loop alive, as Node names it. A referenced socket that connects is
- *   there as itself, too.
+ * @param resources The resources that keep the event loop alive, by Node's names. A referenced
+ *   socket that is connecting is also listed as a socket.
  */
 export function isKeptAliveByConnecting(
   // Bun and Deno may not have the function.

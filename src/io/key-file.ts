@@ -1,12 +1,12 @@
-/** Key file: a secret that several processes share, in a file that only its user may read. */
+/** Reads a shared secret key from a file that only its owner may read. */
 import { UsageError } from "../errors.ts";
 import { readSecretFile } from "./secret-file.ts";
 
-/** Works in every shell. Windows has no openssl, and `>` of its PowerShell writes UTF-16. */
+/** Works in every shell. Windows has no openssl, and PowerShell's `>` writes UTF-16. */
 const keyCommand = `node -e "fs.writeFileSync(process.argv[1], crypto.randomBytes(32).toString('hex'), { mode: 0o600 })"`;
 
 /**
- * Reads a key in hexadecimal digits, as `openssl rand -hex 32 > FILE` writes it. No error shows it.
+ * Reads a hexadecimal key, as written by `openssl rand -hex 32 > FILE`. Errors never show the key.
  * @throws {UsageError} if other users can read or change the file, or it does not contain such a key.
  * @throws {TransportError} if the file cannot be read.
  */

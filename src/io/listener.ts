@@ -1,4 +1,4 @@
-/** Listener: accepts connections over TCP or at a path, and passes them to its owner. */
+/** Accepts connections at a TCP or Unix-domain address, and passes them to an owner. */
 import type { Server, Socket } from "node:net";
 import { PlexoError, TransportError } from "../errors.ts";
 import { checkSessionOptions } from "../protocol/zmtp/session.ts";
@@ -14,13 +14,13 @@ import { judge } from "./system-error.ts";
 
 export interface ListenerOptions extends ConnectionOptions {
   /**
-   * Maximum number of connections. A further one replaces the oldest that has been in its handshake for
-   * a second, or is closed at once if there is none. Default: 1,024.
+   * Maximum number of connections. A further connection evicts the oldest one that has been in its
+   * handshake for a second, or is closed at once if there is none. Default: 1,024.
    */
   readonly connectionsMax?: number | undefined;
   /**
-   * Permissions of the file of a Unix-domain socket: who may write to it may connect. Default:
-   * 0o600, the owner only.
+   * The file mode of a Unix-domain socket. Write permission allows connecting. Default: 0o600, the
+   * owner only.
    */
   readonly socketMode?: number | undefined;
 }
@@ -30,7 +30,7 @@ const socketModeDefault = 0o600;
 
 /**
  * Starts to listen.
- * @throws {UsageError} (rejects) if the address or an option is not in its range.
+ * @throws {UsageError} (rejects) if the address or an option is out of range.
  * @throws {TransportError} (rejects) if the system refuses the address.
  */
 export async function listen(
@@ -83,7 +83,7 @@ export async function listen(
   }
 }
 
-/** @throws {UsageError} if an option is not in its range. */
+/** @throws {UsageError} if an option is out of range. */
 export function checkListenerOptions(options: ListenerOptions): void {
   checkSessionOptions(options);
   if (options.socketMode !== undefined) checkSocketMode(options.socketMode);
@@ -91,8 +91,8 @@ export function checkListenerOptions(options: ListenerOptions): void {
 
 export class Listener {
   /**
-   * Where it listens, with the port that the system chose if none was given. If it listens at several
-   * addresses, this is the first.
+   * The bound address, with the port that the system chose if the given port was 0. If several
+   * addresses are bound, this is the first.
    */
   readonly address: StreamAddress;
   readonly #servers: readonly Server[];
@@ -105,8 +105,8 @@ export class Listener {
   }
 
   /**
-   * Accepts no further connections. Existing ones stay, and belong to the owner. Resolves when they
-   * have ended, too. Can be called again.
+   * Stops accepting connections. Existing ones stay open, and belong to the owner. Resolves when
+   * they have ended, too. Idempotent.
    */
   async close(): Promise<void> {
     this.#file?.remove();

@@ -1,4 +1,4 @@
-/** Multicast interface: finds the network interface that a host uses for multicast. */
+/** Selects the network interface that a host uses for multicast. */
 import { createSocket } from "node:dgram";
 import { TransportError, UsageError } from "../errors.ts";
 import { formatIp, parseIp } from "../protocol/ip.ts";
@@ -6,22 +6,22 @@ import { deviceOf, hostInterfaces } from "./host-interfaces.ts";
 
 /** A network interface, with one of its addresses. */
 export interface MulticastInterface {
-  /** The system's name for it: `eth0`. */
+  /** The interface name, such as `eth0`. */
   readonly name: string;
-  /** Its address, of the same family as the group. */
+  /** The interface's IP address, of the same family as the multicast group. */
   readonly address: string;
   readonly family: "IPv4" | "IPv6";
-  /** Whether it is the loopback interface, which reaches this host alone. */
+  /** True for the loopback interface, which reaches only this host. */
   readonly internal: boolean;
 }
 
 /**
- * @param given The name or an address of an interface. By default it is the one that the route to
- *   `group` uses, mostly that of the default route, or the loopback interface if there is no route.
- * @param home The interface used before, if it reached other hosts. By default it is kept while it is
- *   there, whatever the route, because its peers may not be on another one.
+ * @param given The name or an address of an interface. Default: the interface of the route to
+ *   `group`, usually the default route, or the loopback interface if there is no route.
+ * @param lastExternal The last interface used that reached other hosts. Without `given`, it is kept
+ *   as long as it exists, whatever the route, because its peers may be unreachable on another one.
  * @throws {UsageError} if there is no such interface, or it has no address of the group's family.
- * @throws {TransportError} if none can be found, or the system cannot list them.
+ * @throws {TransportError} if no interface is found, or the system cannot list its interfaces.
  */
 export async function findMulticastInterface(
   given: string | undefined,
@@ -44,7 +44,7 @@ export async function findMulticastInterface(
   const routed = await localAddressTowards(group, family);
   const found =
     all.find(({ address }) => routed !== undefined && canonical(address) === canonical(routed)) ??
-    // It has a new address, and its route may follow.
+    // The previous interface has a new address, and its route may appear later.
     all.find(({ name }) => home !== undefined && deviceOf(name) === deviceOf(home.name)) ??
     all.find(({ internal }) => internal);
   if (found !== undefined) return found;
@@ -56,7 +56,7 @@ export async function findMulticastInterface(
 
 /**
  * Whether the host still has the interface, with this address.
- * @throws {TransportError} if the system cannot list them.
+ * @throws {TransportError} if the system cannot list its interfaces.
  */
 export function isPresent(via: MulticastInterface): boolean {
   return interfacesOf(via.family).some((each) => isSameInterface(each, via));
@@ -64,7 +64,7 @@ export function isPresent(via: MulticastInterface): boolean {
 
 /**
  * The interfaces that reach other hosts.
- * @throws {TransportError} if the system cannot list them.
+ * @throws {TransportError} if the system cannot list its interfaces.
  */
 export function externalInterfaces(family: "IPv4" | "IPv6"): readonly MulticastInterface[] {
   return interfacesOf(family).filter(({ internal }) => !internal);
@@ -89,7 +89,7 @@ function namesOf(all: readonly MulticastInterface[]): string {
   return all.map(({ name, address }) => `${name} (${address})`).join(", ") || "none";
 }
 
-/** Makes different spellings of one IPv6 address equal. */
+/** Normalizes an address, so that different spellings of one IPv6 address compare equal. */
 function canonical(address: string): string {
   const bytes = parseIp(address);
   return bytes === undefined ? address : formatIp(bytes);

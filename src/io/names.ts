@@ -1,14 +1,14 @@
 /**
- * Names: the addresses of a host.
+ * Resolves host names without exhausting Node's lookup threads.
  *
- * The system's resolver, getaddrinfo, knows every source of names, but occupies a thread until it is done:
- * ten seconds and more if a name server is silent. Node has two threads for that, which all look-ups of the
- * process share, and nobody can end one. So:
+ * The system resolver, getaddrinfo, knows every source of names, but blocks a thread until it is
+ * done: ten seconds or more if a name server does not respond. All lookups in the process share two
+ * threads, and a lookup cannot be cancelled. So:
  *
- * 1. The file of hosts is read here.
- * 2. A second look-up of a name waits for the first.
- * 3. The name server is asked beforehand, which takes no thread. Where it is silent, the resolver may still
- *    know the name by other means, such as mDNS; such names use one thread, one after the other.
+ * 1. This module reads the hosts file itself.
+ * 2. Concurrent lookups of one name share a result.
+ * 3. The name server is queried first, which needs no thread. If it does not respond, the system
+ *    resolver may still find the name by other means, such as mDNS. Such lookups run one at a time.
  */
 
 import { lookup, Resolver } from "node:dns/promises";
@@ -22,28 +22,28 @@ import { isOneOf } from "./system-error.ts";
 export type LookUp = (host: string) => Promise<readonly string[]>;
 
 export interface NameSources {
-  /** The path of the file of hosts. */
+  /** The path of the hosts file. */
   readonly hostsFile: string;
-  /** Name servers; by default those of the system. */
+  /** The name servers. Default: the system's. */
   readonly servers?: readonly string[];
   readonly resolver: LookUp;
   readonly clock: Clock;
 }
 
-/** A name server that is silent for this long may never answer. */
+/** A name server that has not responded after this long may never respond. */
 const silenceMs = 1_000;
 
 export class Names {
   readonly #sources: NameSources;
   readonly #underWay = new Map<string, Promise<readonly string[]>>();
-  /** The last look-up of a name whose server is silent. */
+  /** The tail of the queue of lookups for which the name server did not respond. */
   #slow: Promise<unknown> = Promise.resolve();
 
   constructor(sources: NameSources) {
     this.#sources = sources;
   }
 
-  /** Works as a `LookUp`. An address is its own. */
+  /** Implements `LookUp`. An IP address resolves to itself. */
   addressesOf(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return Promise.resolve([host]);
     const known = hostsIn(this.#sources.hostsFile, host);
@@ -57,7 +57,7 @@ export class Names {
   async #lookUp(name: string): Promise<readonly string[]> {
     const { resolver } = this.#sources;
     try {
-      // RFC 6761, 6.3: nobody asks a name server for localhost.
+      // RFC 6761, 6.3: localhost is never sent to a name server.
       const isQuick = name === "localhost" || (await this.#isAnswered(name));
       if (isQuick) return await resolver(name);
       const slow = this.#slow.then(() => resolver(name));
@@ -68,7 +68,7 @@ export class Names {
     }
   }
 
-  /** Whether a name server says anything about the name, if only that there is none. */
+  /** Whether a name server responds at all, even if only to say that the name does not exist. */
   async #isAnswered(name: string): Promise<boolean> {
     const { servers, clock } = this.#sources;
     const resolver = new Resolver();
@@ -80,7 +80,7 @@ export class Names {
   }
 }
 
-/** The addresses that a file of hosts has for a name; none if there is no such file. */
+/** The addresses of a name in the hosts file; none if the file cannot be read. */
 function hostsIn(file: string, host: string): readonly string[] {
   let text: string;
   try {
@@ -89,7 +89,7 @@ function hostsIn(file: string, host: string): readonly string[] {
     return [];
   }
   const name = host.toLowerCase();
-  // Some have a hundred thousand lines, against advertisements.
+  // Hosts files that block ads can have a hundred thousand lines.
   const lines = text.toLowerCase().split("\n");
   const addresses = lines.flatMap((line) => {
     if (!line.includes(name)) return [];
@@ -104,7 +104,7 @@ const hostsFile =
     ? join(process.env["SystemRoot"] ?? "C:\\Windows", "System32\\drivers\\etc\\hosts")
     : "/etc/hosts";
 
-/** For the whole process, which has only one set of threads. */
+/** Shared by the whole process, which has only one thread pool. */
 export const systemNames: Names = new Names({
   hostsFile,
   resolver: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),

@@ -1,4 +1,4 @@
-/** Seal crypto: the platform's ciphers for sealed packets. */
+/** Key derivation and ciphers for encrypted EPGM packets, from `node:crypto`. */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
 import type { SealCrypto } from "../protocol/epgm/sealed-packet.ts";
 
@@ -11,7 +11,7 @@ const salt = "plexo epgm group key 1";
 
 const fingerprintBytes = 4;
 
-/** A text that differs for other keys, and says nothing else about the key. */
+/** A short fingerprint that distinguishes keys, and reveals nothing else about the key. */
 export function fingerprintOf(groupKey: Uint8Array): string {
   const bytes = hkdfSync("sha256", groupKey, "plexo epgm key fingerprint 1", "", fingerprintBytes);
   return Buffer.from(bytes).toString("hex");
@@ -37,7 +37,7 @@ export function sealCryptoOf(groupKey: Uint8Array): SealCrypto {
       try {
         opening.final();
       } catch {
-        // Only the check of the tag can fail here.
+        // Only the authentication tag check can fail here.
         return undefined;
       }
       return secret;

@@ -1,4 +1,7 @@
-/** Secret file: text that only its user may read, such as keys. No error shows its contents. */
+/**
+ * Reads and creates files, such as keys, that only their owner may read. Errors never show the
+ * contents.
+ */
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { TransportError, UsageError } from "../errors.ts";
 import { judge } from "./system-error.ts";
@@ -25,9 +28,8 @@ export async function readSecretFile(path: string): Promise<string> {
 }
 
 /**
- * Creates the file, and never overwrites one. What could not be written whole, as on a full disk, is
- * removed.
- * @throws {TransportError} if there is one already, or it cannot be created.
+ * Creates the file, and never overwrites one. Removes a partly written file, as on a full disk.
+ * @throws {TransportError} if the file exists already, or cannot be created.
  */
 export async function createSecretFile(path: string, text: string): Promise<void> {
   try {
@@ -47,7 +49,7 @@ async function writeWhole(file: FileHandle, text: string): Promise<void> {
   try {
     await file.writeFile(text);
   } finally {
-    // A network's file system may report only here that there is no room.
+    // A network file system may report a full disk only on close.
     await file.close();
   }
 }

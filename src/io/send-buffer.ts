@@ -1,48 +1,49 @@
 /**
- * SendBuffer: collects everything sent in one tick for a single write.
+ * Batches everything sent in one tick into a single socket write.
  *
- * Small parts are copied into a chunk, large ones are kept by reference. The buffer is flushed on
- * `process.nextTick`, so that a burst, even a loop over resolved promises, becomes one write, or
- * earlier if a chunk is full. Only one write is under way at a time. Later data waits here.
+ * Small parts are copied into a chunk, and large ones are kept by reference. The buffer flushes on
+ * `process.nextTick`, or earlier if a chunk is full, so that a burst, even a loop over resolved
+ * promises, becomes one write. Only one write is in flight at a time; later data waits in the
+ * buffer.
  */
 import { ClosedError } from "../errors.ts";
 import { Chunk, noChunk } from "../protocol/chunk.ts";
 import { Departures } from "../waiting/departures.ts";
 
-/** What the buffer needs of the socket. */
+/** The socket, as the buffer sees it. */
 export interface SendTarget {
   /**
-   * Gives the pieces to the system in this order.
-   * @returns True if the system took all at once. Otherwise the pieces must not change, and nothing
-   *   else is written, until the target calls `written`.
+   * Writes the pieces in order.
+   * @returns True if the kernel accepted all of them at once. Otherwise the buffer leaves the
+   *   pieces unchanged, and writes nothing else, until the target calls `written`.
    */
   write(pieces: readonly Uint8Array[]): boolean;
-  /** The buffer is writable again after it was not. */
+  /** The buffer has become writable again. */
   writable(): void;
-  /** The system has taken everything. */
+  /** The kernel has accepted all pending data. */
   emptied(): void;
 }
 
-/** Transforms the stream on its way to the system. It may hold back a part, and return it later. */
+/** Transforms the stream on its way to the socket. It may hold back a part, and return it later. */
 export type StreamFilter = (part: Uint8Array) => readonly Uint8Array[];
 
 /** All values are in bytes. The defaults were measured; tests use smaller ones. */
 export interface SendBufferOptions {
-  /** Once this much waits for the system, the buffer is not writable until only half of it is left. */
+  /** Once this much is pending, the buffer is not writable until only half of it is left. */
   readonly highWater: number;
-  /** Size of a chunk, which limits what waits for the end of the tick. Default: 64 KiB. */
+  /** The chunk size, which limits how much waits for the end of the tick. Default: 64 KiB. */
   readonly chunk?: number;
   /** From this length on `append` keeps data by reference; shorter data is copied. Default: 12 KiB. */
   readonly byReferenceMin?: number;
-  /** Maximum size of a write. It lets the progress of a long payload be seen. Default: 256 KiB. */
+  /** Maximum size of one write, so that progress on a long payload is visible. Default: 256 KiB. */
   readonly writeMax?: number;
-  /** Maximum number of bytes written in one turn of the event loop. Default: 1 MiB. */
+  /** Maximum number of bytes written per event-loop iteration. Default: 1 MiB. */
   readonly turnMax?: number;
 }
 
 /**
- * Payloads from this length on are sent from where they are; shorter ones are copied. Up to 8 KiB
- * the copy was cheaper.
+ * Payloads of at least this length are sent by reference; shorter ones are copied. In measurements,
+ * copying was cheaper up to 8 KiB.
  */
 export const byReferenceBytesMin: number = 12 * 1024;
 
@@ -61,10 +62,10 @@ export class SendBuffer {
   /** The part of the chunk that is not in the queue yet. */
   #start = 0;
   #end = 0;
-  /** Up to this position, `reserve` has nothing else to do. */
+  /** Up to this position, `reserve` can take its fast path. */
   #limit = 0;
   #queue: Uint8Array[] = [];
-  /** Bytes in the queue, and in the write that is under way. */
+  /** Bytes in the queue, plus the bytes of the write in flight. */
   #queuedBytes = 0;
   #writingBytes = 0;
   readonly #departures = new Departures();
@@ -86,8 +87,8 @@ export class SendBuffer {
   }
 
   /**
-   * Makes room for `byteCount` bytes in `chunk`, which may be a new one afterwards. Fill all of them at
-   * once: they are sent at the end of the tick.
+   * Reserves `byteCount` bytes in `chunk`, which may be a new chunk afterwards. Fill them all
+   * immediately: they are sent at the end of the tick.
    * @returns The offset in `chunk`.
    * @throws {ClosedError} after `close`.
    */
@@ -129,19 +130,21 @@ export class SendBuffer {
   }
 
   /**
-   * False while so much waits that the sender should wait for the target's `writable`. The buffer still
+   * Backpressure: false while the sender should wait for the target's `writable`. The buffer still
    * accepts data.
    */
   get writable(): boolean {
     return this.#writable;
   }
 
-  /** Bytes that the system has not taken yet. */
+  /** Bytes that the kernel has not accepted yet. */
   get pendingBytes(): number {
     return this.#queuedBytes + this.#end - this.#start;
   }
 
-  /** Resolves when the system has taken everything that is here now, or the buffer is closed. */
+  /**
+   * Resolves when the kernel has accepted all data that is pending now, or the buffer is closed.
+   */
   taken(signal?: AbortSignal): Promise<void> {
     this.#seal();
     if (this.#queuedBytes === 0) return Promise.resolve();
@@ -157,7 +160,7 @@ export class SendBuffer {
     this.#tellTarget();
   }
 
-  /** Called by the target: the system has taken the write that was under way. */
+  /** Called by the target when the write in flight has completed. */
   written(): void {
     if (this.#closed) return;
     this.#writeEnded();
@@ -165,7 +168,7 @@ export class SendBuffer {
     this.#tellTarget();
   }
 
-  /** Drops what is pending. Not writable from then on. */
+  /** Drops pending data. The buffer is never writable again. */
   close(): void {
     this.#closed = true;
     this.#writable = false;
@@ -197,8 +200,8 @@ export class SendBuffer {
     this.#seal();
     this.#write();
     if (this.#end + byteCount <= this.#chunk.bytes.length) return;
-    // The old chunk is needed until its last write has ended. Not as a Buffer, because the engine would
-    // look up its inherited properties at each use.
+    // Allocate a new chunk, because the old one is needed until its last write completes. Not a
+    // Buffer, because the engine would look up its inherited properties at each use.
     const { buffer } = Buffer.allocUnsafeSlow(Math.max(this.#chunkBytes, byteCount));
     this.#chunk = new Chunk(new Uint8Array(buffer));
     this.#start = 0;
@@ -226,7 +229,7 @@ export class SendBuffer {
       this.#turnBytes += this.#writingBytes;
       if (this.#target.write(pieces)) this.#writeEnded();
     }
-    // With a peer that reads fast, this would never pause, but other sockets and timers need their turn.
+    // A fast reader would never block these writes, so yield to other sockets and timers.
     if (this.#turnBytes >= this.#turnMax) this.#turnEnd ??= setImmediate(() => this.#nextTurn());
   }
 
@@ -249,7 +252,7 @@ export class SendBuffer {
     this.#departures.left(this.#writingBytes, this.#queuedBytes);
     this.#writingBytes = 0;
     if (this.#queuedBytes > 0 || this.#start < this.#end) return;
-    // The system no longer reads the chunk, so it can be filled from the start again.
+    // The kernel no longer reads the chunk, so it can be reused from the start.
     this.#start = 0;
     this.#end = 0;
     this.#limit = 0;
@@ -273,7 +276,7 @@ export class SendBuffer {
     this.#target.writable();
   }
 
-  /** Updates `writable`, and the position up to which it stays as it is. */
+  /** Updates `writable`, and the limit up to which `reserve` need not check it again. */
   #noticeFullness(): void {
     if (this.pendingBytes >= this.#highWater || this.#turnEnd !== undefined) this.#writable = false;
     const room = this.#writable ? this.#highWater - this.#queuedBytes : this.#chunk.bytes.length;

@@ -1,4 +1,4 @@
-/** Server identity: whether a TLS server is the intended one. */
+/** Checks a TLS certificate against the server's host name or IP address. */
 import type { Socket } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 
@@ -10,12 +10,12 @@ interface ConnectOptions {
 }
 
 /**
- * Options of `tls.connect` for a library that gives it a connected socket and, if the server is known by
- * its address, no name. Node would then look for "localhost" in the certificate. With them it looks for the
- * address (RFC 9525, 6.4).
+ * Options of `tls.connect`, for a library that passes a connected socket and, for a server known
+ * only by its IP address, no name. Node would then look for "localhost" in the certificate. With
+ * these options it looks for the address (RFC 9525, 6.4).
  */
 export const identityOptions = {
-  /** Node calls this as a method of all the options. */
+  /** Node calls this with the complete options object as `this`. */
   checkServerIdentity(
     this: ConnectOptions,
     name: string,

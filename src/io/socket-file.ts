@@ -1,22 +1,23 @@
 /**
- * SocketFile: the file of a Unix-domain socket, and how one listener gets its path.
+ * Creates the file of a Unix-domain socket, so that only one of several racing listeners gets the
+ * path.
  *
- * The system cannot replace a file only if it is still the one that was checked. Removing an old socket
- * and then binding a new one takes two steps. Between them, a second process that has seen the same old
- * file would remove the first one's new socket. So:
+ * File systems have no compare-and-swap. Removing a stale socket and binding a new one takes two
+ * steps. Between them, a second process that saw the same stale file would remove the first one's
+ * new socket. So:
  *
- * 1. The socket is made in a folder of its own, which nobody else may enter, and gets its mode there.
- * 2. That folder becomes the claim on the path: it is renamed to a name that all processes use for a
- *    claim on this path. The system renames a folder only to a name that is free or belongs to an empty
- *    folder, so there is only one claim at a time.
- * 3. The process with the claim checks whether anybody listens at the path. If not, it moves the socket
- *    there from the claim, in one step.
+ * 1. The listener binds its socket in a private staging folder, and sets the file mode there.
+ * 2. The staging folder becomes the claim, a lock on the path: the listener renames it to a name
+ *    that all processes use for this path. A folder can be renamed only to a name that is free or
+ *    belongs to an empty folder, so there is only one claim at a time.
+ * 3. The holder of the claim checks whether a process listens at the path. If not, the holder moves
+ *    its socket from the claim to the path atomically.
  *
- * A claim is removed after a second if its owner has died or hangs. That is safe at any time: the owner
- * then finds no socket in it that it could move.
+ * If the holder dies or hangs, another process removes the claim after a second. That is always
+ * safe: the former holder then finds no socket to move.
  *
- * Binding elsewhere has another advantage: at close, libuv removes whatever is at the path that was
- * bound, even a successor's socket. Here it finds nothing.
+ * Binding elsewhere has another advantage: on close, libuv removes whatever is at the bound path,
+ * even a successor's socket. Here it finds nothing.
  */
 import {
   chmodSync,
@@ -36,16 +37,19 @@ import type { Clock } from "./clock.ts";
 import { isOneOf, judge } from "./system-error.ts";
 
 export interface SocketFileOptions {
-  /** The permissions of the file. Anyone who may write to it may connect. */
+  /** The file mode. Write permission allows connecting. */
   readonly mode: number;
-  /** Makes a socket at the given path, and listens there. */
+  /** Creates a socket at the given path, and listens there. */
   readonly bind: (path: string) => Promise<void>;
   readonly clock: Clock;
 }
 
-/** Time between attempts to get the claim. It is held for as long as a local connection takes to fail. */
+/**
+ * The delay between attempts to get the claim, which is held as long as a local connect takes to
+ * fail.
+ */
 const retryMs = 10;
-/** A process that holds the claim for this long will never finish. */
+/** A process that holds the claim for this long is considered dead. */
 const claimMsMax = 1_000;
 
 /** @throws {UsageError} unless `mode` is a valid file mode. */
@@ -67,11 +71,11 @@ export class SocketFile {
   }
 
   /**
-   * Resolves when a socket made by `bind` is at `path`, which must be absolute.
-   * @throws {UsageError} (rejects) if the path is too long for the name under which the socket is made.
-   * @throws {TransportError} (rejects) if somebody listens there, a file there is not a socket, or
-   *   another process gets the path first. System errors are passed on. In all cases the caller has to
-   *   close the socket that `bind` has made.
+   * Resolves when a socket created by `bind` is at `path`, which must be absolute.
+   * @throws {UsageError} (rejects) if the path's folder is too long for the staging path.
+   * @throws {TransportError} (rejects) if a process listens there, the file there is not a socket,
+   *   or another process gets the path first. System errors are passed on. In all cases the caller
+   *   must close the socket that `bind` has created.
    */
   static async take(path: string, options: SocketFileOptions): Promise<SocketFile> {
     const den = makeDen(path);
@@ -80,7 +84,7 @@ export class SocketFile {
       await options.bind(bound);
       chmodSync(bound, options.mode);
       const identity = lstatSync(bound, { bigint: true });
-      // A name that no other claim contains, so that only this socket can be moved.
+      // A unique name, so that this process can never move the socket of another process's claim.
       const token = basename(den);
       renameSync(bound, join(den, token));
       const claim = join(dirname(path), `.${basename(path)}.claim`);
@@ -100,7 +104,7 @@ export class SocketFile {
       const { dev, ino } = this.#identity;
       if (there.dev === dev && there.ino === ino) unlinkSync(this.#path);
     } catch {
-      // The file is gone already, or stays behind, and the next process finds that nobody listens.
+      // The file is already gone, or stays behind, and the next process finds it stale.
     }
   }
 }
@@ -110,7 +114,7 @@ interface FileIdentity {
   readonly ino: bigint;
 }
 
-/** Makes a folder beside `path` that only this user may enter. */
+/** Creates a folder beside `path` that only this user may enter. */
 function makeDen(path: string): string {
   const folder = dirname(path);
   const prefix = join(folder, ".s");
@@ -135,7 +139,9 @@ function folderErrorText(folder: string, cause: unknown): string {
   return `no socket can be made in the folder ${folder}: ${judge("write", cause).text}`;
 }
 
-/** The name ends like `path` if there is room, because `ss` and `lsof` show the path that was bound. */
+/**
+ * Uses the file name of `path` if it fits, because `ss` and `lsof` show the path that was bound.
+ */
 function nameIn(den: string, path: string): string {
   const name = basename(path);
   return Buffer.byteLength(join(den, name)) <= pathBytesMax ? name : "s";
@@ -168,15 +174,15 @@ function takeAway(claim: string, to: string): void {
   try {
     renameSync(claim, to);
   } catch (cause) {
-    // The claim was given up meanwhile.
+    // The holder has released the claim meanwhile.
     if (!isOneOf(cause, "ENOENT")) throw cause;
   }
   discard(to);
 }
 
 /**
- * @throws {TransportError} (rejects) if there is something at `path` that must stay, or the claim is
- *   lost.
+ * Moves the socket from the claim to `path`, and releases the claim.
+ * @throws {TransportError} (rejects) if `path` is occupied, or the claim was lost.
  */
 async function publish(path: string, claim: string, claimed: string): Promise<void> {
   try {
@@ -191,17 +197,17 @@ async function publish(path: string, claim: string, claimed: string): Promise<vo
   }
 }
 
-/** @throws {TransportError} (rejects) if there is something at `path` that must stay. */
+/** @throws {TransportError} (rejects) if `path` holds anything but a stale socket. */
 async function checkVacant(path: string): Promise<void> {
   const there = lstatSync(path, { throwIfNoEntry: false });
   if (there === undefined) return;
-  // The system refuses a connection to any file in the same way as one to an old socket.
+  // Connecting to a regular file fails with the same error as connecting to a stale socket.
   if (!there.isSocket()) {
     throw listenError({ path }, "the path is a file, not a socket; remove it, or use another path");
   }
   const refusal = await knock(path);
   if (isOneOf(refusal, "ECONNREFUSED", "ENOENT")) return;
-  // EAGAIN: somebody listens, but too many connections wait to be accepted.
+  // EAGAIN: a process is listening, but its backlog is full.
   if (refusal === undefined || isOneOf(refusal, "EAGAIN")) {
     throw listenError({ path }, "in use by a listening process", takenError(path));
   }
@@ -209,14 +215,16 @@ async function checkVacant(path: string): Promise<void> {
   throw listenError({ path }, `a socket is there, and may be in use: ${text}`);
 }
 
-/** The cause that a taken port has. Of a path the system does not say it, since another name was bound. */
+/**
+ * The same cause as for a port in use. The system does not report it, since another path was bound.
+ */
 function takenError(path: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`listen EADDRINUSE: address already in use ${path}`), {
     code: "EADDRINUSE",
   });
 }
 
-/** Tries to connect. @returns The error, or undefined if somebody listens at `path`. */
+/** Tries to connect. @returns The error, or undefined if a process listens at `path`. */
 function knock(path: string): Promise<Error | undefined> {
   return new Promise((resolve) => {
     const socket = connect({ path });
@@ -228,14 +236,14 @@ function knock(path: string): Promise<Error | undefined> {
   });
 }
 
-/** Removes a file or folder. One that cannot be removed does no harm. */
+/** Removes a file or folder. Ignores errors, because a leftover is harmless. */
 function discard(path: string): void {
   try {
     rmSync(path, { recursive: true, force: true });
   } catch {}
 }
 
-/** Another process's claim is not empty, and stays. */
+/** Leaves another process's claim in place, because that claim is not empty. */
 function removeIfEmpty(folder: string): void {
   try {
     rmdirSync(folder);

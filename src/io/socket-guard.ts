@@ -1,9 +1,10 @@
 /**
- * SocketGuard: closes the TCP sockets that a library leaves open if it cannot connect, or that have
- * connected to themselves.
+ * Closes the TCP sockets that a client library leaks when it fails to connect, and sockets that
+ * have connected to themselves.
  *
- * Node reports each socket made by `net.connect`, and an AsyncLocalStorage tells for which call.
- * Sockets that `tls.connect` makes itself are not reported.
+ * Node reports each socket created by `net.connect` on a diagnostics channel, and an
+ * AsyncLocalStorage identifies the call that created it. Sockets that `tls.connect` creates itself
+ * are not reported.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
@@ -18,7 +19,7 @@ export class SocketGuard {
   readonly #isWithin = new AsyncLocalStorage<true>();
   #isClosed = false;
 
-  /** Settles as `connect` does. If that fails, its sockets are closed. Only one call at a time. */
+  /** Runs `connect`, and closes its sockets if it fails. Only one call may run at a time. */
   async during<T>(connect: () => Promise<T>): Promise<T> {
     const note = (message: unknown): void => {
       // "as": documented by Node.
@@ -32,7 +33,7 @@ export class SocketGuard {
       throw cause;
     } finally {
       unsubscribe(channel, note);
-      // While it is enabled, every promise of the process takes longer.
+      // While the storage is enabled, every promise in the process is slower.
       this.#isWithin.disable();
       this.#sockets.clear();
     }
@@ -40,15 +41,15 @@ export class SocketGuard {
 
   #add(socket: Socket): void {
     this.#sockets.add(socket);
-    // Without an error, for which the library has no listener at this moment.
+    // Destroy without an error, because the library has no error listener at this moment.
     socket.once("connect", () => isConnectedToItself(socket) && socket.resetAndDestroy());
     // The socket begins to connect only after this call.
     if (this.#isClosed) queueMicrotask(() => socket.destroy());
   }
 
   /**
-   * Closes the sockets of a current call, including future ones, but none on which the peer has sent
-   * something. Such a call ends soon. If its socket were closed, the NATS client library would notice
+   * Closes the current call's sockets, including future ones, except those that have received data.
+   * A call with such a socket ends soon. If that socket were closed, the NATS client would notice
    * only at its timeout, and keep the process alive until then.
    */
   close(): void {

@@ -1,13 +1,13 @@
-/** Whether there are sockets here. */
+/** Checks that the runtime has sockets. */
 import { UsageError } from "../errors.ts";
 
 /**
- * Refuses a URL that needs sockets where there are none.
- * @param scheme Of the URL.
+ * Rejects a URL that needs sockets in a runtime that has none.
+ * @param scheme The URL's scheme.
  * @throws {UsageError} in a browser.
  */
 export function checkSockets(scheme: string): void {
-  // Deno and Bun say the same as Node.
+  // Deno and Bun also report a Node version.
   if (globalThis.process?.versions?.node !== undefined) return;
   throw new UsageError(
     `${scheme}:// needs sockets, which a browser does not have; use a CustomGanglion there, for example over a WebSocket`,

@@ -1,24 +1,25 @@
 /**
- * System errors: what a refusal of the system means for somebody who connects, listens, uses multicast, or
- * writes or reads a file.
+ * Explains system error codes from connecting, listening, multicast and file access.
  *
- * Sources: the pages connect(2), bind(2), accept(2), send(2), open(2), ip(7), unix(7) and getaddrinfo(3) of
- * Linux, whose codes other systems share; for ENOTFOUND Node's page "Errors". For macOS, Apple's TN3179.
- * Codes that are not here are shown as they are, and count as passing.
+ * Sources: the Linux man pages connect(2), bind(2), accept(2), send(2), open(2), ip(7), unix(7) and
+ * getaddrinfo(3), whose codes other systems share; Node's "Errors" page for ENOTFOUND; Apple's
+ * TN3179 for macOS. Unlisted codes are shown as they are, and count as transient.
  */
 
 /**
- * Who can fix it: somebody at this machine, at the other end, or at the network between them, name
- * servers included.
+ * Where the problem must be fixed: on this machine, at the peer, or in the network between them,
+ * including name servers.
  */
 type Blame = "here" | "peer" | "network";
 
 interface Meaning {
-  /** For a sentence. It says what to do where that is not obvious. */
+  /** A phrase for the error message, with the remedy if that is not obvious. */
   readonly text: string;
   /** Undefined if the code has several causes. */
   readonly blame: Blame | undefined;
-  /** True if it lasts until somebody changes something, so that trying again soon is of no use. */
+  /**
+   * True if the error persists until an operator changes something, so a quick retry cannot help.
+   */
   readonly isFinal?: true;
 }
 
@@ -131,7 +132,10 @@ const toRead: Meanings = {
   ENOENT: { text: "there is no such file", blame: "here", isFinal: true },
 };
 
-/** What was to be done: connect, listen, join a multicast group or send to it, or write or read a file. */
+/**
+ * The operation that failed. `join` and `send` refer to a multicast group, `write` and `read` to a
+ * file.
+ */
 export type Act = "connect" | "listen" | "join" | "send" | "write" | "read";
 
 const meaningsOf: Readonly<Record<Act, Meanings>> = {
@@ -156,7 +160,7 @@ const reservedPort = (protocol: "tcp" | "udp"): Meaning => ({
   isFinal: true,
 });
 
-/** What takes precedence on one system, by `process.platform`. */
+/** Overrides for specific platforms, by `process.platform`. */
 const meaningsOn: Readonly<Record<string, Partial<Record<Act | "any", Meanings>>>> = {
   linux: {
     join: {
@@ -189,16 +193,19 @@ const meaningsOn: Readonly<Record<string, Partial<Record<Act | "any", Meanings>>
 };
 
 export interface Judgement {
-  /** `ECONNREFUSED`. For a name with several addresses, all different ones: `ETIMEDOUT, ENETUNREACH`. */
+  /**
+   * `ECONNREFUSED`. For a name with several addresses, each distinct code:
+   * `ETIMEDOUT, ENETUNREACH`.
+   */
   readonly codes: string;
   /** `nobody listens there (ECONNREFUSED)` */
   readonly text: string;
-  /** Undefined if the error is not known, or several addresses differ in it. */
+  /** Undefined if the code is unknown, or the addresses of a name failed with different blame. */
   readonly blame: Blame | undefined;
   readonly isFinal: boolean;
 }
 
-/** Judges what the system answered. */
+/** Explains and classifies a system error. */
 export function judge(act: Act, error: unknown, platform: string = process.platform): Judgement {
   const own = meaningsOn[platform];
   const known = { ...meaningsOf[act], ...own?.any, ...own?.[act] };
@@ -217,15 +224,15 @@ export function judge(act: Act, error: unknown, platform: string = process.platf
   };
 }
 
-/** Whether the system has answered with one of these codes. */
+/** Whether `error` has one of these codes. */
 export function isOneOf(error: unknown, ...codes: readonly string[]): boolean {
   return codes.includes(codesOf(error).join());
 }
 
 /**
- * The codes of a system error, each once: several for an AggregateError. The message replaces a
- * missing code. Errors are recognised by their shape, because a test runner may give a program other
- * classes.
+ * The distinct codes of a system error; an AggregateError may have several. The message replaces a
+ * missing code. Errors are recognised by shape, because a test runner may run the program in a
+ * realm with its own classes.
  */
 function codesOf(error: unknown): readonly string[] {
   const { code, errors, message } = (error ?? {}) as {

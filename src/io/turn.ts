@@ -1,6 +1,6 @@
 /**
- * Turn: runs a function once at the end of this turn of the event loop, however often that is
- * requested.
+ * Runs a function once at the end of the current event-loop tick (`setImmediate`), however often it
+ * is scheduled.
  */
 export class Turn {
   readonly #act: () => void;
@@ -23,12 +23,12 @@ export class Turn {
   }
 }
 
-/** Resolves at the end of this turn of the event loop. */
+/** Resolves at the end of the current event-loop tick. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => void atTurnEnd(resolve));
 }
 
-/** @returns A function that prevents it. */
+/** @returns A function that cancels the call. */
 function atTurnEnd(act: () => void): () => void {
   // Browsers have no `setImmediate`.
   if (typeof setImmediate === "undefined") {

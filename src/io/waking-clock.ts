@@ -1,24 +1,24 @@
 /**
- * WakingClock: a clock that stops while the process does.
+ * A clock that does not advance while the process is stalled.
  *
- * After a long computation, or when the machine wakes up, timers run before the data that has arrived
- * meanwhile is read. Code that judges peers by their silence would take all of them for gone. So if a
- * timer is overdue, this clock leaves that time out: it continues from a moment before the timer was
- * due, in which that data is read. It never goes back.
+ * After a long computation or a system suspend, timers run before the data that arrived meanwhile
+ * is read. Code that detects dead peers by their silence would declare all of them dead. So if a
+ * timer is overdue, this clock skips the stall: it continues from just before the timer was due,
+ * which leaves time to read that data. The clock never goes backwards.
  */
 import type { Clock, ClockTimer } from "./clock.ts";
 
-/** A process that is merely busy may be this late. */
+/** A timer may be this late without counting as a stall. */
 const latenessMs = 20;
 
-/** How long before the overdue timer the clock then is: time to read what has arrived. */
+/** After a stall, the clock resumes this long before the overdue timer, to read pending data. */
 const readingMs = 10;
 
 export class WakingClock implements Clock {
   readonly #clock: Clock;
   /** When each running timer is due, by this clock. */
   readonly #due = new Map<object, number>();
-  /** The total time for which the process has stopped. */
+  /** The total duration of all stalls. */
   #stillMs = 0;
   #lastMs = Number.NEGATIVE_INFINITY;
 
@@ -39,12 +39,12 @@ export class WakingClock implements Clock {
     return nowMs;
   }
 
-  /** Rings too early if the process has stopped meanwhile, so check the clock. */
+  /** After a stall the timer fires early by this clock, so the callback must check the time. */
   startTimer(delayMs: number, ring: () => void): ClockTimer {
     const key = {};
     this.#due.set(key, this.nowMs() + Math.max(0, delayMs));
     const timer = this.#clock.startTimer(delayMs, () => {
-      // Updates the clock while the delay of the timers can still be seen.
+      // Update the clock while this timer is still registered, so that its lateness is detected.
       this.nowMs();
       this.#due.delete(key);
       ring();

@@ -1,17 +1,17 @@
-/** Cause: why something failed, in words. */
+/** Turns a thrown value into text for error messages and incidents. */
 import { describe } from "./describe.ts";
 
 /**
- * The message of an error, or a description of whatever was thrown instead. Never throws, because it is
- * called while a failure of foreign code is reported.
+ * Returns the message of an error, or a description of any other thrown value. Never throws,
+ * because it runs while a failure of user code is being reported.
  */
 export function reasonOf(cause: unknown): string {
   try {
     if (typeof cause === "string") return cause;
-    // By its shape: an error may come from another realm.
+    // Not `instanceof`: an error may come from another realm.
     const { message, name, stack, errors } = (cause ?? {}) as Partial<Record<string, unknown>>;
     if (typeof message === "string" && message !== "") return message;
-    // Node gives an AggregateError for a name with several addresses no message.
+    // Node's AggregateError for a host name with several addresses has no message.
     if (Array.isArray(errors) && errors.length > 0) {
       return [...new Set(errors.map(reasonOf))].join(", ");
     }
@@ -22,7 +22,7 @@ export function reasonOf(cause: unknown): string {
   }
 }
 
-/** `what` has happened because of `cause`, as one sentence. */
+/** Appends the reason for `cause` to `what`, after a colon. */
 export function because(what: string, cause: unknown): string {
   return `${what}: ${reasonOf(cause)}`;
 }

@@ -1,4 +1,4 @@
-/** Describe: any value in a few words, for errors and incidents that name an unexpected value. */
+/** Describes any value in a few words, for errors and incidents about an unexpected value. */
 
 const textUnitsMax = 64;
 

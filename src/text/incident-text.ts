@@ -1,8 +1,8 @@
-/** Incident text: an incident in words, as it is printed. */
+/** Formats incidents for printing. */
 import type { Incident } from "../incident.ts";
 import { placeOf } from "./place.ts";
 
-/** What happened, and where, as far as the message itself does not say it. */
+/** The incident's message, plus its topic, ganglion and peer unless the message names them. */
 export function textOfIncident({ message, topic, ganglion, remote }: Incident): string {
   const isTold = (part: string): boolean => message.includes(part);
   const where: string[] = [];
@@ -12,17 +12,19 @@ export function textOfIncident({ message, topic, ganglion, remote }: Incident): 
   return where.length === 0 ? message : `${message} (${where.join(", ")})`;
 }
 
-/** The lines of the program where a failure of its own code happened; none for other incidents. */
+/**
+ * The stack frames in user code where a reactant or a transmit failed; none for other incidents.
+ */
 export function placeOfIncident({ kind, cause }: Incident): readonly string[] {
   return kind === "reactant-failed" || kind === "transmit-failed" ? placeOf(cause) : [];
 }
 
-/** Subjects are kept, and an error may have a message of any length. */
+/** Subjects stay in memory, and an error message may have any length. */
 const messageUnitsMax = 500;
 
 /**
- * Equal for incidents that only repeat each other. Numbers in a message mostly count or name single things,
- * but those of a connection are addresses.
+ * Returns a key that is equal for repeats of an incident. It ignores the numbers in a message,
+ * which are mostly counts or ids, except in connection incidents, where they are addresses.
  */
 export function subjectOfIncident(incident: Incident): string {
   const { kind, message, topic, ganglion } = incident;

@@ -1,13 +1,13 @@
-/** Inspect as: chooses what `console.log` prints of an object, in place of its insides. */
+/** Customizes what `console.log` prints for instances of a class, to hide their internals. */
 
-/** Node asks for it by this symbol, so that nobody has to import `node:util`. */
+/** Node looks up this registered symbol, so `node:util` need not be imported. */
 const inspected = Symbol.for("nodejs.util.inspect.custom");
 
 type Inspect = (value: unknown, options: object) => string;
 
 /**
- * From now on instances of `type` are printed as its name with what `fieldsOf` returns, except
- * undefined fields. This is no method of the class, so that no editor proposes it.
+ * Makes instances of `type` print as the class name plus the defined fields that `fieldsOf`
+ * returns. The hook is not declared as a method, so that editors do not suggest it.
  */
 export function inspectAs<T extends object>(
   type: { readonly prototype: T },

@@ -1,15 +1,15 @@
-/** News: distinguishes new reports from repeated ones. */
+/** Distinguishes new reports from repeats, so that callers can suppress the repeats. */
 
 /**
- * How many subjects of one kind count as new. A peer can cause any number, for example by topics that it
- * makes up.
+ * How many subjects of one kind count as new. A peer can cause any number of subjects, for example
+ * by inventing topics.
  */
 const subjectsMax = 100;
 
 export class News {
   readonly #said = new Map<string, Set<string>>();
 
-  /** True once for each `subject`, for the first hundred of their `kind`. */
+  /** True once per `subject`, for the first hundred subjects of each `kind`. */
   isNew(kind: string, subject: string): boolean {
     let said = this.#said.get(kind);
     if (said === undefined) {

@@ -1,4 +1,4 @@
-/** Text from outside, made fit for one line of a terminal. */
+/** Escapes untrusted text so that it prints safely on one terminal line. */
 
 /**
  * Control characters, which begin escape sequences; line ends; and invisible characters, some of which
@@ -7,14 +7,14 @@
 const unfit = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /**
- * `text` with each such character as JSON escapes it: a newline becomes `\u000a`. Inside the
- * strings of JSON text this changes nothing but the spelling.
+ * Replaces each unsafe character with its JSON escape: a newline becomes `\u000a`. Inside JSON
+ * strings, this does not change the value.
  */
 export function onOneLine(text: string): string {
   return text.replace(unfit, escaped);
 }
 
-/** As JSON escapes it: a character beyond U+FFFF is two code units. */
+/** Escapes like JSON: a character beyond U+FFFF becomes two code units. */
 function escaped(character: string): string {
   return Array.from({ length: character.length }, (_, index) => {
     return `\\u${character.charCodeAt(index).toString(16).padStart(4, "0")}`;

@@ -1,31 +1,28 @@
-/** Utf8Writer: turns text into bytes, cheap for a few hundred of them. */
+/** A UTF-8 encoder that is fast for strings of a few hundred bytes. */
 
 /**
- * Memory of its own costs a short text more than its encoding does (Node 20, 100 bytes: 0.4 of 0.55
- * µs), so short texts are cut from a slab one after the other, as `Buffer.from` does.
+ * For a short string, allocation costs more than encoding (Node 20, 100 bytes: 0.4 of 0.55 µs). So
+ * short strings share a slab, as in `Buffer.from`.
  */
 const slabBytes = 16_384;
-/**
- * Texts that may need more room than this get memory of their own, so that keeping one keeps no slab
- * alive.
- */
+/** A string that may need more bytes gets its own buffer, so that retaining it retains no slab. */
 const cutBytesMax = 4_096;
 
 const encoder = new TextEncoder();
 
-/** No byte is handed out twice, so what was written never changes. */
+/** Slab memory is never reused, so returned bytes never change. */
 export class Utf8Writer {
   #slab = new Uint8Array(0);
   #offset = 0;
 
   /**
-   * The bytes of `text`; a lone surrogate becomes U+FFFD. They may be a view into a larger buffer,
-   * so send the view elsewhere, never its `buffer`.
+   * Encodes `text`; a lone surrogate becomes U+FFFD. The result may be a view into a larger buffer,
+   * so pass on the view, never its `buffer`.
    */
   write(text: string): Uint8Array {
     const bytesMax = text.length * 3;
     if (bytesMax > cutBytesMax) return encoder.encode(text);
-    // Also true for a slab whose buffer somebody transferred away: its length is then 0.
+    // Also true if user code has transferred the slab's buffer: its length is then 0.
     if (this.#offset + bytesMax > this.#slab.length) {
       this.#slab = new Uint8Array(slabBytes);
       this.#offset = 0;

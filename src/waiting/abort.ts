@@ -1,13 +1,13 @@
-/** Abort: one listener on an AbortSignal for all who wait for it; Node warns of more than ten. */
+/** AbortSignal helpers. All waiters share one listener per signal, because Node warns above ten. */
 
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
-/** The signals that those made by `AbortSignal.any` depend on. */
+/** Keeps alive the source signals of each signal made by `AbortSignal.any`; see `sourcesOf`. */
 const sources = new WeakMap<AbortSignal, readonly unknown[]>();
 
 /**
- * Calls `act` when `signal` is aborted; never if it already is.
- * @param act Must not throw, and must be the caller's own: the same function given twice counts once.
- * @returns A function that undoes this.
+ * Calls `callback` when `signal` is aborted; never if it is aborted already.
+ * @param callback Must not throw, and must be unique: the same function given twice counts once.
+ * @returns A function that removes the callback.
  */
 export function onAbort(signal: AbortSignal, act: () => void): () => void {
   const known = waiting.get(signal);
@@ -26,7 +26,9 @@ export function onAbort(signal: AbortSignal, act: () => void): () => void {
   };
 }
 
-/** Settles as `outcome` does, or rejects with the reason of `signal` if that is, or was, aborted before. */
+/**
+ * Settles like `outcome`, or rejects with the reason of `signal` if the signal is aborted first.
+ */
 export async function unlessAborted<T>(
   outcome: Promise<T>,
   signal: AbortSignal | undefined,
@@ -45,9 +47,9 @@ export async function unlessAborted<T>(
 }
 
 /**
- * Node only has weak references from a signal of `AbortSignal.any` to those that it was made of. So it
- * forgets an `AbortSignal.timeout` that nobody else keeps, and the wait would never end (seen in 20.20).
- * There is no public way to find them.
+ * A signal made by `AbortSignal.any` references its sources only weakly. Node therefore
+ * garbage-collects an `AbortSignal.timeout` that nothing else references, and the wait never ends
+ * (seen in 20.20). There is no public API to find the sources.
  */
 function sourcesOf(signal: AbortSignal): unknown[] {
   const key = Object.getOwnPropertySymbols(signal).find(
@@ -63,7 +65,8 @@ function isIterable(value: unknown): value is Iterable<unknown> {
 }
 
 function actAll(event: Event): void {
-  // "as": it was added to signals only. In Node 20 `currentTarget` is null behind another listener.
+  // "as": this listener is added only to signals. In Node 20, `currentTarget` is null for all but
+  // the first listener.
   const signal = event.target as AbortSignal;
   const acts = waiting.get(signal) ?? [];
   waiting.delete(signal);

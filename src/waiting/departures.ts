@@ -1,4 +1,4 @@
-/** Departures: counts what leaves a queue, messages or bytes, for callers that wait for that. */
+/** Counts the messages or bytes that leave a queue, so that callers can wait for it to drain. */
 import { Milestones } from "./milestones.ts";
 
 export class Departures {
@@ -6,22 +6,22 @@ export class Departures {
   readonly #milestones = new Milestones();
 
   /**
-   * Resolves when `count` more have left, or the queue is empty. Rejects after `giveUp`, or when `signal`
-   * is aborted.
+   * Resolves when `count` more items have left, or the queue is empty. Rejects after `rejectAll`,
+   * or when `signal` is aborted.
    */
   wait(count: number, signal?: AbortSignal): Promise<void> {
     return this.#milestones.wait(this.#count + count, signal);
   }
 
-  /** Rejects the promises of all callers, because the rest will never leave. */
+  /** Rejects all waiters, because the remaining items will never leave. */
   giveUp(cause: Error): void {
     this.#milestones.giveUp(cause);
   }
 
-  /** Notes that `count` more have left, and how many remain. */
+  /** Records that `count` more items have left, and that `remaining` are still queued. */
   left(count: number, remaining: number): void {
     this.#count += count;
-    // Mostly nobody waits. The rest is a method of its own, so that the compiler can inline this one.
+    // Usually there are no waiters. The rest is a separate method, so that V8 can inline this one.
     if (this.#milestones.isAwaited) this.#tell(remaining === 0);
   }
 

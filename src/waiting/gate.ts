@@ -1,4 +1,4 @@
-/** Gate: something that happens once, and that others wait for. */
+/** A one-shot event that callers can await. */
 export interface Gate {
   /** Resolves at the first call of `open`. */
   readonly opened: Promise<void>;

@@ -1,4 +1,4 @@
-/** Milestones: callers that wait until a count has reached a number. */
+/** Lets callers wait until a counter reaches a given value. */
 import { unlessAborted } from "./abort.ts";
 
 interface Waiter {
@@ -15,8 +15,8 @@ export class Milestones {
   }
 
   /**
-   * Resolves when `reached` is called with `count` or more. Rejects after `giveUp`, or when `signal` is
-   * aborted, and then keeps nothing of this caller in memory.
+   * Resolves when `reached` is called with `count` or more. Rejects after `rejectAll`, or when
+   * `signal` is aborted; the waiter is then removed.
    */
   wait(count: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted) return Promise.reject(signal.reason);
@@ -30,8 +30,8 @@ export class Milestones {
   }
 
   /**
-   * Checks only the first waiting caller: later ones wait for the same number or more, or for little
-   * less.
+   * Resolves waiters in order, and stops at the first that needs a higher count. Later waiters need
+   * the same count, a higher one, or one only slightly lower.
    */
   reached(count: number): void {
     for (const waiter of this.#waiting) {
@@ -41,7 +41,7 @@ export class Milestones {
     }
   }
 
-  /** Rejects the promises of all waiting callers. */
+  /** Rejects all waiters. */
   giveUp(cause: Error): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();

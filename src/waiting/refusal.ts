@@ -1,21 +1,21 @@
 import { checkStackRoom } from "./stack-room.ts";
 
-/** Refusal: a rejected promise that may be ignored, and knows whether it was. */
+/** A rejected promise that is safe to ignore, and that tracks whether a caller has handled it. */
 export class Refusal extends Promise<never> {
   readonly cause: unknown;
   #isHeard = false;
 
   /** @throws {RangeError} if the call stack is almost full, as in a long chain of reactants. */
   constructor(cause: unknown) {
-    // An overflow inside the executor would reject the promise before it has a handler, and that ends
-    // the process. So the overflow has to happen before the promise exists.
+    // A stack overflow inside the executor would reject the promise before it has a handler, which
+    // ends the process. So trigger any overflow before the promise exists.
     checkStackRoom();
     let reject: (cause: unknown) => void = () => {};
     super((_, rejectIt) => {
       reject = rejectIt;
     });
     this.cause = cause;
-    // Otherwise the process would end if nobody awaits it.
+    // Prevents an unhandled rejection, which would end the process.
     super.then(undefined, () => {});
     reject(cause);
   }
@@ -25,7 +25,7 @@ export class Refusal extends Promise<never> {
     return Promise;
   }
 
-  /** True once somebody has awaited or caught it. */
+  /** True once a caller has awaited or caught the promise. */
   get isHeard(): boolean {
     return this.#isHeard;
   }

@@ -1,8 +1,8 @@
-/** Stoppable: an async generator whose `return` takes effect while it waits for its next value. */
+/** Makes the `return` of an async generator take effect while it waits for its next value. */
 
 /**
- * By itself, a generator handles `return` only after its pending step, which may never end.
- * @param start Makes the generator. It has to end that step when `stop` aborts.
+ * A plain generator handles `return` only after its pending step, which may never end.
+ * @param start Creates the generator, which must end its pending step when `stop` aborts.
  */
 export function stoppable<Generator extends AsyncGenerator<unknown, void, undefined>>(
   start: (stop: AbortSignal) => Generator,

@@ -1,5 +1,5 @@
-/** Whether `value` can be awaited: a promise, also of another realm or library. */
+/** Whether `value` is promise-like, which includes promises of other realms and libraries. */
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
-  // Any value except undefined and null can be asked for a property.
+  // Reading a property is safe on any value except undefined and null.
   return typeof (value as { then?: unknown } | null | undefined)?.then === "function";
 }

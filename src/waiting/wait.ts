@@ -1,11 +1,13 @@
 import { Refusal } from "./refusal.ts";
 
-/** What a sender has to wait for. Mostly nothing, which is undefined and saves a promise. */
+/**
+ * Backpressure for a sender: a promise to await, or usually undefined, which saves allocating one.
+ */
 export type Wait = undefined | Promise<void>;
 
 /**
- * Joins two waits: settles when both have, and rejects with the first failure. If one has failed
- * already, it does not wait for the other.
+ * Joins two waits: settles when both have settled, and rejects with the first failure. If one is
+ * already rejected, the result does not wait for the other.
  */
 export function both(first: Wait, second: Wait): Wait {
   if (first === undefined) return second;

@@ -1,5 +1,5 @@
 /**
- * The segments of an unpacked Cap'n Proto message, and the pointers in them.
+ * Parses the segment table of an unpacked Cap'n Proto message, and follows pointers.
  *
  * Source: Cap'n Proto, "Encoding Spec" (capnproto.org/encoding.html).
  */
@@ -8,7 +8,7 @@ import { uint32At, wordCountOf } from "./bytes.ts";
 
 export interface CapnpMessage {
   readonly bytes: Uint8Array;
-  /** The first has at least one word: the pointer to the root. */
+  /** The first segment has at least one word: the root pointer. */
   readonly segments: readonly [Segment, ...Segment[]];
 }
 
@@ -18,7 +18,7 @@ export interface Segment {
   readonly wordCount: number;
 }
 
-/** The target of a pointer. Nothing of it has been checked. */
+/** The target of a pointer, not yet validated. */
 export interface PointerTarget {
   /** One of `pointerKind`, or 3, which has a meaning only in an RPC. */
   readonly kind: number;
@@ -32,7 +32,7 @@ export interface PointerTarget {
 /** The values of the lowest two bits of a pointer. */
 export const pointerKind = { struct: 0, list: 1, far: 2 } as const;
 
-/** The customary limit. Writers need few segments, and a longer table only causes work. */
+/** The customary limit. Writers need few segments, and a longer table only wastes CPU time. */
 const segmentCountMax = 512;
 
 const kindMask = 0b011;
@@ -40,7 +40,7 @@ const kindMask = 0b011;
 const doubleFarBit = 0b100;
 
 /**
- * Finds the segments of a message. A message has a frame of its own, so bytes left over are an error.
+ * Finds the segments of a message. Each message fills its frame, so trailing bytes are an error.
  *
  * Source: section Serialization Over a Stream.
  * @throws {PeerError} if the segment table does not fit `bytes`.
@@ -84,7 +84,7 @@ export function openCapnpMessage(bytes: Uint8Array): CapnpMessage {
 
 /**
  * Reads the pointer at `wordIndex`, which must be inside `segment`, and follows it if it is a far
- * pointer. That takes two steps at most, so a ring of pointers does no harm.
+ * pointer. That takes at most two steps, so pointer cycles are harmless.
  *
  * Source: sections Structs, Lists and Inter-Segment Pointers.
  * @returns undefined for a null pointer.
@@ -101,7 +101,7 @@ export function followPointer(
   return nearTarget(segment, wordIndex, pointer);
 }
 
-/** The error for bytes that are no valid message. */
+/** Creates the error for a malformed message. */
 export function malformed(what: string, details: ErrorDetails = {}): PeerError {
   return new PeerError(`malformed Cap'n Proto message: ${what}`, { details });
 }
@@ -119,8 +119,8 @@ export function pointerAt(message: CapnpMessage, segment: Segment, wordIndex: nu
 }
 
 /**
- * Follows a far pointer. A landing pad of one word is a pointer to something in its own segment. One of
- * two words is a far pointer to the object itself, and then a tag: the object's own pointer with an
+ * Follows a far pointer. A one-word landing pad is a pointer to an object in the pad's segment. A
+ * two-word pad is a far pointer to the object, followed by a tag: the object's own pointer with an
  * offset of 0.
  */
 function followFar(message: CapnpMessage, far: Pointer): PointerTarget {

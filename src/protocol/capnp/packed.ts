@@ -2,10 +2,10 @@
  * Recognises packed Cap'n Proto messages, which are not supported, so that an error can name the
  * reason.
  *
- * Source: Cap'n Proto, "Encoding Spec" (capnproto.org/encoding.html), section Packing: each word is a
- * byte whose bits tell which of its eight bytes are not zero, followed by these. After the byte 0x00
- * stands the number of further zero words. After a word of 0xff stands the number of further words that
- * are not packed.
+ * Source: Cap'n Proto, "Encoding Spec" (capnproto.org/encoding.html), section Packing. Each word
+ * becomes a tag byte, whose bits mark the non-zero bytes, followed by those bytes. Tag 0x00 is
+ * followed by a count of further zero words. A word with tag 0xff is followed by a count of further
+ * words that are not packed.
  */
 import { uint32At } from "./bytes.ts";
 
@@ -35,12 +35,12 @@ export function looksPacked(bytes: Uint8Array): boolean {
   return index === bytes.length && wordCount > 1 && wordCount === table.claimedWordCount;
 }
 
-/** Adds up what the table at the start of a message says, of which every word is shown to it. */
+/** Adds up the segment sizes in the table at the start of a message. It is fed every word. */
 class SegmentTable {
   #segmentCount = 0;
   #contentWordCount = 0;
 
-  /** Takes word `index` of the message. Words that are zero may be left out. */
+  /** Consumes word `index` of the message. Zero words may be skipped. */
   take(word: Uint8Array, index: number): void {
     if (index === 0) this.#segmentCount = uint32At(word, 0) + 1;
     else if (2 * index <= this.#segmentCount) this.#contentWordCount += uint32At(word, 0);

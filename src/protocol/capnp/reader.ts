@@ -2,9 +2,10 @@
  * Reads structs of numbers, text, data and lists from unpacked Cap'n Proto messages in every valid
  * layout: several segments, far pointers, content in any order, and structs of older or newer versions.
  *
- * The length of a message limits work and memory, whatever it claims: the segment table is read once, a
- * field takes two steps at most, and results are views. One check is left to the caller: a list may
- * have many elements in few bytes, or many in the same place, so check its `count` before reading all.
+ * Work and memory are bounded by the message's length, whatever sizes it claims: the segment table
+ * is read once, a field takes at most two steps, and results are views. One check is left to the
+ * caller: a list may claim many elements in few bytes, or elements that overlap, so check its
+ * `count` before reading them all.
  *
  * Source: Cap'n Proto, "Encoding Spec" (capnproto.org/encoding.html).
  */
@@ -38,7 +39,9 @@ export interface CapnpNumbers {
   readonly count: number;
   /** The index of the first element's first byte in the message. */
   readonly start: number;
-  /** The bits of each element. More than the number needs if the writer has turned it into a struct. */
+  /**
+   * The size of each element in bits. Larger than the number if the writer upgraded it to a struct.
+   */
   readonly bitCount: number;
   /** The distance from one element to the next, in bits. */
   readonly stepBits: number;
@@ -55,8 +58,8 @@ export function readCapnpRoot(bytes: Uint8Array): CapnpStruct {
 }
 
 /**
- * A struct. Fields that its writer did not know are read as 0 or undefined. Fields that only its writer
- * knows are ignored.
+ * A struct. Fields that the writer's schema lacks read as 0 or undefined. Fields that only the
+ * writer's schema has are ignored.
  */
 export class CapnpStruct {
   readonly #message: CapnpMessage;
@@ -88,7 +91,7 @@ export class CapnpStruct {
     return { start, end: start + this.#dataWordCount * 8 };
   }
 
-  /** The number of words it takes, without the targets of its pointers. */
+  /** The struct's size in words, excluding the targets of its pointers. */
   get wordCount(): number {
     return this.#dataWordCount + this.#pointerCount;
   }
@@ -188,13 +191,13 @@ export class CapnpStruct {
 }
 
 /**
- * A list, whose elements are all read as structs: a UInt64 or a text as a struct with only this field.
- * So a writer may turn the elements into structs later, as Cap'n Proto allows.
+ * A list whose elements are all read as structs; a UInt64 or a text reads as a struct with that one
+ * field. A writer may therefore upgrade the elements to structs later, as Cap'n Proto allows.
  *
  * Source: section Lists, and "Evolving Your Protocol" (capnproto.org/language.html).
  */
 export class CapnpList {
-  /** The number that the message claims, up to 2^30-1. Elements without content take no bytes. */
+  /** The count that the message claims, up to 2^30-1. Empty elements take no bytes. */
   readonly count: number;
   readonly #message: CapnpMessage;
   readonly #segment: Segment;
@@ -263,8 +266,8 @@ function openList(message: CapnpMessage, target: PointerTarget): CapnpList {
       checkInside(target, 0);
       return new CapnpList(message, { segment, wordIndex, size: 0 }, count);
     default:
-      // Cap'n Proto would also read shorter numbers as structs. With eight of them in a word, such a
-      // message could take eight times as much memory as any other of its length.
+      // Cap'n Proto would also read shorter numbers as structs. With eight of them per word, such a
+      // message could take eight times as much memory as any other of the same length.
       throw malformed(`list of element size ${target.size & 0b111} where whole words belong`, {
         elementSize: target.size & 0b111,
       });
@@ -272,7 +275,7 @@ function openList(message: CapnpMessage, target: PointerTarget): CapnpList {
 }
 
 /**
- * Opens a list of numbers. If the writer has turned them into structs, they are the first field.
+ * Opens a list of numbers. If the writer upgraded them to structs, they are the first field.
  * @throws {PeerError} unless `target` is a list of numbers inside its segment.
  */
 function openNumbers(message: CapnpMessage, target: PointerTarget): CapnpNumbers {

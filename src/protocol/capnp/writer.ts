@@ -13,7 +13,7 @@ export interface CapnpStructSize {
   readonly pointerCount: number;
 }
 
-/** Half a gigabyte. In a message of this size, no list has more elements than 29 bits can count. */
+/** Half a gigabyte. At this size, the length of every list still fits its 29-bit field. */
 const wordCountMax = 2 ** 26 - 1;
 
 /** The segment table of a message of one segment takes one word. */
@@ -42,7 +42,7 @@ const elementSizeOfBits: Readonly<Record<CapnpBitCount, number>> = {
   64: elementSize.eightBytes,
 };
 
-/** One message. Write its root, then call `finish`. */
+/** Builds one message. Write its root, then call `finish`. */
 export class CapnpWriter {
   readonly root: CapnpStructWriter;
   readonly #words: Words = new Words();
@@ -58,7 +58,7 @@ export class CapnpWriter {
   }
 }
 
-/** A struct. Parts that are not written are 0 or null. An index must be inside the struct's size. */
+/** Writes a struct. Unwritten fields are 0 or null. An index must be inside the struct's size. */
 export class CapnpStructWriter {
   readonly #words: Words;
   readonly #wordIndex: number;
@@ -70,7 +70,7 @@ export class CapnpStructWriter {
     this.#pointersIndex = wordIndex + dataWordCount;
   }
 
-  /** The whole message; valid until something more is written. */
+  /** The whole message; valid until the next write. */
   get view(): DataView {
     return this.#words.view;
   }
@@ -81,14 +81,14 @@ export class CapnpStructWriter {
   }
 
   /**
-   * Makes word `index` of the data section a UInt64.
+   * Writes a UInt64 to word `index` of the data section.
    * @throws {UsageError} if `value` is not from 0 to 2^64-1.
    */
   uint64(index: number, value: bigint): void {
     this.#words.write(this.#wordIndex + index, value);
   }
 
-  /** Writes a Text to pointer `index`. @param utf8 Without the NUL that ends it in the message. */
+  /** Writes a Text to pointer `index`. @param utf8 Without the terminating NUL. */
   text(index: number, utf8: Uint8Array): void {
     writeBytes(this.#words, this.#pointersIndex + index, utf8, 1);
   }
@@ -110,7 +110,7 @@ export class CapnpStructWriter {
     return new CapnpStructWriter(this.#words, start, 0);
   }
 
-  /** Makes pointer `index` a list of texts, each as {@link text} has it. */
+  /** Writes a list of texts to pointer `index`, each as in {@link text}. */
   texts(index: number, texts: readonly Uint8Array[]): void {
     const list = this.pointers(index, texts.length);
     for (const [at, utf8] of texts.entries()) list.text(at, utf8);
@@ -123,7 +123,7 @@ export class CapnpStructWriter {
     return tableByteCount + start * 8;
   }
 
-  /** Makes pointer `index` a list of UInt64. @throws {UsageError} as {@link uint64} does. */
+  /** Writes a list of UInt64 to pointer `index`. @throws {UsageError} as {@link uint64} does. */
   uint64s(index: number, values: readonly bigint[]): void {
     const start = this.#words.allocate(values.length);
     this.#pointTo(index, start, listSize(elementSize.eightBytes, values.length));
@@ -131,8 +131,8 @@ export class CapnpStructWriter {
   }
 
   /**
-   * Adds a list of `count` structs at pointer `index`. @returns The structs, which have to be written
-   * in order.
+   * Adds a list of `count` structs at pointer `index`.
+   * @returns The structs, which have to be written in order.
    */
   structs(index: number, count: number, size: CapnpStructSize): CapnpStructWriter[] {
     const wordCount = size.dataWordCount + size.pointerCount;
@@ -152,7 +152,7 @@ export class CapnpStructWriter {
   }
 }
 
-/** The words of the segment, which are zeros at first, after the segment table. */
+/** The growing buffer of the segment's words, after the segment table. New words are zero. */
 class Words {
   #bytes = new Uint8Array(512);
   #view = new DataView(this.#bytes.buffer);
@@ -214,14 +214,14 @@ function allocateStruct(
   size: CapnpStructSize,
 ): CapnpStructWriter {
   const wordCount = size.dataWordCount + size.pointerCount;
-  // A pointer to an empty struct right after it would be all zeros, which means null. So it points to
-  // itself.
+  // A pointer to an empty struct right behind it would be all zeros, which means null. So the
+  // pointer points to itself.
   const wordIndex = wordCount === 0 ? pointerIndex : words.allocate(wordCount);
   writePointer(words, pointerIndex, { kind: 0, wordIndex, size: structSize(size) });
   return new CapnpStructWriter(words, wordIndex, size.dataWordCount);
 }
 
-/** Writes `bytes` and some zeros after them, and a pointer to them. */
+/** Writes `bytes` followed by `zeroCount` zeros, and a pointer to them. */
 function writeBytes(
   words: Words,
   pointerIndex: number,

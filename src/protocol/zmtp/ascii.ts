@@ -1,16 +1,13 @@
-/** Text in ZMTP. Names, socket types and error reasons are ASCII, so no decoder is needed. */
+/** Converts ZMTP text. Names, socket types and error reasons are ASCII, so no decoder is needed. */
 
-/** The bytes of `text`, which must be ASCII, or have one byte in each character. */
+/** Encodes `text`, which must be ASCII or Latin-1 (one byte per character). */
 export function asciiBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
   return bytes;
 }
 
-/**
- * Turns bytes into text for people and comparisons. Everything but visible ASCII and spaces becomes
- * `?`.
- */
+/** Decodes bytes for display and comparison. Anything but visible ASCII and spaces becomes `?`. */
 export function asciiText(bytes: Uint8Array): string {
   let text = "";
   for (const byte of bytes) {

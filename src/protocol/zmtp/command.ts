@@ -1,5 +1,5 @@
 /**
- * Command: a frame about the connection itself, with a name and data.
+ * Encodes and parses ZMTP commands: frames with a name and data that control the connection.
  *
  * Source: RFC 37 (ZMTP 3.1), "Formal Grammar", "The NULL Security Mechanism" (ERROR) and "Connection
  * Heartbeating" (PING, PONG).
@@ -18,7 +18,7 @@ export interface Command {
 }
 
 export interface Ping {
-  /** The peer asks this end to close after this much silence; 0 if it does not. */
+  /** The peer asks for the connection to be closed after this much silence; 0 for no limit. */
   readonly ttlMs: number;
   /** Returned with the PONG; at most 16 bytes. A view of the command. */
   readonly context: Uint8Array;
@@ -51,7 +51,7 @@ export function parseCommand(body: Uint8Array): Command {
   return { name, data: body.subarray(nameEnd) };
 }
 
-/** Returns a whole frame, including its head. */
+/** Returns a whole frame, including its header. */
 export function encodeCommand(name: string, data: Uint8Array): Uint8Array {
   const bodyByteCount = 1 + name.length + data.length;
   const frame = new Uint8Array(frameHeadByteCount(bodyByteCount) + bodyByteCount);
@@ -62,16 +62,16 @@ export function encodeCommand(name: string, data: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** The command for what plexo peers exchange besides messages. Others ignore it. */
+/** The command that carries control messages between plexo peers. Other peers ignore it. */
 const talkName = "TALK";
 
-/** The name, with its length before it. */
+/** The length of the command name, including its length prefix. */
 export const talkHeadByteCount: number = 1 + talkName.length;
 
 /** The body of a TALK frame, up to its data. */
 export const talkHead: Uint8Array = Uint8Array.of(talkName.length, ...asciiBytes(talkName));
 
-/** The data of a TALK command; undefined for any other. It is faster than `parseCommand`. */
+/** Returns the data of a TALK command; undefined for other commands. Faster than `parseCommand`. */
 export function talkIn({ chunk, start, end }: Span): Uint8Array | undefined {
   if (end - start < talkHeadByteCount) return undefined;
   for (let index = 0; index < talkHeadByteCount; index++) {
@@ -98,7 +98,7 @@ export function encodePing(ttlMs: number, context: Uint8Array): Uint8Array {
   return encodeCommand("PING", data);
 }
 
-/** @throws {PeerError} if the time-to-live is cut off, or the context is longer than 16 bytes. */
+/** @throws {PeerError} if the time-to-live is truncated, or the context exceeds 16 bytes. */
 export function parsePing(data: Uint8Array): Ping {
   if (data.length < ttlBytes) {
     throw new PeerError(`PING with ${data.length} bytes, at least ${ttlBytes} needed for its TTL`, {
@@ -119,8 +119,8 @@ export function parsePong(data: Uint8Array): Uint8Array {
 }
 
 /**
- * @param reason Cut at 255 characters. Characters that ERROR cannot contain, such as spaces, become
- *   `_`.
+ * @param reason Truncated to 255 characters. Characters that ERROR cannot contain, such as spaces,
+ *   become `_`.
  */
 export function encodeError(reason: string): Uint8Array {
   const text = asciiBytes(reason.slice(0, reasonBytesMax)).map((byte, index) =>
@@ -132,20 +132,23 @@ export function encodeError(reason: string): Uint8Array {
   return encodeCommand("ERROR", data);
 }
 
-/** The meaning of ZAP statuses (RFC 27), which libzmq sends as the reason if it authenticates peers. */
+/**
+ * The meanings of ZAP status codes (RFC 27), which libzmq sends as the reason if it authenticates
+ * peers.
+ */
 const statusMeanings: Readonly<Record<string, string>> = {
   "400": "it does not accept this end's key or credentials",
   "500": "it could not check this end's key or credentials",
 };
 
-/** The reason of an ERROR for people: a status is explained, and `_` becomes the space it was. */
+/** Formats the reason of an ERROR for display: explains status codes, and turns `_` into spaces. */
 export function explainReason(reason: string): string {
   return Object.hasOwn(statusMeanings, reason)
     ? `${reason}, ${statusMeanings[reason]}`
     : reason.replaceAll("_", " ");
 }
 
-/** The reason in an ERROR, as text to show. @throws {PeerError} if it is cut off. */
+/** Returns the reason of an ERROR as text. @throws {PeerError} if it is truncated. */
 export function parseError(data: Uint8Array): string {
   const reasonByteCount = data[0] ?? 0;
   if (data.length < 1 + reasonByteCount) {

@@ -1,10 +1,9 @@
 /**
- * CurveBox: encrypts bytes so that only the other end can open them, and only this end can have made
- * them.
+ * CURVE boxes: authenticated encryption between two peers.
  *
- * It is XSalsa20-Poly1305, as in `crypto_box` and `crypto_secretbox` of NaCl. A nonce has 24 bytes. The
- * first 16 and the key give another key. That is computed once here, because they are the same for all
- * messages in one direction. Each message adds a nonce of 8 bytes.
+ * The cipher is XSalsa20-Poly1305, as in NaCl's `crypto_box` and `crypto_secretbox`. A nonce has 24
+ * bytes. The key and the first 16 bytes of the nonce yield a subkey, which is derived once because
+ * it is the same for all messages in one direction. Each message adds a short nonce of 8 bytes.
  *
  * Source: RFC 26 (CurveZMQ), "Cryptographic Notation"; D. J. Bernstein, "Extending the Salsa20 nonce".
  */
@@ -13,12 +12,12 @@ import { asciiBytes } from "./ascii.ts";
 import type { CurveCrypto } from "./curve-crypto.ts";
 import { joinBytes } from "./join-bytes.ts";
 
-/** How much longer a box is than its content. The tag comes first. */
+/** How much longer a box is than its plaintext. The authentication tag comes first. */
 export const boxTagByteCount = 16;
-/** The key stream begins with the key for the tag. */
+/** The key stream begins with the one-time Poly1305 key. */
 const tagKeyByteCount = 32;
 const noncePrefixByteCount = 16;
-/** Memory for more than this is not kept. */
+/** Larger workspaces are not reused. */
 const keptBytesMax = 64 * 1024;
 
 const sigma = wordsOf(asciiBytes("expand 32-byte k"));
@@ -26,7 +25,7 @@ const sigma = wordsOf(asciiBytes("expand 32-byte k"));
 export class CurveBox {
   readonly #crypto: CurveCrypto;
   readonly #key: Uint8Array;
-  /** Reused for all boxes, because the ciphers take half the time if bytes begin at a whole word. */
+  /** Reused for all boxes, because the ciphers are twice as fast on word-aligned bytes. */
   #kept = new Uint8Array(0);
 
   /**
@@ -39,8 +38,8 @@ export class CurveBox {
   }
 
   /**
-   * Returns memory in which to prepare a content for `sealWorkspace`.
-   * @returns `byteCount` bytes after 32 that are zero. The next call returns the same memory.
+   * Returns a buffer in which the caller prepares the plaintext for `sealWorkspace`.
+   * @returns 32 zero bytes, followed by `byteCount` bytes. The next call reuses the memory.
    */
   workspace(byteCount: number): Uint8Array {
     const wanted = tagKeyByteCount + byteCount;
@@ -60,14 +59,14 @@ export class CurveBox {
     return workspace.subarray(tagKeyByteCount - boxTagByteCount);
   }
 
-  /** @param nonce The last 8 bytes, which must never be the same for two contents. */
+  /** @param nonce The short nonce (the last 8 bytes). It must never be reused. */
   seal(content: Uint8Array, nonce: Uint8Array): Uint8Array {
     const workspace = this.workspace(content.length);
     workspace.set(content, tagKeyByteCount);
     return this.sealWorkspace(workspace, nonce).slice();
   }
 
-  /** @returns The content in new memory; undefined if the box was not made for this end. */
+  /** @returns The plaintext in new memory; undefined if authentication fails. */
   open(box: Uint8Array, nonce: Uint8Array): Uint8Array | undefined {
     if (box.length < boxTagByteCount) return undefined;
     const workspace = this.workspace(box.length - boxTagByteCount);
@@ -80,7 +79,7 @@ export class CurveBox {
   }
 }
 
-/** Boxes in a handshake, each with its own random nonce, which is sent along. */
+/** A handshake box with a random long nonce (16 bytes), which is sent in front of the box. */
 export class CurveParcels {
   readonly #crypto: CurveCrypto;
   readonly #key: Uint8Array;
@@ -99,7 +98,7 @@ export class CurveParcels {
     return joinBytes(nonce, this.#box(nonce).seal(content, nonce.subarray(8)));
   }
 
-  /** @returns undefined if it was not made for this end. */
+  /** @returns The plaintext; undefined if authentication fails. */
   open(parcel: Uint8Array): Uint8Array | undefined {
     if (parcel.length < noncePrefixByteCount) return undefined;
     const nonce = parcel.subarray(0, noncePrefixByteCount);
@@ -112,8 +111,8 @@ export class CurveParcels {
 }
 
 /**
- * The key for all boxes between the owners of two pairs of keys, as `crypto_box_beforenm` makes it.
- * @throws {PeerError} if the public key would give everybody the same key.
+ * Precomputes the key for all boxes between two key pairs, like `crypto_box_beforenm`.
+ * @throws {PeerError} if the public key yields the same shared secret for every secret key.
  */
 export function sharedKey(
   crypto: CurveCrypto,
@@ -126,7 +125,7 @@ export function sharedKey(
   return extendedKey(crypto, shared, new Uint8Array(noncePrefixByteCount));
 }
 
-/** Compares in a time that does not depend on where the arrays differ. */
+/** Compares in constant time, wherever the arrays differ. */
 export function areSame(one: Uint8Array, other: Uint8Array): boolean {
   let difference = one.length ^ other.length;
   for (const [index, byte] of one.entries()) difference |= byte ^ (other[index] ?? 0);

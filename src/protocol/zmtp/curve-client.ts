@@ -1,5 +1,6 @@
 /**
- * CurveClient: the client's end of a CURVE connection, which speaks first and knows the server's key.
+ * The client side of the CURVE handshake. The client sends first, and knows the server's public
+ * key.
  *
  * Source: RFC 26 (CurveZMQ), "HELLO", "WELCOME", "INITIATE", "READY".
  */
@@ -33,16 +34,16 @@ export class CurveClient implements Mechanism {
   readonly #keys: CurveClientKeys;
   readonly #own: OwnEnd;
   /**
-   * Used for this connection only, so that someone who obtains the long-term keys later cannot read
-   * it.
+   * The transient key, used for this connection only. It gives forward secrecy: an attacker who
+   * later obtains the permanent keys cannot decrypt the traffic.
    */
   readonly #shortSecretKey: Uint8Array;
   readonly #shortPublicKey: Uint8Array;
   readonly #ownNonces = new OwnNonces();
   readonly #peerNonces = new PeerNonces();
-  /** Combines the short-term key with the server's long-term key, from `start` on. */
+  /** Shared key of the client's transient key and the server's permanent key; set by `start`. */
   #helloKey: Uint8Array = new Uint8Array(0);
-  /** Combines both short-term keys; defined once WELCOME has arrived. */
+  /** Shared key of both transient keys; defined once WELCOME has arrived. */
   #key: Uint8Array | undefined;
   #peerMetadata: Metadata | undefined;
   #cipher: CurveTraffic | undefined;
@@ -115,11 +116,13 @@ export class CurveClient implements Mechanism {
       this.#own.metadata,
     );
     const initiate = joinBytes(cookie, nonce, box.seal(identity, nonce));
-    // The server answers with READY, and its first messages.
+    // The server replies with READY, and may then send messages.
     return { frame: encodeCommand("INITIATE", initiate), admits: true };
   }
 
-  /** Proves that the short-term key is the client's: this needs the client's secret key. */
+  /**
+   * Proves that the transient key belongs to the client, using the client's permanent secret key.
+   */
   #vouch(serverShortKey: Uint8Array): Uint8Array {
     const key = sharedKey(this.#crypto, this.#keys.secretKey, serverShortKey);
     const content = joinBytes(this.#shortPublicKey, this.#keys.serverKey);

@@ -1,22 +1,23 @@
 /**
- * CurveCrypto: the primitives of CURVE. Random bytes and key agreement come from the platform, the
- * ciphers from a crypto library.
+ * The cryptographic primitives that CURVE needs. The platform provides random bytes and key
+ * agreement, and a crypto library provides the ciphers.
  */
 export interface CurveCrypto extends CurveCiphers {
-  /** Bytes that nobody can guess. */
+  /** Cryptographically secure random bytes. */
   randomBytes(byteCount: number): Uint8Array;
   /** X25519. @param secretKey 32 bytes. */
   publicKeyOf(secretKey: Uint8Array): Uint8Array;
   /**
-   * X25519. @returns The secret that the owners of both keys share; undefined for a public key that
-   * would give everybody the same one.
+   * X25519 key agreement.
+   * @returns The shared secret; undefined for a public key that yields the same secret for every
+   *   secret key.
    */
   agree(secretKey: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined;
 }
 
-/** The ciphers in the form of `@noble/ciphers`. */
+/** The ciphers, with the signatures of `@noble/ciphers`. */
 export interface CurveCiphers {
-  /** Derives the key of 8 words from `key` and the first 16 bytes of an XSalsa20 nonce. */
+  /** Derives a subkey of 8 words from `key` and the first 16 bytes of an XSalsa20 nonce. */
   readonly hsalsa: (
     sigma: Uint32Array,
     key: Uint32Array,

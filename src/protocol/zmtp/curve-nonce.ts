@@ -1,6 +1,6 @@
 /**
- * The short nonces of CURVE. Each end counts what it sends, from 1 on, so that nothing can be reordered
- * or repeated.
+ * The short nonces of CURVE. Each peer numbers its boxes from 1, so that the receiver detects
+ * reordering and replay.
  *
  * Source: RFC 26 (CurveZMQ), "Connection Nonces".
  */
@@ -9,7 +9,7 @@ import { readUint32, writeUint32 } from "../big-endian.ts";
 
 export const shortNonceByteCount = 8;
 
-/** The nonces of this end. */
+/** Generates the nonces of outgoing boxes. */
 export class OwnNonces {
   readonly #bytes = new Uint8Array(shortNonceByteCount);
   #high = 0;
@@ -25,7 +25,7 @@ export class OwnNonces {
   }
 }
 
-/** Checks the nonces of the peer. */
+/** Checks the nonces of incoming boxes. */
 export class PeerNonces {
   #high = 0;
   #low = 0;

@@ -1,6 +1,6 @@
 /**
- * CurveServer: the server's end of a CURVE connection. Clients know its key, and it decides which
- * clients to allow.
+ * The server side of the CURVE handshake. Clients know the server's public key, and the server
+ * decides which clients to allow.
  *
  * Source: RFC 26 (CurveZMQ), "HELLO", "WELCOME", "INITIATE", "READY", "ERROR".
  */
@@ -20,8 +20,8 @@ export interface CurveServerOptions {
   readonly secretKey: Uint8Array;
   readonly publicKey: Uint8Array;
   /**
-   * Checks whether the owner of a public key may connect. The handshake has proved who that is.
-   * @throws {PeerError} if not, with a message that says what to do.
+   * Checks whether a client may connect. The handshake has proved that the client owns `clientKey`.
+   * @throws {PeerError} if the client is not allowed, with a message that says what to do.
    */
   allow(clientKey: Uint8Array): void;
 }
@@ -33,7 +33,7 @@ const signatureAt = signatureNonceAt + shortNonceByteCount;
 const helloByteCount = 194;
 const cookieByteCount = 96;
 const vouchByteCount = 96;
-/** The reason sent to a client that is not allowed: a status of ZAP (RFC 27). */
+/** The ERROR reason for a client that is not allowed: a ZAP status code (RFC 27). */
 const refusedStatus = "400";
 
 export class CurveServer implements Mechanism {
@@ -45,9 +45,9 @@ export class CurveServer implements Mechanism {
   readonly #ownNonces = new OwnNonces();
   readonly #peerNonces = new PeerNonces();
   /**
-   * Opens the cookie that the client returns. It contains everything this end has to know by then, so
-   * nothing else is kept until it arrives. Made for each connection, so that a cookie is useless on
-   * another one, and forgotten with the first valid INITIATE.
+   * Opens the cookie that the client returns. The cookie holds all the state that the server needs
+   * for INITIATE, so the server stores nothing else. Each connection has its own cookie key, so
+   * that a cookie cannot be replayed on another one. The first valid INITIATE discards the key.
    */
   #cookies: CurveParcels | undefined;
   #peerMetadata: Metadata | undefined;
@@ -60,7 +60,7 @@ export class CurveServer implements Mechanism {
     this.#own = own;
   }
 
-  /** The client speaks first. */
+  /** The client sends first. */
   start(): undefined {
     return undefined;
   }
@@ -90,8 +90,8 @@ export class CurveServer implements Mechanism {
   }
 
   /**
-   * A client that has proved nothing gets no reason, nor does a foreign one: after an ERROR libzmq never
-   * connects again, even if its key is added here.
+   * Only an authenticated plexo client gets a reason. Non-plexo clients get none: after an ERROR
+   * libzmq never reconnects, even if the server later allows its key.
    */
   reasonFor(): string | undefined {
     return this.#reason;

@@ -1,9 +1,9 @@
 /**
- * CurveTraffic: encrypts the frames after the handshake. Each becomes a MESSAGE, which is a frame of
- * its own. The flags MORE and COMMAND are inside.
+ * Encrypts and decrypts frames after the CURVE handshake. Each frame is wrapped in a MESSAGE frame,
+ * whose box also holds the flags MORE and COMMAND.
  *
- * Source: RFC 26 (CurveZMQ), "MESSAGE". The flag for commands, and sending a MESSAGE as a message
- * instead of a command, follow libzmq 4.3.4.
+ * Source: RFC 26 (CurveZMQ), "MESSAGE". Two details follow libzmq 4.3.4: the flag for commands, and
+ * sending MESSAGE as a message frame instead of a command.
  */
 import { PeerError } from "../../errors.ts";
 import { Chunk } from "../chunk.ts";
@@ -25,7 +25,7 @@ const bodyAt = boxAt + boxTagByteCount + 1;
 const flagsAt = 32;
 
 export interface CurveTrafficOptions {
-  /** The key from both short-term keys. */
+  /** The shared key of both transient keys. */
   readonly key: Uint8Array;
   readonly isServer: boolean;
   readonly ownNonces: OwnNonces;

@@ -1,4 +1,4 @@
-/** FrameReader: cuts the byte stream of one peer into frames. */
+/** Splits the byte stream from one peer into frames. */
 import { Chunk } from "../chunk.ts";
 import { Span } from "../span.ts";
 import {
@@ -12,15 +12,16 @@ import { PartialFrame } from "./partial-frame.ts";
 
 export interface FrameHandler {
   /**
-   * Takes one frame. It may pause or stop the reader.
-   * @param body In the chunk, or in its own memory if the frame arrived in pieces. The next call
-   *   changes this object, but not its bytes.
-   * @param flags As received, with LONG added if it was forgotten (see `FrameRules.mendCommands`).
+   * Receives one frame. The handler may pause or stop the reader.
+   * @param body A view of the chunk, or a copy if the frame arrived in pieces. The next call reuses
+   *   this object, but does not change its bytes.
+   * @param flags As received, plus LONG if the peer omitted it (see
+   *   `FrameRules.repairCommandFlags`).
    */
   frame(body: Span, flags: number): void;
   /**
-   * Takes a whole message of three short frames.
-   * @returns False to get them one by one, through `frame`.
+   * Fast path: receives a whole message of three short frames.
+   * @returns False to receive the frames one by one through `frame` instead.
    */
   triple?(first: Span, second: Span, third: Span): boolean;
 }
@@ -52,11 +53,11 @@ export class FrameReader {
   }
 
   /**
-   * Passes each frame that `chunk` completes to the handler, oldest first. While paused, or when the
-   * handler calls this, the reader keeps the chunk for later. After a pause, the caller should push
-   * nothing more until `resume`. The memory of the chunk must not be reused.
-   * @throws {PeerError} if the head of a frame breaks a rule. The reader cannot continue after that,
-   *   and ignores all further chunks. Errors of the handler have the same effect.
+   * Passes each frame that `chunk` completes to the handler, in order. While paused, or when called
+   * from the handler, the reader queues the chunk. After a pause, the caller should push nothing
+   * until `resume`. The caller must not reuse the chunk's memory.
+   * @throws {PeerError} if a frame header is invalid. The reader then stops, and ignores all
+   *   further chunks. An error thrown by the handler has the same effect.
    */
   push(chunk: Uint8Array): void {
     if (this.#stopped) return;
@@ -69,7 +70,7 @@ export class FrameReader {
     this.#paused = true;
   }
 
-  /** Continues, first with the bytes that arrived meanwhile. @throws {PeerError} like `push`. */
+  /** Resumes, starting with the queued bytes. @throws {PeerError} like `push`. */
   resume(): void {
     if (this.#stopped) return;
     this.#paused = false;
@@ -86,7 +87,7 @@ export class FrameReader {
     this.#partial = undefined;
   }
 
-  /** True if further bytes have arrived after the frame that was passed on last. */
+  /** True if more bytes have arrived after the last delivered frame. */
   get hasMore(): boolean {
     return this.#later.length > 0 || this.#at < (this.#chunk?.bytes.length ?? 0);
   }
@@ -109,7 +110,7 @@ export class FrameReader {
     }
   }
 
-  /** The chunk to continue with; undefined if there is none, or while paused. */
+  /** The next chunk to read; undefined if there is none, or while paused. */
   #nextChunk(): Chunk | undefined {
     if (this.#paused) return undefined;
     if (this.#chunk !== undefined && this.#at < this.#chunk.bytes.length) return this.#chunk;
@@ -127,11 +128,11 @@ export class FrameReader {
       const at = this.#at;
       const bodyAt = at + shortHeadByteCount;
       if (bodyAt <= length) {
-        // "as": both octets of the head have arrived.
+        // "as": both octets of the header have arrived.
         const flags = bytes[at] as number;
         const end = bodyAt + (bytes[at + 1] as number);
-        // Nearly all frames are like this. One check instead of several saves a tenth of the time for a
-        // short message.
+        // Fast path for nearly all frames. One check instead of several saves a tenth of the time
+        // for a short message.
         if (end <= length && this.#rules.takesShortFrame(flags, end - bodyAt)) {
           const isTaken = flags === frameFlags.more && this.#handOverTriple(chunk, bodyAt, end);
           if (!isTaken) this.#handOver(chunk, bodyAt, end, flags);
@@ -143,9 +144,9 @@ export class FrameReader {
   }
 
   /**
-   * Plexo publishers send messages of three frames. If these are short and passed on together, a
-   * subscriber needs a tenth less time for each message (Node 20).
-   * @returns False if this is not such a message, its end has not arrived, or the handler refuses it.
+   * plexo publishers send messages of three frames. Delivering three short frames in one call saves
+   * a subscriber a tenth of the time per message (Node 20).
+   * @returns False if this is not such a message, it is incomplete, or the handler declines it.
    */
   #handOverTriple(chunk: Chunk, firstAt: number, firstEnd: number): boolean {
     const secondEnd = this.#shortFrameEnd(chunk.bytes, firstEnd, frameFlags.more);
@@ -160,13 +161,12 @@ export class FrameReader {
   }
 
   /**
-   * The end of the short frame at `at`; undefined if there is none with these flags, or it is
-   * incomplete.
+   * The end of the short frame at `at`; undefined if the frame has other flags or is incomplete.
    */
   #shortFrameEnd(bytes: Uint8Array, at: number, flags: number): number | undefined {
     const bodyAt = at + shortHeadByteCount;
     if (bodyAt > bytes.length || bytes[at] !== flags) return undefined;
-    // "as": both octets of the head have arrived.
+    // "as": both octets of the header have arrived.
     const end = bodyAt + (bytes[at + 1] as number);
     const isTaken = end <= bytes.length && this.#rules.takesShortFrame(flags, end - bodyAt);
     return isTaken ? end : undefined;

@@ -1,10 +1,10 @@
-/** FrameSealer: encrypts each frame in a stream of frames. */
+/** Encrypts each frame of an outgoing stream. */
 import type { Span } from "../span.ts";
 import { FrameRules, frameHeadByteCount } from "./frame.ts";
 import { type FrameHandler, FrameReader } from "./frame-reader.ts";
 import type { FrameCipher } from "./mechanism.ts";
 
-/** Sealed frames are collected in chunks of this size. A longer frame gets its own. */
+/** Encrypted frames are collected in chunks of this size. A longer frame gets its own chunk. */
 const chunkByteCount = 64 * 1024;
 
 export class FrameSealer implements FrameHandler {
@@ -18,16 +18,15 @@ export class FrameSealer implements FrameHandler {
 
   constructor(cipher: FrameCipher) {
     this.#cipher = cipher;
-    // Frames of this end need no limit.
+    // Outgoing frames need no size limit.
     const rules = new FrameRules(Number.POSITIVE_INFINITY);
     rules.allowMessages(Number.POSITIVE_INFINITY);
     this.#reader = new FrameReader(this, rules);
   }
 
   /**
-   * Takes the next part of the stream, which may end within a frame.
-   * @returns The bytes to send. There are none until a frame is complete. They do not change
-   *   afterwards.
+   * Encrypts the next part of the stream, which may end in the middle of a frame.
+   * @returns The bytes to send; none until a frame is complete. They do not change afterwards.
    */
   seal(part: Uint8Array): readonly Uint8Array[] {
     this.#reader.push(part);

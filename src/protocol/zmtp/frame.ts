@@ -1,6 +1,7 @@
 /**
- * Frame: the unit of a ZMTP stream after the greeting: a flags octet; the size of the body in one
- * octet, or in eight (network byte order) if LONG is set; and the body.
+ * Writes, reads and validates ZMTP frame headers. After the greeting, a stream consists of frames:
+ * a flags octet; the body size in one octet, or in eight (network byte order) if LONG is set; and
+ * the body.
  *
  * Source: RFC 37 (ZMTP 3.1), "Framing".
  */
@@ -17,18 +18,18 @@ export const frameFlags = {
 } as const;
 
 const shortBodyBytesMax = 255;
-/** The flags and the size of a frame whose body has at most 255 bytes. */
+/** The header length (flags and size) of a frame whose body has at most 255 bytes. */
 export const shortHeadByteCount = 2;
 const longHeadByteCount = 9;
 const highWordUnit = 2 ** 32;
 
-/** The number of bytes before a body of `bodyByteCount` bytes. */
+/** The header length for a body of `bodyByteCount` bytes. */
 export function frameHeadByteCount(bodyByteCount: number): number {
   return bodyByteCount > shortBodyBytesMax ? longHeadByteCount : shortHeadByteCount;
 }
 
 /**
- * Writes the head of a frame, in the short form if the length of the body allows it.
+ * Writes a frame header, in the short form if the body is short enough.
  *
  * @param flags `more` or `command` or 0. LONG is added if necessary.
  * @returns The offset of the body: `frameHeadByteCount(bodyByteCount)` after `offset`.
@@ -50,21 +51,21 @@ export function writeFrameHead(
   return offset + longHeadByteCount;
 }
 
-/** The length of a head that begins with `flags`. */
+/** The length of a header that begins with `flags`. */
 export function frameHeadByteCountByFlags(flags: number): number {
   return (flags & frameFlags.long) === 0 ? shortHeadByteCount : longHeadByteCount;
 }
 
 /**
- * Reads the size from a complete head at `offset`. Above 2^53 it is not exact, but it still exceeds
- * every limit.
+ * Reads the body size from a complete header at `offset`. Above 2^53 the result is inexact, but
+ * still exceeds every limit.
  */
 export function readBodyByteCount(source: Uint8Array, offset: number, flags: number): number {
   if ((flags & frameFlags.long) === 0) return source[offset + 1] ?? 0;
   return readUint32(source, offset + 1) * highWordUnit + readUint32(source, offset + 5);
 }
 
-/** The rules for heads of frames. Messages are refused until they are allowed. */
+/** Validates frame headers. Message frames are rejected until `allowMessages` is called. */
 export class FrameRules {
   #commandBytesMax: number;
   #messageBytesMax = -1;
@@ -84,27 +85,27 @@ export class FrameRules {
     this.#commandBytesMax = Math.max(this.#commandBytesMax, this.#messageBytesMax);
   }
 
-  /** From now on, the bodies of longer message frames are skipped: they arrive empty. */
+  /** From now on, the reader skips the bodies of longer message frames, and delivers them empty. */
   keepUpTo(keptBytesMax: number): void {
     this.#keptBytesMax = keptBytesMax;
   }
 
-  /** False if the body of a frame that `check` has accepted is to be skipped. */
+  /** False if the reader must skip the body of a frame that `check` has accepted. */
   keeps(flags: number, bodyByteCount: number): boolean {
     return bodyByteCount <= this.#keptBytesMax || (flags & frameFlags.command) !== 0;
   }
 
   /**
-   * From now on, the head `04 00` counts as that of a long command, whose size follows. libzmq 4.3.4
-   * forgets LONG if the topic of SUBSCRIBE or CANCEL has at most 255 bytes, but the body has more. No
-   * other frame begins like this, because the body of a command is never empty.
+   * From now on, the header `04 00` starts a long command, whose size follows. libzmq 4.3.4 omits
+   * LONG if the topic of SUBSCRIBE or CANCEL has at most 255 bytes but the body has more. No other
+   * frame begins like this, because a command body is never empty.
    */
   mendCommands(): void {
     this.#mendsCommands = true;
   }
 
   /**
-   * Reads the flags at `offset`, and adds LONG if it was forgotten.
+   * Reads the flags at `offset`, and adds LONG if the peer omitted it.
    * @param end The end of the received bytes in `source`, which may be before the size.
    */
   readFlags(source: Uint8Array, offset: number, end: number): number {
@@ -114,16 +115,13 @@ export class FrameRules {
     return lacksLong ? flags | frameFlags.long : flags;
   }
 
-  /**
-   * True if a frame with a short head belongs to a message and is accepted. For other frames, call
-   * `check`.
-   */
+  /** Fast check: true if a short frame is an acceptable message frame. For others, call `check`. */
   takesShortFrame(flags: number, bodyByteCount: number): boolean {
     return flags <= frameFlags.more && bodyByteCount <= this.#messageBytesMax;
   }
 
   /**
-   * Checks a head before memory for the body is allocated.
+   * Validates a header before memory for the body is allocated.
    * @throws {PeerError} if the flags are invalid, or the body is too long.
    */
   check(flags: number, bodyByteCount: number): void {

@@ -1,5 +1,5 @@
 /**
- * Greeting: the 64 bytes with which each end of a connection begins.
+ * Encodes and reads the ZMTP greeting: the first 64 bytes that each peer sends.
  *
  * Source: RFC 37 (ZMTP 3.1), "Formal Grammar" and "Version Negotiation".
  */
@@ -8,12 +8,12 @@ import { asciiBytes, asciiText } from "./ascii.ts";
 
 export const greetingByteCount = 64;
 /**
- * The signature and the major version. A peer may wait for these before it sends the rest of its own
- * greeting.
+ * The length of the signature and major version. A peer may wait for these before it sends the rest
+ * of its own greeting.
  */
 export const greetingStartByteCount = 11;
 
-/** The revisions that differ on the wire: in how subscriptions are sent. */
+/** The supported revisions. On the wire they differ in how subscriptions are sent. */
 export type ZmtpRevision = "3.0" | "3.1";
 
 const signatureStart = 0xff;
@@ -26,9 +26,10 @@ const mechanismBytesMax = 20;
 const asServerAt = 32;
 
 /**
- * A greeting of revision 3.1 with the same bytes as libzmq's. The last octet of the padding is 1,
- * because ZMTP 1.0 peers of libzmq expect a length there.
- * @param asServer True for the server of a mechanism that has one. libzmq neither sets nor reads it.
+ * Encodes a ZMTP 3.1 greeting, byte for byte like libzmq's. The last padding octet is 1, because
+ * libzmq's ZMTP 1.0 peers expect a length there.
+ * @param asServer The as-server field, for mechanisms with a server. libzmq neither sets nor reads
+ *   it.
  */
 export function encodeGreeting(mechanism: string, asServer = false): Uint8Array {
   const bytes = new Uint8Array(greetingByteCount);
@@ -42,21 +43,21 @@ export function encodeGreeting(mechanism: string, asServer = false): Uint8Array 
   return bytes;
 }
 
-/** Collects the peer's greeting, and refuses it as soon as it cannot be one of ZMTP 3. */
+/** Collects the peer's greeting, and rejects it as soon as it cannot be a ZMTP 3 greeting. */
 export class GreetingReader {
   readonly #bytes = new Uint8Array(greetingByteCount);
   #count = 0;
 
   /**
-   * Takes the missing bytes of the greeting from the start of `chunk`.
-   * @returns The number of bytes taken.
+   * Consumes the missing bytes of the greeting from the start of `chunk`.
+   * @returns The number of bytes consumed.
    * @throws {PeerError} if the peer is older than 3.0, or not a ZMTP peer.
    */
   push(chunk: Uint8Array): number {
     const taken = chunk.subarray(0, greetingByteCount - this.#count);
     this.#bytes.set(taken, this.#count);
     this.#count += taken.length;
-    // ZMTP 1.0 peers never send 64 bytes unasked, so the first wrong byte has to reveal them.
+    // A ZMTP 1.0 peer never sends 64 bytes on its own, so detect it at the first wrong byte.
     checkSignature(this.#bytes, this.#count);
     checkVersion(this.#bytes, this.#count);
     return taken.length;
@@ -76,7 +77,7 @@ export class GreetingReader {
   }
 
   /**
-   * Compares all 20 octets of a complete greeting.
+   * Compares all 20 octets of the mechanism field. The greeting must be complete.
    * @throws {PeerError} if the peer's mechanism is not `own`.
    */
   checkMechanism(own: string): void {

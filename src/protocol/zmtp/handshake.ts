@@ -1,4 +1,4 @@
-/** Handshake: the exchange before the first message: greetings, and then the commands of the mechanism. */
+/** The ZMTP handshake: the exchange of greetings, followed by the security mechanism's commands. */
 import { type PeerError, TransportError } from "../../errors.ts";
 import {
   encodeGreeting,
@@ -19,8 +19,8 @@ import {
 import { checkSocketType, type SocketType } from "./socket-type.ts";
 
 /**
- * When the peer is admitted. `at once`: as soon as the protocol allows. `by owner`: the frame that
- * admits it is held back until the owner calls `admit`.
+ * When the peer is admitted. `at once`: as soon as the protocol allows. `by owner`: the handshake
+ * withholds the admitting frame until the owner calls `admit`.
  */
 export type Admission = "at once" | "by owner";
 
@@ -28,7 +28,7 @@ export type Admission = "at once" | "by owner";
 export interface Peer {
   readonly revision: ZmtpRevision;
   readonly socketType: string;
-  /** Undefined for a foreign peer. */
+  /** Undefined for a non-plexo peer. */
   readonly plexo: PlexoIdentity | undefined;
   readonly metadata: Metadata;
 }
@@ -41,7 +41,7 @@ export interface HandshakeOptions {
   readonly mechanism: MechanismMaker;
 }
 
-/** Nothing is due before `start`. */
+/** Runs the handshake of one connection. It has no deadline before `start`. */
 export class Handshake {
   readonly #socketType: SocketType;
   readonly #timeoutMs: number;
@@ -50,7 +50,7 @@ export class Handshake {
   #greetingRest: Uint8Array | undefined;
   readonly #send: (bytes: Uint8Array) => void;
   #admitted: boolean;
-  /** The frame that admits the peer, while it waits for `admit`. */
+  /** The frame that admits the peer, withheld until `admit`. */
   #heldBack: Uint8Array | undefined;
   #deadlineMs = Number.POSITIVE_INFINITY;
 
@@ -67,9 +67,9 @@ export class Handshake {
   }
 
   /**
-   * Sends the start of the greeting. The rest follows when the peer's greeting has begun: libzmq then
-   * sends the rest of its own, with its mechanism. It would not if it had seen a different mechanism
-   * before.
+   * Sends the start of the greeting. The rest follows once the peer's greeting has begun. This
+   * order makes libzmq send its whole greeting, including its mechanism; libzmq would not do so
+   * after seeing a different mechanism.
    */
   start(nowMs: number): void {
     this.#deadlineMs = nowMs + this.#timeoutMs;
@@ -79,9 +79,9 @@ export class Handshake {
   }
 
   /**
-   * Takes the missing bytes of the peer's greeting from the start of `chunk`.
-   * @returns The number of bytes taken.
-   * @throws {PeerError} if the greeting is invalid or does not fit this end.
+   * Consumes the missing bytes of the peer's greeting from the start of `chunk`.
+   * @returns The number of bytes consumed.
+   * @throws {PeerError} if the greeting is invalid or incompatible.
    */
   greet(chunk: Uint8Array): number {
     const taken = this.#greeting.push(chunk);
@@ -101,9 +101,9 @@ export class Handshake {
   }
 
   /**
-   * Takes a command after the greeting.
-   * @returns The peer, if this was its last command of the handshake.
-   * @throws {PeerError} if the command is not expected, or the peer does not fit this end.
+   * Handles a command that arrives after the greeting.
+   * @returns The peer, if this was its last handshake command.
+   * @throws {PeerError} if the command is unexpected, or the peer is incompatible.
    */
   receive(name: string, data: Uint8Array): Peer | undefined {
     this.#say(this.#mechanism.receive(name, data));
@@ -118,17 +118,17 @@ export class Handshake {
     };
   }
 
-  /** Encrypts the traffic; defined once the peer is known, unless the traffic is not encrypted. */
+  /** The cipher for the traffic; defined once the peer is known, if the mechanism encrypts. */
   get cipher(): FrameCipher | undefined {
     return this.#mechanism.cipher;
   }
 
-  /** What to tell the peer about the error that ended its handshake; undefined for nothing. */
+  /** The ERROR reason to send for a failed handshake; undefined to send no ERROR. */
   reasonFor(error: PeerError): string | undefined {
     return this.#mechanism.reasonFor(error);
   }
 
-  /** Admits the peer, by sending the frame that was held back. Nothing is held back afterwards. */
+  /** Admits the peer by sending the withheld frame. Later frames are not withheld. */
   admit(): void {
     this.#admitted = true;
     if (this.#heldBack !== undefined) this.#send(this.#heldBack);
@@ -152,7 +152,7 @@ export class Handshake {
     });
   }
 
-  /** The error for a peer that ends the connection now. */
+  /** The error to report if the peer closes the connection now. */
   endError(): TransportError {
     return new TransportError(`the peer ended the connection before ${this.#missing}`, {
       details: { greetingBytes: this.#greeting.byteCount },
@@ -165,7 +165,7 @@ export class Handshake {
     else this.#send(utterance.frame);
   }
 
-  // libzmq closes without a reason if the mechanism or the socket type does not fit.
+  // libzmq closes without giving a reason if the mechanism or the socket type is incompatible.
   get #missing(): string {
     if (this.#greeting.byteCount === 0) return "it sent anything";
     if (this.#mechanism.peerMetadata !== undefined) return "this end had admitted it";

@@ -1,19 +1,19 @@
 /**
- * Heartbeat: PING and PONG, and when silence means that the peer is gone.
+ * ZMTP heartbeats: sends PING and PONG, and detects a dead peer by its silence.
  *
- * Source: RFC 37 (ZMTP 3.1), "Connection Heartbeating". As in libzmq 4.3.4, the time-out starts with
- * the first unanswered PING. Anything that arrives ends it, even a part of a frame.
+ * Source: RFC 37 (ZMTP 3.1), "Connection Heartbeating". As in libzmq 4.3.4, the timeout starts at
+ * the first unanswered PING. Any received byte cancels it, even part of a frame.
  */
 import { PeerError, TransportError, UsageError } from "../../errors.ts";
 import { encodePing, encodePong, parsePing, parsePong, pingTtlMsMax } from "./command.ts";
 
 export interface HeartbeatOptions {
   /**
-   * The interval of PINGs. A plexo peer gets them always, a foreign one only if nothing has arrived
-   * from it for this time.
+   * The interval between PINGs. A plexo peer always gets them; a non-plexo peer gets one only after
+   * it has been silent for this long.
    */
   readonly intervalMs: number;
-  /** The peer is given up if nothing arrives for this long after a PING. */
+  /** The peer is considered dead if nothing arrives for this long after a PING. */
   readonly timeoutMs: number;
   /** Asks the peer to close after this much silence; 0 for no such request. */
   readonly ttlMs: number;
@@ -24,33 +24,33 @@ export interface HeartbeatSink {
   send(bytes: Uint8Array): void;
   /** Returns the context for the next PING: at most 16 bytes, often none. */
   pingContext(): Uint8Array;
-  /** The peer has sent a PING, which is answered already. */
+  /** The peer has sent a PING. The PONG has already been sent. */
   ping(context: Uint8Array): void;
   /** The peer has answered a PING with this `context`. */
   pong(context: Uint8Array): void;
 }
 
 /**
- * The longest interval of PINGs to a plexo peer while this end does not read. It answers no PINGs then,
- * and a bound pair of plexo 0.1.0 gives its seat to a newcomer after a second of silence.
+ * The longest PING interval to a plexo peer while reading is paused. A paused session answers no
+ * PINGs, and a bound pair of plexo 0.1.0 gives its slot to a new peer after a second of silence.
  */
 const suspendedIntervalMs = 500;
 const never = Number.POSITIVE_INFINITY;
 /**
- * Less than a megabyte. A plexo peer that a slow reactant keeps from reading sends a PING every 500 ms,
- * so it may be slow for five hours.
+ * This many PONGs take less than a megabyte. A plexo peer that is paused by a slow reactant sends a
+ * PING every 500 ms, so it may stay paused for five hours.
  */
 const unsentPongsMax = 40_000;
 const nothing = new Uint8Array(0);
 
-/** Nothing is due before `start`. */
+/** The heartbeat of one connection. It has no deadline before `start`. */
 export class Heartbeat {
   #options: HeartbeatOptions | undefined;
   #peerIsOurs = false;
   readonly #sink: HeartbeatSink;
-  /** When the last PING was sent; at first, when traffic began. */
+  /** When the last PING was sent; initially, when traffic began. */
   #pingedMs = never;
-  /** When the first PING was sent after which nothing has arrived. */
+  /** When the oldest unanswered PING was sent. */
   #unansweredSinceMs = never;
   #heardMs = never;
   #peerTtlMs = never;
@@ -59,8 +59,8 @@ export class Heartbeat {
   #sendBlocked = false;
   #unsentPings = 0;
   /**
-   * True if the owner wants a PING after everything it has sent, but an unsent one is already waiting
-   * before some of it.
+   * True if the owner wants a PING behind all its data, but an earlier PING is still unsent. The
+   * requested PING is deferred until the socket drains.
    */
   #pingIsPutOff = false;
   #unsentPongs = 0;
@@ -70,12 +70,12 @@ export class Heartbeat {
   }
 
   /**
-   * Begins with the traffic.
-   * @param options Undefined: only `ping` sends PINGs, and there is no time-out. A TTL from the peer
-   *   still counts.
-   * @param peerIsOurs A plexo peer stays until this end has read everything. A foreign one may send and
-   *   exit. Its system would then answer a PING with a reset, and unread data would be lost. So it gets
-   *   no PING while there may be something to read.
+   * Starts the heartbeat when traffic begins.
+   * @param options If undefined, only `ping` sends PINGs, and there is no timeout. The peer's TTL
+   *   still applies.
+   * @param isPlexoPeer A plexo peer stays connected until all its data has been read. A non-plexo
+   *   peer may send and exit. Its kernel would then answer a PING with a TCP reset, and unread data
+   *   would be lost. So it gets no PING while there may be data to read.
    */
   start(options: HeartbeatOptions | undefined, peerIsOurs: boolean, nowMs: number): void {
     this.#options = options;
@@ -84,7 +84,7 @@ export class Heartbeat {
     this.#pingedMs = nowMs;
   }
 
-  /** Notes that bytes have arrived. They end the TTL of the last PING, too. */
+  /** Records that bytes have arrived. This also cancels the TTL of the peer's last PING. */
   heard(nowMs: number): void {
     this.#heardMs = nowMs;
     this.#unansweredSinceMs = never;
@@ -101,9 +101,9 @@ export class Heartbeat {
   }
 
   /**
-   * Sends a PING now, and the next one an interval later. While the system takes no bytes, this is so
-   * only for the first call. All further calls share one PING, which is sent when it takes bytes again.
-   * @throws {UsageError} if the sink gives a context of more than 16 bytes.
+   * Sends a PING now, and the next one an interval later. While the socket is blocked, only the
+   * first call does so; further calls share one PING, which is sent when the socket drains.
+   * @throws {UsageError} if the sink returns a context of more than 16 bytes.
    */
   ping(nowMs: number): void {
     this.#pingIsPutOff ||= this.#sendBlocked && this.#unsentPings > 0;
@@ -120,9 +120,9 @@ export class Heartbeat {
   }
 
   /**
-   * Answers a PING. If it contains a TTL, the peer has to be heard again within that time.
-   * @param isLast False if something that arrived after the PING waits to be read. It ends the TTL.
-   * @throws {PeerError} if it is malformed, or the peer does not read the answers.
+   * Answers a PING. If the PING has a TTL, more data must arrive from the peer within that time.
+   * @param isLast False if later data is already waiting to be read, which cancels the TTL.
+   * @throws {PeerError} if the PING is malformed, or the peer does not read the PONGs.
    */
   receivePing(data: Uint8Array, isLast: boolean): void {
     const { ttlMs, context } = parsePing(data);
@@ -143,34 +143,34 @@ export class Heartbeat {
   }
 
   /**
-   * From now on PONGs return no context. This end drops incoming messages, and the context of a PING
-   * could confirm those sent before it.
+   * From now on PONGs carry no context. The owner is dropping incoming messages, and an echoed
+   * context could acknowledge the messages sent before the PING.
    */
   stopEchoing(): void {
     this.#echoes = false;
   }
 
   /**
-   * This end does not read any more, so silence means nothing. Plexo peers still get PINGs, at least
-   * every 500 ms. Foreign peers get only those of `ping`.
+   * Suspends the timeouts while reading is paused. plexo peers still get PINGs, at least every 500
+   * ms. Non-plexo peers get only the PINGs requested with `ping`.
    */
   suspend(): void {
     this.#suspended = true;
   }
 
-  /** This end reads again, so the time-outs start again. */
+  /** Restarts the timeouts when reading resumes. */
   resume(nowMs: number): void {
     this.#suspended = false;
     this.#waitAfresh(nowMs);
   }
 
-  /** The system takes no more bytes. Until it does, at most one PING is made and one put off. */
+  /** The socket is blocked. Until it drains, at most one PING is queued and one is deferred. */
   sendBlocked(): void {
     this.#sendBlocked = true;
   }
 
   /**
-   * The system takes bytes again. This is a sign of life, because the peer's end has made room.
+   * The socket accepts bytes again. This is a sign of life, because the peer has made room.
    * @throws {UsageError} as `ping`.
    */
   sendProgressed(nowMs: number): void {
@@ -183,7 +183,7 @@ export class Heartbeat {
     this.#sendPing(nowMs);
   }
 
-  /** When `wake` is next wanted; infinite while nothing waits. */
+  /** When to call `wake` next; infinite if nothing is scheduled. */
   get deadlineMs(): number {
     return Math.min(this.#nextPingMs, this.#silenceEndsMs);
   }
@@ -229,7 +229,7 @@ export class Heartbeat {
   }
 }
 
-/** @throws {UsageError} if a time is not in its range. */
+/** @throws {UsageError} if a duration is out of range. */
 export function checkHeartbeatOptions({ intervalMs, timeoutMs, ttlMs }: HeartbeatOptions): void {
   if (!(intervalMs > 0 && timeoutMs > 0)) {
     throw new UsageError(

@@ -1,4 +1,4 @@
-/** Joins a few short pieces, as in a handshake. */
+/** Concatenates a few short byte arrays, as in a handshake. */
 export function joinBytes(...parts: readonly Uint8Array[]): Uint8Array {
   const joined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;

@@ -1,5 +1,5 @@
 /**
- * Metadata: the properties that the two ends tell each other in READY.
+ * Encodes and parses connection metadata: the properties that peers exchange in the handshake.
  *
  * Source: RFC 37 (ZMTP 3.1), "The NULL Security Mechanism" (the encoding) and "Connection Metadata".
  */
@@ -12,29 +12,33 @@ import { joinBytes } from "./join-bytes.ts";
 export type Metadata = ReadonlyMap<string, Uint8Array>;
 
 /**
- * What plexo peers tell each other: the property `X-Plexo: <version>/<instance id>`, by which they
+ * The properties that plexo peers exchange: `X-Plexo: <version>/<instance id>`, by which they
  * recognise each other, `X-Plexo-Message-Max`, `X-Plexo-Compact` and `X-Plexo-Watches`.
  */
 export interface PlexoIdentity {
   /** Version of the protocol between plexo peers. Visible ASCII without `/` and `?`. */
   readonly version: string;
-  /** New at every start. Visible ASCII without `/` and `?`. */
+  /** Changes at every start. Visible ASCII without `/` and `?`. */
   readonly instanceId: string;
   /**
-   * The longest frame body that this end takes from messages, in bytes. Undefined if it does not say,
-   * as plexo 0.1.0.
+   * The longest message frame body that the peer accepts, in bytes. Undefined if the peer does not
+   * announce it, like plexo 0.1.0.
    */
   readonly messageBytesMax?: number;
   /**
-   * The version of the compact form that this end speaks. Two ends that both speak one use the lower for
-   * all messages. Undefined if it speaks none, as plexo 0.1.0.
+   * The version of the compact form that the peer supports. If both peers support one, they use the
+   * lower version for all messages. Undefined if the peer supports none, like plexo 0.1.0.
    */
   readonly compactVersion?: number;
-  /** What this end watches, if it does nothing else, so that nobody needs to wait for it. */
+  /** Set if the peer is a passive observer, which senders need not wait for. */
   readonly watches?: Watching | undefined;
 }
 
-/** `network`: who is there and what is kept. It takes no messages, so that they stay for others. */
+/**
+ * What a passive observer watches. With `messages`, it receives messages. With `network`, it sees
+ * only the nodes and their kept values (retained messages); it consumes no messages, so that they
+ * remain for other receivers.
+ */
 export type Watching = "messages" | "network";
 
 export const socketTypeProperty = "Socket-Type";
@@ -45,12 +49,12 @@ const watchesProperty = "X-Plexo-Watches";
 
 const valueSizeBytes = 4;
 /**
- * Properties are kept as long as the connection. Many small ones would take thirty times their length
- * in memory.
+ * Properties live as long as the connection. Many small ones would take thirty times their wire
+ * size in memory.
  */
 const propertiesMax = 64;
 
-/** Encodes the properties of this end for READY. */
+/** Encodes the local properties for READY. */
 export function encodeMetadata(socketType: string, plexo: PlexoIdentity | undefined): Uint8Array {
   const properties = [encodeProperty(socketTypeProperty, asciiBytes(socketType))];
   if (plexo !== undefined) {
@@ -112,7 +116,7 @@ export function propertyText(metadata: Metadata, name: string): string | undefin
   return value === undefined ? undefined : asciiText(value);
 }
 
-/** @throws {UsageError} if a part could not be read back. */
+/** @throws {UsageError} if the peer could not parse the version or the instance id. */
 export function checkPlexoIdentity({ version, instanceId }: PlexoIdentity): void {
   if (/^[!-.0->@-~]+\/[!-.0->@-~]+$/.test(`${version}/${instanceId}`)) return;
   throw new UsageError(
@@ -121,7 +125,7 @@ export function checkPlexoIdentity({ version, instanceId }: PlexoIdentity): void
   );
 }
 
-/** Undefined for a foreign peer, or if the property has an unknown format. */
+/** Returns undefined for a non-plexo peer, or if `X-Plexo` has an unknown format. */
 export function plexoIdentity(metadata: Metadata): PlexoIdentity | undefined {
   const match = /^([^/? ]+)\/([^/? ]+)$/.exec(propertyText(metadata, plexoProperty) ?? "");
   const [, version, instanceId] = match ?? [];
@@ -141,7 +145,7 @@ function watchingOf(text: string | undefined): Pick<PlexoIdentity, "watches"> {
   return text === "messages" || text === "network" ? { watches: text } : {};
 }
 
-/** A property that is a number above 0 in decimal digits; undefined if it is missing or something else. */
+/** Reads a property as a positive decimal integer; undefined if it is missing or invalid. */
 function countOf(metadata: Metadata, name: string): number | undefined {
   const text = propertyText(metadata, name) ?? "";
   return /^[1-9]\d{0,14}$/.test(text) ? Number(text) : undefined;

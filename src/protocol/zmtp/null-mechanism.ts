@@ -1,11 +1,11 @@
-/** NullMechanism: NULL, which admits everybody and encrypts nothing. */
+/** The NULL security mechanism: no authentication and no encryption. */
 import { PeerError } from "../../errors.ts";
 import { encodeCommand } from "./command.ts";
 import type { Mechanism, OwnEnd, Utterance } from "./mechanism.ts";
 import { type Metadata, parseMetadata } from "./metadata.ts";
 
 /**
- * Each end sends READY with its metadata, without waiting for the other's, and that is all.
+ * The whole handshake is one READY with metadata from each peer. Neither waits for the other.
  *
  * Source: RFC 37 (ZMTP 3.1), "The NULL Security Mechanism".
  */

@@ -1,9 +1,10 @@
-/** PartialFrame: the received bytes of a frame that is not complete. */
+/** Reassembles a frame that arrives in several chunks. */
 import { type FrameRules, frameHeadByteCountByFlags, readBodyByteCount } from "./frame.ts";
 
-// Enough for the longest head. The buffer grows only when the size of the frame is known.
+// Enough for the longest header. The buffer grows only once the frame size is known.
 const initialBytes = 9;
-// Allocated at once for a claimed size. Beyond that, memory grows with the received bytes.
+// The most that is allocated up front for a claimed size. Beyond that, memory grows with the
+// received bytes.
 const trustedBytes = 64 * 1024;
 const growthFactor = 4;
 
@@ -13,7 +14,7 @@ export class PartialFrame {
   #count = 0;
   #flags = 0;
   #headByteCount = 0;
-  /** The number of bytes for the next step: the flags, then the head, then the whole frame. */
+  /** The number of bytes needed for the next step: the flags, the header, then the whole frame. */
   #wanted = 1;
   #wantsAll = false;
   #isPassedOver = false;
@@ -25,7 +26,7 @@ export class PartialFrame {
   /**
    * Copies missing bytes of the frame from `chunk`, from `at` on.
    * @returns The position after the copied bytes.
-   * @throws {PeerError} as soon as the head is complete and breaks a rule.
+   * @throws {PeerError} as soon as the header is complete and invalid.
    */
   take(chunk: Uint8Array, at: number): number {
     let position = at;

@@ -1,13 +1,13 @@
 /**
- * PrefixTree: finds the holders of all prefixes of a topic in one walk along it. It is a radix tree: a
- * run of bytes without branches is one step.
+ * A radix tree that finds the holders (subscribers) of all prefixes of a topic in one pass. A run
+ * of bytes without branches is one edge.
  */
 
 /** A prefix with holders, or one where longer prefixes branch. */
 export class PrefixNode<H> {
   /**
-   * The whole prefix, with a character for each byte, because a short string takes less memory than a
-   * short array. The part after the parent's prefix is the step from there.
+   * The whole prefix, one character per byte, because a short string takes less memory than a short
+   * array. The part after the parent's prefix is the label of the edge.
    */
   readonly text: string;
   /** Undefined only for the root, which is the empty prefix. */
@@ -26,7 +26,7 @@ export class PrefixNode<H> {
     return this.#holders;
   }
 
-  /** @returns The position of the new holder. */
+  /** @returns The index of the new holder. */
   hold(holder: H): number {
     if (this.#holders.length > 0) return this.#holders.push(holder) - 1;
     // Most nodes have one holder, and `push` would allocate room for 17.
@@ -35,8 +35,8 @@ export class PrefixNode<H> {
   }
 
   /**
-   * Removes the holder at `place`.
-   * @returns The holder that is there now, which was the last one; undefined if there is none.
+   * Removes the holder at `index`, and moves the last holder into the gap.
+   * @returns The moved holder; undefined if none was moved.
    */
   leave(place: number): H | undefined {
     const last = this.#holders.pop();
@@ -49,14 +49,14 @@ export class PrefixNode<H> {
     return this.#children.length;
   }
 
-  /** The child whose step begins with `byte`, if there is one. */
+  /** The child whose edge begins with `byte`, if there is one. */
   child(byte: number | undefined): PrefixNode<H> | undefined {
     if (byte === undefined) return undefined;
     const child = this.#children[this.#placeOf(byte)];
     return child !== undefined && this.#stepOf(child) === byte ? child : undefined;
   }
 
-  /** Makes `node` a child. It replaces the child with the same byte. */
+  /** Makes `node` a child. It replaces any child whose edge begins with the same byte. */
   adopt(node: PrefixNode<H>): void {
     const byte = this.#stepOf(node);
     const isPlaceTaken = this.child(byte) !== undefined;
@@ -77,7 +77,7 @@ export class PrefixNode<H> {
     return child.text.charCodeAt(this.text.length);
   }
 
-  /** The position of the child with `byte`, or where it would be. */
+  /** The index of the child with `byte`, or the index at which to insert it. */
   #placeOf(byte: number): number {
     let low = 0;
     let high = this.#children.length;
@@ -95,8 +95,8 @@ export class PrefixTree<H> {
   readonly #root = new PrefixNode<H>("", undefined);
 
   /**
-   * The node of the longest prefix of `topic`. Its ancestors are the nodes of all shorter ones. Reads
-   * each byte of the topic twice at most.
+   * Finds the node of the longest prefix of `topic`. Its ancestors are the nodes of all shorter
+   * prefixes. Reads each byte of the topic at most twice.
    */
   longest(topic: Uint8Array): PrefixNode<H> {
     let node = this.#root;
@@ -116,14 +116,14 @@ export class PrefixTree<H> {
     return node.text.length === prefix.length ? node : undefined;
   }
 
-  /** The node of exactly this prefix, made if there was none. Give it a holder, or `release` it. */
+  /** Finds or creates the node of exactly this prefix. Add a holder to it, or `release` it. */
   obtain(prefix: Uint8Array): PrefixNode<H> {
     const above = this.longest(prefix);
     const depth = above.text.length;
     if (depth === prefix.length) return above;
     const rival = above.child(prefix[depth]);
     if (rival === undefined) return insert(prefix, above);
-    // The new node goes between the two: where the prefix ends, or where it differs from the rival.
+    // Split the edge where the prefix ends, or where it differs from the existing child.
     const fork = insert(prefix.subarray(0, sharedLength(rival.text, prefix, depth)), above);
     fork.adopt(rival);
     return fork.text.length === prefix.length ? fork : insert(prefix, fork);
@@ -148,7 +148,7 @@ function insert<H>(prefix: Uint8Array, parent: PrefixNode<H>): PrefixNode<H> {
   return node;
 }
 
-/** The length of the common start. The first `from` bytes are known to be equal. */
+/** The length of the common prefix. The first `from` bytes are known to be equal. */
 function sharedLength(text: string, bytes: Uint8Array, from: number): number {
   const lengthMax = Math.min(text.length, bytes.length);
   let length = from;
@@ -159,7 +159,7 @@ function sharedLength(text: string, bytes: Uint8Array, from: number): number {
 // This many arguments fit on any stack.
 const argumentsMax = 4_096;
 
-/** Makes a new string, because a part of another would keep all of it in memory. */
+/** Builds a new string, because a substring would keep its whole parent string in memory. */
 function textOf(bytes: Uint8Array): string {
   const pieces: string[] = [];
   for (let at = 0; at < bytes.length; at += argumentsMax) {

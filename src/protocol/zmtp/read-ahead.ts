@@ -1,19 +1,19 @@
 /**
- * ReadAhead: frames that a paused session has read, so that the replies behind them can overtake.
- * The frames are copied into slabs: views would keep whole chunks in memory.
+ * Buffers the frames that a paused session reads, so that replies behind them can overtake. The
+ * frames are copied into slabs, because views would keep whole chunks in memory.
  */
 import { Chunk } from "../chunk.ts";
 import { Span } from "../span.ts";
 
 /**
- * From here on, the peer is asked to hold back its messages. The socket buffers hold as much for a
- * session that does not read ahead; with less, a publisher would drop messages sooner.
+ * At this size, the session asks the peer to hold back its messages. The socket buffers hold as
+ * much for a session that does not read ahead; with less, a publisher would drop messages sooner.
  */
 const holdBytes = 8 * 1024 * 1024;
 const releaseBytes = holdBytes - 256 * 1024;
 /**
- * From here on, nothing more is read. It exceeds what can be under way when the peer learns that it
- * has to hold back: its send buffer, and the socket buffers of both systems.
+ * At this size, the session stops reading. The limit exceeds what can be in flight when the peer
+ * receives HOLD: the peer's send buffer, and the socket buffers of both hosts.
  */
 const bytesMax = 32 * 1024 * 1024;
 const slabBytes = 64 * 1024;
@@ -27,7 +27,7 @@ interface Slab {
 }
 
 export class ReadAhead {
-  /** The body of the frame that `shift` has returned last. */
+  /** The body of the frame that `shift` last returned. */
   readonly body: Span = new Span();
   readonly #slabs: Slab[] = [];
   readonly #holdChanged: (isHolding: boolean) => void;
@@ -61,7 +61,7 @@ export class ReadAhead {
     this.#count(byteCount);
   }
 
-  /** Moves `body` to the oldest frame. @returns Its flags; undefined if there is no frame. */
+  /** Points `body` at the oldest frame. @returns Its flags; undefined if there is no frame. */
   shift(): number | undefined {
     const slab = this.#slabs[0];
     if (slab === undefined) {

@@ -1,12 +1,15 @@
-/** The life of a session, as a table. */
+/** The state machine of a ZMTP session, as a transition table. */
 
 export type SessionState = "idle" | "greeting" | "handshake" | "knocking" | "traffic" | "closed";
 export type SessionEvent = "started" | "greeted" | "knocked" | "readied" | "closed";
 
 /**
- * idle: nothing sent. greeting: own greeting sent, the peer's incomplete. handshake: commands of the
- * mechanism. knocking: the peer has sent everything, and waits to be admitted. traffic: messages and
- * commands. closed: for good, for any reason.
+ * - idle: nothing has been sent.
+ * - greeting: the local greeting has been sent; the peer's is incomplete.
+ * - handshake: the mechanism exchanges its commands.
+ * - knocking: the peer has finished its part of the handshake, and awaits admission.
+ * - traffic: messages and commands flow.
+ * - closed: final, whatever the reason.
  */
 const transitions: Readonly<Record<SessionState, Partial<Record<SessionEvent, SessionState>>>> = {
   idle: { started: "greeting", closed: "closed" },
@@ -17,7 +20,7 @@ const transitions: Readonly<Record<SessionState, Partial<Record<SessionEvent, Se
   closed: { closed: "closed" },
 };
 
-/** The state after `event`. An impossible event is a defect of the session. */
+/** The state after `event`. An impossible event is a bug in the session. */
 export function nextState(state: SessionState, event: SessionEvent): SessionState {
   const next = transitions[state][event];
   if (next === undefined) throw new Error(`session ${state} cannot be ${event}`);

@@ -1,4 +1,4 @@
-/** Session: one connection's conversation in ZMTP 3.1 or 3.0, from greeting to close. */
+/** The ZMTP 3.1 or 3.0 protocol on one connection, from greeting to close, without any I/O. */
 import { PeerError, TransportError } from "../../errors.ts";
 import { checkAbove0 } from "../check-above-0.ts";
 import { callsVersion, compactHeadBytesMax } from "../compact/form.ts";
@@ -31,19 +31,22 @@ import { type MessageSink, type SubscriberSink, SubscriptionReader } from "./sub
 
 export interface SessionOptions {
   readonly socketType: SocketType;
-  /** Sent to the peer in READY. Default: this end does not identify itself as a plexo peer. */
+  /** Sent to the peer in READY. Default: the session does not identify itself as a plexo peer. */
   readonly plexo?: PlexoIdentity | undefined;
   /** The maximum length of a message frame's body. Default: 64 MiB; 8 KiB for PUB with encryption. */
   readonly bodyBytesMax?: number | undefined;
   /** The time from `start` to the end of the handshake. Default: 30,000. */
   readonly handshakeTimeoutMs?: number | undefined;
-  /** `by owner`: the session calls `knocks`, and the owner admits the peer. Default: `at once`. */
+  /**
+   * `by owner`: the session calls `admissionRequested`, and the owner admits the peer. Default:
+   * `at once`.
+   */
   readonly admission?: Admission | undefined;
   /** Default: no PING is sent, and the peer may be silent unless it sends a TTL. */
   readonly heartbeat?: HeartbeatOptions | undefined;
   /**
-   * `ours`: only plexo peers have a heartbeat. Some foreign peers do not know PING, and libzmq does not
-   * answer while its application is slow to receive. Default: `all`.
+   * `ours`: only plexo peers get heartbeats. Some non-plexo peers do not support PING, and libzmq
+   * does not answer while its application is slow to receive. Default: `all`.
    */
   readonly heartbeatWith?: "all" | "ours" | undefined;
   /** Default: NULL. */
@@ -51,27 +54,27 @@ export interface SessionOptions {
 }
 
 /**
- * What a session calls. All calls are made during a call to the session. After `ready`, the owner
- * encrypts what the session passes to `send`, like its own messages.
+ * The callbacks of a session, which it calls only from within its own methods. After `ready`, the
+ * owner encrypts the bytes that the session passes to `send`, like its own messages.
  */
 export interface SessionSink extends HeartbeatSink, SubscriberSink {
   /**
-   * Only with `by owner`: the frame that admits the peer is ready, but held back until `admit`, which
-   * may be called from here. If the peer completes its part of the handshake before that, it knocks
-   * again, and nothing more is read until `admit`.
+   * Only with `by owner`: the frame that admits the peer is ready, but withheld until `admit`,
+   * which may be called from here. If the peer finishes its part of the handshake first, the
+   * session calls this again, and reads nothing more until `admit`.
    * @param peer Undefined until the peer has identified itself.
    */
   knocks(peer: Peer | undefined): void;
   /**
    * The handshake is over, and messages may be sent.
    * @param cipher Encrypts every frame sent from now on; undefined without encryption.
-   * @returns The receiver for the frames of messages. PUB has none: anything but a subscription is
-   *   discarded.
+   * @returns The receiver of message frames. A PUB session ignores it, and discards everything but
+   *   subscriptions.
    */
   ready(peer: Peer, cipher: FrameCipher | undefined): MessageSink;
-  /** A plexo peer has said something besides its messages, in a TALK command. The bytes are a view. */
+  /** A plexo peer has sent a control message in a TALK command. The bytes are a view. */
   talk?(message: Uint8Array): void;
-  /** A plexo peer asks this end to hold back its messages, or lets it continue; see `readAhead`. */
+  /** A plexo peer has sent HOLD (stop sending messages) or RELEASE (continue); see `readAhead`. */
   held?(isHeld: boolean): void;
 }
 
@@ -81,9 +84,9 @@ const handshakeTimeoutMsDefault = 30_000;
 const commandBytesMax = 8 * 1024;
 
 /**
- * Takes the received bytes and the time, and calls the sink. Times are monotonic milliseconds. If a
- * method throws, the connection cannot continue: the session is closed, and the owner ends the
- * connection. Errors of the sink have the same effect, and are thrown unchanged.
+ * Takes received bytes and the time as inputs, and calls the sink. Times are monotonic
+ * milliseconds. If a method throws, the session is closed, and the owner must end the connection.
+ * Errors thrown by the sink have the same effect, and are rethrown unchanged.
  */
 export class Session implements FrameHandler {
   readonly #options: SessionOptions;
@@ -92,15 +95,15 @@ export class Session implements FrameHandler {
   readonly #heartbeat: Heartbeat;
   readonly #rules = new FrameRules(commandBytesMax);
   readonly #reader = new FrameReader(this, this.#rules);
-  /** Receives the frames of messages. Undefined before `ready`. */
+  /** Receives message frames. Undefined before `ready`. */
   #messages: MessageSink | undefined;
-  /** Only for PUB, and the same object as `#messages`. It also takes subscriptions that are commands. */
+  /** Only for PUB: the same object as `#messages`. It also handles subscription commands. */
   #subscriptions: SubscriptionReader | undefined;
   #state: SessionState = "idle";
   #peer: Peer | undefined;
   /** Defined if the traffic is encrypted. */
   #cipher: FrameCipher | undefined;
-  /** True while the last frame of a message is missing. */
+  /** True in the middle of a multipart message. */
   #isWithinMessage = false;
   #paused = false;
   #ahead: ReadAhead | undefined;
@@ -128,10 +131,10 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * Takes received bytes. While `isReading` is false they are only kept, so the caller should not read
-   * more.
-   * @param chunk Its memory must not be reused.
-   * @throws {PeerError} if the peer breaks a rule, or refuses this end.
+   * Handles received bytes. While `isReading` is false they are only buffered, so the caller should
+   * stop reading.
+   * @param chunk The caller must not reuse its memory.
+   * @throws {PeerError} if the peer violates the protocol, or refuses the connection.
    */
   receive(chunk: Uint8Array, nowMs: number): void {
     if (this.#state === "closed") return;
@@ -143,9 +146,9 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * Takes the passing of time. Calls that come early or twice change nothing.
-   * @throws {TransportError} if the handshake takes too long, or the peer has fallen silent.
-   * @throws {UsageError} if the sink gives a PING context of more than 16 bytes.
+   * Handles timeouts and sends due PINGs. Early or repeated calls change nothing.
+   * @throws {TransportError} if the handshake or the heartbeat times out.
+   * @throws {UsageError} if the sink returns a PING context of more than 16 bytes.
    */
   wake(nowMs: number): void {
     if (this.#state === "closed") return;
@@ -155,7 +158,7 @@ export class Session implements FrameHandler {
     });
   }
 
-  /** When `wake` is next wanted, undefined while nothing waits. */
+  /** When to call `wake` next; undefined if nothing is scheduled. */
   get deadlineMs(): number | undefined {
     if (this.#state === "closed") return undefined;
     const waiting = this.#state === "traffic" ? this.#heartbeat : this.#handshake;
@@ -163,9 +166,9 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * Holds back all frames from now on, even the rest of the current chunk. Meanwhile the peer may be
-   * silent. A plexo peer gets PINGs more often, so that it does not give up this end, and `deadlineMs`
-   * may become earlier. Does nothing once the peer has ended.
+   * Stops delivering frames, even the rest of the current chunk, and suspends the heartbeat
+   * timeout. A plexo peer gets PINGs more often, so that it does not consider this side dead;
+   * `deadlineMs` may therefore move earlier. Does nothing once the peer has ended its stream.
    */
   pause(): void {
     if (this.#peerHasEnded) return;
@@ -175,9 +178,9 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * From now on `pause` holds back only the frames that must not overtake, so that replies still
-   * arrive. The session keeps the others, and asks the peer with HOLD to send no more messages.
-   * Only for peers of `callsVersion`.
+   * From now on `pause` holds back only the frames that must stay in order, so that replies still
+   * arrive. The session buffers the held frames, and sends HOLD to stop the peer's messages. Only
+   * for peers that support `callsVersion`.
    * @throws {PeerError} like `receive`.
    */
   readAhead(nowMs: number): void {
@@ -193,7 +196,7 @@ export class Session implements FrameHandler {
     return this.#state === "traffic" && this.#ahead?.isEmpty === false;
   }
 
-  /** Passes on what was kept, and continues. @throws {PeerError} like `receive`. */
+  /** Delivers the buffered frames, and resumes reading. @throws {PeerError} like `receive`. */
   resume(nowMs: number): void {
     this.#paused = false;
     this.#heartbeat.resume(nowMs);
@@ -204,16 +207,17 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * False while received bytes are only kept: after `pause`, or while the peer waits to be admitted.
+   * False while received bytes are only buffered: after `pause`, or while the peer awaits
+   * admission.
    */
   get isReading(): boolean {
     return !(this.#ahead?.isFull ?? this.#paused) && this.#state !== "knocking";
   }
 
   /**
-   * Only with `by owner`: admits the peer. The frame that was held back is sent, now or when it is
-   * ready. If the peer has completed its part of the handshake, traffic begins, first with the
-   * messages it has already sent. A second call does nothing.
+   * Only with `by owner`: admits the peer. Sends the withheld frame, now or when it is ready. If
+   * the peer has finished its part of the handshake, traffic begins, starting with the messages
+   * that have already arrived. A second call does nothing.
    * @throws {PeerError} like `receive`.
    */
   admit(nowMs: number): void {
@@ -227,26 +231,26 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * Sends a PING now, with the sink's context, or delays it as described at `Heartbeat.ping`. Does
-   * nothing outside of traffic.
+   * Sends a PING with the sink's context, or defers it as described at `Heartbeat.ping`. Does
+   * nothing outside the `traffic` state.
    * @throws {UsageError} if the context has more than 16 bytes.
    */
   ping(nowMs: number): void {
     if (this.#state === "traffic") this.#serve(nowMs, () => this.#heartbeat.ping(nowMs));
   }
 
-  /** From now on PONGs return no context; see `Heartbeat.stopEchoing`. */
+  /** From now on PONGs carry no context; see `Heartbeat.stopEchoing`. */
   stopEchoing(): void {
     this.#heartbeat.stopEchoing();
   }
 
-  /** The system takes no more bytes. Call `sendProgressed` when it does again. */
+  /** The socket accepts no more bytes. Call `sendProgressed` when it drains. */
   sendBlocked(): void {
     this.#heartbeat.sendBlocked();
   }
 
   /**
-   * The system takes bytes again, so the peer's end has made room.
+   * The socket accepts bytes again, so the peer has made room.
    * @throws {UsageError} like `ping`.
    */
   sendProgressed(nowMs: number): void {
@@ -254,9 +258,9 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * The peer has ended its stream. Passes on what was kept while paused, because the peer no longer
-   * keeps it, and closes the session.
-   * @returns The error if the peer ended too early; undefined for a proper end.
+   * Handles the end of the peer's stream. Delivers the buffered frames even while paused, because
+   * the peer no longer has them, and closes the session.
+   * @returns An error if the stream ended prematurely; undefined for a clean end.
    * @throws {PeerError} like `receive`.
    */
   end(): TransportError | undefined {
@@ -274,15 +278,16 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * Closes the session, and tells a plexo peer why. A foreign peer gets no reason: ERROR belongs to the
-   * handshake, where it means a permanent refusal, after which libzmq does not connect again.
+   * Closes the session, and sends the reason to a plexo peer. A non-plexo peer gets no reason:
+   * ERROR belongs to the handshake, where it means a permanent refusal, and libzmq would never
+   * reconnect.
    */
   refuse(reason: string): void {
     if (this.#state !== "closed" && this.#peer?.plexo) this.#sink.send(encodeError(reason));
     this.close();
   }
 
-  /** Drops what was kept, and does nothing from now on. */
+  /** Drops the buffered bytes. The session does nothing from now on. */
   close(): void {
     this.#move("closed");
     this.#reader.stop();
@@ -319,7 +324,7 @@ export class Session implements FrameHandler {
     }
   }
 
-  /** Called by the frame reader. Encrypted frames have to be opened one by one. */
+  /** Called by the frame reader. Encrypted frames must be decrypted one by one. */
   triple(first: Span, second: Span, third: Span): boolean {
     if (this.#cipher !== undefined) return false;
     return this.#messages?.triple?.(first, second, third) ?? false;
@@ -396,14 +401,14 @@ export class Session implements FrameHandler {
   }
 
   #allowMessages(): void {
-    // Encrypted frames have to be opened as a whole, so a PUB cannot skip the long ones.
+    // An encrypted frame must be decrypted as a whole, so a PUB cannot skip the long ones.
     const keepsAll = !this.#isPublisher || this.#cipher !== undefined;
     const bytesMaxDefault = this.#isPublisher && keepsAll ? commandBytesMax : bodyBytesMaxDefault;
-    // A subscriber that only connects sends its requests to the publisher, as commands.
+    // A connect-only subscriber sends its requests to the publisher as commands.
     const takesCalls = (this.#peer?.plexo?.compactVersion ?? 0) >= callsVersion;
     const callBytesMax = takesCalls ? this.#options.plexo?.messageBytesMax : undefined;
     const bytesMax = this.#options.bodyBytesMax ?? callBytesMax ?? bytesMaxDefault;
-    // In the compact form, the head of a message shares its frame with the payload.
+    // In the compact form, the message header shares a frame with the payload.
     const isCompact =
       this.#options.plexo?.compactVersion !== undefined && isCompactPeer(this.#peer);
     const headBytesMax = isCompact ? compactHeadBytesMax : 0;
@@ -418,8 +423,8 @@ export class Session implements FrameHandler {
   }
 
   /**
-   * Tells the peer which rule it broke. RFC 37 has ERROR only in the handshake. Plexo peers also
-   * understand it later; for others the end of the connection has to be enough.
+   * Reports a protocol violation to the peer. RFC 37 allows ERROR only in the handshake. plexo
+   * peers also accept it later; other peers only see the connection close.
    */
   #sendError(error: PeerError): void {
     let reason: string | undefined;
@@ -428,7 +433,7 @@ export class Session implements FrameHandler {
     if (reason !== undefined) this.#sink.send(encodeError(reason));
   }
 
-  /** Runs one call. An error closes the session. */
+  /** Runs `act` at the time `nowMs`. An error closes the session. */
   #serve(nowMs: number, act: () => void): void {
     this.#nowMs = nowMs;
     try {
@@ -471,7 +476,10 @@ function isCompactPeer(peer: Peer | undefined): boolean {
   return peer?.plexo?.compactVersion !== undefined;
 }
 
-/** Also for code that creates sessions later. @throws {UsageError} if an option is out of range. */
+/**
+ * Validates options, also for code that creates its sessions later.
+ * @throws {UsageError} if an option is out of range.
+ */
 export function checkSessionOptions(options: SessionOptions): void {
   checkAbove0("bodyBytesMax", options.bodyBytesMax);
   checkAbove0("handshakeTimeoutMs", options.handshakeTimeoutMs);

@@ -1,7 +1,7 @@
 /** Checks which socket types may connect. Source: RFC 37, "The Socket-Type Property". */
 import { PeerError } from "../../errors.ts";
 
-/** The types this end can have. */
+/** The socket types that plexo implements. */
 export type SocketType = "PAIR" | "PUB" | "SUB";
 
 const partners: Readonly<Record<SocketType, readonly string[]>> = {
@@ -11,9 +11,9 @@ const partners: Readonly<Record<SocketType, readonly string[]>> = {
 };
 
 /**
- * @param peer The type that the peer sent. libzmq accepts peers without one; this end does not.
+ * @param peer The type that the peer sent. libzmq accepts peers without one; plexo does not.
  * @returns `peer`.
- * @throws {PeerError} if there is none, or it does not fit `own`.
+ * @throws {PeerError} if the type is missing, or incompatible with `own`.
  */
 export function checkSocketType(own: SocketType, peer: string | undefined): string {
   if (peer !== undefined && partners[own].includes(peer)) return peer;

@@ -1,17 +1,17 @@
-/** SubscriptionIndex: finds the subscribers of a publisher that want a topic. */
+/** A publisher's index of subscriptions, which finds the subscribers of a topic. */
 import { PeerError } from "../../errors.ts";
 import { checkAbove0 } from "../check-above-0.ts";
 import { asciiBytes } from "./ascii.ts";
 import { type PrefixNode, PrefixTree } from "./prefix-tree.ts";
 
 /**
- * How much memory one subscriber may use at a publisher. All together may use sixteen times as much,
- * and at least sixteen times the default.
+ * Limits the memory that one subscriber may use at a publisher. All subscribers together may use
+ * sixteen times as much, and at least sixteen times the default.
  */
 export interface SubscriptionLimits {
   /** Maximum number of prefixes of one subscriber. Default: 65,536. */
   readonly subscriptionsMax?: number | undefined;
-  /** Maximum number of bytes in all its prefixes together. Default: 4 MiB. */
+  /** Maximum total size of one subscriber's prefixes, in bytes. Default: 4 MiB. */
   readonly prefixBytesMax?: number | undefined;
 }
 
@@ -21,20 +21,19 @@ const sharesMax = 16;
 
 interface Subscriber<S> {
   readonly who: S;
-  /** Its prefixes, with its position among the holders of each. */
+  /** The nodes of its prefixes, each with the subscriber's index among the node's holders. */
   readonly places: Map<Node<S>, number>;
   prefixBytes: number;
-  /** The number of the last search that found it. */
+  /** The number of the last search that matched this subscriber, to avoid duplicates. */
   foundBy: number;
 }
 
 type Node<S> = PrefixNode<Subscriber<S>>;
 
 /**
- * Each subscriber has a set of prefixes, in bytes. Adding one twice changes nothing, and removing it
- * once is enough. This follows libzmq, whose SUB sends every subscription, but only the last
- * cancellation. RFC 37 wants them to be counted ("Subscriptions SHALL be additive and SHALL NOT be
- * idempotent").
+ * Each subscriber has a set of byte prefixes: adding one twice changes nothing, and one removal is
+ * enough. This follows libzmq, whose SUB sends every subscription but only the last cancellation.
+ * RFC 37 requires counting instead ("Subscriptions SHALL be additive and SHALL NOT be idempotent").
  *
  * The cost of a search depends on the length of the topic and the number of results, not on the number
  * of subscriptions.
@@ -54,8 +53,8 @@ export class SubscriptionIndex<S> {
   #searches = 0;
 
   /**
-   * @param gaveWay Called with the subscriber that had the most prefixes, if all together have too
-   *   many. Its prefixes are removed, to make room for others.
+   * @param evicted Called when the total limit is exceeded, with the subscriber that used the most.
+   *   The index has removed its prefixes to make room for others.
    * @throws {UsageError} if a limit is not above 0.
    */
   constructor(
@@ -72,16 +71,16 @@ export class SubscriptionIndex<S> {
     this.#gaveWay = gaveWay;
   }
 
-  /** Changes whenever `match` may find something else. */
+  /** Changes whenever the results of `match` may have changed. */
   get version(): number {
     return this.#version;
   }
 
   /**
-   * Subscribes `who` to all topics that begin with `prefix`, which is copied.
+   * Subscribes `client` to all topics that begin with `prefix`, which is copied.
    * @returns false if it was subscribed already.
-   * @throws {PeerError} if `who` exceeds its own limit, or has the most when all together exceed
-   *   theirs. Nothing is changed then.
+   * @throws {PeerError} if `client` exceeds its own limit, or is the largest subscriber when the
+   *   total limit is exceeded. Nothing is changed then.
    */
   add(who: S, prefix: Uint8Array): boolean {
     const subscriber = this.#subscribers.get(who) ?? newcomer(who);
@@ -100,7 +99,7 @@ export class SubscriptionIndex<S> {
   }
 
   /**
-   * Removes a prefix of `who`, whose other prefixes stay.
+   * Removes one prefix of `client`.
    * @returns false if it had no such prefix.
    */
   remove(who: S, prefix: Uint8Array): boolean {
@@ -116,7 +115,7 @@ export class SubscriptionIndex<S> {
   }
 
   /**
-   * Removes all prefixes of `who`.
+   * Removes all prefixes of `client`.
    * @returns false if it had none.
    */
   removeAll(who: S): boolean {
@@ -128,7 +127,7 @@ export class SubscriptionIndex<S> {
     return true;
   }
 
-  /** The subscribers that want `topic`, each once, in any order. */
+  /** The subscribers that match `topic`, each once, in any order. */
   match(topic: Uint8Array): S[] {
     const search = ++this.#searches;
     const found: S[] = [];
@@ -143,7 +142,7 @@ export class SubscriptionIndex<S> {
     return found;
   }
 
-  /** What has been subscribed to, each prefix once for each subscriber. */
+  /** All subscribed prefixes, each once per subscriber. */
   *prefixes(): Generator<Uint8Array> {
     for (const { places } of this.#subscribers.values()) {
       for (const { text } of places.keys()) yield asciiBytes(text);
@@ -170,8 +169,8 @@ export class SubscriptionIndex<S> {
   }
 
   /**
-   * Removes the subscriber with the most prefixes, if all together would have too many.
-   * @throws {PeerError} if that is the one that asks.
+   * Evicts the largest subscribers until one more prefix fits the total limits.
+   * @throws {PeerError} if the requester itself is the largest.
    */
   #makeRoom(asking: Subscriber<S>, byteCount: number): void {
     while (
@@ -208,7 +207,7 @@ export class SubscriptionIndex<S> {
   }
 
   #leave(subscriber: Subscriber<S>, node: Node<S>): void {
-    // "as": each holder of a node has a position there.
+    // "as": every holder of a node has an index there.
     const place = subscriber.places.get(node) as number;
     node.leave(place)?.places.set(node, place);
     subscriber.places.delete(node);

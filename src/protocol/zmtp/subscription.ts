@@ -1,9 +1,9 @@
 /**
- * Subscription: how a subscriber (SUB, XSUB) tells a publisher (PUB) which topics it wants, by the
- * bytes with which they begin.
+ * Encodes and reads subscriptions: the topic prefixes that a subscriber (SUB, XSUB) requests from a
+ * publisher (PUB).
  *
- * Source: RFC 37 (ZMTP 3.1), "The Publish-Subscribe Pattern", has commands for it; RFC 23 (3.0) has
- * messages of one frame that begin with 1 or 0. As in libzmq, both forms are accepted, whatever the
+ * Source: RFC 37 (ZMTP 3.1), "The Publish-Subscribe Pattern", uses commands; RFC 23 (3.0) uses
+ * single-frame messages that begin with 1 or 0. As in libzmq, both forms are accepted whatever the
  * peer's revision, and a message that an application sends through an XSUB stays a message.
  */
 import type { Span } from "../span.ts";
@@ -15,8 +15,8 @@ const subscribe = { command: "SUBSCRIBE", octet: 1 } as const;
 const cancel = { command: "CANCEL", octet: 0 } as const;
 
 /**
- * The frame, including its head, that subscribes to all topics beginning with `prefix`; to every topic
- * if it is empty.
+ * Encodes a whole frame that subscribes to all topics beginning with `prefix`. An empty prefix
+ * matches every topic.
  * @param revision The publisher's revision.
  */
 export function encodeSubscribe(prefix: Uint8Array, revision: ZmtpRevision): Uint8Array {
@@ -34,8 +34,8 @@ export function encodeCancel(prefix: Uint8Array, revision: ZmtpRevision): Uint8A
 /** Receives the frames of messages. */
 export interface MessageSink {
   /**
-   * Takes one frame.
-   * @param body The next call changes this object, but not its bytes.
+   * Receives one frame.
+   * @param body The next call reuses this object, but does not change its bytes.
    * @param more True if further frames of the message follow.
    */
   frame(body: Span, more: boolean): void;
@@ -43,20 +43,20 @@ export interface MessageSink {
   triple?(first: Span, second: Span, third: Span): boolean;
 }
 
-/** Receives what a subscriber sends. */
+/** Receives a subscriber's subscriptions and cancellations. */
 export interface SubscriberSink {
   /**
    * The subscriber wants messages whose topic begins with `prefix`.
    * @param prefix A view that keeps its whole chunk in memory. Copy what you keep.
    */
   subscribe?(prefix: Uint8Array): void;
-  /** The subscriber no longer wants them. It may never have. */
+  /** The subscriber cancels `prefix`, to which it may never have subscribed. */
   cancel?(prefix: Uint8Array): void;
 }
 
 /**
- * Finds the subscriptions in what a subscriber sends, and discards everything else. An XSUB may send
- * messages upstream, which mean nothing to a PUB (RFC 29, "The PUB Socket Type").
+ * Extracts the subscriptions from a subscriber's frames, and discards everything else. An XSUB may
+ * send messages upstream, which a PUB ignores (RFC 29, "The PUB Socket Type").
  */
 export class SubscriptionReader implements MessageSink {
   readonly #sink: SubscriberSink;
@@ -66,15 +66,15 @@ export class SubscriptionReader implements MessageSink {
     this.#sink = sink;
   }
 
-  /** Takes a command, and ignores those that are not about subscriptions. */
+  /** Handles SUBSCRIBE and CANCEL, and ignores other commands. */
   command(name: string, data: Uint8Array): void {
     if (name === subscribe.command) this.#sink.subscribe?.(data);
     else if (name === cancel.command) this.#sink.cancel?.(data);
   }
 
   /**
-   * Takes a frame of a message. Subscriptions are messages of one frame. libzmq accepts them in any
-   * frame of longer messages, too, which RFC 23 does not have.
+   * Handles a message frame. Only single-frame messages are subscriptions. libzmq also accepts them
+   * in any frame of a multipart message, which RFC 23 does not specify.
    */
   frame(body: Span, more: boolean): void {
     const octet = more || this.#inMultipart ? undefined : body.bytes[0];

@@ -1,19 +1,19 @@
 /**
- * TopicMessageReader: joins a publisher's frames to messages: topic, payload and, from plexo, an id.
+ * Assembles a publisher's frames into messages: topic, payload and, from plexo publishers, an id.
  */
 import { PeerError } from "../../errors.ts";
 import { type ImpulseIdFields, noImpulseId, readImpulseId } from "../impulse-id-frame.ts";
 import type { Label } from "../label.ts";
 import { Span } from "../span.ts";
 
-/** Receives the joined messages. */
+/** Receives the assembled messages. */
 export interface TopicMessageSink {
   /**
-   * Takes a message. Topic and payload are the bodies of two frames, unchanged: either may be empty,
-   * and the topic may be any bytes.
-   * @param topic The next call changes this object.
+   * Receives a message. Topic and payload are the unchanged bodies of two frames: either may be
+   * empty, and the topic may contain any bytes.
+   * @param topic The next call reuses this object.
    * @param payload A view that keeps its whole chunk in memory. Copy what you keep.
-   * @param id Undefined if the message has none. The next call changes this object, so copy what you
+   * @param id Undefined if the message has none. The next call reuses this object, so copy what you
    *   keep.
    */
   message(topic: Span, payload: Uint8Array, id: Label | undefined): void;
@@ -25,8 +25,9 @@ export interface TopicMessageSink {
 }
 
 /**
- * Holds at most two frames, however many a message has. With one frame too many, it drops all of them,
- * and the following ones on arrival. The next message begins after the frame without MORE.
+ * Buffers at most two frames, however many a message has. If a message has too many, the reader
+ * drops the buffered frames, and the remaining ones as they arrive. The next message begins after
+ * the frame without MORE.
  */
 export class TopicMessageReader {
   readonly #sink: TopicMessageSink;
@@ -34,19 +35,21 @@ export class TopicMessageReader {
   readonly #id: ImpulseIdFields = noImpulseId();
   readonly #topic = new Span();
   readonly #payload = new Span();
-  /** The number of frames held: 0, 1 (the topic) or 2 (topic and payload). */
+  /** The number of buffered frames: 0, 1 (the topic) or 2 (topic and payload). */
   #frameCount = 0;
   /** True while frames belong to a malformed message. */
   #isSkipping = false;
 
-  /** @param takesIds True for a plexo publisher. From others, a third frame is malformed. */
+  /**
+   * @param takesIds True for a plexo publisher. From other publishers, a third frame is malformed.
+   */
   constructor(sink: TopicMessageSink, takesIds: boolean) {
     this.#sink = sink;
     this.#takesIds = takesIds;
   }
 
   /**
-   * Takes one frame of a message.
+   * Handles one frame of a message.
    * @param more True if further frames of the message follow.
    */
   frame(body: Span, more: boolean): void {
@@ -57,9 +60,9 @@ export class TopicMessageReader {
   }
 
   /**
-   * Takes a whole message with an id.
-   * @returns False, without taking it, if the publisher is foreign or these frames end a longer
-   *   message.
+   * Fast path: handles a whole message with an id.
+   * @returns False, without consuming the frames, if the publisher is not plexo or the frames are
+   *   the tail of a longer message.
    */
   triple(topic: Span, payload: Span, id: Span): boolean {
     if (!this.#takesIds || this.#isSkipping || this.#frameCount > 0) return false;
@@ -91,8 +94,8 @@ export class TopicMessageReader {
 
   #takeId(body: Span, more: boolean): void {
     const payload = this.#payload.bytes;
-    // A payload that arrived in pieces has its own memory, which may be large. Do not keep it while
-    // idle.
+    // A payload that arrived in pieces has its own buffer, which may be large. Do not retain it
+    // while idle.
     if (this.#payload.chunk !== body.chunk) this.#payload.clear();
     try {
       if (more) throw new PeerError("a message of over three frames; the third is an id, the last");

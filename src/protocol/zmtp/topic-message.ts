@@ -1,6 +1,6 @@
 /**
- * Topic message: the messages of a publisher: a frame with the topic, a frame with the payload and, for
- * plexo peers, a third with the impulse's id.
+ * Writes a publisher's messages: a topic frame, a payload frame and, for plexo peers, a third frame
+ * with the message id.
  *
  * Source: RFC 37 (ZMTP 3.1), "Messages" and "The Publish-Subscribe Pattern" (a message starts with its
  * topic).
@@ -10,7 +10,7 @@ import { impulseIdByteCount, writeImpulseId } from "../impulse-id-frame.ts";
 import { checkId, type Label } from "../label.ts";
 import { frameFlags, frameHeadByteCount, writeFrameHead } from "./frame.ts";
 
-/** The number of bytes before a payload: the frame of the topic, and the head of the payload's frame. */
+/** The number of bytes before a payload: the topic frame, and the header of the payload frame. */
 export function topicHeadByteCount(topic: Uint8Array, payloadByteCount: number): number {
   return frameHeadByteCount(topic.length) + topic.length + frameHeadByteCount(payloadByteCount);
 }
@@ -26,10 +26,11 @@ export function topicMessageByteCount(
 }
 
 /**
- * Writes everything before the payload from `offset` on. The caller makes sure that there is room, and
- * then writes the payload and, if there is an id, calls `writeIdFrame`. These may use other buffers.
- * @returns Where in `target` the payload belongs.
- * @throws {UsageError} before anything is written, if the id is out of its range.
+ * Writes everything before the payload at `offset`. The caller ensures that there is room, then
+ * writes the payload and, if there is an id, calls `writeIdFrame`. Those two may go to other
+ * buffers.
+ * @returns The offset of the payload in `target`.
+ * @throws {UsageError} before anything is written, if the id is out of range.
  */
 export function writeTopicHead(
   target: Chunk,
@@ -48,17 +49,14 @@ export function writeTopicHead(
 /** The length of the frame that `writeIdFrame` writes. */
 export const idFrameByteCount: number = frameHeadByteCount(impulseIdByteCount) + impulseIdByteCount;
 
-/**
- * Writes the frame with the id, which comes after the payload. The caller makes sure that there is
- * room.
- */
+/** Writes the id frame, which follows the payload. The caller ensures that there is room. */
 export function writeIdFrame(target: Chunk, offset: number, id: Label): void {
   writeImpulseId(target.view, writeFrameHead(target.bytes, offset, 0, impulseIdByteCount), id);
 }
 
 /**
- * Writes a whole message from `offset` on. The caller makes sure that there is room.
- * @throws {UsageError} before anything is written, if the id is out of its range.
+ * Writes a whole message at `offset`. The caller ensures that there is room.
+ * @throws {UsageError} before anything is written, if the id is out of range.
  */
 export function writeTopicMessage(
   target: Chunk,

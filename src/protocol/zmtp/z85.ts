@@ -1,6 +1,5 @@
 /**
- * Z85: bytes as text, with five characters for four bytes, none of them a quote or a space. CURVE keys
- * are written like this.
+ * Z85, the text encoding of CURVE keys: five characters for four bytes, without quotes or spaces.
  *
  * Source: RFC 32 (Z85).
  */
@@ -10,7 +9,7 @@ const characters =
   "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
 const groupLength = 5;
 
-/** @param bytes Their number must be a multiple of four. */
+/** @param bytes The length must be a multiple of four. */
 export function encodeZ85(bytes: Uint8Array): string {
   let text = "";
   for (let at = 0; at < bytes.length; at += 4) {
