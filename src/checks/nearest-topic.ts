@@ -1,5 +1,5 @@
 /** Finds the known topic that a user probably meant, for "did you mean" hints. */
-import { comparedMax, nearest } from "./nearest.ts";
+import { comparedMax, nearest } from "./nearest-name.ts";
 
 export interface NearTopic {
   readonly topic: string;
@@ -41,21 +41,21 @@ function kindOf(
   }
   if (long.length !== short.length) return undefined;
   const different = [...parts.keys()].filter((index) => parts[index] !== others[index]);
-  if (different.every((index) => isSlip(parts[index] ?? "", others[index] ?? ""))) return "slip";
+  if (different.every((index) => isTypo(parts[index] ?? "", others[index] ?? ""))) return "slip";
   const [first = 0, ...more] = different;
   // The type and its codec are the same.
   const isNamespace = first < parts.length - 2;
   const [part = "", other = ""] = [parts[first], others[first]];
-  if (more.length > 0 || isNumbered(part, other)) return undefined;
+  if (more.length > 0 || differOnlyInDigits(part, other)) return undefined;
   if (isNamespace) return "part";
   return part.startsWith(other) || other.startsWith(part) ? "abbreviation" : undefined;
 }
 
-function isSlip(one: string, other: string): boolean {
-  return !isNumbered(one, other) && nearest(one, [other]) !== undefined;
+function isTypo(one: string, other: string): boolean {
+  return !differOnlyInDigits(one, other) && nearest(one, [other]) !== undefined;
 }
 
 /** Whether the names differ only in digits, which is usually intended: `tank1` and `tank2`. */
-function isNumbered(one: string, other: string): boolean {
+function differOnlyInDigits(one: string, other: string): boolean {
   return one.replaceAll(/\d+/g, "0") === other.replaceAll(/\d+/g, "0");
 }

@@ -5,7 +5,7 @@ import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { PeerError, UsageError } from "../errors.ts";
 import { formatAddress, type StreamAddress } from "../io/address.ts";
 import { curveCryptoOf } from "../io/curve-crypto.ts";
-import { areSame } from "../protocol/zmtp/curve-box.ts";
+import { constantTimeEqual } from "../protocol/zmtp/curve-box.ts";
 import { CurveClient } from "../protocol/zmtp/curve-client.ts";
 import type { CurveCrypto } from "../protocol/zmtp/curve-crypto.ts";
 import { CurveServer } from "../protocol/zmtp/curve-server.ts";
@@ -65,7 +65,7 @@ export async function curve(options: CurveOptions): Promise<Curve> {
   }
   const secretKey = parseKey("the secret key of this end", keys?.secretKey);
   const publicKey = parseKey("the public key of this end", keys?.publicKey);
-  const allow = guardOf(clients);
+  const allow = clientAuthorizerOf(clients);
   const serverKeys = serverKeysOf(servers);
   const crypto = curveCryptoOf(await loadCiphers());
   checkKeys(crypto, secretKey, publicKey);
@@ -73,9 +73,10 @@ export async function curve(options: CurveOptions): Promise<Curve> {
     publicKey: encodeZ85(publicKey),
     mechanismAt(address) {
       const isServer = (address === undefined) === (serverIs === "binder");
-      if (isServer) return (own) => new CurveServer(crypto, { secretKey, publicKey, allow }, own);
+      if (isServer)
+        return (local) => new CurveServer(crypto, { secretKey, publicKey, allow }, local);
       const serverKey = serverKeyAt(serverKeys, address);
-      return (own) => new CurveClient(crypto, { secretKey, publicKey, serverKey }, own);
+      return (local) => new CurveClient(crypto, { secretKey, publicKey, serverKey }, local);
     },
   };
 }
@@ -84,7 +85,7 @@ export async function curve(options: CurveOptions): Promise<Curve> {
  * Returns a function that authorizes client keys. A Set needs no constant-time lookup here: public
  * keys are not secret, and the handshake has proved that the client owns the secret key.
  */
-function guardOf(clients: readonly string[]): (clientKey: Uint8Array) => void {
+function clientAuthorizerOf(clients: readonly string[]): (clientKey: Uint8Array) => void {
   if (clients.includes(all)) return () => {};
   const allowed = new Set(clients.map((key) => encodeZ85(parseKey("a client's key", key))));
   return (clientKey) => {
@@ -109,17 +110,17 @@ function serverKeyAt(
   keys: ReadonlyMap<string, Uint8Array>,
   address: StreamAddress | undefined,
 ): Uint8Array {
-  const place = address === undefined ? all : formatAddress(address);
-  const key = keys.get(place) ?? keys.get(all);
+  const name = address === undefined ? all : formatAddress(address);
+  const key = keys.get(name) ?? keys.get(all);
   if (key !== undefined) return key;
   const known = [...keys.keys()].join(", ") || "none";
   throw new UsageError(
-    `curve has no server key for ${place}, where this end is a client; there are keys for: ${known}`,
+    `curve has no server key for ${name}, where this end is a client; there are keys for: ${known}`,
     { details: { address, known: [...keys.keys()] } },
   );
 }
 
 function checkKeys(crypto: CurveCrypto, secretKey: Uint8Array, publicKey: Uint8Array): void {
-  if (areSame(crypto.publicKeyOf(secretKey), publicKey)) return;
+  if (constantTimeEqual(crypto.publicKeyOf(secretKey), publicKey)) return;
   throw new UsageError("the secret and the public key of this end do not belong together");
 }

@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../errors.ts";
 import type { StreamAddress } from "../io/address.ts";
-import type { MechanismMaker } from "../protocol/zmtp/mechanism.ts";
+import type { MechanismFactory } from "../protocol/zmtp/mechanism.ts";
 
 /**
  * A node's key pair and its trusted public keys, ready for use. Create it with `await curve({ … })`
@@ -19,7 +19,7 @@ export interface Curve {
    * @throws {UsageError} if the server key for this address is unknown.
    * @internal
    */
-  mechanismAt(address: StreamAddress | undefined): MechanismMaker;
+  mechanismAt(address: StreamAddress | undefined): MechanismFactory;
 }
 
 /**

@@ -5,15 +5,15 @@ const never = Number.POSITIVE_INFINITY;
 
 export class Alarm {
   readonly #clock: Clock;
-  readonly #ring: () => void;
+  readonly #callback: () => void;
   #deadlineMs = never;
   #timer: ClockTimer | undefined;
   #timerEndsMs = never;
   #referenced = true;
 
-  constructor(clock: Clock, ring: () => void) {
+  constructor(clock: Clock, callback: () => void) {
     this.#clock = clock;
-    this.#ring = ring;
+    this.#callback = callback;
   }
 
   /**
@@ -41,7 +41,7 @@ export class Alarm {
     this.#stopTimer();
     const delayMs = Math.max(0, this.#deadlineMs - this.#clock.nowMs());
     this.#timerEndsMs = this.#deadlineMs;
-    this.#timer = this.#clock.startTimer(delayMs, () => this.#end());
+    this.#timer = this.#clock.startTimer(delayMs, () => this.#timerExpired());
     if (!this.#referenced) this.#timer.unref();
   }
 
@@ -51,13 +51,13 @@ export class Alarm {
     this.#timerEndsMs = never;
   }
 
-  #end(): void {
+  #timerExpired(): void {
     this.#stopTimer();
     if (this.#clock.nowMs() < this.#deadlineMs) {
       this.#startTimer();
       return;
     }
     this.#deadlineMs = never;
-    this.#ring();
+    this.#callback();
   }
 }

@@ -1,17 +1,17 @@
 /** Opens listening servers: at a socket path, or at one port on all addresses of a host. */
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { allHosts, type TcpAddress } from "./address.ts";
-import { type LookUp, systemNames } from "./names.ts";
-import { isOneOf } from "./system-error.ts";
+import { type LookUp, systemResolver } from "./host-resolver.ts";
+import { hasErrorCode } from "./system-error.ts";
 
 /** The callbacks through which servers report to their owner. */
-export interface Door {
-  enters(socket: Socket): void;
+export interface ServerHooks {
+  accepted(socket: Socket): void;
   /** A listening server has had an error, and keeps listening. */
   failed(cause: Error): void;
 }
 
-type Place =
+type BindAddress =
   | { readonly path: string }
   | { readonly host: string; readonly port: number; readonly ipv6Only?: boolean };
 
@@ -19,17 +19,17 @@ type Place =
 const triesMax = 10;
 
 /** Rejects with the system's error. */
-export function bind(place: Place, door: Door): Promise<Server> {
+export function bind(address: BindAddress, hooks: ServerHooks): Promise<Server> {
   return new Promise((resolve, reject) => {
     const server = createServer({ allowHalfOpen: true });
-    server.on("connection", (socket) => door.enters(socket));
+    server.on("connection", (socket) => hooks.accepted(socket));
     server.once("error", reject);
     // Exclusive, because in a cluster the primary process would otherwise bind with its own
     // permissions, and distribute the connections among all workers that listen at the same
     // address.
-    server.listen({ ...place, exclusive: true }, () => {
+    server.listen({ ...address, exclusive: true }, () => {
       server.off("error", reject);
-      server.on("error", (cause) => door.failed(cause));
+      server.on("error", (cause) => hooks.failed(cause));
       resolve(server);
     });
   });
@@ -42,8 +42,8 @@ export function bind(place: Place, door: Door): Promise<Server> {
  */
 export async function bindTcp(
   { host, port }: TcpAddress,
-  door: Door,
-  addressesOf: LookUp = (name) => systemNames.addressesOf(name),
+  hooks: ServerHooks,
+  addressesOf: LookUp = (name) => systemResolver.addressesOf(name),
 ): Promise<{ readonly bound: readonly Server[]; readonly first: TcpAddress }> {
   // Two sockets, because a dual-stack socket fails on machines without IPv6.
   const all = [{ host: "0.0.0.0" }, { host: "::", ipv6Only: true }];
@@ -52,10 +52,10 @@ export async function bindTcp(
   for (let triesLeft = port === 0 ? triesMax : 1; ; triesLeft--) {
     const bound: Server[] = [];
     try {
-      return { bound, first: await bindEach(hosts, port, door, bound) };
+      return { bound, first: await bindEach(hosts, port, hooks, bound) };
     } catch (cause) {
       for (const server of bound) server.close();
-      const isTaken = bound.length > 0 && isOneOf(cause, "EADDRINUSE");
+      const isTaken = bound.length > 0 && hasErrorCode(cause, "EADDRINUSE");
       if (!isTaken || triesLeft === 1) throw cause;
     }
   }
@@ -70,19 +70,19 @@ interface Host {
 async function bindEach(
   hosts: readonly Host[],
   port: number,
-  door: Door,
+  hooks: ServerHooks,
   bound: Server[],
 ): Promise<TcpAddress> {
   let address: TcpAddress | undefined;
   let missing: unknown;
   for (const host of hosts) {
     try {
-      const server = await bind({ ...host, port: address?.port ?? port }, door);
+      const server = await bind({ ...host, port: address?.port ?? port }, hooks);
       bound.push(server);
       address ??= addressOf(server);
     } catch (cause) {
       // The hosts file often maps localhost to ::1 even on machines without IPv6.
-      if (!isOneOf(cause, "EADDRNOTAVAIL", "EAFNOSUPPORT")) throw cause;
+      if (!hasErrorCode(cause, "EADDRNOTAVAIL", "EAFNOSUPPORT")) throw cause;
       missing ??= cause;
     }
   }

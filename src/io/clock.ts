@@ -7,7 +7,7 @@ export interface Clock {
    * Calls `callback` once after `delayMs`, perhaps slightly early, unless cancelled. A negative
    * delay counts as 0.
    */
-  startTimer(delayMs: number, ring: () => void): ClockTimer;
+  startTimer(delayMs: number, callback: () => void): ClockTimer;
 }
 
 export interface ClockTimer {
@@ -22,14 +22,14 @@ export const timerMsMax: number = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
-  startTimer(delayMs, ring) {
+  startTimer(delayMs, callback) {
     // Longer delays chain several timers. Newer versions of Node warn about negative delays.
     let leftMs = Math.max(0, delayMs);
     let isReferenced = true;
     const startNext = (): NodeJS.Timeout => {
       const nextMs = Math.min(leftMs, timerMsMax);
       leftMs -= nextMs;
-      const next = setTimeout(leftMs > 0 ? () => (handle = startNext()) : ring, nextMs);
+      const next = setTimeout(leftMs > 0 ? () => (handle = startNext()) : callback, nextMs);
       // In a browser a timer is a number, and has no `unref`.
       if (!isReferenced) next.unref?.();
       return next;
@@ -53,14 +53,14 @@ const { setTimeout: realSetTimeout, clearTimeout: realClearTimeout } = globalThi
 
 /** Timers for background work that repeats forever. */
 export const background: {
-  startTimer(delayMs: number, ring: () => void): Pick<ClockTimer, "cancel">;
+  startTimer(delayMs: number, callback: () => void): Pick<ClockTimer, "cancel">;
 } = {
   /**
    * The timer does not keep the process alive. It bypasses fake timers that a test installs after
    * the import, so that "run all timers" terminates.
    */
-  startTimer(delayMs, ring) {
-    const handle = realSetTimeout(ring, delayMs);
+  startTimer(delayMs, callback) {
+    const handle = realSetTimeout(callback, delayMs);
     handle.unref?.();
     return { cancel: () => realClearTimeout(handle) };
   },

@@ -16,9 +16,9 @@ const handshakeMsMin = 1_000;
 export class ConnectionLimit {
   readonly #max: number;
   readonly #clock: Clock;
-  readonly #present = new Set<Connection>();
+  readonly #connections = new Set<Connection>();
   /** Connections in their handshake, with the time of their arrival; oldest first. */
-  readonly #shaking = new Map<Connection, number>();
+  readonly #handshaking = new Map<Connection, number>();
 
   constructor(max: number, clock: Clock) {
     this.#max = max;
@@ -30,13 +30,13 @@ export class ConnectionLimit {
    * handshake, and closes it with an error.
    */
   makeRoom(): boolean {
-    if (this.#present.size < this.#max) return true;
-    const [oldest] = this.#shaking;
+    if (this.#connections.size < this.#max) return true;
+    const [oldest] = this.#handshaking;
     if (oldest === undefined) return false;
     const [connection, sinceMs] = oldest;
     const shakingMs = Math.floor(this.#clock.nowMs() - sinceMs);
     if (shakingMs < handshakeMsMin) return false;
-    this.leave(connection);
+    this.remove(connection);
     connection.destroy(
       new TransportError(
         `its handshake was not over after ${shakingMs} ms, and a newcomer needed its place: ` +
@@ -48,18 +48,18 @@ export class ConnectionLimit {
   }
 
   /** Adds a connection whose handshake begins. */
-  enter(connection: Connection): void {
-    this.#present.add(connection);
-    this.#shaking.set(connection, this.#clock.nowMs());
+  add(connection: Connection): void {
+    this.#connections.add(connection);
+    this.#handshaking.set(connection, this.#clock.nowMs());
   }
 
   /** Records that the handshake is over, so that the connection is never evicted. */
-  settle(connection: Connection): void {
-    this.#shaking.delete(connection);
+  markEstablished(connection: Connection): void {
+    this.#handshaking.delete(connection);
   }
 
-  leave(connection: Connection): void {
-    this.#present.delete(connection);
-    this.#shaking.delete(connection);
+  remove(connection: Connection): void {
+    this.#connections.delete(connection);
+    this.#handshaking.delete(connection);
   }
 }

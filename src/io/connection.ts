@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { PeerError, TransportError } from "../errors.ts";
 import { FrameSealer } from "../protocol/zmtp/frame-sealer.ts";
 import type { Peer } from "../protocol/zmtp/handshake.ts";
-import type { FrameCipher, MechanismMaker } from "../protocol/zmtp/mechanism.ts";
+import type { FrameCipher, MechanismFactory } from "../protocol/zmtp/mechanism.ts";
 import { Session, type SessionOptions, type SessionSink } from "../protocol/zmtp/session.ts";
 import type { MessageSink } from "../protocol/zmtp/subscription.ts";
 import type { Place, StreamAddress } from "./address.ts";
@@ -16,7 +16,7 @@ export interface ConnectionOptions extends Omit<SessionOptions, "mechanism"> {
    * Returns the factory for the security mechanism of a connection. `address` is the address of an
    * outgoing connection, and undefined for an incoming one. Default: NULL for all connections.
    */
-  readonly mechanismAt?: ((address: StreamAddress | undefined) => MechanismMaker) | undefined;
+  readonly mechanismAt?: ((address: StreamAddress | undefined) => MechanismFactory) | undefined;
   /** The number of pending bytes at which `writable` becomes false. Default: 1 MiB. */
   readonly sendHighWaterBytes?: number | undefined;
 }
@@ -39,7 +39,7 @@ export interface ConnectionSink extends Omit<SessionSink, "send" | "ready">, Mes
 }
 
 /** The callbacks of the listener or connector that created a connection. */
-export interface ConnectionMaker {
+export interface ConnectionHooks {
   /** Returns the sink for a new connection. Called in the constructor of the connection. */
   accept(connection: Connection): ConnectionSink;
   /** The handshake is over. Called before `ready` of the sink. */
@@ -56,9 +56,9 @@ const keepAliveMs = 30_000;
 /**
  * How long a peer that has ended its stream, or is sent an ERROR, has to read the data in flight.
  */
-const partingMs = 1_000;
+const errorLingerMs = 1_000;
 // The codes of an abrupt disconnect. The session decides whether it counts as a normal end.
-const endCodes: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", "ECONNABORTED"]);
+const disconnectCodes: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", "ECONNABORTED"]);
 
 export class Connection {
   /** The peer's address, for display. */
@@ -69,18 +69,18 @@ export class Connection {
   readonly #clock: Clock;
   readonly #session: Session;
   readonly #output: SendBuffer;
-  readonly #maker: ConnectionMaker;
+  readonly #hooks: ConnectionHooks;
   readonly #sink: ConnectionSink;
   readonly #alarm: FairAlarm;
   #reason: CloseReason;
   /** When to destroy a connection that is ending. */
-  #endsMs: number | undefined;
+  #lingerEndsMs: number | undefined;
   /**
    * True if the peer has ended its stream, but frames that were read ahead are still undelivered.
    */
   #isEndUnread = false;
-  #writeWaits = false;
-  #roomCount = 0;
+  #isWritePending = false;
+  #drainCount = 0;
   #unsentBytes = 0;
   #addedByteCount = 0;
   readonly #onWritten = (): void => this.#written();
@@ -94,21 +94,21 @@ export class Connection {
     socket: Socket,
     { remote, address }: Place,
     options: ConnectionOptions,
-    maker: ConnectionMaker,
+    hooks: ConnectionHooks,
     clock: Clock,
   ) {
     this.remote = remote;
     this.address = address;
     this.#socket = socket;
     this.#clock = clock;
-    this.#alarm = new FairAlarm(clock, () => this.#ring());
+    this.#alarm = new FairAlarm(clock, () => this.#handleAlarm());
     this.#output = new SendBuffer(this.#sendTarget(), {
       highWater: options.sendHighWaterBytes ?? sendHighWaterDefault,
     });
     const mechanism = options.mechanismAt?.(address);
     this.#session = new Session({ ...options, mechanism }, this.#sessionSink());
-    this.#maker = maker;
-    this.#sink = maker.accept(this);
+    this.#hooks = hooks;
+    this.#sink = hooks.accept(this);
   }
 
   /** Starts the handshake and begins to read. Call it once. */
@@ -120,7 +120,7 @@ export class Connection {
     socket.setKeepAlive(true, keepAliveMs);
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("end", () => this.#peerEnded());
-    socket.on("error", (error: NodeJS.ErrnoException) => this.#failedBySystem(error));
+    socket.on("error", (error: NodeJS.ErrnoException) => this.#handleSocketError(error));
     socket.on("close", () => this.#closed());
     this.#guard(() => this.#session.start(this.#clock.nowMs()));
   }
@@ -147,7 +147,7 @@ export class Connection {
 
   /** How often the socket has drained after being full, which shows that the peer is reading. */
   get roomCount(): number {
-    return this.#roomCount;
+    return this.#drainCount;
   }
 
   /** The number of bytes that the kernel had not accepted when the connection ended. */
@@ -161,27 +161,27 @@ export class Connection {
    */
   pause(): void {
     this.#session.pause();
-    this.#readOrNot();
+    this.#updateReading();
     this.#setAlarm();
   }
 
   /** Resumes, starting with the data already read. */
   resume(): void {
     this.#guard(() => this.#session.resume(this.#clock.nowMs()));
-    this.#readOrNot();
+    this.#updateReading();
     if (this.#isEndUnread) this.#peerEnded();
   }
 
   /** Lets replies overtake while paused; see `Session.readAhead`. */
   readAhead(): void {
     this.#guard(() => this.#session.readAhead(this.#clock.nowMs()));
-    this.#readOrNot();
+    this.#updateReading();
   }
 
   /** Admits a waiting peer; see `Session.admit`. */
   admit(): void {
     this.#guard(() => this.#session.admit(this.#clock.nowMs()));
-    this.#readOrNot();
+    this.#updateReading();
   }
 
   /** From now on PONGs carry no context, because the owner is dropping incoming messages. */
@@ -207,18 +207,18 @@ export class Connection {
    */
   end(lingerMs: number): void {
     const endsMs = this.#clock.nowMs() + lingerMs;
-    if (this.#endsMs !== undefined && this.#endsMs <= endsMs) return;
-    this.#endsMs = endsMs;
+    if (this.#lingerEndsMs !== undefined && this.#lingerEndsMs <= endsMs) return;
+    this.#lingerEndsMs = endsMs;
     if (this.#session.state !== "traffic") this.#session.close();
     this.#output.flush();
-    if (lingerMs === 0) this.#endInVain();
+    if (lingerMs === 0) this.#lingerExpired();
     else this.#setAlarm();
   }
 
   /** Ends the connection, and sends the reason to a plexo peer (see `Session.refuse`). */
   refuse(reason: string): void {
     this.#session.refuse(reason);
-    this.#part();
+    this.#endAfterError();
   }
 
   /** Like `refuse`, after a protocol violation. `cause` becomes the close reason. */
@@ -254,11 +254,11 @@ export class Connection {
       },
       knocks: (peer) => {
         this.#sink.knocks(peer);
-        this.#readOrNot();
+        this.#updateReading();
       },
       ready: (peer, cipher) => {
         if (cipher !== undefined) this.#encrypt(cipher);
-        this.#maker.readied?.(this);
+        this.#hooks.readied?.(this);
         this.#sink.ready(peer, this.#output);
         return this.#sink;
       },
@@ -283,12 +283,12 @@ export class Connection {
       write: (pieces) => this.#write(pieces),
       writable: () => this.#sink.writable(),
       emptied: () => {
-        if (this.#endsMs !== undefined) this.#endOutput();
+        if (this.#lingerEndsMs !== undefined) this.#endOutput();
       },
     };
   }
 
-  #readOrNot(): void {
+  #updateReading(): void {
     if (this.#session.isReading) this.#socket.resume();
     else this.#socket.pause();
   }
@@ -297,7 +297,7 @@ export class Connection {
     // Not a Buffer, whose `slice` differs from that of a Uint8Array.
     const bytes = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length);
     this.#guard(() => this.#session.receive(bytes, this.#clock.nowMs()));
-    if (this.#session.hasReadAhead) this.#readOrNot();
+    if (this.#session.hasReadAhead) this.#updateReading();
   }
 
   /** @returns True if the kernel has accepted everything. */
@@ -308,7 +308,7 @@ export class Connection {
     socket.uncork();
     if (this.#isGone) return false;
     if (socket.writableLength === 0) return true;
-    this.#writeWaits = true;
+    this.#isWritePending = true;
     this.#session.sendBlocked();
     return false;
   }
@@ -318,9 +318,9 @@ export class Connection {
    * is waiting. Node also calls it, without an error, for data that a closed socket never wrote.
    */
   #written(): void {
-    if (!this.#writeWaits || this.#socket.writableLength > 0 || this.#isGone) return;
-    this.#writeWaits = false;
-    this.#roomCount += 1;
+    if (!this.#isWritePending || this.#socket.writableLength > 0 || this.#isGone) return;
+    this.#isWritePending = false;
+    this.#drainCount += 1;
     this.#guard(() => this.#session.sendProgressed(this.#clock.nowMs()));
     this.#output.written();
   }
@@ -346,7 +346,7 @@ export class Connection {
   #fail(error: unknown): void {
     if (error instanceof PeerError) {
       this.#reason ??= error;
-      this.#part();
+      this.#endAfterError();
       return;
     }
     this.#socket.destroy();
@@ -355,15 +355,15 @@ export class Connection {
   }
 
   /** Ends the connection, but gives the peer time to read any ERROR that the session has sent. */
-  #part(): void {
+  #endAfterError(): void {
     // Closing with unread bytes would send a TCP reset, and the peer would lose the data sent to
     // it.
     this.#socket.resume();
-    this.end(partingMs);
+    this.end(errorLingerMs);
   }
 
-  #failedBySystem(error: NodeJS.ErrnoException): void {
-    if (!endCodes.has(error.code)) {
+  #handleSocketError(error: NodeJS.ErrnoException): void {
+    if (!disconnectCodes.has(error.code)) {
       this.#reason ??= new TransportError(
         `the system ended the connection: ${error.code ?? error.message}`,
         { cause: error, details: { remote: this.remote, code: error.code } },
@@ -378,7 +378,7 @@ export class Connection {
     this.#endSession();
     // If the connection is already ending, the peer has the rest of `lingerMs` to read pending
     // data.
-    if (this.#endsMs === undefined) this.end(partingMs);
+    if (this.#lingerEndsMs === undefined) this.end(errorLingerMs);
   }
 
   #endSession(): void {
@@ -393,7 +393,7 @@ export class Connection {
     this.#socket.end();
   }
 
-  #endInVain(): void {
+  #lingerExpired(): void {
     const pendingBytes = this.#output.pendingBytes;
     if (pendingBytes > 0) {
       this.#reason ??= new TransportError(
@@ -407,13 +407,13 @@ export class Connection {
   #setAlarm(): void {
     if (this.#socket.destroyed) return;
     const deadlineMs = this.#session.deadlineMs ?? Number.POSITIVE_INFINITY;
-    const earlierMs = Math.min(deadlineMs, this.#endsMs ?? Number.POSITIVE_INFINITY);
+    const earlierMs = Math.min(deadlineMs, this.#lingerEndsMs ?? Number.POSITIVE_INFINITY);
     this.#alarm.set(Number.isFinite(earlierMs) ? earlierMs : undefined);
   }
 
-  #ring(): void {
+  #handleAlarm(): void {
     const nowMs = this.#clock.nowMs();
-    if (nowMs >= (this.#endsMs ?? Number.POSITIVE_INFINITY)) this.#endInVain();
+    if (nowMs >= (this.#lingerEndsMs ?? Number.POSITIVE_INFINITY)) this.#lingerExpired();
     else this.#guard(() => this.#session.wake(nowMs));
   }
 
@@ -423,6 +423,6 @@ export class Connection {
     this.#unsentBytes = this.#output.pendingBytes;
     this.#output.close();
     this.#sink.closed(this.#reason);
-    this.#maker.closed?.(this, this.#reason);
+    this.#hooks.closed?.(this, this.#reason);
   }
 }

@@ -15,9 +15,9 @@ import {
 } from "./connection.ts";
 import { Dial } from "./dial.ts";
 import { type EndpointOwner, remoteOf } from "./endpoint.ts";
-import { isKeptAliveByConnecting } from "./kept-alive.ts";
-import { systemNames } from "./names.ts";
-import { isOneOf, type Judgement, judge } from "./system-error.ts";
+import { systemResolver } from "./host-resolver.ts";
+import { isKeptAliveByConnecting } from "./pending-connects.ts";
+import { hasErrorCode, judge, type SystemErrorInfo } from "./system-error.ts";
 
 export interface ConnectorOptions extends ConnectionOptions, BackOffOptions {
   /** The timeout for connecting; the handshake has its own timeout. Default: 10,000. */
@@ -28,7 +28,7 @@ export interface ConnectorOptions extends ConnectionOptions, BackOffOptions {
 
 const connectTimeoutMsDefault = 10_000;
 /** How often an unreferenced connector checks whether it alone keeps the process alive. */
-const lookAroundMs = 200;
+const exitCheckMs = 200;
 
 /**
  * Connects and reconnects until closed. The retry delay grows with each failure, and is longest
@@ -44,13 +44,13 @@ export class Connector {
   /** Fires at the end of the retry delay, or at the connect timeout. */
   readonly #alarm: Alarm;
   /** Only while unreferenced: fires when it is time to check whether the process could exit. */
-  readonly #lookout: Alarm;
+  readonly #exitCheck: Alarm;
   #dial: Dial | undefined;
   #isWaiting = false;
   /**
    * True if the last attempt was aborted to let the process exit, but the process is still running.
    */
-  #hasLetGo = false;
+  #wasAbortedForExit = false;
   /**
    * The end of the last retry delay. An earlier attempt that fails does not increase the backoff.
    */
@@ -76,9 +76,9 @@ export class Connector {
     this.#owner = owner;
     this.#clock = clock;
     this.#backOff = new BackOff(options);
-    this.#alarm = new Alarm(clock, () => this.#ring());
-    this.#lookout = new Alarm(clock, () => this.#lookAround());
-    this.#lookout.unref();
+    this.#alarm = new Alarm(clock, () => this.#handleAlarm());
+    this.#exitCheck = new Alarm(clock, () => this.#checkExit());
+    this.#exitCheck.unref();
     this.#connect();
   }
 
@@ -107,7 +107,7 @@ export class Connector {
     this.#referenced = true;
     this.#alarm.ref();
     this.#dial?.ref();
-    this.#lookout.set(undefined);
+    this.#exitCheck.set(undefined);
   }
 
   /** Applies to future connections, too. */
@@ -115,27 +115,27 @@ export class Connector {
     this.#referenced = false;
     this.#alarm.unref();
     this.#dial?.unref();
-    this.#keepLookout();
+    this.#scheduleExitCheck();
   }
 
   #connect(): void {
     this.#isWaiting = false;
     this.#dial = new Dial(this.address, {
       clock: this.#clock,
-      addressesOf: (host) => systemNames.addressesOf(host),
+      addressesOf: (host) => systemResolver.addressesOf(host),
       connected: (socket) => this.#connected(socket),
       failed: (cause) => this.#failed(judge("connect", cause), cause),
     });
     if (!this.#referenced) this.#dial.unref();
     this.#alarm.set(this.#clock.nowMs() + this.#connectTimeoutMs);
-    if (!this.#hasLetGo) this.#keepLookout();
-    this.#hasLetGo = false;
+    if (!this.#wasAbortedForExit) this.#scheduleExitCheck();
+    this.#wasAbortedForExit = false;
   }
 
   #endDial(): void {
     this.#dial?.abort();
     this.#dial = undefined;
-    this.#lookout.set(undefined);
+    this.#exitCheck.set(undefined);
   }
 
   #connected(socket: Socket): void {
@@ -153,11 +153,11 @@ export class Connector {
       if (readyMs !== undefined) this.#backOff.worked(this.#clock.nowMs() - readyMs);
       this.#retry(reason instanceof PeerError ? this.#backOff.longest() : this.#backOff.next());
     };
-    const place = { remote: remoteOf(socket, this.address), address: this.address };
-    new Connection(socket, place, this.#options, { accept, readied, closed }, this.#clock).start();
+    const peer = { remote: remoteOf(socket, this.address), address: this.address };
+    new Connection(socket, peer, this.#options, { accept, readied, closed }, this.#clock).start();
   }
 
-  #failed({ codes: reason, text, blame, isFinal }: Judgement, cause?: unknown): void {
+  #failed({ codes: reason, text, blame, isFinal }: SystemErrorInfo, cause?: unknown): void {
     this.#endDial();
     const leftMs = this.#waitEndsMs - this.#clock.nowMs();
     const nextMs = (): number => (isFinal ? this.#backOff.longest() : this.#backOff.next());
@@ -165,7 +165,7 @@ export class Connector {
     this.#retry(retryMs);
     const where = formatAddress(this.address);
     const { absenceHint } = this.#options;
-    const isAbsent = isOneOf(cause, "ECONNREFUSED", "ENOENT");
+    const isAbsent = hasErrorCode(cause, "ECONNREFUSED", "ENOENT");
     const hint = isAbsent && absenceHint !== undefined ? `. ${absenceHint}` : "";
     this.#owner.failed(
       new TransportError(`cannot connect to ${where}: ${text}; next try in ${retryMs} ms${hint}`, {
@@ -182,7 +182,7 @@ export class Connector {
     this.#alarm.set(this.#waitEndsMs);
   }
 
-  #ring(): void {
+  #handleAlarm(): void {
     if (this.#dial === undefined) {
       this.#connect();
       return;
@@ -194,19 +194,19 @@ export class Connector {
 
   // A pending connect keeps the event loop alive even if its socket is unreferenced.
 
-  #keepLookout(): void {
+  #scheduleExitCheck(): void {
     if (this.#referenced || this.#dial === undefined) return;
-    this.#lookout.set(this.#clock.nowMs() + lookAroundMs);
+    this.#exitCheck.set(this.#clock.nowMs() + exitCheckMs);
   }
 
-  #lookAround(): void {
+  #checkExit(): void {
     if (!isKeptAliveByConnecting()) {
-      this.#keepLookout();
+      this.#scheduleExitCheck();
       return;
     }
     this.#endDial();
     // If the process stays alive for another reason, the next attempt gets its full timeout.
-    this.#hasLetGo = true;
+    this.#wasAbortedForExit = true;
     this.#retry(this.#backOff.next());
   }
 

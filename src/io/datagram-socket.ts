@@ -5,7 +5,7 @@ import { parseIp } from "../protocol/ip.ts";
 import { hostInterfaces, scopeOf } from "./host-interfaces.ts";
 import type { InterfaceNetworks } from "./interface-networks.ts";
 import type { MulticastInterface } from "./multicast-interface.ts";
-import { isOneOf, judge } from "./system-error.ts";
+import { hasErrorCode, judge } from "./system-error.ts";
 
 /**
  * The kernel's receive buffer, which holds datagrams while the process is busy. The system may
@@ -66,7 +66,7 @@ export class DatagramSocket {
       },
     });
     try {
-      await bound(socket, scope, options);
+      await bindSocket(socket, scope, options);
       configure(socket, scope, options);
     } catch (cause) {
       socket.close();
@@ -81,7 +81,7 @@ export class DatagramSocket {
     this.#options = options;
     socket.on("error", (cause) => {
       options.failed(
-        new TransportError(`UDP socket of ${where(options)}: ${cause.message}`, { cause }),
+        new TransportError(`UDP socket of ${describeSocket(options)}: ${cause.message}`, { cause }),
       );
     });
     const { receive } = options;
@@ -173,7 +173,7 @@ export function hasReusePort(nodeVersion: string, platform: string): boolean {
 
 export const canReusePort: boolean = hasReusePort(process.versions.node, process.platform);
 
-function bound(
+function bindSocket(
   socket: Socket,
   scope: string,
   { address, port }: DatagramSocketOptions,
@@ -220,19 +220,19 @@ function scoped(address: string, scope: string): string {
 
 function openError(options: DatagramSocketOptions, cause: unknown): TransportError {
   const { via, group } = options;
-  const why = isOneOf(cause, "EADDRINUSE") ? takenText : judge("join", cause).text;
-  return new TransportError(`cannot open UDP ${where(options)}: ${why}`, {
+  const why = hasErrorCode(cause, "EADDRINUSE") ? portInUseText : judge("join", cause).text;
+  return new TransportError(`cannot open UDP ${describeSocket(options)}: ${why}`, {
     cause,
     details: { group, interface: via.name, code: (cause as NodeJS.ErrnoException).code },
   });
 }
 
-const takenText =
+const portInUseText =
   canReusePort || process.platform !== "linux"
     ? "another program or user has exclusive use of this port; stop it or use another port"
     : `another program has exclusive use of this port, or shares it by SO_REUSEPORT, as libzmq does, which Node ${process.versions.node} cannot; stop it, use another port, or Node 22.12 or newer`;
 
-function where({ address, port, via, group }: DatagramSocketOptions): string {
+function describeSocket({ address, port, via, group }: DatagramSocketOptions): string {
   const at = address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
   return group === undefined || group === address
     ? `${at} on ${via.name}`

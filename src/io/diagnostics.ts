@@ -9,9 +9,9 @@ import { News } from "../text/news.ts";
 let incidents: Channel | undefined;
 
 const warningIntervalMs = 1_000;
-const news = new News();
+const repeats = new News();
 let nextWarningMs = 0;
-let unsaid = 0;
+let suppressedCount = 0;
 
 /** An incident as a warning. */
 export interface Warning {
@@ -39,13 +39,13 @@ export function publishUnheard(message: unknown, warning: () => Warning): void {
   }
   const { kind, subject, text, detail } = warning();
   const nowMs = performance.now();
-  if (!news.isNew(kind, subject) && nowMs < nextWarningMs) {
-    unsaid += 1;
+  if (!repeats.isNew(kind, subject) && nowMs < nextWarningMs) {
+    suppressedCount += 1;
     return;
   }
   nextWarningMs = nowMs + warningIntervalMs;
-  const more = unsaid === 0 ? "" : ` (and ${unsaid} more since the last warning)`;
-  unsaid = 0;
+  const more = suppressedCount === 0 ? "" : ` (and ${suppressedCount} more since the last warning)`;
+  suppressedCount = 0;
   warn(text + more, detail);
 }
 

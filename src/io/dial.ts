@@ -8,7 +8,7 @@ import { connect, isIP, type Socket } from "node:net";
 import type { StreamAddress, TcpAddress } from "./address.ts";
 import { Alarm } from "./alarm.ts";
 import type { Clock } from "./clock.ts";
-import type { LookUp } from "./names.ts";
+import type { LookUp } from "./host-resolver.ts";
 
 /** RFC 8305, section 5: the recommended delay between two attempts. */
 const staggerMs = 250;

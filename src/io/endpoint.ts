@@ -13,7 +13,7 @@ export interface EndpointOwner {
    * the endpoint keeps running.
    * @param peer The origin of a rejected connection.
    */
-  failed(error: TransportError, place?: Place): void;
+  failed(error: TransportError, peer?: Place): void;
 }
 
 /**

@@ -10,13 +10,13 @@ import type { Clock } from "./clock.ts";
 
 export class FairAlarm {
   readonly #alarm: Alarm;
-  #turn: NodeJS.Immediate | undefined;
+  #immediate: NodeJS.Immediate | undefined;
 
-  constructor(clock: Clock, ring: () => void) {
+  constructor(clock: Clock, callback: () => void) {
     this.#alarm = new Alarm(clock, () => {
-      this.#turn ??= setImmediate(() => {
-        this.#turn = undefined;
-        ring();
+      this.#immediate ??= setImmediate(() => {
+        this.#immediate = undefined;
+        callback();
       });
     });
   }
@@ -25,8 +25,8 @@ export class FairAlarm {
   set(deadlineMs: number | undefined): void {
     this.#alarm.set(deadlineMs);
     if (deadlineMs !== undefined) return;
-    clearImmediate(this.#turn);
-    this.#turn = undefined;
+    clearImmediate(this.#immediate);
+    this.#immediate = undefined;
   }
 
   /** Keeps the process alive until the alarm fires; the default. */

@@ -14,7 +14,7 @@ import type { MulticastInterface } from "./multicast-interface.ts";
 /**
  * How long the cached networks and results are valid. Interfaces and their addresses may change.
  */
-const knownMs = 2_000;
+const cacheMs = 2_000;
 
 /** How many senders are cached. */
 const sendersMax = 1_024;
@@ -25,7 +25,7 @@ export class InterfaceNetworks {
   #others = new BlockList();
   readonly #otherScopes = new Set<string>();
   /** Cached results of `isOnOtherInterface`, by sender address. */
-  readonly #known = new Map<string, boolean>();
+  readonly #cache = new Map<string, boolean>();
   #ignoredCount = 0;
   #readMs = systemClock.nowMs();
 
@@ -42,7 +42,7 @@ export class InterfaceNetworks {
 
   /** Whether to ignore a datagram because it came from another interface. If so, counts it. */
   ignores(from: string): boolean {
-    const isIgnored = this.isElsewhere(from);
+    const isIgnored = this.isOnOtherInterface(from);
     if (isIgnored) this.#ignoredCount += 1;
     return isIgnored;
   }
@@ -51,14 +51,14 @@ export class InterfaceNetworks {
    * Whether a sender's address belongs to the network of another interface. An address behind a router
    * belongs to none.
    */
-  isElsewhere(from: string): boolean {
-    this.#renew();
-    const known = this.#known.get(from);
+  isOnOtherInterface(from: string): boolean {
+    this.#refresh();
+    const known = this.#cache.get(from);
     if (known !== undefined) return known;
-    const isElsewhere = this.#find(from);
-    if (this.#known.size >= sendersMax) this.#known.clear();
-    this.#known.set(from, isElsewhere);
-    return isElsewhere;
+    const isOnOtherInterface = this.#find(from);
+    if (this.#cache.size >= sendersMax) this.#cache.clear();
+    this.#cache.set(from, isOnOtherInterface);
+    return isOnOtherInterface;
   }
 
   #find(from: string): boolean {
@@ -68,9 +68,9 @@ export class InterfaceNetworks {
     return this.#others.check(address, type) && !this.#own.check(address, type);
   }
 
-  #renew(): void {
+  #refresh(): void {
     const nowMs = systemClock.nowMs();
-    if (nowMs < this.#readMs + knownMs) return;
+    if (nowMs < this.#readMs + cacheMs) return;
     this.#readMs = nowMs;
     try {
       this.#read();
@@ -86,7 +86,7 @@ export class InterfaceNetworks {
     this.#own = new BlockList();
     this.#others = new BlockList();
     this.#otherScopes.clear();
-    this.#known.clear();
+    this.#cache.clear();
     for (const [name, addresses] of all) {
       const isOwn = deviceOf(name) === own;
       const networks = isOwn ? this.#own : this.#others;

@@ -8,14 +8,14 @@ import { hostInterfaces } from "./host-interfaces.ts";
 import { isSameInterface, type MulticastInterface } from "./multicast-interface.ts";
 
 /** The polling interval. No system reports such changes to Node. */
-const lookMs = 2_000;
+const pollMs = 2_000;
 
 export interface InterfaceWatchOptions {
   /**
    * Finds the interface to use now; rejects if there is none.
    * @param lastExternal The last interface used that reached other hosts.
    */
-  readonly find: (home: MulticastInterface | undefined) => Promise<MulticastInterface>;
+  readonly find: (lastExternal: MulticastInterface | undefined) => Promise<MulticastInterface>;
   /**
    * Called when the interface or its address has changed, or the interface is back. Resolves with
    * whether the owner could use it. If not, the next poll calls this again.
@@ -29,7 +29,7 @@ export class InterfaceWatch {
   readonly #options: InterfaceWatchOptions;
   /** The interface in use; undefined while there is none. */
   #via: MulticastInterface | undefined;
-  #home: MulticastInterface | undefined;
+  #lastExternal: MulticastInterface | undefined;
   #isReplaced = false;
   #timer: ClockTimer | undefined;
   #isOver = false;
@@ -38,7 +38,7 @@ export class InterfaceWatch {
   constructor(via: MulticastInterface, options: InterfaceWatchOptions) {
     this.#options = options;
     this.#use(via);
-    this.#wait();
+    this.#schedulePoll();
   }
 
   /**
@@ -54,22 +54,22 @@ export class InterfaceWatch {
     this.#timer?.cancel();
   }
 
-  #wait(): void {
+  #schedulePoll(): void {
     if (this.#isOver) return;
-    this.#timer = systemClock.startTimer(lookMs, () => void this.#look());
+    this.#timer = systemClock.startTimer(pollMs, () => void this.#poll());
     this.#timer.unref();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     if (canList()) await this.#compare();
-    this.#wait();
+    this.#schedulePoll();
   }
 
   async #compare(): Promise<void> {
     const before = this.#via;
     let via: MulticastInterface;
     try {
-      via = await this.#options.find(this.#home);
+      via = await this.#options.find(this.#lastExternal);
     } catch (cause) {
       this.#via = undefined;
       if (before !== undefined && !this.#isOver) this.#options.gone(cause);
@@ -84,7 +84,7 @@ export class InterfaceWatch {
 
   #use(via: MulticastInterface): void {
     this.#via = via;
-    if (!via.internal) this.#home = via;
+    if (!via.internal) this.#lastExternal = via;
   }
 }
 

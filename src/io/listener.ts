@@ -6,7 +6,7 @@ import { listenError, type StreamAddress } from "./address.ts";
 import { bind, bindTcp } from "./bind.ts";
 import { checkAddress } from "./check-address.ts";
 import { type Clock, systemClock } from "./clock.ts";
-import { Connection, type ConnectionMaker, type ConnectionOptions } from "./connection.ts";
+import { Connection, type ConnectionHooks, type ConnectionOptions } from "./connection.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { type EndpointOwner, remoteOf } from "./endpoint.ts";
 import { checkSocketMode, SocketFile } from "./socket-file.ts";
@@ -45,35 +45,35 @@ export async function listen(
   options.mechanismAt?.(undefined);
   const connectionsMax = options.connectionsMax ?? connectionsMaxDefault;
   const limit = new ConnectionLimit(connectionsMax, clock);
-  const maker: ConnectionMaker = {
+  const connectionHooks: ConnectionHooks = {
     accept: (connection) => {
-      limit.enter(connection);
+      limit.add(connection);
       return owner.accept(connection);
     },
-    readied: (connection) => limit.settle(connection),
-    closed: (connection) => limit.leave(connection),
+    readied: (connection) => limit.markEstablished(connection),
+    closed: (connection) => limit.remove(connection),
   };
-  const door = {
+  const serverHooks = {
     enters: (socket: Socket): void => {
       const remote = remoteOf(socket, wanted);
       if (limit.makeRoom()) {
-        new Connection(socket, { remote }, options, maker, clock).start();
+        new Connection(socket, { remote }, options, connectionHooks, clock).start();
         return;
       }
       socket.destroy();
-      owner.failed(surplusError(remote, connectionsMax), { remote });
+      owner.failed(tooManyConnectionsError(remote, connectionsMax), { remote });
     },
     failed: (cause: Error) => owner.failed(systemListenError(wanted, cause)),
   };
   const servers: Server[] = [];
   try {
     if (wanted.path === undefined) {
-      const { bound, first } = await bindTcp(wanted, door);
+      const { bound, first } = await bindTcp(wanted, serverHooks);
       return new Listener(bound, first);
     }
     const file = await SocketFile.take(wanted.path, {
       mode: options.socketMode ?? socketModeDefault,
-      bind: async (path) => void servers.push(await bind({ path }, door)),
+      bind: async (path) => void servers.push(await bind({ path }, serverHooks)),
       clock,
     });
     return new Listener(servers, wanted, file);
@@ -135,7 +135,7 @@ function systemListenError(address: StreamAddress, cause: unknown): TransportErr
   return listenError(address, judge("listen", cause).text, cause);
 }
 
-function surplusError(remote: string, connectionsMax: number): TransportError {
+function tooManyConnectionsError(remote: string, connectionsMax: number): TransportError {
   return new TransportError(
     `it was refused: there are ${connectionsMax} connections, and no more are allowed`,
     { details: { remote, connectionsMax } },

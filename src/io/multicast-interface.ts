@@ -26,7 +26,7 @@ export interface MulticastInterface {
 export async function findMulticastInterface(
   given: string | undefined,
   group: string,
-  home?: MulticastInterface,
+  lastExternal?: MulticastInterface,
 ): Promise<MulticastInterface> {
   const family = group.includes(":") ? "IPv6" : "IPv4";
   const all = interfacesOf(family);
@@ -39,13 +39,17 @@ export async function findMulticastInterface(
       { details: { interface: given, family } },
     );
   }
-  const kept = all.find((each) => home !== undefined && isSameInterface(each, home));
+  const kept = all.find(
+    (each) => lastExternal !== undefined && isSameInterface(each, lastExternal),
+  );
   if (kept !== undefined) return kept;
   const routed = await localAddressTowards(group, family);
   const found =
     all.find(({ address }) => routed !== undefined && canonical(address) === canonical(routed)) ??
     // The previous interface has a new address, and its route may appear later.
-    all.find(({ name }) => home !== undefined && deviceOf(name) === deviceOf(home.name)) ??
+    all.find(
+      ({ name }) => lastExternal !== undefined && deviceOf(name) === deviceOf(lastExternal.name),
+    ) ??
     all.find(({ internal }) => internal);
   if (found !== undefined) return found;
   throw new TransportError(

@@ -68,10 +68,10 @@ export class SendBuffer {
   /** Bytes in the queue, plus the bytes of the write in flight. */
   #queuedBytes = 0;
   #writingBytes = 0;
-  readonly #departures = new Departures();
+  readonly #drainCounter = new Departures();
   #turnBytes = 0;
   #turnEnd: NodeJS.Immediate | undefined;
-  #flushComes = false;
+  #isFlushScheduled = false;
   #writable = true;
   #closed = false;
   #filter: StreamFilter | undefined;
@@ -94,7 +94,7 @@ export class SendBuffer {
    */
   reserve(byteCount: number): number {
     const at = this.#end;
-    if (at + byteCount > this.#limit) return this.#reserveWithCare(byteCount);
+    if (at + byteCount > this.#limit) return this.#reserveSlowly(byteCount);
     this.#end = at + byteCount;
     return at;
   }
@@ -116,16 +116,16 @@ export class SendBuffer {
       return;
     }
     this.#checkOpen();
-    this.#seal();
+    this.#enqueueChunk();
     if (this.#queuedBytes >= this.#chunkBytes) this.#write();
     this.#enqueue(bytes);
     this.#scheduleFlush();
-    this.#noticeFullness();
+    this.#updateWritable();
   }
 
   /** Sends all further data through `filter`. */
   filterBy(filter: StreamFilter): void {
-    this.#seal();
+    this.#enqueueChunk();
     this.#filter = filter;
   }
 
@@ -146,18 +146,18 @@ export class SendBuffer {
    * Resolves when the kernel has accepted all data that is pending now, or the buffer is closed.
    */
   taken(signal?: AbortSignal): Promise<void> {
-    this.#seal();
+    this.#enqueueChunk();
     if (this.#queuedBytes === 0) return Promise.resolve();
-    return this.#departures.wait(this.#queuedBytes, signal);
+    return this.#drainCounter.wait(this.#queuedBytes, signal);
   }
 
   /** Writes everything now instead of at the end of the tick. */
   flush(): void {
-    this.#flushComes = false;
+    this.#isFlushScheduled = false;
     if (this.#closed) return;
-    this.#seal();
+    this.#enqueueChunk();
     this.#write();
-    this.#tellTarget();
+    this.#notifyTarget();
   }
 
   /** Called by the target when the write in flight has completed. */
@@ -165,7 +165,7 @@ export class SendBuffer {
     if (this.#closed) return;
     this.#writeEnded();
     this.#write();
-    this.#tellTarget();
+    this.#notifyTarget();
   }
 
   /** Drops pending data. The buffer is never writable again. */
@@ -178,7 +178,7 @@ export class SendBuffer {
     this.#limit = 0;
     this.#queue = [];
     this.#queuedBytes = 0;
-    this.#departures.left(0, 0);
+    this.#drainCounter.left(0, 0);
     clearImmediate(this.#turnEnd);
   }
 
@@ -186,18 +186,18 @@ export class SendBuffer {
     return this.#closed;
   }
 
-  #reserveWithCare(byteCount: number): number {
+  #reserveSlowly(byteCount: number): number {
     this.#checkOpen();
     if (this.#end + byteCount > this.#chunk.bytes.length) this.#makeRoom(byteCount);
     this.#scheduleFlush();
     const at = this.#end;
     this.#end = at + byteCount;
-    this.#noticeFullness();
+    this.#updateWritable();
     return at;
   }
 
   #makeRoom(byteCount: number): void {
-    this.#seal();
+    this.#enqueueChunk();
     this.#write();
     if (this.#end + byteCount <= this.#chunk.bytes.length) return;
     // Allocate a new chunk, because the old one is needed until its last write completes. Not a
@@ -209,7 +209,7 @@ export class SendBuffer {
   }
 
   /** Moves the unsent part of the chunk into the queue. */
-  #seal(): void {
+  #enqueueChunk(): void {
     this.#limit = 0;
     if (this.#start === this.#end) return;
     this.#enqueue(this.#chunk.bytes.subarray(this.#start, this.#end));
@@ -249,7 +249,7 @@ export class SendBuffer {
 
   #writeEnded(): void {
     this.#queuedBytes -= this.#writingBytes;
-    this.#departures.left(this.#writingBytes, this.#queuedBytes);
+    this.#drainCounter.left(this.#writingBytes, this.#queuedBytes);
     this.#writingBytes = 0;
     if (this.#queuedBytes > 0 || this.#start < this.#end) return;
     // The kernel no longer reads the chunk, so it can be reused from the start.
@@ -263,12 +263,12 @@ export class SendBuffer {
     this.#turnEnd = undefined;
     this.#turnBytes = 0;
     this.#write();
-    this.#tellTarget();
+    this.#notifyTarget();
   }
 
-  #tellTarget(): void {
+  #notifyTarget(): void {
     if (this.#closed) return;
-    this.#noticeFullness();
+    this.#updateWritable();
     if (this.#queuedBytes === 0 && this.#start === this.#end) this.#target.emptied();
     if (this.#writable || this.#closed) return;
     if (this.pendingBytes > this.#highWater / 2 || this.#turnEnd !== undefined) return;
@@ -277,15 +277,17 @@ export class SendBuffer {
   }
 
   /** Updates `writable`, and the limit up to which `reserve` need not check it again. */
-  #noticeFullness(): void {
+  #updateWritable(): void {
     if (this.pendingBytes >= this.#highWater || this.#turnEnd !== undefined) this.#writable = false;
     const room = this.#writable ? this.#highWater - this.#queuedBytes : this.#chunk.bytes.length;
-    this.#limit = this.#flushComes ? Math.min(this.#chunk.bytes.length, this.#start + room) : 0;
+    this.#limit = this.#isFlushScheduled
+      ? Math.min(this.#chunk.bytes.length, this.#start + room)
+      : 0;
   }
 
   #scheduleFlush(): void {
-    if (this.#flushComes) return;
-    this.#flushComes = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     process.nextTick(this.#flushOnTick);
   }
 

@@ -34,7 +34,7 @@ import { UsageError } from "../errors.ts";
 import { listenError } from "./address.ts";
 import { pathBytesMax } from "./check-address.ts";
 import type { Clock } from "./clock.ts";
-import { isOneOf, judge } from "./system-error.ts";
+import { hasErrorCode, judge } from "./system-error.ts";
 
 export interface SocketFileOptions {
   /** The file mode. Write permission allows connecting. */
@@ -78,21 +78,21 @@ export class SocketFile {
    *   must close the socket that `bind` has created.
    */
   static async take(path: string, options: SocketFileOptions): Promise<SocketFile> {
-    const den = makeDen(path);
+    const staging = makeStagingFolder(path);
     try {
-      const bound = join(den, nameIn(den, path));
+      const bound = join(staging, nameIn(staging, path));
       await options.bind(bound);
       chmodSync(bound, options.mode);
       const identity = lstatSync(bound, { bigint: true });
       // A unique name, so that this process can never move the socket of another process's claim.
-      const token = basename(den);
-      renameSync(bound, join(den, token));
+      const token = basename(staging);
+      renameSync(bound, join(staging, token));
       const claim = join(dirname(path), `.${basename(path)}.claim`);
-      await moveToClaim(den, claim, options.clock);
+      await moveToClaim(staging, claim, options.clock);
       await publish(path, claim, join(claim, token));
       return new SocketFile(path, identity);
     } finally {
-      discard(den);
+      discard(staging);
     }
   }
 
@@ -100,9 +100,9 @@ export class SocketFile {
   remove(): void {
     try {
       // While a socket is bound to a file, no other file gets its inode number.
-      const there = lstatSync(this.#path, { bigint: true });
+      const existing = lstatSync(this.#path, { bigint: true });
       const { dev, ino } = this.#identity;
-      if (there.dev === dev && there.ino === ino) unlinkSync(this.#path);
+      if (existing.dev === dev && existing.ino === ino) unlinkSync(this.#path);
     } catch {
       // The file is already gone, or stays behind, and the next process finds it stale.
     }
@@ -115,7 +115,7 @@ interface FileIdentity {
 }
 
 /** Creates a folder beside `path` that only this user may enter. */
-function makeDen(path: string): string {
+function makeStagingFolder(path: string): string {
   const folder = dirname(path);
   const prefix = join(folder, ".s");
   const byteCount = Buffer.byteLength(folder);
@@ -134,24 +134,24 @@ function makeDen(path: string): string {
 }
 
 function folderErrorText(folder: string, cause: unknown): string {
-  if (isOneOf(cause, "ENOENT")) return `there is no folder ${folder}`;
-  if (isOneOf(cause, "ENOTDIR")) return `${folder} is not a folder`;
+  if (hasErrorCode(cause, "ENOENT")) return `there is no folder ${folder}`;
+  if (hasErrorCode(cause, "ENOTDIR")) return `${folder} is not a folder`;
   return `no socket can be made in the folder ${folder}: ${judge("write", cause).text}`;
 }
 
 /**
  * Uses the file name of `path` if it fits, because `ss` and `lsof` show the path that was bound.
  */
-function nameIn(den: string, path: string): string {
+function nameIn(staging: string, path: string): string {
   const name = basename(path);
-  return Buffer.byteLength(join(den, name)) <= pathBytesMax ? name : "s";
+  return Buffer.byteLength(join(staging, name)) <= pathBytesMax ? name : "s";
 }
 
-async function moveToClaim(den: string, claim: string, clock: Clock): Promise<void> {
+async function moveToClaim(staging: string, claim: string, clock: Clock): Promise<void> {
   let waitsSinceMs = clock.nowMs();
-  while (!tryToMove(den, claim)) {
+  while (!tryToMove(staging, claim)) {
     if (clock.nowMs() - waitsSinceMs >= claimMsMax) {
-      takeAway(claim, `${den}.old`);
+      breakClaim(claim, `${staging}.old`);
       waitsSinceMs = clock.nowMs();
     } else {
       await new Promise<void>((resolve) => clock.startTimer(retryMs, resolve));
@@ -160,22 +160,22 @@ async function moveToClaim(den: string, claim: string, clock: Clock): Promise<vo
 }
 
 /** @returns False if another process has the claim. */
-function tryToMove(den: string, claim: string): boolean {
+function tryToMove(staging: string, claim: string): boolean {
   try {
-    renameSync(den, claim);
+    renameSync(staging, claim);
     return true;
   } catch (cause) {
-    if (isOneOf(cause, "ENOTEMPTY", "EEXIST")) return false;
+    if (hasErrorCode(cause, "ENOTEMPTY", "EEXIST")) return false;
     throw cause;
   }
 }
 
-function takeAway(claim: string, to: string): void {
+function breakClaim(claim: string, to: string): void {
   try {
     renameSync(claim, to);
   } catch (cause) {
     // The holder has released the claim meanwhile.
-    if (!isOneOf(cause, "ENOENT")) throw cause;
+    if (!hasErrorCode(cause, "ENOENT")) throw cause;
   }
   discard(to);
 }
@@ -189,7 +189,7 @@ async function publish(path: string, claim: string, claimed: string): Promise<vo
     await checkVacant(path);
     renameSync(claimed, path);
   } catch (cause) {
-    if (!isOneOf(cause, "ENOENT")) throw cause;
+    if (!hasErrorCode(cause, "ENOENT")) throw cause;
     throw listenError({ path }, "another process has taken the claim on it", cause);
   } finally {
     discard(claimed);
@@ -199,17 +199,17 @@ async function publish(path: string, claim: string, claimed: string): Promise<vo
 
 /** @throws {TransportError} (rejects) if `path` holds anything but a stale socket. */
 async function checkVacant(path: string): Promise<void> {
-  const there = lstatSync(path, { throwIfNoEntry: false });
-  if (there === undefined) return;
+  const existing = lstatSync(path, { throwIfNoEntry: false });
+  if (existing === undefined) return;
   // Connecting to a regular file fails with the same error as connecting to a stale socket.
-  if (!there.isSocket()) {
+  if (!existing.isSocket()) {
     throw listenError({ path }, "the path is a file, not a socket; remove it, or use another path");
   }
-  const refusal = await knock(path);
-  if (isOneOf(refusal, "ECONNREFUSED", "ENOENT")) return;
+  const refusal = await probe(path);
+  if (hasErrorCode(refusal, "ECONNREFUSED", "ENOENT")) return;
   // EAGAIN: a process is listening, but its backlog is full.
-  if (refusal === undefined || isOneOf(refusal, "EAGAIN")) {
-    throw listenError({ path }, "in use by a listening process", takenError(path));
+  if (refusal === undefined || hasErrorCode(refusal, "EAGAIN")) {
+    throw listenError({ path }, "in use by a listening process", addressInUseError(path));
   }
   const { text } = judge("connect", refusal);
   throw listenError({ path }, `a socket is there, and may be in use: ${text}`);
@@ -218,14 +218,14 @@ async function checkVacant(path: string): Promise<void> {
 /**
  * The same cause as for a port in use. The system does not report it, since another path was bound.
  */
-function takenError(path: string): NodeJS.ErrnoException {
+function addressInUseError(path: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`listen EADDRINUSE: address already in use ${path}`), {
     code: "EADDRINUSE",
   });
 }
 
 /** Tries to connect. @returns The error, or undefined if a process listens at `path`. */
-function knock(path: string): Promise<Error | undefined> {
+function probe(path: string): Promise<Error | undefined> {
   return new Promise((resolve) => {
     const socket = connect({ path });
     socket.on("error", resolve);

@@ -1,6 +1,6 @@
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { type Act, isOneOf, judge } from "./system-error.ts";
+import { hasErrorCode, judge, type Operation } from "./system-error.ts";
 
 const systemError = (code: string): Error => Object.assign(new Error(`call ${code}`), { code });
 
@@ -32,7 +32,7 @@ test.each([
   ["write", "EACCES", "this user may not write there", "here", "final"],
   ["write", "ENOSPC", "the disk is full", "here", "passing"],
   ["read", "ENOENT", "there is no such file", "here", "final"],
-] as const)("%s: %s", (act: Act, code, text, blame, lasts) => {
+] as const)("%s: %s", (act: Operation, code, text, blame, lasts) => {
   const judgement = judge(act, systemError(code), "linux");
   expect(judgement).toMatchObject({ codes: code, blame, isFinal: lasts === "final" });
   if (typeof text === "string") expect(judgement.text).toBe(`${text} (${code})`);
@@ -80,6 +80,6 @@ test("an error that is not known is shown as it is", () => {
 
 test("an error of another realm is judged, too, as test runners make them", () => {
   const foreign: unknown = runInNewContext('Object.assign(new Error("no"), { code: "ENOENT" })');
-  expect(isOneOf(foreign, "ECONNREFUSED", "ENOENT")).toBe(true);
-  expect(isOneOf(foreign, "ECONNREFUSED")).toBe(false);
+  expect(hasErrorCode(foreign, "ECONNREFUSED", "ENOENT")).toBe(true);
+  expect(hasErrorCode(foreign, "ECONNREFUSED")).toBe(false);
 });

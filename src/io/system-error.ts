@@ -25,7 +25,7 @@ interface Meaning {
 
 type Meanings = Readonly<Record<string, Meaning>>;
 
-const whateverOneDoes: Meanings = {
+const commonMeanings: Meanings = {
   EAFNOSUPPORT: {
     text: "this machine has no addresses of this kind",
     blame: "here",
@@ -43,7 +43,7 @@ const whateverOneDoes: Meanings = {
 };
 
 const toConnect: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: {
     text: "this user has no permission, or a firewall of this machine forbids it",
     blame: "here",
@@ -70,14 +70,14 @@ const noPrivilege: Meaning = {
 };
 
 const toListen: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: noPrivilege,
   EADDRINUSE: { text: "in use by a listening process", blame: "here", isFinal: true },
   EADDRNOTAVAIL: { text: "no address of this machine", blame: "here", isFinal: true },
 };
 
 const toJoin: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: noPrivilege,
   EADDRNOTAVAIL: {
     text: "the system does not know this address",
@@ -92,7 +92,7 @@ const toJoin: Meanings = {
 };
 
 const toSend: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: { text: "this machine forbids it; allow UDP to multicast groups", blame: "here" },
   EMSGSIZE: {
     text: "the datagram is too long for the system; lower datagramBytesMax",
@@ -112,7 +112,7 @@ const toSend: Meanings = {
 };
 
 const toWrite: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: { text: "this user may not write there", blame: "here", isFinal: true },
   EEXIST: {
     text: "there is one already, which is never overwritten; choose another name",
@@ -126,7 +126,7 @@ const toWrite: Meanings = {
 };
 
 const toRead: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: { text: "this user may not read it", blame: "here", isFinal: true },
   EISDIR: { text: "it is a folder", blame: "here", isFinal: true },
   ENOENT: { text: "there is no such file", blame: "here", isFinal: true },
@@ -136,9 +136,9 @@ const toRead: Meanings = {
  * The operation that failed. `join` and `send` refer to a multicast group, `write` and `read` to a
  * file.
  */
-export type Act = "connect" | "listen" | "join" | "send" | "write" | "read";
+export type Operation = "connect" | "listen" | "join" | "send" | "write" | "read";
 
-const meaningsOf: Readonly<Record<Act, Meanings>> = {
+const meaningsByOperation: Readonly<Record<Operation, Meanings>> = {
   connect: toConnect,
   listen: toListen,
   join: toJoin,
@@ -161,7 +161,7 @@ const reservedPort = (protocol: "tcp" | "udp"): Meaning => ({
 });
 
 /** Overrides for specific platforms, by `process.platform`. */
-const meaningsOn: Readonly<Record<string, Partial<Record<Act | "any", Meanings>>>> = {
+const meaningsByPlatform: Readonly<Record<string, Partial<Record<Operation | "any", Meanings>>>> = {
   linux: {
     join: {
       ENOBUFS: {
@@ -192,7 +192,7 @@ const meaningsOn: Readonly<Record<string, Partial<Record<Act | "any", Meanings>>
   },
 };
 
-export interface Judgement {
+export interface SystemErrorInfo {
   /**
    * `ECONNREFUSED`. For a name with several addresses, each distinct code:
    * `ETIMEDOUT, ENETUNREACH`.
@@ -206,9 +206,13 @@ export interface Judgement {
 }
 
 /** Explains and classifies a system error. */
-export function judge(act: Act, error: unknown, platform: string = process.platform): Judgement {
-  const own = meaningsOn[platform];
-  const known = { ...meaningsOf[act], ...own?.any, ...own?.[act] };
+export function judge(
+  operation: Operation,
+  error: unknown,
+  platform: string = process.platform,
+): SystemErrorInfo {
+  const own = meaningsByPlatform[platform];
+  const known = { ...meaningsByOperation[operation], ...own?.any, ...own?.[operation] };
   const codes = codesOf(error);
   const meanings = codes.map((code) => (Object.hasOwn(known, code) ? known[code] : undefined));
   const texts = codes.map((code, index) => {
@@ -225,7 +229,7 @@ export function judge(act: Act, error: unknown, platform: string = process.platf
 }
 
 /** Whether `error` has one of these codes. */
-export function isOneOf(error: unknown, ...codes: readonly string[]): boolean {
+export function hasErrorCode(error: unknown, ...codes: readonly string[]): boolean {
   return codes.includes(codesOf(error).join());
 }
 

@@ -3,17 +3,17 @@
  * is scheduled.
  */
 export class Turn {
-  readonly #act: () => void;
+  readonly #callback: () => void;
   #cancel: (() => void) | undefined;
 
-  constructor(act: () => void) {
-    this.#act = act;
+  constructor(callback: () => void) {
+    this.#callback = callback;
   }
 
   ask(): void {
-    this.#cancel ??= atTurnEnd(() => {
+    this.#cancel ??= scheduleImmediate(() => {
       this.#cancel = undefined;
-      this.#act();
+      this.#callback();
     });
   }
 
@@ -25,16 +25,16 @@ export class Turn {
 
 /** Resolves at the end of the current event-loop tick. */
 export function nextTurn(): Promise<void> {
-  return new Promise((resolve) => void atTurnEnd(resolve));
+  return new Promise((resolve) => void scheduleImmediate(resolve));
 }
 
 /** @returns A function that cancels the call. */
-function atTurnEnd(act: () => void): () => void {
+function scheduleImmediate(callback: () => void): () => void {
   // Browsers have no `setImmediate`.
   if (typeof setImmediate === "undefined") {
-    const timer = setTimeout(act);
+    const timer = setTimeout(callback);
     return () => clearTimeout(timer);
   }
-  const immediate = setImmediate(act);
+  const immediate = setImmediate(callback);
   return () => clearImmediate(immediate);
 }

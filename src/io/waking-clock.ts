@@ -19,7 +19,7 @@ export class WakingClock implements Clock {
   /** When each running timer is due, by this clock. */
   readonly #due = new Map<object, number>();
   /** The total duration of all stalls. */
-  #stillMs = 0;
+  #stalledMs = 0;
   #lastMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
@@ -27,12 +27,12 @@ export class WakingClock implements Clock {
   }
 
   nowMs(): number {
-    let nowMs = this.#clock.nowMs() - this.#stillMs;
+    let nowMs = this.#clock.nowMs() - this.#stalledMs;
     let dueMs = Number.POSITIVE_INFINITY;
     for (const eachMs of this.#due.values()) dueMs = Math.min(dueMs, eachMs);
     if (nowMs > dueMs + latenessMs) {
       const thenMs = Math.max(this.#lastMs, dueMs - readingMs);
-      this.#stillMs += nowMs - thenMs;
+      this.#stalledMs += nowMs - thenMs;
       nowMs = thenMs;
     }
     this.#lastMs = nowMs;
@@ -40,14 +40,14 @@ export class WakingClock implements Clock {
   }
 
   /** After a stall the timer fires early by this clock, so the callback must check the time. */
-  startTimer(delayMs: number, ring: () => void): ClockTimer {
+  startTimer(delayMs: number, callback: () => void): ClockTimer {
     const key = {};
     this.#due.set(key, this.nowMs() + Math.max(0, delayMs));
     const timer = this.#clock.startTimer(delayMs, () => {
       // Update the clock while this timer is still registered, so that its lateness is detected.
       this.nowMs();
       this.#due.delete(key);
-      ring();
+      callback();
     });
     return {
       cancel: () => {

@@ -4,11 +4,11 @@ import { placeOf } from "./place.ts";
 
 /** The incident's message, plus its topic, ganglion and peer unless the message names them. */
 export function textOfIncident({ message, topic, ganglion, remote }: Incident): string {
-  const isTold = (part: string): boolean => message.includes(part);
+  const isInMessage = (part: string): boolean => message.includes(part);
   const where: string[] = [];
-  if (topic !== undefined && !isTold(topic)) where.push(topic);
+  if (topic !== undefined && !isInMessage(topic)) where.push(topic);
   if (ganglion !== undefined) where.push(ganglion);
-  if (remote !== undefined && !isTold(remote)) where.push(`from ${remote}`);
+  if (remote !== undefined && !isInMessage(remote)) where.push(`from ${remote}`);
   return where.length === 0 ? message : `${message} (${where.join(", ")})`;
 }
 

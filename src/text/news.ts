@@ -7,17 +7,17 @@
 const subjectsMax = 100;
 
 export class News {
-  readonly #said = new Map<string, Set<string>>();
+  readonly #seen = new Map<string, Set<string>>();
 
   /** True once per `subject`, for the first hundred subjects of each `kind`. */
   isNew(kind: string, subject: string): boolean {
-    let said = this.#said.get(kind);
-    if (said === undefined) {
-      said = new Set();
-      this.#said.set(kind, said);
+    let seen = this.#seen.get(kind);
+    if (seen === undefined) {
+      seen = new Set();
+      this.#seen.set(kind, seen);
     }
-    if (said.has(subject) || said.size >= subjectsMax) return false;
-    said.add(subject);
+    if (seen.has(subject) || seen.size >= subjectsMax) return false;
+    seen.add(subject);
     return true;
   }
 }

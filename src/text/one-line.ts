@@ -4,14 +4,14 @@
  * Control characters, which begin escape sequences; line ends; and invisible characters, some of which
  * reverse the order of the text.
  */
-const unfit = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+const unsafeCharacters = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /**
  * Replaces each unsafe character with its JSON escape: a newline becomes `\u000a`. Inside JSON
  * strings, this does not change the value.
  */
 export function onOneLine(text: string): string {
-  return text.replace(unfit, escaped);
+  return text.replace(unsafeCharacters, escaped);
 }
 
 /** Escapes like JSON: a character beyond U+FFFF becomes two code units. */

@@ -3,7 +3,7 @@ import { onOneLine } from "./one-line.ts";
 
 const stackLine = /^ +at .*$/gm;
 /** Matches frames of the engine, of Node, or of an installed package. */
-const foreign = /\(<anonymous>\)|node:|node_modules/;
+const libraryFrame = /\(<anonymous>\)|node:|node_modules/;
 
 /**
  * Returns the stack frames in the program's own files, innermost first. If there are none, as when
@@ -15,7 +15,7 @@ export function placeOf(cause: unknown): readonly string[] {
     // Not `instanceof`: an error may come from another realm.
     const { stack } = (cause ?? {}) as { stack?: unknown };
     const lines = typeof stack === "string" ? (stack.match(stackLine) ?? []) : [];
-    const own = lines.filter((line) => !foreign.test(line));
+    const own = lines.filter((line) => !libraryFrame.test(line));
     return (own.length === 0 ? lines : own).map(onOneLine);
   } catch {
     return [];

@@ -9,20 +9,20 @@ const sources = new WeakMap<AbortSignal, readonly unknown[]>();
  * @param callback Must not throw, and must be unique: the same function given twice counts once.
  * @returns A function that removes the callback.
  */
-export function onAbort(signal: AbortSignal, act: () => void): () => void {
+export function onAbort(signal: AbortSignal, callback: () => void): () => void {
   const known = waiting.get(signal);
-  const acts = known ?? new Set();
-  acts.add(act);
+  const callbacks = known ?? new Set();
+  callbacks.add(callback);
   if (known === undefined) {
     if (!sources.has(signal)) sources.set(signal, sourcesOf(signal));
-    waiting.set(signal, acts);
-    signal.addEventListener("abort", actAll);
+    waiting.set(signal, callbacks);
+    signal.addEventListener("abort", runCallbacks);
   }
   return () => {
-    acts.delete(act);
-    if (acts.size > 0 || waiting.get(signal) !== acts) return;
+    callbacks.delete(callback);
+    if (callbacks.size > 0 || waiting.get(signal) !== callbacks) return;
     waiting.delete(signal);
-    signal.removeEventListener("abort", actAll);
+    signal.removeEventListener("abort", runCallbacks);
   };
 }
 
@@ -64,12 +64,12 @@ function isIterable(value: unknown): value is Iterable<unknown> {
   return typeof value === "object" && value !== null && Symbol.iterator in value;
 }
 
-function actAll(event: Event): void {
+function runCallbacks(event: Event): void {
   // "as": this listener is added only to signals. In Node 20, `currentTarget` is null for all but
   // the first listener.
   const signal = event.target as AbortSignal;
-  const acts = waiting.get(signal) ?? [];
+  const callbacks = waiting.get(signal) ?? [];
   waiting.delete(signal);
-  signal.removeEventListener("abort", actAll);
-  for (const act of acts) act();
+  signal.removeEventListener("abort", runCallbacks);
+  for (const callback of callbacks) callback();
 }

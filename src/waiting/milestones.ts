@@ -3,8 +3,8 @@ import { unlessAborted } from "./abort.ts";
 
 interface Waiter {
   readonly count: number;
-  readonly tell: () => void;
-  readonly fail: (cause: Error) => void;
+  readonly resolve: () => void;
+  readonly reject: (cause: Error) => void;
 }
 
 export class Milestones {
@@ -21,8 +21,8 @@ export class Milestones {
   wait(count: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted) return Promise.reject(signal.reason);
     let forget = (): void => {};
-    const reached = new Promise<void>((tell, fail) => {
-      const waiter = { count, tell, fail };
+    const reached = new Promise<void>((resolve, reject) => {
+      const waiter = { count, tell: resolve, fail: reject };
       this.#waiting.add(waiter);
       forget = () => this.#waiting.delete(waiter);
     });
@@ -37,7 +37,7 @@ export class Milestones {
     for (const waiter of this.#waiting) {
       if (waiter.count > count) return;
       this.#waiting.delete(waiter);
-      waiter.tell();
+      waiter.resolve();
     }
   }
 
@@ -45,6 +45,6 @@ export class Milestones {
   giveUp(cause: Error): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
-    for (const { fail } of waiting) fail(cause);
+    for (const { reject } of waiting) reject(cause);
   }
 }

@@ -3,7 +3,7 @@ import { checkStackRoom } from "./stack-room.ts";
 /** A rejected promise that is safe to ignore, and that tracks whether a caller has handled it. */
 export class Refusal extends Promise<never> {
   readonly cause: unknown;
-  #isHeard = false;
+  #isHandled = false;
 
   /** @throws {RangeError} if the call stack is almost full, as in a long chain of reactants. */
   constructor(cause: unknown) {
@@ -27,7 +27,7 @@ export class Refusal extends Promise<never> {
 
   /** True once a caller has awaited or caught the promise. */
   get isHeard(): boolean {
-    return this.#isHeard;
+    return this.#isHandled;
   }
 
   /** `await` and `catch` both call `then`, so this sees every consumer. */
@@ -36,7 +36,7 @@ export class Refusal extends Promise<never> {
     resolved?: ((value: never) => Value | PromiseLike<Value>) | null,
     rejected?: ((cause: unknown) => Other | PromiseLike<Other>) | null,
   ): Promise<Value | Other> {
-    this.#isHeard = true;
+    this.#isHandled = true;
     return super.then(resolved, rejected);
   }
 }

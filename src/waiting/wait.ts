@@ -12,14 +12,14 @@ export type Wait = undefined | Promise<void>;
 export function both(first: Wait, second: Wait): Wait {
   if (first === undefined) return second;
   if (second === undefined) return first;
-  if (first instanceof Refusal) return instead(first, second);
-  if (second instanceof Refusal) return instead(second, first);
+  if (first instanceof Refusal) return ignoringOther(first, second);
+  if (second instanceof Refusal) return ignoringOther(second, first);
   return bothSettled(first, second);
 }
 
-function instead(refusal: Refusal, other: Promise<void>): Refusal {
+function ignoringOther(rejection: Refusal, other: Promise<void>): Refusal {
   other.catch(() => {});
-  return refusal;
+  return rejection;
 }
 
 async function bothSettled(first: Promise<void>, second: Promise<void>): Promise<void> {

@@ -8,7 +8,7 @@ import { CurveClient } from "../../src/protocol/zmtp/curve-client.ts";
 import type { CurveCrypto } from "../../src/protocol/zmtp/curve-crypto.ts";
 import { CurveServer } from "../../src/protocol/zmtp/curve-server.ts";
 import { FrameSealer } from "../../src/protocol/zmtp/frame-sealer.ts";
-import type { MechanismMaker } from "../../src/protocol/zmtp/mechanism.ts";
+import type { MechanismFactory } from "../../src/protocol/zmtp/mechanism.ts";
 import { Session, type SessionOptions } from "../../src/protocol/zmtp/session.ts";
 import { encodeZ85 } from "../../src/protocol/zmtp/z85.ts";
 import { hexOf, Recorder } from "./recorder.ts";
@@ -41,7 +41,7 @@ export const clientKey: Uint8Array = realCrypto.publicKeyOf(clientSecretKey);
 export function clientBy(
   crypto: CurveCrypto = realCrypto,
   expectedKey: Uint8Array = serverKey,
-): MechanismMaker {
+): MechanismFactory {
   const keys = { secretKey: clientSecretKey, publicKey: clientKey, serverKey: expectedKey };
   return (own) => new CurveClient(crypto, keys, own);
 }
@@ -50,7 +50,7 @@ export function clientBy(
 export function serverBy(
   crypto: CurveCrypto = realCrypto,
   allowedKey: Uint8Array = clientKey,
-): MechanismMaker {
+): MechanismFactory {
   const options = {
     secretKey: serverSecretKey,
     publicKey: serverKey,

@@ -96,8 +96,8 @@ export function followPointer(
   wordIndex: number,
 ): PointerTarget | undefined {
   const pointer = pointerAt(message, segment, wordIndex);
-  if (pointer.place === 0 && pointer.size === 0) return undefined;
-  if ((pointer.place & kindMask) === pointerKind.far) return followFar(message, pointer);
+  if (pointer.lower === 0 && pointer.size === 0) return undefined;
+  if ((pointer.lower & kindMask) === pointerKind.far) return followFar(message, pointer);
   return nearTarget(segment, wordIndex, pointer);
 }
 
@@ -108,14 +108,14 @@ export function malformed(what: string, details: ErrorDetails = {}): PeerError {
 
 /** The two halves of a pointer, unsigned. */
 export interface Pointer {
-  readonly place: number;
+  readonly lower: number;
   readonly size: number;
 }
 
 /** Reads the pointer at `wordIndex`, which must be inside `segment`. */
 export function pointerAt(message: CapnpMessage, segment: Segment, wordIndex: number): Pointer {
   const offset = segment.start + wordIndex * 8;
-  return { place: uint32At(message.bytes, offset), size: uint32At(message.bytes, offset + 4) };
+  return { lower: uint32At(message.bytes, offset), size: uint32At(message.bytes, offset + 4) };
 }
 
 /**
@@ -124,8 +124,8 @@ export function pointerAt(message: CapnpMessage, segment: Segment, wordIndex: nu
  * offset of 0.
  */
 function followFar(message: CapnpMessage, far: Pointer): PointerTarget {
-  const padWordCount = (far.place & doubleFarBit) === 0 ? 1 : 2;
-  const padIndex = far.place >>> 3;
+  const padWordCount = (far.lower & doubleFarBit) === 0 ? 1 : 2;
+  const padIndex = far.lower >>> 3;
   const segment = segmentOf(message, far.size);
   if (padIndex + padWordCount > segment.wordCount) {
     throw malformed(
@@ -138,25 +138,25 @@ function followFar(message: CapnpMessage, far: Pointer): PointerTarget {
   // If the pad is a far pointer again, the result has a kind that no caller accepts.
   if (padWordCount === 1) return nearTarget(segment, padIndex, pad);
   const tag = pointerAt(message, segment, padIndex + 1);
-  if ((pad.place & (kindMask | doubleFarBit)) !== pointerKind.far || tag.place >>> 2 !== 0) {
+  if ((pad.lower & (kindMask | doubleFarBit)) !== pointerKind.far || tag.lower >>> 2 !== 0) {
     throw malformed("landing pad of two words that are not a far pointer and a tag", {
-      pad: pad.place,
-      tag: tag.place,
+      pad: pad.lower,
+      tag: tag.lower,
     });
   }
   return {
-    kind: tag.place & kindMask,
+    kind: tag.lower & kindMask,
     segment: segmentOf(message, pad.size),
-    wordIndex: pad.place >>> 3,
+    wordIndex: pad.lower >>> 3,
     size: tag.size,
   };
 }
 
 function nearTarget(segment: Segment, wordIndex: number, pointer: Pointer): PointerTarget {
   return {
-    kind: pointer.place & kindMask,
+    kind: pointer.lower & kindMask,
     segment,
-    wordIndex: wordIndex + 1 + (pointer.place >> 2), // the offset is signed
+    wordIndex: wordIndex + 1 + (pointer.lower >> 2), // the offset is signed
     size: pointer.size,
   };
 }

@@ -307,10 +307,10 @@ function openTag(message: CapnpMessage, target: PointerTarget): { size: number; 
   const wordCount = target.size >>> 3;
   checkInside(target, 1 + wordCount);
   const tag = pointerAt(message, segment, wordIndex);
-  if ((tag.place & 0b11) !== pointerKind.struct) {
-    throw malformed("list of structs with an invalid tag", { tag: tag.place });
+  if ((tag.lower & 0b11) !== pointerKind.struct) {
+    throw malformed("list of structs with an invalid tag", { tag: tag.lower });
   }
-  const count = tag.place >>> 2;
+  const count = tag.lower >>> 2;
   if (count * structWordCount(tag.size) > wordCount) {
     throw malformed(
       `list of ${count} structs of ${structWordCount(tag.size)} words in ${wordCount} words`,

@@ -63,16 +63,19 @@ export function encodeCommand(name: string, data: Uint8Array): Uint8Array {
 }
 
 /** The command that carries control messages between plexo peers. Other peers ignore it. */
-const talkName = "TALK";
+const talkCommandName = "TALK";
 
 /** The length of the command name, including its length prefix. */
-export const talkHeadByteCount: number = 1 + talkName.length;
+export const talkHeadByteCount: number = 1 + talkCommandName.length;
 
 /** The body of a TALK frame, up to its data. */
-export const talkHead: Uint8Array = Uint8Array.of(talkName.length, ...asciiBytes(talkName));
+export const talkHead: Uint8Array = Uint8Array.of(
+  talkCommandName.length,
+  ...asciiBytes(talkCommandName),
+);
 
 /** Returns the data of a TALK command; undefined for other commands. Faster than `parseCommand`. */
-export function talkIn({ chunk, start, end }: Span): Uint8Array | undefined {
+export function parseTalkCommand({ chunk, start, end }: Span): Uint8Array | undefined {
   if (end - start < talkHeadByteCount) return undefined;
   for (let index = 0; index < talkHeadByteCount; index++) {
     if (chunk.bytes[start + index] !== talkHead[index]) return undefined;

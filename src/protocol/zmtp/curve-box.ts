@@ -18,7 +18,7 @@ export const boxTagByteCount = 16;
 const tagKeyByteCount = 32;
 const noncePrefixByteCount = 16;
 /** Larger workspaces are not reused. */
-const keptBytesMax = 64 * 1024;
+const workspaceBytesMax = 64 * 1024;
 
 const sigma = wordsOf(asciiBytes("expand 32-byte k"));
 
@@ -26,7 +26,7 @@ export class CurveBox {
   readonly #crypto: CurveCrypto;
   readonly #key: Uint8Array;
   /** Reused for all boxes, because the ciphers are twice as fast on word-aligned bytes. */
-  #kept = new Uint8Array(0);
+  #workspace = new Uint8Array(0);
 
   /**
    * @param key From `sharedKey`, or any 32 random bytes.
@@ -34,7 +34,7 @@ export class CurveBox {
    */
   constructor(crypto: CurveCrypto, key: Uint8Array, noncePrefix: Uint8Array) {
     this.#crypto = crypto;
-    this.#key = extendedKey(crypto, key, noncePrefix);
+    this.#key = deriveSubkey(crypto, key, noncePrefix);
   }
 
   /**
@@ -43,11 +43,11 @@ export class CurveBox {
    */
   workspace(byteCount: number): Uint8Array {
     const wanted = tagKeyByteCount + byteCount;
-    if (wanted > keptBytesMax) return new Uint8Array(wanted);
-    if (wanted > this.#kept.length) {
-      this.#kept = new Uint8Array(Math.min(keptBytesMax, 2 * wanted));
+    if (wanted > workspaceBytesMax) return new Uint8Array(wanted);
+    if (wanted > this.#workspace.length) {
+      this.#workspace = new Uint8Array(Math.min(workspaceBytesMax, 2 * wanted));
     }
-    return this.#kept.subarray(0, wanted).fill(0, 0, tagKeyByteCount);
+    return this.#workspace.subarray(0, wanted).fill(0, 0, tagKeyByteCount);
   }
 
   /** @returns The box, which is a view of `workspace`. */
@@ -74,13 +74,13 @@ export class CurveBox {
     const opened = this.#crypto.salsa20(this.#key, nonce, workspace);
     const tagKey = opened.subarray(0, tagKeyByteCount);
     const tag = this.#crypto.poly1305(workspace.subarray(tagKeyByteCount), tagKey);
-    if (!areSame(tag, box.subarray(0, boxTagByteCount))) return undefined;
+    if (!constantTimeEqual(tag, box.subarray(0, boxTagByteCount))) return undefined;
     return opened.subarray(tagKeyByteCount);
   }
 }
 
 /** A handshake box with a random long nonce (16 bytes), which is sent in front of the box. */
-export class CurveParcels {
+export class LongNonceBox {
   readonly #crypto: CurveCrypto;
   readonly #key: Uint8Array;
   readonly #name: Uint8Array;
@@ -99,10 +99,10 @@ export class CurveParcels {
   }
 
   /** @returns The plaintext; undefined if authentication fails. */
-  open(parcel: Uint8Array): Uint8Array | undefined {
-    if (parcel.length < noncePrefixByteCount) return undefined;
-    const nonce = parcel.subarray(0, noncePrefixByteCount);
-    return this.#box(nonce).open(parcel.subarray(noncePrefixByteCount), nonce.subarray(8));
+  open(sealed: Uint8Array): Uint8Array | undefined {
+    if (sealed.length < noncePrefixByteCount) return undefined;
+    const nonce = sealed.subarray(0, noncePrefixByteCount);
+    return this.#box(nonce).open(sealed.subarray(noncePrefixByteCount), nonce.subarray(8));
   }
 
   #box(nonce: Uint8Array): CurveBox {
@@ -122,17 +122,17 @@ export function sharedKey(
   const shared = crypto.agree(secretKey, publicKey);
   if (shared === undefined)
     throw new PeerError("the peer's public key is invalid: it fits every key");
-  return extendedKey(crypto, shared, new Uint8Array(noncePrefixByteCount));
+  return deriveSubkey(crypto, shared, new Uint8Array(noncePrefixByteCount));
 }
 
 /** Compares in constant time, wherever the arrays differ. */
-export function areSame(one: Uint8Array, other: Uint8Array): boolean {
+export function constantTimeEqual(one: Uint8Array, other: Uint8Array): boolean {
   let difference = one.length ^ other.length;
   for (const [index, byte] of one.entries()) difference |= byte ^ (other[index] ?? 0);
   return difference === 0;
 }
 
-function extendedKey(crypto: CurveCrypto, key: Uint8Array, prefix: Uint8Array): Uint8Array {
+function deriveSubkey(crypto: CurveCrypto, key: Uint8Array, prefix: Uint8Array): Uint8Array {
   const extended = new Uint32Array(8);
   crypto.hsalsa(sigma, wordsOf(key), wordsOf(prefix), extended);
   return new Uint8Array(extended.buffer);

@@ -7,12 +7,12 @@
 import { PeerError } from "../../errors.ts";
 import { asciiBytes } from "./ascii.ts";
 import { encodeCommand } from "./command.ts";
-import { CurveBox, CurveParcels, sharedKey } from "./curve-box.ts";
+import { CurveBox, LongNonceBox, sharedKey } from "./curve-box.ts";
 import { type CurveCrypto, curveKeyByteCount } from "./curve-crypto.ts";
-import { OwnNonces, PeerNonces, shortNonceByteCount } from "./curve-nonce.ts";
-import { CurveTraffic } from "./curve-traffic.ts";
+import { CurveMessageCipher } from "./curve-message-cipher.ts";
+import { NonceChecker, NonceCounter, shortNonceByteCount } from "./curve-nonce.ts";
 import { joinBytes } from "./join-bytes.ts";
-import type { Mechanism, OwnEnd, Utterance } from "./mechanism.ts";
+import type { HandshakeFrame, LocalProperties, Mechanism } from "./mechanism.ts";
 import { type Metadata, parseMetadata } from "./metadata.ts";
 
 /** Keys of 32 bytes. */
@@ -32,49 +32,49 @@ export class CurveClient implements Mechanism {
   readonly isServer = false;
   readonly #crypto: CurveCrypto;
   readonly #keys: CurveClientKeys;
-  readonly #own: OwnEnd;
+  readonly #local: LocalProperties;
   /**
    * The transient key, used for this connection only. It gives forward secrecy: an attacker who
    * later obtains the permanent keys cannot decrypt the traffic.
    */
-  readonly #shortSecretKey: Uint8Array;
-  readonly #shortPublicKey: Uint8Array;
-  readonly #ownNonces = new OwnNonces();
-  readonly #peerNonces = new PeerNonces();
+  readonly #transientSecretKey: Uint8Array;
+  readonly #transientPublicKey: Uint8Array;
+  readonly #ownNonces = new NonceCounter();
+  readonly #peerNonces = new NonceChecker();
   /** Shared key of the client's transient key and the server's permanent key; set by `start`. */
   #helloKey: Uint8Array = new Uint8Array(0);
   /** Shared key of both transient keys; defined once WELCOME has arrived. */
   #key: Uint8Array | undefined;
   #peerMetadata: Metadata | undefined;
-  #cipher: CurveTraffic | undefined;
+  #cipher: CurveMessageCipher | undefined;
 
-  constructor(crypto: CurveCrypto, keys: CurveClientKeys, own: OwnEnd) {
+  constructor(crypto: CurveCrypto, keys: CurveClientKeys, local: LocalProperties) {
     this.#crypto = crypto;
     this.#keys = keys;
-    this.#own = own;
-    this.#shortSecretKey = crypto.randomBytes(curveKeyByteCount);
-    this.#shortPublicKey = crypto.publicKeyOf(this.#shortSecretKey);
+    this.#local = local;
+    this.#transientSecretKey = crypto.randomBytes(curveKeyByteCount);
+    this.#transientPublicKey = crypto.publicKeyOf(this.#transientSecretKey);
   }
 
-  start(): Utterance {
-    this.#helloKey = sharedKey(this.#crypto, this.#shortSecretKey, this.#keys.serverKey);
+  start(): HandshakeFrame {
+    this.#helloKey = sharedKey(this.#crypto, this.#transientSecretKey, this.#keys.serverKey);
     const nonce = this.#ownNonces.next();
     const signature = new CurveBox(this.#crypto, this.#helloKey, asciiBytes("CurveZMQHELLO---"));
     const data = joinBytes(
       version,
       new Uint8Array(paddingByteCount),
-      this.#shortPublicKey,
+      this.#transientPublicKey,
       nonce,
       signature.seal(new Uint8Array(signatureByteCount), nonce),
     );
     return { frame: encodeCommand("HELLO", data), admits: false };
   }
 
-  receive(name: string, data: Uint8Array): Utterance | undefined {
+  receive(name: string, data: Uint8Array): HandshakeFrame | undefined {
     const expected = this.#key === undefined ? "WELCOME" : "READY";
     if (name !== expected) throw unexpected(name, expected);
-    if (this.#key === undefined) return this.#welcomed(data);
-    this.#readied(data, this.#key);
+    if (this.#key === undefined) return this.#receiveWelcome(data);
+    this.#receiveReady(data, this.#key);
     return undefined;
   }
 
@@ -82,14 +82,14 @@ export class CurveClient implements Mechanism {
     return this.#peerMetadata;
   }
 
-  get cipher(): CurveTraffic | undefined {
+  get cipher(): CurveMessageCipher | undefined {
     return this.#cipher;
   }
 
-  get awaited(): string {
+  get pendingStep(): string {
     return this.#key === undefined
       ? "its WELCOME came: perhaps its public key is not the one that was given here"
-      : `its READY came: perhaps it does not allow this end's key, or accepts no ${this.#own.socketType} peer`;
+      : `its READY came: perhaps it does not allow this end's key, or accepts no ${this.#local.socketType} peer`;
   }
 
   /** A client sends no ERROR. */
@@ -97,23 +97,23 @@ export class CurveClient implements Mechanism {
     return undefined;
   }
 
-  #welcomed(data: Uint8Array): Utterance {
-    const parcels = new CurveParcels(this.#crypto, this.#helloKey, "WELCOME-");
-    const content = data.length === welcomeByteCount ? parcels.open(data) : undefined;
+  #receiveWelcome(data: Uint8Array): HandshakeFrame {
+    const welcomeBox = new LongNonceBox(this.#crypto, this.#helloKey, "WELCOME-");
+    const content = data.length === welcomeByteCount ? welcomeBox.open(data) : undefined;
     if (content === undefined) {
       throw new PeerError(
         "WELCOME cannot be decrypted: the server has another public key than given here",
       );
     }
-    const serverShortKey = content.subarray(0, curveKeyByteCount);
+    const serverTransientKey = content.subarray(0, curveKeyByteCount);
     const cookie = content.subarray(curveKeyByteCount);
-    this.#key = sharedKey(this.#crypto, this.#shortSecretKey, serverShortKey);
+    this.#key = sharedKey(this.#crypto, this.#transientSecretKey, serverTransientKey);
     const nonce = this.#ownNonces.next();
     const box = new CurveBox(this.#crypto, this.#key, asciiBytes("CurveZMQINITIATE"));
     const identity = joinBytes(
       this.#keys.publicKey,
-      this.#vouch(serverShortKey),
-      this.#own.metadata,
+      this.#vouch(serverTransientKey),
+      this.#local.metadata,
     );
     const initiate = joinBytes(cookie, nonce, box.seal(identity, nonce));
     // The server replies with READY, and may then send messages.
@@ -123,20 +123,20 @@ export class CurveClient implements Mechanism {
   /**
    * Proves that the transient key belongs to the client, using the client's permanent secret key.
    */
-  #vouch(serverShortKey: Uint8Array): Uint8Array {
-    const key = sharedKey(this.#crypto, this.#keys.secretKey, serverShortKey);
-    const content = joinBytes(this.#shortPublicKey, this.#keys.serverKey);
-    return new CurveParcels(this.#crypto, key, "VOUCH---").seal(content);
+  #vouch(serverTransientKey: Uint8Array): Uint8Array {
+    const key = sharedKey(this.#crypto, this.#keys.secretKey, serverTransientKey);
+    const content = joinBytes(this.#transientPublicKey, this.#keys.serverKey);
+    return new LongNonceBox(this.#crypto, key, "VOUCH---").seal(content);
   }
 
-  #readied(data: Uint8Array, key: Uint8Array): void {
-    const nonce = this.#peerNonces.take(data.subarray(0, shortNonceByteCount));
+  #receiveReady(data: Uint8Array, key: Uint8Array): void {
+    const nonce = this.#peerNonces.check(data.subarray(0, shortNonceByteCount));
     const box = new CurveBox(this.#crypto, key, asciiBytes("CurveZMQREADY---"));
     const metadata = box.open(data.subarray(shortNonceByteCount), nonce);
     if (metadata === undefined)
       throw new PeerError("READY cannot be decrypted: it is not from the server");
     this.#peerMetadata = parseMetadata(metadata);
-    this.#cipher = new CurveTraffic(this.#crypto, {
+    this.#cipher = new CurveMessageCipher(this.#crypto, {
       key,
       isServer: false,
       ownNonces: this.#ownNonces,

@@ -21,10 +21,10 @@ import {
 } from "../../../test/zmtp/recorder.ts";
 import { PeerError } from "../../errors.ts";
 import { encodeCommand } from "./command.ts";
-import { CurveParcels, sharedKey } from "./curve-box.ts";
+import { LongNonceBox, sharedKey } from "./curve-box.ts";
 import { CurveClient } from "./curve-client.ts";
 import { encodeGreeting } from "./greeting.ts";
-import type { Mechanism, MechanismMaker } from "./mechanism.ts";
+import type { Mechanism, MechanismFactory } from "./mechanism.ts";
 
 describe("RFC 26 with libzmq 4.3.4, recorded", () => {
   test.each([1, 7, 64, 100_000])("a plexo client understands its server (every %i)", (cut) => {
@@ -81,7 +81,7 @@ describe("RFC 26 with libzmq 4.3.4, recorded", () => {
 const ours = { version: "1", instanceId: "abc" };
 const curveGreeting = encodeGreeting("CURVE");
 
-function endBy(mechanism: MechanismMaker, plexo = ours): CurveEnd {
+function endBy(mechanism: MechanismFactory, plexo = ours): CurveEnd {
   return new CurveEnd({ socketType: "PAIR", mechanism, plexo });
 }
 
@@ -219,7 +219,7 @@ describe("RFC 26, a server refuses", () => {
   });
 
   test("a client that shows the allowed key of somebody else", () => {
-    const thief: MechanismMaker = (own) =>
+    const thief: MechanismFactory = (own) =>
       new CurveClient(realCrypto, { secretKey: other, publicKey: clientKey, serverKey }, own);
     const { client, server } = met(endBy(thief));
     expect(server.error).toMatchObject({ message: expect.stringContaining("has not proved") });
@@ -270,7 +270,8 @@ describe("RFC 26, a server refuses", () => {
         Buffer.from(`\x02${String(index).padStart(2, "0")}\0\0\0\0`),
       ),
     );
-    const chatty: MechanismMaker = (own) => clientBy()({ ...own, metadata: new Uint8Array(many) });
+    const chatty: MechanismFactory = (own) =>
+      clientBy()({ ...own, metadata: new Uint8Array(many) });
     const { server } = met(endBy(chatty));
     expect(server.error).toMatchObject({ message: "over 64 properties; no more are accepted" });
   });
@@ -361,6 +362,6 @@ function withZeros(bytes: Uint8Array, at: number, count: number): Uint8Array {
 function cookieOf(server: CurveEnd, clientShortKey: Uint8Array): Uint8Array {
   const welcome = server.sentChunks.at(-1) as Uint8Array;
   const key = sharedKey(realCrypto, serverSecretKey, clientShortKey);
-  const content = new CurveParcels(realCrypto, key, "WELCOME-").open(welcome.subarray(2 + 8));
+  const content = new LongNonceBox(realCrypto, key, "WELCOME-").open(welcome.subarray(2 + 8));
   return (content as Uint8Array).subarray(32);
 }

@@ -10,7 +10,7 @@ import { readUint32, writeUint32 } from "../big-endian.ts";
 export const shortNonceByteCount = 8;
 
 /** Generates the nonces of outgoing boxes. */
-export class OwnNonces {
+export class NonceCounter {
   readonly #bytes = new Uint8Array(shortNonceByteCount);
   #high = 0;
   #low = 0;
@@ -26,7 +26,7 @@ export class OwnNonces {
 }
 
 /** Checks the nonces of incoming boxes. */
-export class PeerNonces {
+export class NonceChecker {
   #high = 0;
   #low = 0;
 
@@ -34,7 +34,7 @@ export class PeerNonces {
    * @returns `nonce`.
    * @throws {PeerError} unless it is greater than all earlier ones.
    */
-  take(nonce: Uint8Array): Uint8Array {
+  check(nonce: Uint8Array): Uint8Array {
     const high = readUint32(nonce, 0);
     const low = readUint32(nonce, 4);
     if (high < this.#high || (high === this.#high && low <= this.#low)) {

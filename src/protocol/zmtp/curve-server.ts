@@ -7,12 +7,12 @@
 import { PeerError } from "../../errors.ts";
 import { asciiBytes } from "./ascii.ts";
 import { encodeCommand } from "./command.ts";
-import { areSame, CurveBox, CurveParcels, sharedKey } from "./curve-box.ts";
+import { CurveBox, constantTimeEqual, LongNonceBox, sharedKey } from "./curve-box.ts";
 import { type CurveCrypto, curveKeyByteCount } from "./curve-crypto.ts";
-import { OwnNonces, PeerNonces, shortNonceByteCount } from "./curve-nonce.ts";
-import { CurveTraffic } from "./curve-traffic.ts";
+import { CurveMessageCipher } from "./curve-message-cipher.ts";
+import { NonceChecker, NonceCounter, shortNonceByteCount } from "./curve-nonce.ts";
 import { joinBytes } from "./join-bytes.ts";
-import type { Mechanism, OwnEnd, Utterance } from "./mechanism.ts";
+import type { HandshakeFrame, LocalProperties, Mechanism } from "./mechanism.ts";
 import { type Metadata, parseMetadata, plexoIdentity } from "./metadata.ts";
 
 export interface CurveServerOptions {
@@ -27,8 +27,8 @@ export interface CurveServerOptions {
 }
 
 const versionMajor = 1;
-const shortKeyAt = 74;
-const signatureNonceAt = shortKeyAt + curveKeyByteCount;
+const transientKeyAt = 74;
+const signatureNonceAt = transientKeyAt + curveKeyByteCount;
 const signatureAt = signatureNonceAt + shortNonceByteCount;
 const helloByteCount = 194;
 const cookieByteCount = 96;
@@ -41,23 +41,23 @@ export class CurveServer implements Mechanism {
   readonly isServer = true;
   readonly #crypto: CurveCrypto;
   readonly #options: CurveServerOptions;
-  readonly #own: OwnEnd;
-  readonly #ownNonces = new OwnNonces();
-  readonly #peerNonces = new PeerNonces();
+  readonly #local: LocalProperties;
+  readonly #ownNonces = new NonceCounter();
+  readonly #peerNonces = new NonceChecker();
   /**
    * Opens the cookie that the client returns. The cookie holds all the state that the server needs
    * for INITIATE, so the server stores nothing else. Each connection has its own cookie key, so
    * that a cookie cannot be replayed on another one. The first valid INITIATE discards the key.
    */
-  #cookies: CurveParcels | undefined;
+  #cookieBox: LongNonceBox | undefined;
   #peerMetadata: Metadata | undefined;
-  #cipher: CurveTraffic | undefined;
+  #cipher: CurveMessageCipher | undefined;
   #reason: string | undefined;
 
-  constructor(crypto: CurveCrypto, options: CurveServerOptions, own: OwnEnd) {
+  constructor(crypto: CurveCrypto, options: CurveServerOptions, local: LocalProperties) {
     this.#crypto = crypto;
     this.#options = options;
-    this.#own = own;
+    this.#local = local;
   }
 
   /** The client sends first. */
@@ -65,26 +65,28 @@ export class CurveServer implements Mechanism {
     return undefined;
   }
 
-  receive(name: string, data: Uint8Array): Utterance {
-    const expected = this.#cookies === undefined ? "HELLO" : "INITIATE";
+  receive(name: string, data: Uint8Array): HandshakeFrame {
+    const expected = this.#cookieBox === undefined ? "HELLO" : "INITIATE";
     if (name !== expected) {
       throw new PeerError(`command ${name} in the CURVE handshake, ${expected} expected`, {
         details: { name, expected },
       });
     }
-    return this.#cookies === undefined ? this.#greeted(data) : this.#initiated(data, this.#cookies);
+    return this.#cookieBox === undefined
+      ? this.#receiveHello(data)
+      : this.#receiveInitiate(data, this.#cookieBox);
   }
 
   get peerMetadata(): Metadata | undefined {
     return this.#peerMetadata;
   }
 
-  get cipher(): CurveTraffic | undefined {
+  get cipher(): CurveMessageCipher | undefined {
     return this.#cipher;
   }
 
-  get awaited(): string {
-    return this.#cookies === undefined
+  get pendingStep(): string {
+    return this.#cookieBox === undefined
       ? "its HELLO came: perhaps both ends are servers, and one has to be the client"
       : "its INITIATE came";
   }
@@ -97,42 +99,42 @@ export class CurveServer implements Mechanism {
     return this.#reason;
   }
 
-  #greeted(data: Uint8Array): Utterance {
+  #receiveHello(data: Uint8Array): HandshakeFrame {
     if (data.length !== helloByteCount || data[0] !== versionMajor) {
       throw new PeerError(
         `HELLO of ${data.length} bytes and version ${data[0]}, ${helloByteCount} and ${versionMajor} expected`,
         { details: { byteCount: data.length, version: data[0] } },
       );
     }
-    const clientShortKey = data.subarray(shortKeyAt, signatureNonceAt);
-    const key = sharedKey(this.#crypto, this.#options.secretKey, clientShortKey);
-    const nonce = this.#peerNonces.take(data.subarray(signatureNonceAt, signatureAt));
+    const clientTransientKey = data.subarray(transientKeyAt, signatureNonceAt);
+    const key = sharedKey(this.#crypto, this.#options.secretKey, clientTransientKey);
+    const nonce = this.#peerNonces.check(data.subarray(signatureNonceAt, signatureAt));
     const signature = new CurveBox(this.#crypto, key, asciiBytes("CurveZMQHELLO---"));
     if (signature.open(data.subarray(signatureAt), nonce) === undefined) {
       throw new PeerError(
         "HELLO cannot be decrypted: the client was given another server key than this end's",
       );
     }
-    const shortSecretKey = this.#crypto.randomBytes(curveKeyByteCount);
+    const transientSecretKey = this.#crypto.randomBytes(curveKeyByteCount);
     const cookieKey = this.#crypto.randomBytes(curveKeyByteCount);
-    this.#cookies = new CurveParcels(this.#crypto, cookieKey, "COOKIE--");
+    this.#cookieBox = new LongNonceBox(this.#crypto, cookieKey, "COOKIE--");
     const content = joinBytes(
-      this.#crypto.publicKeyOf(shortSecretKey),
-      this.#cookies.seal(joinBytes(clientShortKey, shortSecretKey)),
+      this.#crypto.publicKeyOf(transientSecretKey),
+      this.#cookieBox.seal(joinBytes(clientTransientKey, transientSecretKey)),
     );
-    const welcome = new CurveParcels(this.#crypto, key, "WELCOME-").seal(content);
+    const welcome = new LongNonceBox(this.#crypto, key, "WELCOME-").seal(content);
     return { frame: encodeCommand("WELCOME", welcome), admits: false };
   }
 
-  #initiated(data: Uint8Array, cookies: CurveParcels): Utterance {
-    const cookie = cookies.open(data.subarray(0, cookieByteCount));
+  #receiveInitiate(data: Uint8Array, cookieBox: LongNonceBox): HandshakeFrame {
+    const cookie = cookieBox.open(data.subarray(0, cookieByteCount));
     if (cookie === undefined)
       throw new PeerError("INITIATE contains another cookie than the client was given");
-    const clientShortKey = cookie.subarray(0, curveKeyByteCount);
-    const shortSecretKey = cookie.subarray(curveKeyByteCount);
-    const key = sharedKey(this.#crypto, shortSecretKey, clientShortKey);
+    const clientTransientKey = cookie.subarray(0, curveKeyByteCount);
+    const transientSecretKey = cookie.subarray(curveKeyByteCount);
+    const key = sharedKey(this.#crypto, transientSecretKey, clientTransientKey);
     const boxAt = cookieByteCount + shortNonceByteCount;
-    const nonce = this.#peerNonces.take(data.subarray(cookieByteCount, boxAt));
+    const nonce = this.#peerNonces.check(data.subarray(cookieByteCount, boxAt));
     const box = new CurveBox(this.#crypto, key, asciiBytes("CurveZMQINITIATE"));
     const identity = box.open(data.subarray(boxAt), nonce);
     const metadataAt = curveKeyByteCount + vouchByteCount;
@@ -140,32 +142,32 @@ export class CurveServer implements Mechanism {
       throw new PeerError("INITIATE cannot be decrypted: it is not from the sender of HELLO");
     }
     const clientKey = identity.subarray(0, curveKeyByteCount);
-    const vouchKey = sharedKey(this.#crypto, shortSecretKey, clientKey);
+    const vouchKey = sharedKey(this.#crypto, transientSecretKey, clientKey);
     const vouch = identity.subarray(curveKeyByteCount, metadataAt);
     this.#checkVouch(
-      new CurveParcels(this.#crypto, vouchKey, "VOUCH---").open(vouch),
-      clientShortKey,
+      new LongNonceBox(this.#crypto, vouchKey, "VOUCH---").open(vouch),
+      clientTransientKey,
     );
-    this.#cookies = undefined;
+    this.#cookieBox = undefined;
     const metadata = parseMetadata(identity.subarray(metadataAt));
     if (plexoIdentity(metadata) !== undefined) this.#reason = refusedStatus;
     this.#options.allow(clientKey);
     this.#reason = undefined;
     this.#peerMetadata = metadata;
-    return this.#ready(key);
+    return this.#makeReady(key);
   }
 
-  #checkVouch(vouch: Uint8Array | undefined, clientShortKey: Uint8Array): void {
-    const expected = joinBytes(clientShortKey, this.#options.publicKey);
-    if (vouch !== undefined && areSame(vouch, expected)) return;
+  #checkVouch(vouch: Uint8Array | undefined, clientTransientKey: Uint8Array): void {
+    const expected = joinBytes(clientTransientKey, this.#options.publicKey);
+    if (vouch !== undefined && constantTimeEqual(vouch, expected)) return;
     throw new PeerError("the client has not proved that the public key it shows is its own");
   }
 
-  #ready(key: Uint8Array): Utterance {
+  #makeReady(key: Uint8Array): HandshakeFrame {
     const nonce = this.#ownNonces.next();
     const box = new CurveBox(this.#crypto, key, asciiBytes("CurveZMQREADY---"));
-    const frame = encodeCommand("READY", joinBytes(nonce, box.seal(this.#own.metadata, nonce)));
-    this.#cipher = new CurveTraffic(this.#crypto, {
+    const frame = encodeCommand("READY", joinBytes(nonce, box.seal(this.#local.metadata, nonce)));
+    this.#cipher = new CurveMessageCipher(this.#crypto, {
       key,
       isServer: true,
       ownNonces: this.#ownNonces,

@@ -13,7 +13,7 @@ interface Read {
 function readerOf(onFrame: (read: Read) => void = () => {}, bodyBytesMax = 2 ** 40): Read {
   const rules = new FrameRules(300);
   rules.allowMessages(bodyBytesMax);
-  rules.mendCommands();
+  rules.repairCommandFlags();
   const frames: string[] = [];
   const reader: FrameReader = new FrameReader(
     {

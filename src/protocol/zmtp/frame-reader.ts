@@ -37,7 +37,7 @@ export class FrameReader {
   #chunk: Chunk | undefined;
   #at = 0;
   /** Chunks that arrived while the reader was paused or busy. */
-  #later: Uint8Array[] = [];
+  #queuedChunks: Uint8Array[] = [];
   #partial: PartialFrame | undefined;
   readonly #body = new Span();
   readonly #second = new Span();
@@ -61,7 +61,7 @@ export class FrameReader {
    */
   push(chunk: Uint8Array): void {
     if (this.#stopped) return;
-    this.#later.push(chunk);
+    this.#queuedChunks.push(chunk);
     this.#read();
   }
 
@@ -83,13 +83,13 @@ export class FrameReader {
     this.#paused = true;
     this.#chunk = undefined;
     this.#at = 0;
-    this.#later = [];
+    this.#queuedChunks = [];
     this.#partial = undefined;
   }
 
   /** True if more bytes have arrived after the last delivered frame. */
   get hasMore(): boolean {
-    return this.#later.length > 0 || this.#at < (this.#chunk?.bytes.length ?? 0);
+    return this.#queuedChunks.length > 0 || this.#at < (this.#chunk?.bytes.length ?? 0);
   }
 
   /** The progress of an incomplete frame, for an error message; undefined if there is none. */
@@ -114,7 +114,7 @@ export class FrameReader {
   #nextChunk(): Chunk | undefined {
     if (this.#paused) return undefined;
     if (this.#chunk !== undefined && this.#at < this.#chunk.bytes.length) return this.#chunk;
-    const next = this.#later.shift();
+    const next = this.#queuedChunks.shift();
     this.#chunk = next && new Chunk(next);
     this.#at = 0;
     return this.#chunk;
@@ -133,9 +133,9 @@ export class FrameReader {
         const end = bodyAt + (bytes[at + 1] as number);
         // Fast path for nearly all frames. One check instead of several saves a tenth of the time
         // for a short message.
-        if (end <= length && this.#rules.takesShortFrame(flags, end - bodyAt)) {
-          const isTaken = flags === frameFlags.more && this.#handOverTriple(chunk, bodyAt, end);
-          if (!isTaken) this.#handOver(chunk, bodyAt, end, flags);
+        if (end <= length && this.#rules.acceptsShortFrame(flags, end - bodyAt)) {
+          const isTaken = flags === frameFlags.more && this.#deliverTriple(chunk, bodyAt, end);
+          if (!isTaken) this.#deliver(chunk, bodyAt, end, flags);
           continue;
         }
       }
@@ -148,7 +148,7 @@ export class FrameReader {
    * a subscriber a tenth of the time per message (Node 20).
    * @returns False if this is not such a message, it is incomplete, or the handler declines it.
    */
-  #handOverTriple(chunk: Chunk, firstAt: number, firstEnd: number): boolean {
+  #deliverTriple(chunk: Chunk, firstAt: number, firstEnd: number): boolean {
     const secondEnd = this.#shortFrameEnd(chunk.bytes, firstEnd, frameFlags.more);
     if (secondEnd === undefined) return false;
     const thirdEnd = this.#shortFrameEnd(chunk.bytes, secondEnd, 0);
@@ -168,7 +168,7 @@ export class FrameReader {
     if (bodyAt > bytes.length || bytes[at] !== flags) return undefined;
     // "as": both octets of the header have arrived.
     const end = bodyAt + (bytes[at + 1] as number);
-    const isTaken = end <= bytes.length && this.#rules.takesShortFrame(flags, end - bodyAt);
+    const isTaken = end <= bytes.length && this.#rules.acceptsShortFrame(flags, end - bodyAt);
     return isTaken ? end : undefined;
   }
 
@@ -183,13 +183,13 @@ export class FrameReader {
     const bodyByteCount = readBodyByteCount(bytes, at, flags);
     this.#rules.check(flags, bodyByteCount);
     const end = bodyAt + bodyByteCount;
-    if (end > length || !this.#rules.keeps(flags, bodyByteCount)) {
+    if (end > length || !this.#rules.keepsBody(flags, bodyByteCount)) {
       return this.#continueFrame(new PartialFrame(this.#rules), bytes);
     }
-    this.#handOver(chunk, bodyAt, end, flags);
+    this.#deliver(chunk, bodyAt, end, flags);
   }
 
-  #handOver(chunk: Chunk, bodyAt: number, end: number, flags: number): void {
+  #deliver(chunk: Chunk, bodyAt: number, end: number, flags: number): void {
     this.#at = end;
     this.#body.move(chunk, bodyAt, end);
     this.#handler.frame(this.#body, flags);

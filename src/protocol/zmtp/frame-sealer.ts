@@ -14,7 +14,7 @@ export class FrameSealer implements FrameHandler {
   /** The bytes from #start to #end have not been returned yet. */
   #start = 0;
   #end = 0;
-  #full: Uint8Array[] = [];
+  #sealed: Uint8Array[] = [];
 
   constructor(cipher: FrameCipher) {
     this.#cipher = cipher;
@@ -30,9 +30,9 @@ export class FrameSealer implements FrameHandler {
    */
   seal(part: Uint8Array): readonly Uint8Array[] {
     this.#reader.push(part);
-    this.#take();
-    const sealed = this.#full;
-    this.#full = [];
+    this.#collect();
+    const sealed = this.#sealed;
+    this.#sealed = [];
     return sealed;
   }
 
@@ -41,7 +41,7 @@ export class FrameSealer implements FrameHandler {
     const bodyByteCount = body.byteCount + this.#cipher.addedByteCount;
     const byteCount = frameHeadByteCount(bodyByteCount) + bodyByteCount;
     if (this.#end + byteCount > this.#chunk.length) {
-      this.#take();
+      this.#collect();
       this.#chunk = new Uint8Array(Math.max(chunkByteCount, byteCount));
       this.#start = 0;
       this.#end = 0;
@@ -49,9 +49,9 @@ export class FrameSealer implements FrameHandler {
     this.#end = this.#cipher.seal(body, flags, this.#chunk, this.#end);
   }
 
-  #take(): void {
+  #collect(): void {
     if (this.#start === this.#end) return;
-    this.#full.push(this.#chunk.subarray(this.#start, this.#end));
+    this.#sealed.push(this.#chunk.subarray(this.#start, this.#end));
     this.#start = this.#end;
   }
 }

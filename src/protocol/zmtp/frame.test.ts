@@ -90,7 +90,7 @@ describe("RFC 37, Framing: rules", () => {
 
 describe("RFC 37, Framing: long commands of libzmq 4.3.4, which lack LONG", () => {
   const mending = new FrameRules(1_000);
-  mending.mendCommands();
+  mending.repairCommandFlags();
 
   test("the head of an empty command is that of a long one, because commands are never empty", () => {
     const source = Uint8Array.of(0xff, 0x04, 0x00, 0x00);

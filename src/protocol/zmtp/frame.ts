@@ -70,7 +70,7 @@ export class FrameRules {
   #commandBytesMax: number;
   #messageBytesMax = -1;
   #keptBytesMax = Number.POSITIVE_INFINITY;
-  #mendsCommands = false;
+  #repairsCommandFlags = false;
 
   constructor(commandBytesMax: number) {
     this.#commandBytesMax = commandBytesMax;
@@ -86,12 +86,12 @@ export class FrameRules {
   }
 
   /** From now on, the reader skips the bodies of longer message frames, and delivers them empty. */
-  keepUpTo(keptBytesMax: number): void {
+  skipBodiesAbove(keptBytesMax: number): void {
     this.#keptBytesMax = keptBytesMax;
   }
 
   /** False if the reader must skip the body of a frame that `check` has accepted. */
-  keeps(flags: number, bodyByteCount: number): boolean {
+  keepsBody(flags: number, bodyByteCount: number): boolean {
     return bodyByteCount <= this.#keptBytesMax || (flags & frameFlags.command) !== 0;
   }
 
@@ -100,8 +100,8 @@ export class FrameRules {
    * LONG if the topic of SUBSCRIBE or CANCEL has at most 255 bytes but the body has more. No other
    * frame begins like this, because a command body is never empty.
    */
-  mendCommands(): void {
-    this.#mendsCommands = true;
+  repairCommandFlags(): void {
+    this.#repairsCommandFlags = true;
   }
 
   /**
@@ -110,13 +110,13 @@ export class FrameRules {
    */
   readFlags(source: Uint8Array, offset: number, end: number): number {
     const flags = source[offset] ?? 0;
-    if (flags !== frameFlags.command || !this.#mendsCommands) return flags;
+    if (flags !== frameFlags.command || !this.#repairsCommandFlags) return flags;
     const lacksLong = offset + 1 < end && source[offset + 1] === 0;
     return lacksLong ? flags | frameFlags.long : flags;
   }
 
   /** Fast check: true if a short frame is an acceptable message frame. For others, call `check`. */
-  takesShortFrame(flags: number, bodyByteCount: number): boolean {
+  acceptsShortFrame(flags: number, bodyByteCount: number): boolean {
     return flags <= frameFlags.more && bodyByteCount <= this.#messageBytesMax;
   }
 

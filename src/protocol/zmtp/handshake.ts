@@ -7,7 +7,7 @@ import {
   greetingStartByteCount,
   type ZmtpRevision,
 } from "./greeting.ts";
-import type { FrameCipher, Mechanism, MechanismMaker, Utterance } from "./mechanism.ts";
+import type { FrameCipher, HandshakeFrame, Mechanism, MechanismFactory } from "./mechanism.ts";
 import {
   encodeMetadata,
   type Metadata,
@@ -38,7 +38,7 @@ export interface HandshakeOptions {
   readonly plexo: PlexoIdentity | undefined;
   readonly timeoutMs: number;
   readonly admission: Admission;
-  readonly mechanism: MechanismMaker;
+  readonly mechanism: MechanismFactory;
 }
 
 /** Runs the handshake of one connection. It has no deadline before `start`. */
@@ -51,7 +51,7 @@ export class Handshake {
   readonly #send: (bytes: Uint8Array) => void;
   #admitted: boolean;
   /** The frame that admits the peer, withheld until `admit`. */
-  #heldBack: Uint8Array | undefined;
+  #withheldFrame: Uint8Array | undefined;
   #deadlineMs = Number.POSITIVE_INFINITY;
 
   constructor(options: HandshakeOptions, send: (bytes: Uint8Array) => void) {
@@ -83,7 +83,7 @@ export class Handshake {
    * @returns The number of bytes consumed.
    * @throws {PeerError} if the greeting is invalid or incompatible.
    */
-  greet(chunk: Uint8Array): number {
+  receiveGreeting(chunk: Uint8Array): number {
     const taken = this.#greeting.push(chunk);
     if (this.#greeting.begun) {
       if (this.#greetingRest !== undefined) this.#send(this.#greetingRest);
@@ -91,7 +91,7 @@ export class Handshake {
     }
     if (this.#greeting.complete) {
       this.#greeting.checkMechanism(this.#mechanism.name);
-      this.#say(this.#mechanism.start());
+      this.#sendOrWithhold(this.#mechanism.start());
     }
     return taken;
   }
@@ -106,7 +106,7 @@ export class Handshake {
    * @throws {PeerError} if the command is unexpected, or the peer is incompatible.
    */
   receive(name: string, data: Uint8Array): Peer | undefined {
-    this.#say(this.#mechanism.receive(name, data));
+    this.#sendOrWithhold(this.#mechanism.receive(name, data));
     const metadata = this.#mechanism.peerMetadata;
     if (metadata === undefined) return undefined;
     const socketType = propertyText(metadata, socketTypeProperty);
@@ -131,13 +131,13 @@ export class Handshake {
   /** Admits the peer by sending the withheld frame. Later frames are not withheld. */
   admit(): void {
     this.#admitted = true;
-    if (this.#heldBack !== undefined) this.#send(this.#heldBack);
-    this.#heldBack = undefined;
+    if (this.#withheldFrame !== undefined) this.#send(this.#withheldFrame);
+    this.#withheldFrame = undefined;
   }
 
   /** True while a frame waits for `admit`. */
-  get holdsBack(): boolean {
-    return this.#heldBack !== undefined;
+  get isWithholding(): boolean {
+    return this.#withheldFrame !== undefined;
   }
 
   get deadlineMs(): number {
@@ -147,30 +147,30 @@ export class Handshake {
   /** @throws {TransportError} if the handshake takes too long. */
   wake(nowMs: number): void {
     if (nowMs < this.#deadlineMs) return;
-    throw new TransportError(`${this.#timeoutMs} ms have passed before ${this.#missing}`, {
+    throw new TransportError(`${this.#timeoutMs} ms have passed before ${this.#missingStep}`, {
       details: { timeoutMs: this.#timeoutMs, greetingBytes: this.#greeting.byteCount },
     });
   }
 
   /** The error to report if the peer closes the connection now. */
   endError(): TransportError {
-    return new TransportError(`the peer ended the connection before ${this.#missing}`, {
+    return new TransportError(`the peer ended the connection before ${this.#missingStep}`, {
       details: { greetingBytes: this.#greeting.byteCount },
     });
   }
 
-  #say(utterance: Utterance | undefined): void {
-    if (utterance === undefined) return;
-    if (utterance.admits && !this.#admitted) this.#heldBack = utterance.frame;
-    else this.#send(utterance.frame);
+  #sendOrWithhold(outgoing: HandshakeFrame | undefined): void {
+    if (outgoing === undefined) return;
+    if (outgoing.admits && !this.#admitted) this.#withheldFrame = outgoing.frame;
+    else this.#send(outgoing.frame);
   }
 
   // libzmq closes without giving a reason if the mechanism or the socket type is incompatible.
-  get #missing(): string {
+  get #missingStep(): string {
     if (this.#greeting.byteCount === 0) return "it sent anything";
     if (this.#mechanism.peerMetadata !== undefined) return "this end had admitted it";
     return this.#greeting.complete
-      ? this.#mechanism.awaited
+      ? this.#mechanism.pendingStep
       : `its greeting was complete (${this.#greeting.byteCount} of ${greetingByteCount} bytes came): perhaps it has another security mechanism`;
   }
 }

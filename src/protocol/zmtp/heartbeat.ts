@@ -41,18 +41,18 @@ const never = Number.POSITIVE_INFINITY;
  * PING every 500 ms, so it may stay paused for five hours.
  */
 const unsentPongsMax = 40_000;
-const nothing = new Uint8Array(0);
+const emptyContext = new Uint8Array(0);
 
 /** The heartbeat of one connection. It has no deadline before `start`. */
 export class Heartbeat {
   #options: HeartbeatOptions | undefined;
-  #peerIsOurs = false;
+  #isPlexoPeer = false;
   readonly #sink: HeartbeatSink;
   /** When the last PING was sent; initially, when traffic began. */
   #pingedMs = never;
   /** When the oldest unanswered PING was sent. */
   #unansweredSinceMs = never;
-  #heardMs = never;
+  #lastReceivedMs = never;
   #peerTtlMs = never;
   #suspended = false;
   #echoes = true;
@@ -62,7 +62,7 @@ export class Heartbeat {
    * True if the owner wants a PING behind all its data, but an earlier PING is still unsent. The
    * requested PING is deferred until the socket drains.
    */
-  #pingIsPutOff = false;
+  #isPingDeferred = false;
   #unsentPongs = 0;
 
   constructor(sink: HeartbeatSink) {
@@ -77,16 +77,16 @@ export class Heartbeat {
    *   peer may send and exit. Its kernel would then answer a PING with a TCP reset, and unread data
    *   would be lost. So it gets no PING while there may be data to read.
    */
-  start(options: HeartbeatOptions | undefined, peerIsOurs: boolean, nowMs: number): void {
+  start(options: HeartbeatOptions | undefined, isPlexoPeer: boolean, nowMs: number): void {
     this.#options = options;
-    this.#peerIsOurs = peerIsOurs;
-    this.#heardMs = nowMs;
+    this.#isPlexoPeer = isPlexoPeer;
+    this.#lastReceivedMs = nowMs;
     this.#pingedMs = nowMs;
   }
 
   /** Records that bytes have arrived. This also cancels the TTL of the peer's last PING. */
-  heard(nowMs: number): void {
-    this.#heardMs = nowMs;
+  bytesReceived(nowMs: number): void {
+    this.#lastReceivedMs = nowMs;
     this.#unansweredSinceMs = never;
     this.#peerTtlMs = never;
   }
@@ -106,7 +106,7 @@ export class Heartbeat {
    * @throws {UsageError} if the sink returns a context of more than 16 bytes.
    */
   ping(nowMs: number): void {
-    this.#pingIsPutOff ||= this.#sendBlocked && this.#unsentPings > 0;
+    this.#isPingDeferred ||= this.#sendBlocked && this.#unsentPings > 0;
     this.#sendPing(nowMs);
   }
 
@@ -133,7 +133,7 @@ export class Heartbeat {
       );
     }
     this.#peerTtlMs = isLast && ttlMs > 0 ? ttlMs : never;
-    this.#sink.send(encodePong(this.#echoes ? context : nothing));
+    this.#sink.send(encodePong(this.#echoes ? context : emptyContext));
     this.#sink.ping(context);
   }
 
@@ -161,7 +161,7 @@ export class Heartbeat {
   /** Restarts the timeouts when reading resumes. */
   resume(nowMs: number): void {
     this.#suspended = false;
-    this.#waitAfresh(nowMs);
+    this.#restartTimeouts(nowMs);
   }
 
   /** The socket is blocked. Until it drains, at most one PING is queued and one is deferred. */
@@ -177,9 +177,9 @@ export class Heartbeat {
     this.#sendBlocked = false;
     this.#unsentPings = 0;
     this.#unsentPongs = 0;
-    this.#waitAfresh(nowMs);
-    if (!this.#pingIsPutOff) return;
-    this.#pingIsPutOff = false;
+    this.#restartTimeouts(nowMs);
+    if (!this.#isPingDeferred) return;
+    this.#isPingDeferred = false;
     this.#sendPing(nowMs);
   }
 
@@ -188,16 +188,16 @@ export class Heartbeat {
     return Math.min(this.#nextPingMs, this.#silenceEndsMs);
   }
 
-  #waitAfresh(nowMs: number): void {
-    this.#heardMs = nowMs;
+  #restartTimeouts(nowMs: number): void {
+    this.#lastReceivedMs = nowMs;
     if (this.#unansweredSinceMs !== never) this.#unansweredSinceMs = nowMs;
   }
 
   get #nextPingMs(): number {
     if (this.#options === undefined) return never;
     const { intervalMs } = this.#options;
-    if (!this.#peerIsOurs) {
-      return this.#suspended ? never : Math.max(this.#pingedMs, this.#heardMs) + intervalMs;
+    if (!this.#isPlexoPeer) {
+      return this.#suspended ? never : Math.max(this.#pingedMs, this.#lastReceivedMs) + intervalMs;
     }
     return (
       this.#pingedMs + (this.#suspended ? Math.min(intervalMs, suspendedIntervalMs) : intervalMs)
@@ -213,11 +213,11 @@ export class Heartbeat {
   }
 
   get #ttlEndsMs(): number {
-    return this.#heardMs + this.#peerTtlMs;
+    return this.#lastReceivedMs + this.#peerTtlMs;
   }
 
   #silenceError(nowMs: number): TransportError {
-    const silentMs = Math.round(nowMs - this.#heardMs);
+    const silentMs = Math.round(nowMs - this.#lastReceivedMs);
     const byTimeout = this.#timeoutEndsMs <= this.#ttlEndsMs;
     const boundMs = byTimeout ? this.#options?.timeoutMs : this.#peerTtlMs;
     const bound = byTimeout

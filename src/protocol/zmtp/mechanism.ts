@@ -10,7 +10,7 @@ import type { Metadata } from "./metadata.ts";
 import type { SocketType } from "./socket-type.ts";
 
 /** An outgoing handshake frame. */
-export interface Utterance {
+export interface HandshakeFrame {
   /** The whole frame, including its header. */
   readonly frame: Uint8Array;
   /**
@@ -21,14 +21,14 @@ export interface Utterance {
 }
 
 /** The local socket's properties, which a mechanism sends to the peer. */
-export interface OwnEnd {
+export interface LocalProperties {
   readonly socketType: SocketType;
   /** The encoded properties, socket type included. */
   readonly metadata: Uint8Array;
 }
 
 /** Creates the mechanism of one connection. */
-export type MechanismMaker = (own: OwnEnd) => Mechanism;
+export type MechanismFactory = (local: LocalProperties) => Mechanism;
 
 /** The handshake of one connection. The session handles ERROR itself. */
 export interface Mechanism {
@@ -37,13 +37,13 @@ export interface Mechanism {
   /** True for the server side of a mechanism that has a server and a client. */
   readonly isServer: boolean;
   /** Called after the greetings. @returns The first frame, if this side sends first. */
-  start(): Utterance | undefined;
+  start(): HandshakeFrame | undefined;
   /**
    * Handles the peer's next command.
    * @returns The reply, if any.
    * @throws {PeerError} if the handshake fails.
    */
-  receive(name: string, data: Uint8Array): Utterance | undefined;
+  receive(name: string, data: Uint8Array): HandshakeFrame | undefined;
   /** The peer's properties; defined once its part of the handshake is over. */
   readonly peerMetadata: Metadata | undefined;
   /**
@@ -51,7 +51,7 @@ export interface Mechanism {
    */
   readonly cipher: FrameCipher | undefined;
   /** For error messages: the command that has not arrived yet, and the likely cause. */
-  readonly awaited: string;
+  readonly pendingStep: string;
   /** The ERROR reason to send for a failed handshake; undefined to send no ERROR. */
   reasonFor(error: PeerError): string | undefined;
 }

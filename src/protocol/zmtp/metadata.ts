@@ -84,7 +84,7 @@ export function parseMetadata(bytes: Uint8Array): Metadata {
   while (at < bytes.length) {
     const nameEnd = at + 1 + (bytes[at] ?? 0);
     const valueAt = nameEnd + valueSizeBytes;
-    if (valueAt > bytes.length) throw cutOff("name", at, bytes);
+    if (valueAt > bytes.length) throw truncatedError("name", at, bytes);
     const name = asciiText(bytes.subarray(at + 1, nameEnd));
     if (!/^[A-Za-z0-9._+-]+$/.test(name)) {
       throw new PeerError(
@@ -103,7 +103,7 @@ export function parseMetadata(bytes: Uint8Array): Metadata {
       throw new PeerError(`property ${name} is given twice`, { details: { name, at } });
     }
     const valueEnd = valueAt + readUint32(bytes, nameEnd);
-    if (valueEnd > bytes.length) throw cutOff(`value of ${name}`, at, bytes);
+    if (valueEnd > bytes.length) throw truncatedError(`value of ${name}`, at, bytes);
     properties.set(name.toLowerCase(), bytes.slice(valueAt, valueEnd));
     at = valueEnd;
   }
@@ -130,8 +130,8 @@ export function plexoIdentity(metadata: Metadata): PlexoIdentity | undefined {
   const match = /^([^/? ]+)\/([^/? ]+)$/.exec(propertyText(metadata, plexoProperty) ?? "");
   const [, version, instanceId] = match ?? [];
   if (version === undefined || instanceId === undefined) return undefined;
-  const messageBytesMax = countOf(metadata, messageMaxProperty);
-  const compactVersion = countOf(metadata, compactProperty);
+  const messageBytesMax = positiveIntegerOf(metadata, messageMaxProperty);
+  const compactVersion = positiveIntegerOf(metadata, compactProperty);
   return {
     version,
     instanceId,
@@ -146,7 +146,7 @@ function watchingOf(text: string | undefined): Pick<PlexoIdentity, "watches"> {
 }
 
 /** Reads a property as a positive decimal integer; undefined if it is missing or invalid. */
-function countOf(metadata: Metadata, name: string): number | undefined {
+function positiveIntegerOf(metadata: Metadata, name: string): number | undefined {
   const text = propertyText(metadata, name) ?? "";
   return /^[1-9]\d{0,14}$/.test(text) ? Number(text) : undefined;
 }
@@ -157,7 +157,7 @@ function encodeProperty(name: string, value: Uint8Array): Uint8Array {
   return joinBytes(Uint8Array.of(name.length), asciiBytes(name), sizeBytes, value);
 }
 
-function cutOff(what: string, at: number, bytes: Uint8Array): PeerError {
+function truncatedError(what: string, at: number, bytes: Uint8Array): PeerError {
   return new PeerError(`metadata of ${bytes.length} bytes ends within the ${what} at ${at}`, {
     details: { byteCount: bytes.length, at },
   });

@@ -1,7 +1,7 @@
 /** The NULL security mechanism: no authentication and no encryption. */
 import { PeerError } from "../../errors.ts";
 import { encodeCommand } from "./command.ts";
-import type { Mechanism, OwnEnd, Utterance } from "./mechanism.ts";
+import type { HandshakeFrame, LocalProperties, Mechanism } from "./mechanism.ts";
 import { type Metadata, parseMetadata } from "./metadata.ts";
 
 /**
@@ -13,15 +13,15 @@ export class NullMechanism implements Mechanism {
   readonly name = "NULL";
   readonly isServer = false;
   readonly cipher = undefined;
-  readonly #own: OwnEnd;
+  readonly #local: LocalProperties;
   #peerMetadata: Metadata | undefined;
 
-  constructor(own: OwnEnd) {
-    this.#own = own;
+  constructor(local: LocalProperties) {
+    this.#local = local;
   }
 
-  start(): Utterance {
-    return { frame: encodeCommand("READY", this.#own.metadata), admits: true };
+  start(): HandshakeFrame {
+    return { frame: encodeCommand("READY", this.#local.metadata), admits: true };
   }
 
   receive(name: string, data: Uint8Array): undefined {
@@ -37,8 +37,8 @@ export class NullMechanism implements Mechanism {
     return this.#peerMetadata;
   }
 
-  get awaited(): string {
-    return `its READY came: perhaps it accepts no ${this.#own.socketType} peer`;
+  get pendingStep(): string {
+    return `its READY came: perhaps it accepts no ${this.#local.socketType} peer`;
   }
 
   reasonFor(error: PeerError): string {

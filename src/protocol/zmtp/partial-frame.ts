@@ -15,9 +15,9 @@ export class PartialFrame {
   #flags = 0;
   #headByteCount = 0;
   /** The number of bytes needed for the next step: the flags, the header, then the whole frame. */
-  #wanted = 1;
-  #wantsAll = false;
-  #isPassedOver = false;
+  #neededBytes = 1;
+  #isHeadComplete = false;
+  #isSkipped = false;
 
   constructor(rules: FrameRules) {
     this.#rules = rules;
@@ -31,17 +31,17 @@ export class PartialFrame {
   take(chunk: Uint8Array, at: number): number {
     let position = at;
     for (;;) {
-      const taken = Math.min(this.#wanted - this.#count, chunk.length - position);
-      if (this.#isPassedOver) this.#count += taken;
+      const taken = Math.min(this.#neededBytes - this.#count, chunk.length - position);
+      if (this.#isSkipped) this.#count += taken;
       else this.#append(chunk.subarray(position, position + taken));
       position += taken;
-      if (this.#count < this.#wanted || this.#wantsAll) return position;
-      this.#wantMore();
+      if (this.#count < this.#neededBytes || this.#isHeadComplete) return position;
+      this.#parseHead();
     }
   }
 
   get complete(): boolean {
-    return this.#wantsAll && this.#count === this.#wanted;
+    return this.#isHeadComplete && this.#count === this.#neededBytes;
   }
 
   /** The flags of a complete frame. */
@@ -51,33 +51,33 @@ export class PartialFrame {
 
   /** The body of a complete frame, in its own memory; empty if it was skipped. */
   get body(): Uint8Array {
-    const end = this.#isPassedOver ? this.#headByteCount : this.#count;
+    const end = this.#isSkipped ? this.#headByteCount : this.#count;
     return this.#bytes.subarray(this.#headByteCount, end);
   }
 
   /** The progress, for an error message. */
   get progress(): string {
-    const wanted = this.#wantsAll ? `${this.#wanted}` : "an unknown number of";
+    const wanted = this.#isHeadComplete ? `${this.#neededBytes}` : "an unknown number of";
     return `${this.#count} of ${wanted} bytes`;
   }
 
-  #wantMore(): void {
+  #parseHead(): void {
     // Read again at each step, because the second octet may change the meaning of the first.
     this.#flags = this.#rules.readFlags(this.#bytes, 0, this.#count);
     this.#headByteCount = frameHeadByteCountByFlags(this.#flags);
-    this.#wanted = this.#headByteCount;
+    this.#neededBytes = this.#headByteCount;
     if (this.#count < this.#headByteCount) return;
     const bodyByteCount = readBodyByteCount(this.#bytes, 0, this.#flags);
     this.#rules.check(this.#flags, bodyByteCount);
-    this.#wanted += bodyByteCount;
-    this.#wantsAll = true;
-    this.#isPassedOver = !this.#rules.keeps(this.#flags, bodyByteCount);
+    this.#neededBytes += bodyByteCount;
+    this.#isHeadComplete = true;
+    this.#isSkipped = !this.#rules.keepsBody(this.#flags, bodyByteCount);
   }
 
   #append(piece: Uint8Array): void {
     const needed = this.#count + piece.length;
     if (needed > this.#bytes.length) {
-      const capacity = Math.min(this.#wanted, Math.max(trustedBytes, needed * growthFactor));
+      const capacity = Math.min(this.#neededBytes, Math.max(trustedBytes, needed * growthFactor));
       const grown = new Uint8Array(capacity);
       grown.set(this.#bytes.subarray(0, this.#count));
       this.#bytes = grown;

@@ -11,13 +11,13 @@ function bytes(text: string): Uint8Array {
 }
 
 function hold(tree: Tree, ...prefixes: readonly string[]): void {
-  for (const prefix of prefixes) tree.obtain(bytes(prefix)).hold("holder");
+  for (const prefix of prefixes) tree.obtain(bytes(prefix)).addHolder("holder");
 }
 
 function letGo(tree: Tree, ...prefixes: readonly string[]): void {
   for (const prefix of prefixes) {
     const node = tree.find(bytes(prefix)) as Node;
-    node.leave(0);
+    node.removeHolder(0);
     tree.release(node);
   }
 }
@@ -92,11 +92,13 @@ describe("PrefixTree", () => {
 
   test("any of several holders of a prefix may leave", () => {
     const node = new PrefixTree<string>().obtain(bytes("a"));
-    expect([node.hold("one"), node.hold("two"), node.hold("three")]).toEqual([0, 1, 2]);
-    expect(node.leave(0)).toBe("three");
+    expect([node.addHolder("one"), node.addHolder("two"), node.addHolder("three")]).toEqual([
+      0, 1, 2,
+    ]);
+    expect(node.removeHolder(0)).toBe("three");
     expect(node.holders).toEqual(["three", "two"]);
-    expect(node.leave(1)).toBeUndefined();
-    expect(node.leave(0)).toBeUndefined();
+    expect(node.removeHolder(1)).toBeUndefined();
+    expect(node.removeHolder(0)).toBeUndefined();
     expect(node.holders).toEqual([]);
   });
 

@@ -27,7 +27,7 @@ export class PrefixNode<H> {
   }
 
   /** @returns The index of the new holder. */
-  hold(holder: H): number {
+  addHolder(holder: H): number {
     if (this.#holders.length > 0) return this.#holders.push(holder) - 1;
     // Most nodes have one holder, and `push` would allocate room for 17.
     this.#holders = [holder];
@@ -38,10 +38,10 @@ export class PrefixNode<H> {
    * Removes the holder at `index`, and moves the last holder into the gap.
    * @returns The moved holder; undefined if none was moved.
    */
-  leave(place: number): H | undefined {
+  removeHolder(index: number): H | undefined {
     const last = this.#holders.pop();
-    if (last === undefined || place === this.#holders.length) return undefined;
-    this.#holders[place] = last;
+    if (last === undefined || index === this.#holders.length) return undefined;
+    this.#holders[index] = last;
     return last;
   }
 
@@ -52,20 +52,20 @@ export class PrefixNode<H> {
   /** The child whose edge begins with `byte`, if there is one. */
   child(byte: number | undefined): PrefixNode<H> | undefined {
     if (byte === undefined) return undefined;
-    const child = this.#children[this.#placeOf(byte)];
-    return child !== undefined && this.#stepOf(child) === byte ? child : undefined;
+    const child = this.#children[this.#indexOf(byte)];
+    return child !== undefined && this.#edgeByteOf(child) === byte ? child : undefined;
   }
 
   /** Makes `node` a child. It replaces any child whose edge begins with the same byte. */
-  adopt(node: PrefixNode<H>): void {
-    const byte = this.#stepOf(node);
-    const isPlaceTaken = this.child(byte) !== undefined;
-    this.#children.splice(this.#placeOf(byte), isPlaceTaken ? 1 : 0, node);
+  setChild(node: PrefixNode<H>): void {
+    const byte = this.#edgeByteOf(node);
+    const isReplacing = this.child(byte) !== undefined;
+    this.#children.splice(this.#indexOf(byte), isReplacing ? 1 : 0, node);
     node.parent = this;
   }
 
-  disown(child: PrefixNode<H>): void {
-    this.#children.splice(this.#placeOf(this.#stepOf(child)), 1);
+  removeChild(child: PrefixNode<H>): void {
+    this.#children.splice(this.#indexOf(this.#edgeByteOf(child)), 1);
   }
 
   /** The only child; undefined if there are none or several. */
@@ -73,18 +73,18 @@ export class PrefixNode<H> {
     return this.#children.length === 1 ? this.#children[0] : undefined;
   }
 
-  #stepOf(child: PrefixNode<H>): number {
+  #edgeByteOf(child: PrefixNode<H>): number {
     return child.text.charCodeAt(this.text.length);
   }
 
   /** The index of the child with `byte`, or the index at which to insert it. */
-  #placeOf(byte: number): number {
+  #indexOf(byte: number): number {
     let low = 0;
     let high = this.#children.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       // "as": `middle` is below `high`, so the child exists.
-      if (this.#stepOf(this.#children[middle] as PrefixNode<H>) < byte) low = middle + 1;
+      if (this.#edgeByteOf(this.#children[middle] as PrefixNode<H>) < byte) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -121,11 +121,11 @@ export class PrefixTree<H> {
     const above = this.longest(prefix);
     const depth = above.text.length;
     if (depth === prefix.length) return above;
-    const rival = above.child(prefix[depth]);
-    if (rival === undefined) return insert(prefix, above);
+    const existing = above.child(prefix[depth]);
+    if (existing === undefined) return insert(prefix, above);
     // Split the edge where the prefix ends, or where it differs from the existing child.
-    const fork = insert(prefix.subarray(0, sharedLength(rival.text, prefix, depth)), above);
-    fork.adopt(rival);
+    const fork = insert(prefix.subarray(0, sharedLength(existing.text, prefix, depth)), above);
+    fork.setChild(existing);
     return fork.text.length === prefix.length ? fork : insert(prefix, fork);
   }
 
@@ -134,17 +134,17 @@ export class PrefixTree<H> {
     const parent = node.parent;
     if (parent === undefined || node.holders.length > 0 || node.childCount > 1) return;
     if (node.onlyChild !== undefined) {
-      parent.adopt(node.onlyChild);
+      parent.setChild(node.onlyChild);
       return;
     }
-    parent.disown(node);
+    parent.removeChild(node);
     this.release(parent);
   }
 }
 
 function insert<H>(prefix: Uint8Array, parent: PrefixNode<H>): PrefixNode<H> {
   const node = new PrefixNode(textOf(prefix), parent);
-  parent.adopt(node);
+  parent.setChild(node);
   return node;
 }
 

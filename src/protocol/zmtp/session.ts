@@ -10,7 +10,7 @@ import {
   explainReason,
   parseCommand,
   parseError,
-  talkIn,
+  parseTalkCommand,
 } from "./command.ts";
 import { FrameRules, frameFlags } from "./frame.ts";
 import { type FrameHandler, FrameReader } from "./frame-reader.ts";
@@ -21,7 +21,7 @@ import {
   type HeartbeatOptions,
   type HeartbeatSink,
 } from "./heartbeat.ts";
-import type { FrameCipher, MechanismMaker } from "./mechanism.ts";
+import type { FrameCipher, MechanismFactory } from "./mechanism.ts";
 import { checkPlexoIdentity, type PlexoIdentity } from "./metadata.ts";
 import { NullMechanism } from "./null-mechanism.ts";
 import { ReadAhead } from "./read-ahead.ts";
@@ -50,7 +50,7 @@ export interface SessionOptions {
    */
   readonly heartbeatWith?: "all" | "ours" | undefined;
   /** Default: NULL. */
-  readonly mechanism?: MechanismMaker | undefined;
+  readonly mechanism?: MechanismFactory | undefined;
 }
 
 /**
@@ -118,15 +118,15 @@ export class Session implements FrameHandler {
     const timeoutMs = options.handshakeTimeoutMs ?? handshakeTimeoutMsDefault;
     this.#options = options;
     this.#sink = sink;
-    const mechanism = options.mechanism ?? ((own) => new NullMechanism(own));
-    const ofHandshake = { socketType, plexo, timeoutMs, admission, mechanism };
-    this.#handshake = new Handshake(ofHandshake, (bytes) => sink.send(bytes));
+    const mechanism = options.mechanism ?? ((local) => new NullMechanism(local));
+    const handshakeOptions = { socketType, plexo, timeoutMs, admission, mechanism };
+    this.#handshake = new Handshake(handshakeOptions, (bytes) => sink.send(bytes));
     this.#heartbeat = new Heartbeat(sink);
   }
 
   /** Sends the start of the greeting. Call it once, before all other methods, when connected. */
   start(nowMs: number): void {
-    this.#move("started");
+    this.#transition("started");
     this.#handshake.start(nowMs);
   }
 
@@ -138,9 +138,9 @@ export class Session implements FrameHandler {
    */
   receive(chunk: Uint8Array, nowMs: number): void {
     if (this.#state === "closed") return;
-    this.#heartbeat.heard(nowMs);
-    this.#serve(nowMs, () => {
-      const taken = this.#handshake.greeted ? 0 : this.#greet(chunk);
+    this.#heartbeat.bytesReceived(nowMs);
+    this.#run(nowMs, () => {
+      const taken = this.#handshake.greeted ? 0 : this.#receiveGreeting(chunk);
       if (taken < chunk.length) this.#reader.push(taken === 0 ? chunk : chunk.subarray(taken));
     });
   }
@@ -152,7 +152,7 @@ export class Session implements FrameHandler {
    */
   wake(nowMs: number): void {
     if (this.#state === "closed") return;
-    this.#serve(nowMs, () => {
+    this.#run(nowMs, () => {
       if (this.#state === "traffic") this.#heartbeat.wake(nowMs);
       else this.#handshake.wake(nowMs);
     });
@@ -188,7 +188,7 @@ export class Session implements FrameHandler {
     this.#ahead ??= new ReadAhead((isHolding) => {
       this.#sink.send(encodeCommand(isHolding ? "HOLD" : "RELEASE", new Uint8Array(0)));
     });
-    this.#serve(nowMs, () => this.#readOn());
+    this.#run(nowMs, () => this.#continueReading());
   }
 
   /** True while frames that were read ahead wait for `resume`. */
@@ -200,9 +200,9 @@ export class Session implements FrameHandler {
   resume(nowMs: number): void {
     this.#paused = false;
     this.#heartbeat.resume(nowMs);
-    this.#serve(nowMs, () => {
-      this.#passAhead();
-      this.#readOn();
+    this.#run(nowMs, () => {
+      this.#deliverReadAhead();
+      this.#continueReading();
     });
   }
 
@@ -222,11 +222,11 @@ export class Session implements FrameHandler {
    */
   admit(nowMs: number): void {
     if (this.#state === "closed") return;
-    this.#serve(nowMs, () => {
+    this.#run(nowMs, () => {
       this.#handshake.admit();
       if (this.#state !== "knocking" || this.#peer === undefined) return;
       this.#beginTraffic(this.#peer);
-      this.#readOn();
+      this.#continueReading();
     });
   }
 
@@ -236,7 +236,7 @@ export class Session implements FrameHandler {
    * @throws {UsageError} if the context has more than 16 bytes.
    */
   ping(nowMs: number): void {
-    if (this.#state === "traffic") this.#serve(nowMs, () => this.#heartbeat.ping(nowMs));
+    if (this.#state === "traffic") this.#run(nowMs, () => this.#heartbeat.ping(nowMs));
   }
 
   /** From now on PONGs carry no context; see `Heartbeat.stopEchoing`. */
@@ -254,7 +254,7 @@ export class Session implements FrameHandler {
    * @throws {UsageError} like `ping`.
    */
   sendProgressed(nowMs: number): void {
-    if (this.#state !== "closed") this.#serve(nowMs, () => this.#heartbeat.sendProgressed(nowMs));
+    if (this.#state !== "closed") this.#run(nowMs, () => this.#heartbeat.sendProgressed(nowMs));
   }
 
   /**
@@ -267,8 +267,8 @@ export class Session implements FrameHandler {
     this.#peerHasEnded = true;
     this.#paused = false;
     if (this.#state === "traffic") {
-      this.#serve(this.#nowMs, () => {
-        this.#passAhead();
+      this.#run(this.#nowMs, () => {
+        this.#deliverReadAhead();
         this.#reader.resume();
       });
     }
@@ -289,7 +289,7 @@ export class Session implements FrameHandler {
 
   /** Drops the buffered bytes. The session does nothing from now on. */
   close(): void {
-    this.#move("closed");
+    this.#transition("closed");
     this.#reader.stop();
   }
 
@@ -314,7 +314,7 @@ export class Session implements FrameHandler {
     if (ahead.isFull) this.#reader.pause();
   }
 
-  #passAhead(): void {
+  #deliverReadAhead(): void {
     const ahead = this.#ahead;
     if (ahead === undefined) return;
     while (!this.#paused && this.#state === "traffic") {
@@ -338,15 +338,15 @@ export class Session implements FrameHandler {
       (this.#messages as MessageSink).frame(body, more);
       return;
     }
-    const talk = this.#state === "handshake" ? undefined : talkIn(body);
-    if (talk === undefined) this.#receiveCommand(body.bytes);
-    else this.#sink.talk?.(talk);
+    const control = this.#state === "handshake" ? undefined : parseTalkCommand(body);
+    if (control === undefined) this.#receiveCommand(body.bytes);
+    else this.#sink.talk?.(control);
   }
 
-  #greet(chunk: Uint8Array): number {
-    const taken = this.#handshake.greet(chunk);
-    if (this.#handshake.greeted) this.#move("greeted");
-    if (this.#handshake.holdsBack) this.#sink.knocks(undefined);
+  #receiveGreeting(chunk: Uint8Array): number {
+    const taken = this.#handshake.receiveGreeting(chunk);
+    if (this.#handshake.greeted) this.#transition("greeted");
+    if (this.#handshake.isWithholding) this.#sink.knocks(undefined);
     return taken;
   }
 
@@ -359,7 +359,7 @@ export class Session implements FrameHandler {
         details: { reason },
       });
     }
-    if (this.#state === "handshake") this.#shakeHands(name, data);
+    if (this.#state === "handshake") this.#receiveHandshakeCommand(name, data);
     else if (name === "PING") this.#heartbeat.receivePing(data, !this.#reader.hasMore);
     else if (name === "PONG") this.#heartbeat.receivePong(data);
     else if (name === "HOLD" || name === "RELEASE") this.#sink.held?.(name === "HOLD");
@@ -367,28 +367,28 @@ export class Session implements FrameHandler {
     // Other commands are ignored, as in libzmq: they may belong to a later revision.
   }
 
-  #shakeHands(name: string, data: Uint8Array): void {
+  #receiveHandshakeCommand(name: string, data: Uint8Array): void {
     const peer = this.#handshake.receive(name, data);
     if (peer === undefined) {
-      if (this.#handshake.holdsBack) this.#sink.knocks(undefined);
+      if (this.#handshake.isWithholding) this.#sink.knocks(undefined);
       return;
     }
     this.#peer = peer;
-    if (!this.#handshake.holdsBack) {
+    if (!this.#handshake.isWithholding) {
       this.#beginTraffic(peer);
       return;
     }
-    this.#move("knocked");
+    this.#transition("knocked");
     this.#reader.pause();
     this.#sink.knocks(peer);
   }
 
   #beginTraffic(peer: Peer): void {
-    this.#move("readied");
+    this.#transition("readied");
     const { heartbeat, heartbeatWith } = this.#options;
-    const isOurs = peer.plexo !== undefined;
-    const hasHeartbeat = isOurs || heartbeatWith !== "ours";
-    this.#heartbeat.start(hasHeartbeat ? heartbeat : undefined, isOurs, this.#nowMs);
+    const isPlexoPeer = peer.plexo !== undefined;
+    const hasHeartbeat = isPlexoPeer || heartbeatWith !== "ours";
+    this.#heartbeat.start(hasHeartbeat ? heartbeat : undefined, isPlexoPeer, this.#nowMs);
     this.#cipher = this.#handshake.cipher;
     this.#allowMessages();
     const messages = this.#sink.ready(peer, this.#cipher);
@@ -413,12 +413,12 @@ export class Session implements FrameHandler {
       this.#options.plexo?.compactVersion !== undefined && isCompactPeer(this.#peer);
     const headBytesMax = isCompact ? compactHeadBytesMax : 0;
     this.#rules.allowMessages(bytesMax + headBytesMax + (this.#cipher?.addedByteCount ?? 0));
-    if (!keepsAll) this.#rules.keepUpTo(commandBytesMax);
+    if (!keepsAll) this.#rules.skipBodiesAbove(commandBytesMax);
     if (isCompact && (!this.#isPublisher || takesCalls)) this.#rules.allowLongCommands();
-    if (this.#isPublisher) this.#rules.mendCommands();
+    if (this.#isPublisher) this.#rules.repairCommandFlags();
   }
 
-  #readOn(): void {
+  #continueReading(): void {
     if (this.isReading) this.#reader.resume();
   }
 
@@ -434,7 +434,7 @@ export class Session implements FrameHandler {
   }
 
   /** Runs `act` at the time `nowMs`. An error closes the session. */
-  #serve(nowMs: number, act: () => void): void {
+  #run(nowMs: number, act: () => void): void {
     this.#nowMs = nowMs;
     try {
       act();
@@ -445,7 +445,7 @@ export class Session implements FrameHandler {
     }
   }
 
-  #move(event: SessionEvent): void {
+  #transition(event: SessionEvent): void {
     this.#state = nextState(this.#state, event);
   }
 
@@ -466,8 +466,8 @@ export class Session implements FrameHandler {
 
 function overtakes(body: Span, flags: number): boolean {
   if ((flags & frameFlags.command) === 0) return false;
-  const talk = talkIn(body);
-  if (talk !== undefined) return mayOvertake(talk);
+  const control = parseTalkCommand(body);
+  if (control !== undefined) return mayOvertake(control);
   const { name } = parseCommand(body.bytes);
   return name === "HOLD" || name === "RELEASE";
 }

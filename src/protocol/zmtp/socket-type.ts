@@ -4,7 +4,7 @@ import { PeerError } from "../../errors.ts";
 /** The socket types that plexo implements. */
 export type SocketType = "PAIR" | "PUB" | "SUB";
 
-const partners: Readonly<Record<SocketType, readonly string[]>> = {
+const compatibleTypes: Readonly<Record<SocketType, readonly string[]>> = {
   PAIR: ["PAIR"],
   PUB: ["SUB", "XSUB"],
   SUB: ["PUB", "XPUB"],
@@ -16,9 +16,12 @@ const partners: Readonly<Record<SocketType, readonly string[]>> = {
  * @throws {PeerError} if the type is missing, or incompatible with `own`.
  */
 export function checkSocketType(own: SocketType, peer: string | undefined): string {
-  if (peer !== undefined && partners[own].includes(peer)) return peer;
+  if (peer !== undefined && compatibleTypes[own].includes(peer)) return peer;
   const given = peer === undefined ? "no socket type" : `socket type ${peer}`;
-  throw new PeerError(`the peer has ${given}; ${own} accepts only ${partners[own].join(" or ")}`, {
-    details: { own, peer, taken: partners[own] },
-  });
+  throw new PeerError(
+    `the peer has ${given}; ${own} accepts only ${compatibleTypes[own].join(" or ")}`,
+    {
+      details: { own, peer, taken: compatibleTypes[own] },
+    },
+  );
 }

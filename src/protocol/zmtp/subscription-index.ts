@@ -20,9 +20,9 @@ const prefixBytesMaxDefault = 4 * 1024 * 1024;
 const sharesMax = 16;
 
 interface Subscriber<S> {
-  readonly who: S;
+  readonly client: S;
   /** The nodes of its prefixes, each with the subscriber's index among the node's holders. */
-  readonly places: Map<Node<S>, number>;
+  readonly nodes: Map<Node<S>, number>;
   prefixBytes: number;
   /** The number of the last search that matched this subscriber, to avoid duplicates. */
   foundBy: number;
@@ -44,7 +44,7 @@ export class SubscriptionIndex<S> {
   readonly #prefixBytesMax: number;
   readonly #subscriptionsTotalMax: number;
   readonly #prefixBytesTotalMax: number;
-  readonly #gaveWay: (who: S, cause: PeerError) => void;
+  readonly #evicted: (client: S, cause: PeerError) => void;
   readonly #tree = new PrefixTree<Subscriber<S>>();
   readonly #subscribers = new Map<S, Subscriber<S>>();
   #subscriptionsTotal = 0;
@@ -59,7 +59,7 @@ export class SubscriptionIndex<S> {
    */
   constructor(
     limits: SubscriptionLimits = {},
-    gaveWay: (who: S, cause: PeerError) => void = () => {},
+    evicted: (client: S, cause: PeerError) => void = () => {},
   ) {
     checkAbove0("subscriptionsMax", limits.subscriptionsMax);
     checkAbove0("prefixBytesMax", limits.prefixBytesMax);
@@ -68,7 +68,7 @@ export class SubscriptionIndex<S> {
     this.#subscriptionsTotalMax =
       sharesMax * Math.max(this.#subscriptionsMax, subscriptionsMaxDefault);
     this.#prefixBytesTotalMax = sharesMax * Math.max(this.#prefixBytesMax, prefixBytesMaxDefault);
-    this.#gaveWay = gaveWay;
+    this.#evicted = evicted;
   }
 
   /** Changes whenever the results of `match` may have changed. */
@@ -82,18 +82,18 @@ export class SubscriptionIndex<S> {
    * @throws {PeerError} if `client` exceeds its own limit, or is the largest subscriber when the
    *   total limit is exceeded. Nothing is changed then.
    */
-  add(who: S, prefix: Uint8Array): boolean {
-    const subscriber = this.#subscribers.get(who) ?? newcomer(who);
+  add(client: S, prefix: Uint8Array): boolean {
+    const subscriber = this.#subscribers.get(client) ?? newSubscriber(client);
     const present = this.#tree.find(prefix);
-    if (present !== undefined && subscriber.places.has(present)) return false;
+    if (present !== undefined && subscriber.nodes.has(present)) return false;
     this.#checkLimits(subscriber, prefix.length);
     this.#makeRoom(subscriber, prefix.length);
     const node = this.#tree.obtain(prefix);
-    subscriber.places.set(node, node.hold(subscriber));
+    subscriber.nodes.set(node, node.addHolder(subscriber));
     subscriber.prefixBytes += prefix.length;
     this.#subscriptionsTotal += 1;
     this.#prefixBytesTotal += prefix.length;
-    this.#subscribers.set(who, subscriber);
+    this.#subscribers.set(client, subscriber);
     this.#version += 1;
     return true;
   }
@@ -102,14 +102,14 @@ export class SubscriptionIndex<S> {
    * Removes one prefix of `client`.
    * @returns false if it had no such prefix.
    */
-  remove(who: S, prefix: Uint8Array): boolean {
-    const subscriber = this.#subscribers.get(who);
+  remove(client: S, prefix: Uint8Array): boolean {
+    const subscriber = this.#subscribers.get(client);
     const node = this.#tree.find(prefix);
-    if (subscriber === undefined || node === undefined || !subscriber.places.has(node)) {
+    if (subscriber === undefined || node === undefined || !subscriber.nodes.has(node)) {
       return false;
     }
-    this.#leave(subscriber, node);
-    if (subscriber.places.size === 0) this.#subscribers.delete(who);
+    this.#unsubscribe(subscriber, node);
+    if (subscriber.nodes.size === 0) this.#subscribers.delete(client);
     this.#version += 1;
     return true;
   }
@@ -118,11 +118,11 @@ export class SubscriptionIndex<S> {
    * Removes all prefixes of `client`.
    * @returns false if it had none.
    */
-  removeAll(who: S): boolean {
-    const subscriber = this.#subscribers.get(who);
+  removeAll(client: S): boolean {
+    const subscriber = this.#subscribers.get(client);
     if (subscriber === undefined) return false;
-    for (const node of subscriber.places.keys()) this.#leave(subscriber, node);
-    this.#subscribers.delete(who);
+    for (const node of subscriber.nodes.keys()) this.#unsubscribe(subscriber, node);
+    this.#subscribers.delete(client);
     this.#version += 1;
     return true;
   }
@@ -136,7 +136,7 @@ export class SubscriptionIndex<S> {
       for (const subscriber of node.holders) {
         if (subscriber.foundBy === search) continue;
         subscriber.foundBy = search;
-        found.push(subscriber.who);
+        found.push(subscriber.client);
       }
     }
     return found;
@@ -144,13 +144,13 @@ export class SubscriptionIndex<S> {
 
   /** All subscribed prefixes, each once per subscriber. */
   *prefixes(): Generator<Uint8Array> {
-    for (const { places } of this.#subscribers.values()) {
-      for (const { text } of places.keys()) yield asciiBytes(text);
+    for (const { nodes } of this.#subscribers.values()) {
+      for (const { text } of nodes.keys()) yield asciiBytes(text);
     }
   }
 
   #checkLimits(subscriber: Subscriber<S>, byteCount: number): void {
-    const count = subscriber.places.size + 1;
+    const count = subscriber.nodes.size + 1;
     if (count > this.#subscriptionsMax) {
       throw new PeerError(
         `${count} subscriptions of one subscriber, at most ${this.#subscriptionsMax} accepted: ` +
@@ -172,30 +172,30 @@ export class SubscriptionIndex<S> {
    * Evicts the largest subscribers until one more prefix fits the total limits.
    * @throws {PeerError} if the requester itself is the largest.
    */
-  #makeRoom(asking: Subscriber<S>, byteCount: number): void {
+  #makeRoom(requester: Subscriber<S>, byteCount: number): void {
     while (
       this.#subscriptionsTotal + 1 > this.#subscriptionsTotalMax ||
       this.#prefixBytesTotal + byteCount > this.#prefixBytesTotalMax
     ) {
-      const largest = this.#largest(asking);
-      const cause = this.#tooMuch(largest);
-      if (largest === asking) throw cause;
-      this.removeAll(largest.who);
-      this.#gaveWay(largest.who, cause);
+      const largest = this.#largest(requester);
+      const cause = this.#totalLimitError(largest);
+      if (largest === requester) throw cause;
+      this.removeAll(largest.client);
+      this.#evicted(largest.client, cause);
     }
   }
 
-  #largest(asking: Subscriber<S>): Subscriber<S> {
-    const shareOf = ({ places, prefixBytes }: Subscriber<S>): number =>
-      Math.max(places.size / this.#subscriptionsMax, prefixBytes / this.#prefixBytesMax);
-    let largest = asking;
+  #largest(requester: Subscriber<S>): Subscriber<S> {
+    const shareOf = ({ nodes, prefixBytes }: Subscriber<S>): number =>
+      Math.max(nodes.size / this.#subscriptionsMax, prefixBytes / this.#prefixBytesMax);
+    let largest = requester;
     for (const subscriber of this.#subscribers.values()) {
       if (shareOf(subscriber) > shareOf(largest)) largest = subscriber;
     }
     return largest;
   }
 
-  #tooMuch({ places: { size: count }, prefixBytes }: Subscriber<S>): PeerError {
+  #totalLimitError({ nodes: { size: count }, prefixBytes }: Subscriber<S>): PeerError {
     const subscriptionsTotalMax = this.#subscriptionsTotalMax;
     const prefixBytesTotalMax = this.#prefixBytesTotalMax;
     return new PeerError(
@@ -206,11 +206,11 @@ export class SubscriptionIndex<S> {
     );
   }
 
-  #leave(subscriber: Subscriber<S>, node: Node<S>): void {
+  #unsubscribe(subscriber: Subscriber<S>, node: Node<S>): void {
     // "as": every holder of a node has an index there.
-    const place = subscriber.places.get(node) as number;
-    node.leave(place)?.places.set(node, place);
-    subscriber.places.delete(node);
+    const index = subscriber.nodes.get(node) as number;
+    node.removeHolder(index)?.nodes.set(node, index);
+    subscriber.nodes.delete(node);
     subscriber.prefixBytes -= node.text.length;
     this.#subscriptionsTotal -= 1;
     this.#prefixBytesTotal -= node.text.length;
@@ -218,6 +218,6 @@ export class SubscriptionIndex<S> {
   }
 }
 
-function newcomer<S>(who: S): Subscriber<S> {
-  return { who, places: new Map(), prefixBytes: 0, foundBy: 0 };
+function newSubscriber<S>(client: S): Subscriber<S> {
+  return { client, nodes: new Map(), prefixBytes: 0, foundBy: 0 };
 }

@@ -54,9 +54,9 @@ export class TopicMessageReader {
    */
   frame(body: Span, more: boolean): void {
     if (this.#isSkipping) this.#isSkipping = more;
-    else if (this.#frameCount === 0) this.#takeTopic(body, more);
-    else if (this.#frameCount === 1) this.#takePayload(body, more);
-    else this.#takeId(body, more);
+    else if (this.#frameCount === 0) this.#readTopic(body, more);
+    else if (this.#frameCount === 1) this.#readPayload(body, more);
+    else this.#readId(body, more);
   }
 
   /**
@@ -68,11 +68,11 @@ export class TopicMessageReader {
     if (!this.#takesIds || this.#isSkipping || this.#frameCount > 0) return false;
     this.#topic.move(topic.chunk, topic.start, topic.end);
     this.#payload.move(payload.chunk, payload.start, payload.end);
-    this.#takeId(id, false);
+    this.#readId(id, false);
     return true;
   }
 
-  #takeTopic(body: Span, more: boolean): void {
+  #readTopic(body: Span, more: boolean): void {
     if (more) {
       this.#topic.move(body.chunk, body.start, body.end);
       this.#frameCount = 1;
@@ -81,9 +81,9 @@ export class TopicMessageReader {
     }
   }
 
-  #takePayload(body: Span, more: boolean): void {
+  #readPayload(body: Span, more: boolean): void {
     if (!more) {
-      this.#handOver(body.bytes, undefined);
+      this.#deliver(body.bytes, undefined);
     } else if (this.#takesIds) {
       this.#payload.move(body.chunk, body.start, body.end);
       this.#frameCount = 2;
@@ -92,7 +92,7 @@ export class TopicMessageReader {
     }
   }
 
-  #takeId(body: Span, more: boolean): void {
+  #readId(body: Span, more: boolean): void {
     const payload = this.#payload.bytes;
     // A payload that arrived in pieces has its own buffer, which may be large. Do not retain it
     // while idle.
@@ -105,10 +105,10 @@ export class TopicMessageReader {
       this.#drop(cause, more);
       return;
     }
-    this.#handOver(payload, this.#id);
+    this.#deliver(payload, this.#id);
   }
 
-  #handOver(payload: Uint8Array, id: Label | undefined): void {
+  #deliver(payload: Uint8Array, id: Label | undefined): void {
     this.#frameCount = 0;
     this.#sink.message(this.#topic, payload, id);
   }

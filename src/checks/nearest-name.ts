@@ -13,7 +13,7 @@ export function nearest(name: string, names: readonly string[]): string | undefi
   let best: string | undefined;
   let leastEdits = Number.POSITIVE_INFINITY;
   for (const candidate of names.slice(0, comparedMax)) {
-    const edits = countEdits(...differentEnds(name.toLowerCase(), candidate.toLowerCase()));
+    const edits = countEdits(...withoutCommonPrefix(name.toLowerCase(), candidate.toLowerCase()));
     if (edits * 3 > Math.max(name.length, candidate.length) || edits >= leastEdits) continue;
     best = candidate;
     leastEdits = edits;
@@ -22,7 +22,7 @@ export function nearest(name: string, names: readonly string[]): string | undefi
 }
 
 /** Strips the common prefix, because most topics share a namespace. */
-function differentEnds(one: string, other: string): [string, string] {
+function withoutCommonPrefix(one: string, other: string): [string, string] {
   let start = 0;
   while (start < one.length && one[start] === other[start]) start += 1;
   return [one.slice(start), other.slice(start)];

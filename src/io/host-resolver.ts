@@ -16,12 +16,12 @@ import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { type Clock, systemClock } from "./clock.ts";
-import { isOneOf } from "./system-error.ts";
+import { hasErrorCode } from "./system-error.ts";
 
 /** Resolves with at least one address. Rejects with the system's error. */
 export type LookUp = (host: string) => Promise<readonly string[]>;
 
-export interface NameSources {
+export interface HostResolverOptions {
   /** The path of the hosts file. */
   readonly hostsFile: string;
   /** The name servers. Default: the system's. */
@@ -31,52 +31,52 @@ export interface NameSources {
 }
 
 /** A name server that has not responded after this long may never respond. */
-const silenceMs = 1_000;
+const nameServerTimeoutMs = 1_000;
 
-export class Names {
-  readonly #sources: NameSources;
-  readonly #underWay = new Map<string, Promise<readonly string[]>>();
+export class HostResolver {
+  readonly #options: HostResolverOptions;
+  readonly #inFlight = new Map<string, Promise<readonly string[]>>();
   /** The tail of the queue of lookups for which the name server did not respond. */
   #slow: Promise<unknown> = Promise.resolve();
 
-  constructor(sources: NameSources) {
-    this.#sources = sources;
+  constructor(options: HostResolverOptions) {
+    this.#options = options;
   }
 
   /** Implements `LookUp`. An IP address resolves to itself. */
   addressesOf(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return Promise.resolve([host]);
-    const known = hostsIn(this.#sources.hostsFile, host);
+    const known = hostsIn(this.#options.hostsFile, host);
     if (known.length > 0) return Promise.resolve(known);
     const name = host.toLowerCase();
-    const underWay = this.#underWay.get(name) ?? this.#lookUp(name);
-    this.#underWay.set(name, underWay);
-    return underWay;
+    const inFlight = this.#inFlight.get(name) ?? this.#lookUp(name);
+    this.#inFlight.set(name, inFlight);
+    return inFlight;
   }
 
   async #lookUp(name: string): Promise<readonly string[]> {
-    const { resolver } = this.#sources;
+    const { resolver } = this.#options;
     try {
       // RFC 6761, 6.3: localhost is never sent to a name server.
-      const isQuick = name === "localhost" || (await this.#isAnswered(name));
+      const isQuick = name === "localhost" || (await this.#nameServerResponds(name));
       if (isQuick) return await resolver(name);
       const slow = this.#slow.then(() => resolver(name));
       this.#slow = slow.catch(() => {});
       return await slow;
     } finally {
-      this.#underWay.delete(name);
+      this.#inFlight.delete(name);
     }
   }
 
   /** Whether a name server responds at all, even if only to say that the name does not exist. */
-  async #isAnswered(name: string): Promise<boolean> {
-    const { servers, clock } = this.#sources;
+  async #nameServerResponds(name: string): Promise<boolean> {
+    const { servers, clock } = this.#options;
     const resolver = new Resolver();
     if (servers !== undefined) resolver.setServers(servers);
-    const timer = clock.startTimer(silenceMs, () => resolver.cancel());
+    const timer = clock.startTimer(nameServerTimeoutMs, () => resolver.cancel());
     const answer = await resolver.resolve4(name).catch((cause: unknown) => cause);
     timer.cancel();
-    return !isOneOf(answer, "ECANCELLED", "ETIMEOUT");
+    return !hasErrorCode(answer, "ECANCELLED", "ETIMEOUT");
   }
 }
 
@@ -105,7 +105,7 @@ const hostsFile =
     : "/etc/hosts";
 
 /** Shared by the whole process, which has only one thread pool. */
-export const systemNames: Names = new Names({
+export const systemResolver: HostResolver = new HostResolver({
   hostsFile,
   resolver: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
   clock: systemClock,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isKeptAliveByConnecting } from "./kept-alive.ts";
+import { isKeptAliveByConnecting } from "./pending-connects.ts";
 
 test.each([
   [true, ["ConnectWrap"]],

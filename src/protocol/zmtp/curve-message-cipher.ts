@@ -11,7 +11,7 @@ import type { Span } from "../span.ts";
 import { asciiBytes } from "./ascii.ts";
 import { boxTagByteCount, CurveBox } from "./curve-box.ts";
 import type { CurveCrypto } from "./curve-crypto.ts";
-import { type OwnNonces, type PeerNonces, shortNonceByteCount } from "./curve-nonce.ts";
+import { type NonceChecker, type NonceCounter, shortNonceByteCount } from "./curve-nonce.ts";
 import { frameFlags, writeFrameHead } from "./frame.ts";
 import type { FrameCipher } from "./mechanism.ts";
 
@@ -24,27 +24,27 @@ const bodyAt = boxAt + boxTagByteCount + 1;
 /** The position of the flags in a workspace, after its 32 zero bytes. */
 const flagsAt = 32;
 
-export interface CurveTrafficOptions {
+export interface CurveMessageCipherOptions {
   /** The shared key of both transient keys. */
   readonly key: Uint8Array;
   readonly isServer: boolean;
-  readonly ownNonces: OwnNonces;
-  readonly peerNonces: PeerNonces;
+  readonly ownNonces: NonceCounter;
+  readonly peerNonces: NonceChecker;
 }
 
-export class CurveTraffic implements FrameCipher {
+export class CurveMessageCipher implements FrameCipher {
   readonly addedByteCount: number = bodyAt;
   readonly #sealing: CurveBox;
   readonly #opening: CurveBox;
-  readonly #ownNonces: OwnNonces;
-  readonly #peerNonces: PeerNonces;
+  readonly #ownNonces: NonceCounter;
+  readonly #peerNonces: NonceChecker;
 
-  constructor(crypto: CurveCrypto, options: CurveTrafficOptions) {
+  constructor(crypto: CurveCrypto, options: CurveMessageCipherOptions) {
     const { key, isServer, ownNonces, peerNonces } = options;
-    const ofServer = new CurveBox(crypto, key, asciiBytes("CurveZMQMESSAGES"));
-    const ofClient = new CurveBox(crypto, key, asciiBytes("CurveZMQMESSAGEC"));
-    this.#sealing = isServer ? ofServer : ofClient;
-    this.#opening = isServer ? ofClient : ofServer;
+    const serverBox = new CurveBox(crypto, key, asciiBytes("CurveZMQMESSAGES"));
+    const clientBox = new CurveBox(crypto, key, asciiBytes("CurveZMQMESSAGEC"));
+    this.#sealing = isServer ? serverBox : clientBox;
+    this.#opening = isServer ? clientBox : serverBox;
     this.#ownNonces = ownNonces;
     this.#peerNonces = peerNonces;
   }
@@ -69,7 +69,7 @@ export class CurveTraffic implements FrameCipher {
     if (bytes.length < bodyAt || !isMessage(bytes)) {
       throw new PeerError("a frame is not encrypted, although this connection is");
     }
-    const nonce = this.#peerNonces.take(bytes.subarray(name.length, boxAt));
+    const nonce = this.#peerNonces.check(bytes.subarray(name.length, boxAt));
     const content = this.#opening.open(bytes.subarray(boxAt), nonce);
     if (content === undefined) {
       throw new PeerError("a frame was not encrypted by the peer, or was changed on its way");

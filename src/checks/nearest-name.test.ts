@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { nearest } from "./nearest.ts";
+import { nearest } from "./nearest-name.ts";
 
 describe("nearest", () => {
   const names = ["signal", "concurrency", "queue", "timeoutMs", "bind", "ganglia"];

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { SocketFolder } from "../../test/support/socket-folder.ts";
 import { Mailbox } from "../../test/zmtp/mailbox.ts";
 import { ManualClock } from "../../test/zmtp/manual-clock.ts";
-import { Names } from "./names.ts";
+import { HostResolver } from "./host-resolver.ts";
 
 /** A name server that knows no name, and does not answer questions for `silent` ones. */
 async function nameServer(): Promise<{ readonly server: string; readonly asked: Mailbox<string> }> {
@@ -39,7 +39,7 @@ async function namesUnderTest(hosts = "") {
   const { server, asked } = await nameServer();
   const clock = new ManualClock();
   const calls = new Mailbox<Call>();
-  const names = new Names({
+  const names = new HostResolver({
     hostsFile,
     servers: [server],
     clock,

@@ -72,8 +72,8 @@ interface Entry {
 /** @returns One entry; none for an empty line or a comment. */
 function readLine(line: string, where: string): readonly Entry[] {
   // No key begins with #, though one may contain it.
-  const [said = ""] = line.split(/(?<!\S)#/);
-  const [word = "", key = "", note] = said.trim().split(/\s+/);
+  const [content = ""] = line.split(/(?<!\S)#/);
+  const [word = "", key = "", note] = content.trim().split(/\s+/);
   if (word === "") return [];
   const kind = kinds.find((each) => each === word);
   // The error does not show the line, which may contain a secret key.
