@@ -5,7 +5,7 @@ import { Mailbox } from "../../test/zmtp/mailbox.ts";
 import { bindTcp } from "./bind.ts";
 
 const visitors = new Mailbox<Socket>();
-const door = { enters: (socket: Socket) => visitors.put(socket), failed: () => {} };
+const hooks = { accepted: (socket: Socket) => visitors.put(socket), failed: () => {} };
 const anyPort = { host: "brewery.example", port: 0 };
 
 function closeAfterwards(servers: readonly Server[]): void {
@@ -17,7 +17,7 @@ function closeAfterwards(servers: readonly Server[]): void {
 test("a name is bound at each of its addresses that this machine has, with one port", async () => {
   // RFC 5737: for documentation, so that nobody has them.
   const addresses = ["192.0.2.1", "127.0.0.1", "::1"];
-  const { bound, first } = await bindTcp(anyPort, door, () => Promise.resolve(addresses));
+  const { bound, first } = await bindTcp(anyPort, hooks, () => Promise.resolve(addresses));
   closeAfterwards(bound);
   expect(first).toEqual({ host: "127.0.0.1", port: expect.any(Number) });
   const places = bound.map((server) => server.address() as AddressInfo);
@@ -33,16 +33,16 @@ test("a name is bound at each of its addresses that this machine has, with one p
 });
 
 test("a name without an address of this machine is refused", async () => {
-  const elsewhere = bindTcp(anyPort, door, () => Promise.resolve(["192.0.2.1", "198.51.100.1"]));
+  const elsewhere = bindTcp(anyPort, hooks, () => Promise.resolve(["192.0.2.1", "198.51.100.1"]));
   await expect(elsewhere).rejects.toMatchObject({ code: "EADDRNOTAVAIL" });
 });
 
 test("if no port is free at all addresses, none stays in use", async () => {
   const twice = ["127.0.0.1", "127.0.0.1"];
-  const taken = bindTcp(anyPort, door, () => Promise.resolve(twice));
+  const taken = bindTcp(anyPort, hooks, () => Promise.resolve(twice));
   await expect(taken).rejects.toMatchObject({ code: "EADDRINUSE" });
   const { port } = (await taken.catch((cause: unknown) => cause)) as { readonly port: number };
-  const { bound } = await bindTcp({ host: "127.0.0.1", port }, door);
+  const { bound } = await bindTcp({ host: "127.0.0.1", port }, hooks);
   closeAfterwards(bound);
   expect(bound.length).toBe(1);
 });

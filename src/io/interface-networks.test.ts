@@ -9,9 +9,9 @@ test("an address with a label belongs to its interface", () => {
   pretendInterfaces({ eth0: "10.0.0.1/24", "eth0:1": "192.168.7.1/24", eth1: "10.0.1.1/24" });
   for (const each of [via, { ...via, name: "eth0:1", address: "192.168.7.1" }]) {
     const networks = new InterfaceNetworks(each);
-    expect(networks.isOnOtherInterface("10.0.0.9")).toBe(false);
-    expect(networks.isOnOtherInterface("192.168.7.9")).toBe(false);
-    expect(networks.isOnOtherInterface("10.0.1.9")).toBe(true);
+    expect(networks.isElsewhere("10.0.0.9")).toBe(false);
+    expect(networks.isElsewhere("192.168.7.9")).toBe(false);
+    expect(networks.isElsewhere("10.0.1.9")).toBe(true);
   }
 });
 
@@ -20,10 +20,10 @@ test("an interface that comes later is known soon", () => {
   onTestFinished(() => void vi.useRealTimers());
   pretendInterfaces({ eth0: "10.0.0.1/24" });
   const networks = new InterfaceNetworks(via);
-  expect(networks.isOnOtherInterface("10.0.1.9")).toBe(false);
+  expect(networks.isElsewhere("10.0.1.9")).toBe(false);
   pretendInterfaces({ eth0: "10.0.0.1/24", eth1: "10.0.1.1/24" });
   vi.advanceTimersByTime(2_000);
-  expect(networks.isOnOtherInterface("10.0.1.9")).toBe(true);
+  expect(networks.isElsewhere("10.0.1.9")).toBe(true);
 });
 
 test("on Windows, an IPv6 address names its interface by number", () => {

@@ -24,7 +24,7 @@ export class InterfaceNetworks {
   #own = new BlockList();
   #others = new BlockList();
   readonly #otherScopes = new Set<string>();
-  /** Cached results of `isOnOtherInterface`, by sender address. */
+  /** Cached results of `isElsewhere`, by sender address. */
   readonly #cache = new Map<string, boolean>();
   #ignoredCount = 0;
   #readMs = systemClock.nowMs();
@@ -42,7 +42,7 @@ export class InterfaceNetworks {
 
   /** Whether to ignore a datagram because it came from another interface. If so, counts it. */
   ignores(from: string): boolean {
-    const isIgnored = this.isOnOtherInterface(from);
+    const isIgnored = this.isElsewhere(from);
     if (isIgnored) this.#ignoredCount += 1;
     return isIgnored;
   }
@@ -51,14 +51,14 @@ export class InterfaceNetworks {
    * Whether a sender's address belongs to the network of another interface. An address behind a router
    * belongs to none.
    */
-  isOnOtherInterface(from: string): boolean {
+  isElsewhere(from: string): boolean {
     this.#refresh();
     const known = this.#cache.get(from);
     if (known !== undefined) return known;
-    const isOnOtherInterface = this.#find(from);
+    const isElsewhere = this.#find(from);
     if (this.#cache.size >= sendersMax) this.#cache.clear();
-    this.#cache.set(from, isOnOtherInterface);
-    return isOnOtherInterface;
+    this.#cache.set(from, isElsewhere);
+    return isElsewhere;
   }
 
   #find(from: string): boolean {

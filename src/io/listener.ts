@@ -54,7 +54,7 @@ export async function listen(
     closed: (connection) => limit.remove(connection),
   };
   const serverHooks = {
-    enters: (socket: Socket): void => {
+    accepted: (socket: Socket): void => {
       const remote = remoteOf(socket, wanted);
       if (limit.makeRoom()) {
         new Connection(socket, { remote }, options, connectionHooks, clock).start();

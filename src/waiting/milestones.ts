@@ -22,7 +22,7 @@ export class Milestones {
     if (signal?.aborted) return Promise.reject(signal.reason);
     let forget = (): void => {};
     const reached = new Promise<void>((resolve, reject) => {
-      const waiter = { count, tell: resolve, fail: reject };
+      const waiter = { count, resolve, reject };
       this.#waiting.add(waiter);
       forget = () => this.#waiting.delete(waiter);
     });
