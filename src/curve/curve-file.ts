@@ -12,9 +12,9 @@ import { createSecretFile, readSecretFile } from "../io/secret-file.ts";
 import type { CurveOptions } from "./curve.ts";
 import { type CurveKeys, generateCurveKeys, parseKey } from "./keys.ts";
 
-const head = `# Keys of one end of plexo, for CURVE. Anybody who reads this file can impersonate it.
-# Who may connect here, a line each (client * admits everybody):  client PUBLIC-KEY NAME
-# Whom it connects to (without an address: all others):          server PUBLIC-KEY HOST:PORT
+const head = `# CURVE keys of one plexo node. Anyone who can read this file can impersonate the node.
+# Allowed clients, one per line (client * allows all):     client PUBLIC-KEY NAME
+# Servers to connect to (without an address: all others):  server PUBLIC-KEY HOST:PORT
 `;
 
 /**

@@ -14,7 +14,7 @@ describe("curve", () => {
   });
 
   test.each<[string, unknown, RegExp]>([
-    ["no options", undefined, /the secret key of this end is not a key/],
+    ["no options", undefined, /keys.secretKey is not a key/],
     [
       "keys of two pairs",
       { keys: { ...keys, publicKey: other.publicKey } },
@@ -59,7 +59,9 @@ describe("a ganglion with curve", () => {
     const servers = { "10.0.0.3:5570": other.publicKey };
     const safety = await curve({ keys, servers, serverIs: "connector" });
     const pair = new PairGanglion({ bind: { host: "127.0.0.1", port: 0 }, curve: safety });
-    await expect(pair.opened).rejects.toThrow(/no server key for \*, where this end is a client/);
+    await expect(pair.opened).rejects.toThrow(
+      /no server key for \*, where this node is the client/,
+    );
     await pair.close();
   });
 

@@ -63,8 +63,8 @@ export async function curve(options: CurveOptions): Promise<Curve> {
   if (serverIs !== "binder" && serverIs !== "connector") {
     throw wrongArgument("the option serverIs of curve", serverIs, '"binder" or "connector"');
   }
-  const secretKey = parseKey("the secret key of this end", keys?.secretKey);
-  const publicKey = parseKey("the public key of this end", keys?.publicKey);
+  const secretKey = parseKey("keys.secretKey", keys?.secretKey);
+  const publicKey = parseKey("keys.publicKey", keys?.publicKey);
   const allow = clientAuthorizerOf(clients);
   const serverKeys = serverKeysOf(servers);
   const crypto = curveCryptoOf(await loadCiphers());
@@ -115,12 +115,12 @@ function serverKeyAt(
   if (key !== undefined) return key;
   const known = [...keys.keys()].join(", ") || "none";
   throw new UsageError(
-    `curve has no server key for ${name}, where this end is a client; there are keys for: ${known}`,
+    `curve has no server key for ${name}, where this node is the client; there are keys for: ${known}`,
     { details: { address, known: [...keys.keys()] } },
   );
 }
 
 function checkKeys(crypto: CurveCrypto, secretKey: Uint8Array, publicKey: Uint8Array): void {
   if (constantTimeEqual(crypto.publicKeyOf(secretKey), publicKey)) return;
-  throw new UsageError("the secret and the public key of this end do not belong together");
+  throw new UsageError("keys.secretKey and keys.publicKey do not belong together");
 }

@@ -22,7 +22,7 @@ export function completeBackOff(options: BackOffOptions): {
   const { retryMinMs = retryMinMsDefault, retryMaxMs = retryMaxMsDefault } = options;
   if (retryMinMs > 0 && retryMinMs <= retryMaxMs) return { retryMinMs, retryMaxMs };
   throw new UsageError(
-    `retryMinMs ${retryMinMs} and retryMaxMs ${retryMaxMs}: the first must be above 0, and the second not less`,
+    `retryMinMs ${retryMinMs} and retryMaxMs ${retryMaxMs}: the first must be above 0, and the second must not be smaller`,
     { details: { retryMinMs, retryMaxMs } },
   );
 }

@@ -33,11 +33,11 @@ test("an address to connect to needs a valid port", () => {
   expect(checkRemoteAddress({ host: "h", port: 1 })).toEqual({ host: "h", port: 1 });
   expect(checkRemoteAddress({ path: "/run/x.sock" })).toEqual({ path: "/run/x.sock" });
   expect(() => checkRemoteAddress({ host: "h", port: 0 })).toThrow(
-    "nobody can connect to port 0 of h; port 0 only works for listening, where it selects any free port",
+    "invalid port 0 for a connection to h; port 0 only works for listening, where it selects any free port",
   );
   expect(() => checkRemoteAddress({ host: "h", port: -1 })).toThrow(UsageError);
   expect(() => checkRemoteAddress({ host: "*", port: 1 })).toThrow(
-    /^nobody can connect to the host \*, /,
+    /^the host \* only works for listening, /,
   );
 });
 
@@ -65,7 +65,7 @@ describe("a path", () => {
     const longest = `/${"x".repeat(pathBytesMax - 1)}`;
     expect(checkAddress({ path: longest })).toEqual({ path: longest });
     expect(() => checkAddress({ path: `${longest}x` })).toThrow(
-      `: it has ${pathBytesMax + 1} bytes, and a socket's at most ${pathBytesMax}`,
+      `: it has ${pathBytesMax + 1} bytes, and the limit is ${pathBytesMax}`,
     );
     expect(() => checkAddress({ path: `/${"é".repeat(60)}` })).toThrow(/: it has 121 bytes, /);
   });
@@ -77,7 +77,7 @@ describe("a path", () => {
   });
 
   test.each([
-    ["", /^path "" cannot be a socket's: it is empty$/],
+    ["", /^path "" is not a valid socket path: it is empty$/],
     ["@brewery", /abstract names are not supported; a file of that name is \.\/@brewery$/],
     ["\0brewery", /abstract names are not supported; a file of that name is \.\/@brewery$/],
     ["/run/a\0b", /no file can have such a name$/],

@@ -42,13 +42,13 @@ export function checkRemoteAddress(address: StreamAddress): StreamAddress {
   const checked = checkAddress(address);
   if (checked.host === allHosts) {
     throw new UsageError(
-      "nobody can connect to the host *, which is all addresses of this machine, to listen at; name one",
+      "the host * only works for listening, where it means all local addresses; name the host to connect to",
       { details: { host: checked.host } },
     );
   }
   if (checked.port !== 0) return checked;
   throw new UsageError(
-    `nobody can connect to port 0 of ${checked.host}; port 0 only works for listening, where it selects any free port`,
+    `invalid port 0 for a connection to ${checked.host}; port 0 only works for listening, where it selects any free port`,
     { details: { host: checked.host, port: 0 } },
   );
 }
@@ -77,11 +77,11 @@ function checkPath(given: string): string {
   const path = resolve(given);
   const byteCount = Buffer.byteLength(path);
   if (byteCount <= pathBytesMax) return path;
-  throw pathError(path, `it has ${byteCount} bytes, and a socket's at most ${pathBytesMax}`);
+  throw pathError(path, `it has ${byteCount} bytes, and the limit is ${pathBytesMax}`);
 }
 
 function pathError(path: string, why: string): UsageError {
-  return new UsageError(`path ${JSON.stringify(path)} cannot be a socket's: ${why}`, {
+  return new UsageError(`path ${JSON.stringify(path)} is not a valid socket path: ${why}`, {
     details: { path, pathBytesMax },
   });
 }

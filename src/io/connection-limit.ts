@@ -34,14 +34,14 @@ export class ConnectionLimit {
     const [oldest] = this.#handshaking;
     if (oldest === undefined) return false;
     const [connection, sinceMs] = oldest;
-    const shakingMs = Math.floor(this.#clock.nowMs() - sinceMs);
-    if (shakingMs < handshakeMsMin) return false;
+    const elapsedMs = Math.floor(this.#clock.nowMs() - sinceMs);
+    if (elapsedMs < handshakeMsMin) return false;
     this.remove(connection);
     connection.destroy(
       new TransportError(
-        `its handshake was not over after ${shakingMs} ms, and a newcomer needed its place: ` +
+        `its handshake was not over after ${elapsedMs} ms, and a new connection needed its slot: ` +
           `there are ${this.#max} connections, and no more are allowed`,
-        { details: { shakingMs, connectionsMax: this.#max } },
+        { details: { shakingMs: elapsedMs, connectionsMax: this.#max } },
       ),
     );
     return true;

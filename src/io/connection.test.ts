@@ -207,7 +207,7 @@ describe("Connection, a peer that the owner lets in", () => {
     expect(await end.events.take()).toBe("knocks PAIR");
     clock.advance(700);
     expect(await end.events.take()).toBe(
-      "closed: 700 ms have passed before this end had admitted it",
+      "closed: the peer's handshake timed out after 700 ms, before it was admitted",
     );
   });
 });
@@ -467,7 +467,9 @@ describe("Connection, time", () => {
     const end = await accepted({ handshakeTimeoutMs: 700 });
     await peer.receive(11);
     clock.advance(700);
-    expect(await end.events.take()).toMatch(/^closed: 700 ms have passed before it sent anything/);
+    expect(await end.events.take()).toMatch(
+      /^closed: the peer's handshake timed out after 700 ms, before it sent anything/,
+    );
     expect(end.reason).toBeInstanceOf(TransportError);
   });
 

@@ -101,7 +101,7 @@ export class DatagramSocket {
   send(bytes: Uint8Array, address: string, port: number): void {
     if (this.#isClosed) return;
     if (this.#pendingCount >= sendsMax) {
-      this.#fail(address, `${sendsMax} datagrams wait for the system to take them`);
+      this.#fail(address, `${sendsMax} datagrams are already waiting to be sent`);
       return;
     }
     this.#pendingCount += 1;

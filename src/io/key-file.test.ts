@@ -32,7 +32,7 @@ describe("readKeyFile", () => {
       const reading = readKeyFile(keyFile(digits, mode));
       await expect(reading).rejects.toBeInstanceOf(UsageError);
       await expect(reading).rejects.toThrow(
-        /others may use the key file .*group\.key .* chmod 600/,
+        /other users can access the key file .*group\.key .* chmod 600/,
       );
     },
   );

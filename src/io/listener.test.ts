@@ -45,7 +45,7 @@ describe("Listener", () => {
   test("an address of another machine rejects with that reason", async () => {
     // RFC 5737: for documentation, so that nobody has it.
     await expect(listen({ host: "192.0.2.1", port: 0 }, pair, ends.owner)).rejects.toThrow(
-      "cannot listen at 192.0.2.1:0: no address of this machine (EADDRNOTAVAIL)",
+      "cannot listen at 192.0.2.1:0: not an address of this machine (EADDRNOTAVAIL)",
     );
   });
 
@@ -97,7 +97,7 @@ describe("Listener", () => {
     const end = await ends.owner.accepted.take();
     await mute.ended;
     expect(await first.events.take()).toBe(
-      "closed: its handshake was not over after 1000 ms, and a newcomer needed its place: " +
+      "closed: its handshake was not over after 1000 ms, and a new connection needed its slot: " +
         "there are 2 connections, and no more are allowed",
     );
     newcomer.send(greeting31 + readyPair);

@@ -19,7 +19,7 @@ export async function readSecretFile(path: string): Promise<string> {
   // Windows has no such permissions.
   if (others !== 0 && process.platform !== "win32") {
     throw new UsageError(
-      `others may use the key file ${path} (mode ${(mode & 0o777).toString(8)}); run chmod 600 ${path}, ` +
+      `other users can access the key file ${path} (mode ${(mode & 0o777).toString(8)}); run chmod 600 ${path}, ` +
         "and replace the key if others could read it for long",
       { details: { path, mode: mode & 0o777 } },
     );

@@ -267,7 +267,7 @@ describe("only one of several that bind a path at once gets it", () => {
     renameSync(join(folder.path, claimName), join(folder.path, "taken away"));
     mkdirSync(join(folder.path, claimName, "socket of another"), { recursive: true });
     const before = lstatSync(path, { bigint: true });
-    await expect(slow).rejects.toThrow(/: another process has taken the claim on it$/);
+    await expect(slow).rejects.toThrow(/: another process has taken over the lock on this path$/);
     expect(lstatSync(path, { bigint: true })).toEqual(before);
     expect(folder.names).toEqual([claimName, "taken away", "x.sock"]);
     expect(readdirSync(join(folder.path, claimName))).toEqual(["socket of another"]);

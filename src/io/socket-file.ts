@@ -190,7 +190,7 @@ async function publish(path: string, claim: string, claimed: string): Promise<vo
     renameSync(claimed, path);
   } catch (cause) {
     if (!hasErrorCode(cause, "ENOENT")) throw cause;
-    throw listenError({ path }, "another process has taken the claim on it", cause);
+    throw listenError({ path }, "another process has taken over the lock on this path", cause);
   } finally {
     discard(claimed);
     removeIfEmpty(claim);

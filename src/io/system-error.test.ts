@@ -8,7 +8,7 @@ const systemError = (code: string): Error => Object.assign(new Error(`call ${cod
 test.each([
   ["connect", "ECONNREFUSED", "nobody listens there", "peer", "passing"],
   ["connect", "ENOENT", "nobody listens there", "peer", "passing"],
-  ["connect", "EAGAIN", "too many others wait there to be accepted", "peer", "passing"],
+  ["connect", "EAGAIN", "the listener's backlog is full", "peer", "passing"],
   ["connect", "ECONNRESET", "the peer reset the connection", "peer", "passing"],
   ["connect", "ETIMEDOUT", "no answer", "network", "passing"],
   ["connect", "EHOSTUNREACH", "that machine cannot be reached", "network", "passing"],
@@ -22,7 +22,7 @@ test.each([
   ["connect", "EPERM", /a firewall of this machine/, "here", "final"],
   ["connect", "EAFNOSUPPORT", "this machine has no addresses of this kind", "here", "final"],
   ["listen", "EADDRINUSE", "in use by a listening process", "here", "final"],
-  ["listen", "EADDRNOTAVAIL", "no address of this machine", "here", "final"],
+  ["listen", "EADDRNOTAVAIL", "not an address of this machine", "here", "final"],
   ["listen", "EACCES", /a port below 1024 needs a privilege/, "here", "final"],
   ["listen", "EAFNOSUPPORT", "this machine has no addresses of this kind", "here", "final"],
   ["listen", "EMFILE", /raise its limit \(ulimit -n\)/, "here", "passing"],

@@ -37,8 +37,8 @@ const commonMeanings: Meanings = {
     blame: "here",
   },
   ENFILE: { text: "this machine has too many files open", blame: "here" },
-  ENOBUFS: { text: "this machine has no memory left for it", blame: "here" },
-  ENOMEM: { text: "this machine has no memory left for it", blame: "here" },
+  ENOBUFS: { text: "this machine is out of memory", blame: "here" },
+  ENOMEM: { text: "this machine is out of memory", blame: "here" },
   ENOTFOUND: { text: "this name is unknown", blame: "network" },
 };
 
@@ -50,7 +50,7 @@ const toConnect: Meanings = {
     isFinal: true,
   },
   EADDRNOTAVAIL: { text: "this machine has no address or free port for it", blame: "here" },
-  EAGAIN: { text: "too many others wait there to be accepted", blame: "peer" },
+  EAGAIN: { text: "the listener's backlog is full", blame: "peer" },
   ECONNREFUSED: { text: "nobody listens there", blame: "peer" },
   ECONNRESET: { text: "the peer reset the connection", blame: "peer" },
   EHOSTDOWN: { text: "that machine does not answer", blame: "network" },
@@ -73,7 +73,7 @@ const toListen: Meanings = {
   ...commonMeanings,
   EACCES: noPrivilege,
   EADDRINUSE: { text: "in use by a listening process", blame: "here", isFinal: true },
-  EADDRNOTAVAIL: { text: "no address of this machine", blame: "here", isFinal: true },
+  EADDRNOTAVAIL: { text: "not an address of this machine", blame: "here", isFinal: true },
 };
 
 const toJoin: Meanings = {

@@ -25,6 +25,6 @@ describe("the reason of a cause", () => {
   test("is also found for a value whose properties throw", () => {
     const { proxy, revoke } = Proxy.revocable({}, {});
     revoke();
-    expect(reasonOf(proxy)).toBe("what was thrown cannot be read");
+    expect(reasonOf(proxy)).toBe("the thrown value cannot be read");
   });
 });

@@ -18,7 +18,7 @@ export function reasonOf(cause: unknown): string {
     if (typeof stack === "string" && typeof name === "string") return name;
     return `${describe(cause)} was thrown, which is not an Error`;
   } catch {
-    return "what was thrown cannot be read";
+    return "the thrown value cannot be read";
   }
 }
 

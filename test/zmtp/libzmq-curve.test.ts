@@ -153,7 +153,7 @@ describe("a client with a wrong server key", () => {
     const client = ends.keep(new Pair({ ...asClient, curveServerKey: otherKeys.publicKey }));
     connect(client, pair.address);
     const { message } = await incidents.next("connection-failed");
-    expect(message).toContain("HELLO cannot be decrypted: the client was given another server key");
+    expect(message).toContain("HELLO cannot be decrypted: the client has the wrong public key");
   });
 
   test("is disconnected by libzmq, and reports once what that may mean", async () => {
@@ -163,7 +163,7 @@ describe("a client with a wrong server key", () => {
     const pair = connecting({ curve: await ours({ servers }) }, await bound(server));
     const incidents = incidentsOf(pair);
     const { message } = await incidents.next("connection-failed");
-    expect(message).toMatch(/before its WELCOME came: perhaps its public key is not the one/);
+    expect(message).toMatch(/before its WELCOME arrived: perhaps its public key is not the one/);
     await until("it has seen several", () => events.has("handshake:error:protocol"));
     expect(incidents.of("connection-failed")).toHaveLength(1);
   });

@@ -164,7 +164,9 @@ describe("time and ends before the peer is let in", () => {
     const { session } = knocking("", { handshakeTimeoutMs: 700 });
     expect(session.deadlineMs).toBe(700);
     session.wake(699);
-    expect(() => session.wake(700)).toThrow("700 ms have passed before this end had admitted it");
+    expect(() => session.wake(700)).toThrow(
+      "the peer's handshake timed out after 700 ms, before it was admitted",
+    );
     expect(session.state).toBe("closed");
   });
 
@@ -180,7 +182,7 @@ describe("time and ends before the peer is let in", () => {
   test("an end of the peer is not a proper one", () => {
     const error = knocking().session.end();
     expect(error).toBeInstanceOf(TransportError);
-    expect(error?.message).toBe("the peer ended the connection before this end had admitted it");
+    expect(error?.message).toBe("the peer ended the connection before it was admitted");
   });
 
   test("a refused plexo peer is told why; a foreign one is sent nothing", () => {

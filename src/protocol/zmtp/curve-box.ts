@@ -121,7 +121,7 @@ export function sharedKey(
 ): Uint8Array {
   const shared = crypto.agree(secretKey, publicKey);
   if (shared === undefined)
-    throw new PeerError("the peer's public key is invalid: it fits every key");
+    throw new PeerError("the peer's public key is invalid: it yields an all-zero shared secret");
   return deriveSubkey(crypto, shared, new Uint8Array(noncePrefixByteCount));
 }
 

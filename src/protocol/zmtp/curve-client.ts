@@ -88,8 +88,8 @@ export class CurveClient implements Mechanism {
 
   get pendingStep(): string {
     return this.#key === undefined
-      ? "its WELCOME came: perhaps its public key is not the one that was given here"
-      : `its READY came: perhaps it does not allow this end's key, or accepts no ${this.#local.socketType} peer`;
+      ? "its WELCOME arrived: perhaps its public key is not the one configured here"
+      : `its READY arrived: perhaps it does not allow this end's key, or accepts no ${this.#local.socketType} peer`;
   }
 
   /** A client sends no ERROR. */
@@ -102,7 +102,7 @@ export class CurveClient implements Mechanism {
     const content = data.length === welcomeByteCount ? welcomeBox.open(data) : undefined;
     if (content === undefined) {
       throw new PeerError(
-        "WELCOME cannot be decrypted: the server has another public key than given here",
+        "WELCOME cannot be decrypted: the server's public key is not the one configured here",
       );
     }
     const serverTransientKey = content.subarray(0, curveKeyByteCount);

@@ -214,7 +214,7 @@ describe("RFC 26, a server refuses", () => {
     expect(client.noted).toEqual([]);
     expect(client.error).toBeUndefined();
     expect(client.session.end()?.message).toContain(
-      "before its WELCOME came: perhaps its public key",
+      "before its WELCOME arrived: perhaps its public key",
     );
   });
 
@@ -229,7 +229,7 @@ describe("RFC 26, a server refuses", () => {
   test("messages of a client that are repeated on another connection", () => {
     const [, , hello, initiate] = sentBy(endBy(clientBy()), endBy(serverBy()));
     const { server, answer } = serverTold(hello as Uint8Array, initiate as Uint8Array);
-    expect(server.error).toMatchObject({ message: expect.stringContaining("another cookie") });
+    expect(server.error).toMatchObject({ message: expect.stringContaining("the wrong cookie") });
     expect(answer).toBe("");
   });
 

@@ -87,8 +87,8 @@ export class CurveServer implements Mechanism {
 
   get pendingStep(): string {
     return this.#cookieBox === undefined
-      ? "its HELLO came: perhaps both ends are servers, and one has to be the client"
-      : "its INITIATE came";
+      ? "its HELLO arrived: perhaps both ends are servers, and one has to be the client"
+      : "its INITIATE arrived";
   }
 
   /**
@@ -112,7 +112,7 @@ export class CurveServer implements Mechanism {
     const signature = new CurveBox(this.#crypto, key, asciiBytes("CurveZMQHELLO---"));
     if (signature.open(data.subarray(signatureAt), nonce) === undefined) {
       throw new PeerError(
-        "HELLO cannot be decrypted: the client was given another server key than this end's",
+        "HELLO cannot be decrypted: the client has the wrong public key for this server",
       );
     }
     const transientSecretKey = this.#crypto.randomBytes(curveKeyByteCount);
@@ -129,7 +129,7 @@ export class CurveServer implements Mechanism {
   #receiveInitiate(data: Uint8Array, cookieBox: LongNonceBox): HandshakeFrame {
     const cookie = cookieBox.open(data.subarray(0, cookieByteCount));
     if (cookie === undefined)
-      throw new PeerError("INITIATE contains another cookie than the client was given");
+      throw new PeerError("INITIATE contains the wrong cookie: it is not the one sent in WELCOME");
     const clientTransientKey = cookie.subarray(0, curveKeyByteCount);
     const transientSecretKey = cookie.subarray(curveKeyByteCount);
     const key = sharedKey(this.#crypto, transientSecretKey, clientTransientKey);
@@ -160,7 +160,7 @@ export class CurveServer implements Mechanism {
   #checkVouch(vouch: Uint8Array | undefined, clientTransientKey: Uint8Array): void {
     const expected = joinBytes(clientTransientKey, this.#options.publicKey);
     if (vouch !== undefined && constantTimeEqual(vouch, expected)) return;
-    throw new PeerError("the client has not proved that the public key it shows is its own");
+    throw new PeerError("the client has not proved that it owns the public key it presents");
   }
 
   #makeReady(key: Uint8Array): HandshakeFrame {

@@ -147,9 +147,12 @@ export class Handshake {
   /** @throws {TransportError} if the handshake takes too long. */
   wake(nowMs: number): void {
     if (nowMs < this.#deadlineMs) return;
-    throw new TransportError(`${this.#timeoutMs} ms have passed before ${this.#missingStep}`, {
-      details: { timeoutMs: this.#timeoutMs, greetingBytes: this.#greeting.byteCount },
-    });
+    throw new TransportError(
+      `the peer's handshake timed out after ${this.#timeoutMs} ms, before ${this.#missingStep}`,
+      {
+        details: { timeoutMs: this.#timeoutMs, greetingBytes: this.#greeting.byteCount },
+      },
+    );
   }
 
   /** The error to report if the peer closes the connection now. */
@@ -168,9 +171,9 @@ export class Handshake {
   // libzmq closes without giving a reason if the mechanism or the socket type is incompatible.
   get #missingStep(): string {
     if (this.#greeting.byteCount === 0) return "it sent anything";
-    if (this.#mechanism.peerMetadata !== undefined) return "this end had admitted it";
+    if (this.#mechanism.peerMetadata !== undefined) return "it was admitted";
     return this.#greeting.complete
       ? this.#mechanism.pendingStep
-      : `its greeting was complete (${this.#greeting.byteCount} of ${greetingByteCount} bytes came): perhaps it has another security mechanism`;
+      : `its greeting was complete (${this.#greeting.byteCount} of ${greetingByteCount} bytes arrived): perhaps it uses a different security mechanism`;
   }
 }

@@ -41,7 +41,7 @@ describe("handshake time-out", () => {
     session.wake(30_999);
     session.receive(bytesOf(greeting31.slice(0, 22)), 30_999);
     expect(() => session.wake(31_000)).toThrow(
-      /^30000 ms have passed before its greeting was complete \(11 of 64 bytes came\)/,
+      /^the peer's handshake timed out after 30000 ms, before its greeting was complete \(11 of 64 bytes arrived\)/,
     );
     expect(session.state).toBe("closed");
   });
@@ -128,7 +128,7 @@ describe("RFC 37, Connection Heartbeating: PINGs of this end", () => {
     expect(pingTimes(session, recorder, 1_300)).toEqual([500, 1_000]);
     expect(session.deadlineMs).toBe(1_300);
     expect(() => session.wake(1_300)).toThrow(
-      "nothing came from the peer for 1300 ms; the heartbeat time-out after a PING is 800 ms",
+      "nothing came from the peer for 1300 ms; the heartbeat timeout after a PING is 800 ms",
     );
     expect(session.state).toBe("closed");
   });

@@ -221,7 +221,7 @@ export class Heartbeat {
     const byTimeout = this.#timeoutEndsMs <= this.#ttlEndsMs;
     const boundMs = byTimeout ? this.#options?.timeoutMs : this.#peerTtlMs;
     const bound = byTimeout
-      ? `the heartbeat time-out after a PING is ${boundMs} ms`
+      ? `the heartbeat timeout after a PING is ${boundMs} ms`
       : `the peer asked to be disconnected after ${boundMs} ms`;
     return new TransportError(`nothing came from the peer for ${silentMs} ms; ${bound}`, {
       details: { silentMs, boundMs },
@@ -233,7 +233,7 @@ export class Heartbeat {
 export function checkHeartbeatOptions({ intervalMs, timeoutMs, ttlMs }: HeartbeatOptions): void {
   if (!(intervalMs > 0 && timeoutMs > 0)) {
     throw new UsageError(
-      `heartbeat interval ${intervalMs} ms and time-out ${timeoutMs} ms: both must be above 0`,
+      `heartbeat interval ${intervalMs} ms and timeout ${timeoutMs} ms: both must be above 0`,
       { details: { intervalMs, timeoutMs } },
     );
   }

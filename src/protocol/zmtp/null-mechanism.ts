@@ -38,7 +38,7 @@ export class NullMechanism implements Mechanism {
   }
 
   get pendingStep(): string {
-    return `its READY came: perhaps it accepts no ${this.#local.socketType} peer`;
+    return `its READY arrived: perhaps it accepts no ${this.#local.socketType} peer`;
   }
 
   reasonFor(error: PeerError): string {

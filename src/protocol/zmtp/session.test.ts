@@ -399,7 +399,7 @@ describe("Session, ends", () => {
     expect(session.end()?.message).toMatch(/before its greeting was complete \(10 of 64/);
     const { session: other } = started();
     other.receive(bytesOf(greeting31), 0);
-    expect(other.end()?.message).toMatch(/before its READY came/);
+    expect(other.end()?.message).toMatch(/before its READY arrived/);
   });
 
   test("refuse tells a plexo peer the reason, and simply ends for others", () => {
