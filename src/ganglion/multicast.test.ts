@@ -454,7 +454,7 @@ describe("openGanglion", () => {
     await until("it has arrived", () => got.length === 1);
     if (!has["POSIX file permissions"]) return;
     chmodSync(file, 0o644);
-    await expect(openGanglion(url)).rejects.toThrow(/others may use the key file/);
+    await expect(openGanglion(url)).rejects.toThrow(/other users can access the key file/);
   });
 
   test.each([

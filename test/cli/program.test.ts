@@ -24,7 +24,7 @@ describe("plexo, called wrongly,", () => {
       /"h:1" is not the URL of a ganglion: it must begin with one of multicast:/,
     ],
     [["echo", "a.B.json", "--via", "pair://h:99999"], /its port is 99999; .* from 0 to 65535$/],
-    [["echo", "a.B.json", "--via", "pair://h:0"], /nobody can connect to port 0 of h/],
+    [["echo", "a.B.json", "--via", "pair://h:0"], /invalid port 0 for a connection to h/],
     [["echo", "a.B.json", "--via", "pair://h:1?bnd"], /its parameter bnd is unknown/],
     [["send"], /missing required argument 'topic'; see plexo help send$/],
     [

@@ -28,7 +28,7 @@ test.each(listeners)(
     relay.stall();
     for (let count = 0; count < 7; count++) await scene.victim.transmit(Text, scene.newText());
     expect((await friend.incidents.next("connection-failed")).message).toMatch(
-      /nothing came from the peer for \d+ ms; the heartbeat time-out after a PING is 150 ms$/,
+      /nothing came from the peer for \d+ ms; the heartbeat timeout after a PING is 150 ms$/,
     );
     const loss = await scene.incidents.next("dropped");
     expect(loss).toMatchObject({ reason: "unconfirmed", count: 7, remote: expect.any(String) });

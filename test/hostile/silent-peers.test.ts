@@ -41,7 +41,7 @@ describe.each([
     const failures = scene.incidents.of("connection-failed").map(({ message }) => message);
     expect(failures).toContainEqual(
       expect.stringMatching(
-        /^a connection with .+ failed: its handshake was not over after \d{4,} ms, and a newcomer needed its place: there are \d+ connections, and no more are allowed$/,
+        /^a connection with .+ failed: its handshake was not over after \d{4,} ms, and a new connection needed its slot: there are \d+ connections, and no more are allowed$/,
       ),
     );
   });
@@ -95,7 +95,9 @@ test.each([
     const incidents = incidentsOf(node);
     for (let count = 0; count < 4; count++) await wire.peers.take();
     expect(incidents.of("connection-failed").map(({ message }) => message)).toEqual([
-      expect.stringMatching(/failed: 20 ms have passed before it sent anything$/),
+      expect.stringMatching(
+        /failed: the peer's handshake timed out after 20 ms, before it sent anything$/,
+      ),
     ]);
   },
 );
