@@ -336,7 +336,7 @@ describe("heartbeats while the system takes no bytes", () => {
 describe("heartbeat options", () => {
   test.each([
     [{ intervalMs: 0 }, "heartbeat interval 0 ms"],
-    [{ timeoutMs: -1 }, "time-out -1 ms"],
+    [{ timeoutMs: -1 }, "timeout -1 ms"],
     [{ ttlMs: 6_553_501 }, "heartbeat TTL 6553501 ms: it must be from 0 to 6553500"],
     [{ ttlMs: Number.NaN }, "heartbeat TTL NaN ms"],
   ])("%j is refused", (changed, text) => {
