@@ -1,24 +1,24 @@
-/** Alarm: one deadline that often moves, with at most one timer. */
+/** A timer for one deadline that moves often. It uses at most one system timer. */
 import type { Clock, ClockTimer } from "./clock.ts";
 
 const never = Number.POSITIVE_INFINITY;
 
 export class Alarm {
   readonly #clock: Clock;
-  readonly #ring: () => void;
+  readonly #callback: () => void;
   #deadlineMs = never;
   #timer: ClockTimer | undefined;
   #timerEndsMs = never;
   #referenced = true;
 
-  constructor(clock: Clock, ring: () => void) {
+  constructor(clock: Clock, callback: () => void) {
     this.#clock = clock;
-    this.#ring = ring;
+    this.#callback = callback;
   }
 
   /**
-   * Rings once when the clock shows `deadlineMs`, which replaces any earlier deadline; undefined for
-   * never. A later deadline costs nothing: the running timer is kept, and started anew when it ends.
+   * Fires once when the clock reaches `deadlineMs`, which replaces the previous deadline; undefined
+   * cancels it. Postponing is free: the running timer is kept, and restarted when it expires.
    */
   set(deadlineMs: number | undefined): void {
     this.#deadlineMs = deadlineMs ?? never;
@@ -26,7 +26,7 @@ export class Alarm {
     else if (this.#deadlineMs < this.#timerEndsMs) this.#startTimer();
   }
 
-  /** Keeps the process alive until it rings; the default. */
+  /** Keeps the process alive until the alarm fires; the default. */
   ref(): void {
     this.#referenced = true;
     this.#timer?.ref();
@@ -41,7 +41,7 @@ export class Alarm {
     this.#stopTimer();
     const delayMs = Math.max(0, this.#deadlineMs - this.#clock.nowMs());
     this.#timerEndsMs = this.#deadlineMs;
-    this.#timer = this.#clock.startTimer(delayMs, () => this.#end());
+    this.#timer = this.#clock.startTimer(delayMs, () => this.#timerExpired());
     if (!this.#referenced) this.#timer.unref();
   }
 
@@ -51,13 +51,13 @@ export class Alarm {
     this.#timerEndsMs = never;
   }
 
-  #end(): void {
+  #timerExpired(): void {
     this.#stopTimer();
     if (this.#clock.nowMs() < this.#deadlineMs) {
       this.#startTimer();
       return;
     }
     this.#deadlineMs = never;
-    this.#ring();
+    this.#callback();
   }
 }

@@ -1,13 +1,13 @@
-/** Whether a stream socket can have an address. Apart from `address.ts`, since a path needs Node. */
+/** Validates socket addresses. Separate from `address.ts`, because checking a path needs Node. */
 import { resolve } from "node:path";
 import { wrongArgument } from "../checks/given.ts";
 import { UsageError } from "../errors.ts";
 import { allHosts, type IpcAddress, portMax, type StreamAddress } from "./address.ts";
 
 /**
- * The longest path that fits `sun_path` of a `sockaddr_un` with its closing NUL: 108 bytes by unix(7)
- * of Linux, 104 by unix(4) of macOS and the BSDs. Node cuts off the rest of a longer one, and so would
- * use another file.
+ * The longest path that fits `sun_path` of a `sockaddr_un` with its terminating NUL: 108 bytes on
+ * Linux (unix(7)), 104 on macOS and the BSDs (unix(4)). Node truncates a longer path, and so would
+ * use a different file.
  */
 export const pathBytesMax: number = process.platform === "linux" ? 107 : 103;
 
@@ -35,25 +35,25 @@ export function checkAddress(address: StreamAddress): StreamAddress {
 }
 
 /**
- * The same for an address to connect to, where port 0 and `*` are invalid.
+ * Like `checkAddress`, for an address to connect to, where port 0 and `*` are invalid.
  * @throws {UsageError}
  */
 export function checkRemoteAddress(address: StreamAddress): StreamAddress {
   const checked = checkAddress(address);
   if (checked.host === allHosts) {
     throw new UsageError(
-      "nobody can connect to the host *, which is all addresses of this machine, to listen at; name one",
+      "the host * only works for listening, where it means all local addresses; name the host to connect to",
       { details: { host: checked.host } },
     );
   }
   if (checked.port !== 0) return checked;
   throw new UsageError(
-    `nobody can connect to port 0 of ${checked.host}; port 0 only works for listening, where it selects any free port`,
+    `invalid port 0 for a connection to ${checked.host}; port 0 only works for listening, where it selects any free port`,
     { details: { host: checked.host, port: 0 } },
   );
 }
 
-/** Refuses an address with a path and a host or port, which only a program without types can give. */
+/** Rejects an address that has both a path and a host or port, which only untyped code can pass. */
 function checkPathAlone({ path, host, port }: IpcAddress): void {
   if (host === undefined && port === undefined) return;
   throw new UsageError(
@@ -72,16 +72,16 @@ function checkPath(given: string): string {
     const file = `./@${given.slice(1)}`;
     throw pathError(given, `abstract names are not supported; a file of that name is ${file}`);
   }
-  // The system would get another character instead of half a surrogate pair.
+  // A lone surrogate would reach the system as a different character.
   if (/[\0\p{Surrogate}]/u.test(given)) throw pathError(given, "no file can have such a name");
   const path = resolve(given);
   const byteCount = Buffer.byteLength(path);
   if (byteCount <= pathBytesMax) return path;
-  throw pathError(path, `it has ${byteCount} bytes, and a socket's at most ${pathBytesMax}`);
+  throw pathError(path, `it has ${byteCount} bytes, and the limit is ${pathBytesMax}`);
 }
 
 function pathError(path: string, why: string): UsageError {
-  return new UsageError(`path ${JSON.stringify(path)} cannot be a socket's: ${why}`, {
+  return new UsageError(`path ${JSON.stringify(path)} is not a valid socket path: ${why}`, {
     details: { path, pathBytesMax },
   });
 }

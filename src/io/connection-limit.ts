@@ -1,24 +1,24 @@
 /**
- * ConnectionLimit: limits the connections of a listener, and chooses which one gives way.
+ * Limits the connections of a listener, and chooses which one to evict.
  *
- * A client that connects and sends nothing keeps a place until its handshake times out. So that many of
- * them lock nobody out, a newcomer without a place replaces the oldest connection in its handshake, if
- * that has had at least a second, which is ample for a working client. Connections after their
- * handshake never give way.
+ * A client that connects and sends nothing occupies a slot until its handshake times out. To keep
+ * many such clients from locking others out, a new connection evicts the oldest one that is still
+ * in its handshake, provided that one has had at least a second, which is ample for a working
+ * client. Established connections are never evicted.
  */
 import { TransportError } from "../errors.ts";
 import type { Clock } from "./clock.ts";
 import type { Connection } from "./connection.ts";
 
-/** A connection younger than this never gives way. */
+/** A connection younger than this is never evicted. */
 const handshakeMsMin = 1_000;
 
 export class ConnectionLimit {
   readonly #max: number;
   readonly #clock: Clock;
-  readonly #present = new Set<Connection>();
+  readonly #connections = new Set<Connection>();
   /** Connections in their handshake, with the time of their arrival; oldest first. */
-  readonly #shaking = new Map<Connection, number>();
+  readonly #handshaking = new Map<Connection, number>();
 
   constructor(max: number, clock: Clock) {
     this.#max = max;
@@ -26,40 +26,40 @@ export class ConnectionLimit {
   }
 
   /**
-   * Whether there is room for another connection. If necessary, one in its handshake is closed, with
-   * the reason.
+   * Whether there is room for another connection. If necessary, evicts one that is in its
+   * handshake, and closes it with an error.
    */
   makeRoom(): boolean {
-    if (this.#present.size < this.#max) return true;
-    const [oldest] = this.#shaking;
+    if (this.#connections.size < this.#max) return true;
+    const [oldest] = this.#handshaking;
     if (oldest === undefined) return false;
     const [connection, sinceMs] = oldest;
-    const shakingMs = Math.floor(this.#clock.nowMs() - sinceMs);
-    if (shakingMs < handshakeMsMin) return false;
-    this.leave(connection);
+    const elapsedMs = Math.floor(this.#clock.nowMs() - sinceMs);
+    if (elapsedMs < handshakeMsMin) return false;
+    this.remove(connection);
     connection.destroy(
       new TransportError(
-        `its handshake was not over after ${shakingMs} ms, and a newcomer needed its place: ` +
+        `its handshake was not over after ${elapsedMs} ms, and a new connection needed its slot: ` +
           `there are ${this.#max} connections, and no more are allowed`,
-        { details: { shakingMs, connectionsMax: this.#max } },
+        { details: { shakingMs: elapsedMs, connectionsMax: this.#max } },
       ),
     );
     return true;
   }
 
   /** Adds a connection whose handshake begins. */
-  enter(connection: Connection): void {
-    this.#present.add(connection);
-    this.#shaking.set(connection, this.#clock.nowMs());
+  add(connection: Connection): void {
+    this.#connections.add(connection);
+    this.#handshaking.set(connection, this.#clock.nowMs());
   }
 
-  /** Notes that the handshake is over, so that the connection never has to give way. */
-  settle(connection: Connection): void {
-    this.#shaking.delete(connection);
+  /** Records that the handshake is over, so that the connection is never evicted. */
+  markEstablished(connection: Connection): void {
+    this.#handshaking.delete(connection);
   }
 
-  leave(connection: Connection): void {
-    this.#present.delete(connection);
-    this.#shaking.delete(connection);
+  remove(connection: Connection): void {
+    this.#connections.delete(connection);
+    this.#handshaking.delete(connection);
   }
 }

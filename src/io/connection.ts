@@ -1,9 +1,9 @@
-/** Connection: connects a socket with a ZMTP session, and cleans up both at the end. */
+/** Runs a ZMTP session over a socket, and cleans up both when the connection ends. */
 import type { Socket } from "node:net";
 import { PeerError, TransportError } from "../errors.ts";
 import { FrameSealer } from "../protocol/zmtp/frame-sealer.ts";
 import type { Peer } from "../protocol/zmtp/handshake.ts";
-import type { FrameCipher, MechanismMaker } from "../protocol/zmtp/mechanism.ts";
+import type { FrameCipher, MechanismFactory } from "../protocol/zmtp/mechanism.ts";
 import { Session, type SessionOptions, type SessionSink } from "../protocol/zmtp/session.ts";
 import type { MessageSink } from "../protocol/zmtp/subscription.ts";
 import type { Place, StreamAddress } from "./address.ts";
@@ -13,33 +13,33 @@ import { SendBuffer, type SendTarget } from "./send-buffer.ts";
 
 export interface ConnectionOptions extends Omit<SessionOptions, "mechanism"> {
   /**
-   * Makes the security mechanism of a connection. Its argument is the address this end connected to;
-   * undefined if the peer connected. Default: NULL for all.
+   * Returns the factory for the security mechanism of a connection. `address` is the address of an
+   * outgoing connection, and undefined for an incoming one. Default: NULL for all connections.
    */
-  readonly mechanismAt?: ((address: StreamAddress | undefined) => MechanismMaker) | undefined;
-  /** Bytes not taken by the system at which `writable` becomes false. Default: 1 MiB. */
+  readonly mechanismAt?: ((address: StreamAddress | undefined) => MechanismFactory) | undefined;
+  /** The number of pending bytes at which `writable` becomes false. Default: 1 MiB. */
   readonly sendHighWaterBytes?: number | undefined;
 }
 
-/** Why a connection has ended. Undefined if one of the ends closed it normally. */
+/** Why a connection has ended. Undefined if either side closed it normally. */
 export type CloseReason = PeerError | TransportError | undefined;
 
-/** What a connection needs of its owner. */
+/** The callbacks through which a connection reports to its owner. */
 export interface ConnectionSink extends Omit<SessionSink, "send" | "ready">, MessageSink {
   /**
-   * The handshake is over: `frame` takes the messages.
-   * @param output Where messages go from now on, frames with their heads. All frames of a message
-   *   have to be written in one go.
+   * The handshake is over. Incoming messages go to `frame` from now on.
+   * @param output Takes outgoing messages, as frames with their headers. All frames of a message
+   *   must be written together.
    */
   ready(peer: Peer, output: SendBuffer): void;
-  /** `output` is writable again after it was not. */
+  /** `output` has become writable again. */
   writable(): void;
-  /** The last call, once: socket, timers and listeners are gone. */
+  /** The last call, made once. The socket, timers and listeners have been released. */
   closed(reason: CloseReason): void;
 }
 
-/** What a connection needs of the listener or connector that has made it. */
-export interface ConnectionMaker {
+/** The callbacks of the listener or connector that created a connection. */
+export interface ConnectionHooks {
   /** Returns the sink for a new connection. Called in the constructor of the connection. */
   accept(connection: Connection): ConnectionSink;
   /** The handshake is over. Called before `ready` of the sink. */
@@ -49,71 +49,78 @@ export interface ConnectionMaker {
 }
 
 const sendHighWaterDefault = 1024 * 1024;
-/** After this much silence the system checks whether the other system still has the connection. */
+/**
+ * After this much idle time, TCP keepalive checks whether the peer's host still has the connection.
+ */
 const keepAliveMs = 30_000;
-/** How long a peer that has ended, or is sent an error, can read what is under way. */
-const partingMs = 1_000;
-// How an abrupt end of the peer shows. Whether it was normal, the session decides.
-const endCodes: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", "ECONNABORTED"]);
+/**
+ * How long a peer that has ended its stream, or is sent an ERROR, has to read the data in flight.
+ */
+const errorLingerMs = 1_000;
+// The codes of an abrupt disconnect. The session decides whether it counts as a normal end.
+const disconnectCodes: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", "ECONNABORTED"]);
 
 export class Connection {
-  /** The peer's address, for people. */
+  /** The peer's address, for display. */
   readonly remote: string;
-  /** The address this end connected to; undefined if the peer connected. */
+  /** The address of an outgoing connection; undefined for an incoming one. */
   readonly address: StreamAddress | undefined;
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #session: Session;
   readonly #output: SendBuffer;
-  readonly #maker: ConnectionMaker;
+  readonly #hooks: ConnectionHooks;
   readonly #sink: ConnectionSink;
   readonly #alarm: FairAlarm;
   #reason: CloseReason;
   /** When to destroy a connection that is ending. */
-  #endsMs: number | undefined;
-  /** True if the peer has ended behind frames that were read ahead. */
+  #lingerEndsMs: number | undefined;
+  /**
+   * True if the peer has ended its stream, but frames that were read ahead are still undelivered.
+   */
   #isEndUnread = false;
-  #writeWaits = false;
-  #roomCount = 0;
+  #isWritePending = false;
+  #drainCount = 0;
   #unsentBytes = 0;
   #addedByteCount = 0;
   readonly #onWritten = (): void => this.#written();
 
   /**
    * Does nothing until `start`.
-   * @param socket Must be connected, and made with `allowHalfOpen`.
-   * @throws {UsageError} if an option is not in its range.
+   * @param socket Must be connected, and created with `allowHalfOpen`.
+   * @throws {UsageError} if an option is out of range.
    */
   constructor(
     socket: Socket,
     { remote, address }: Place,
     options: ConnectionOptions,
-    maker: ConnectionMaker,
+    hooks: ConnectionHooks,
     clock: Clock,
   ) {
     this.remote = remote;
     this.address = address;
     this.#socket = socket;
     this.#clock = clock;
-    this.#alarm = new FairAlarm(clock, () => this.#ring());
+    this.#alarm = new FairAlarm(clock, () => this.#handleAlarm());
     this.#output = new SendBuffer(this.#sendTarget(), {
       highWater: options.sendHighWaterBytes ?? sendHighWaterDefault,
     });
     const mechanism = options.mechanismAt?.(address);
     this.#session = new Session({ ...options, mechanism }, this.#sessionSink());
-    this.#maker = maker;
-    this.#sink = maker.accept(this);
+    this.#hooks = hooks;
+    this.#sink = hooks.accept(this);
   }
 
   /** Starts the handshake and begins to read. Call it once. */
   start(): void {
     const socket = this.#socket;
     socket.setNoDelay(true);
-    // For peers without heartbeats. Without it a connection with a cut cable would stay for ever.
+    // For peers without heartbeats. Without keepalive, a connection would outlive a cut cable
+    // forever.
     socket.setKeepAlive(true, keepAliveMs);
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("end", () => this.#peerEnded());
-    socket.on("error", (error: NodeJS.ErrnoException) => this.#failedBySystem(error));
+    socket.on("error", (error: NodeJS.ErrnoException) => this.#handleSocketError(error));
     socket.on("close", () => this.#closed());
     this.#guard(() => this.#session.start(this.#clock.nowMs()));
   }
@@ -133,95 +140,95 @@ export class Connection {
     return this.#addedByteCount;
   }
 
-  /** Bytes that the system has not taken yet. */
+  /** Bytes that the kernel has not accepted yet. */
   get pendingBytes(): number {
     return this.#output.pendingBytes;
   }
 
-  /** How often the system has taken bytes again after it was full, which shows that the peer reads. */
+  /** How often the socket has drained after being full, which shows that the peer is reading. */
   get roomCount(): number {
-    return this.#roomCount;
+    return this.#drainCount;
   }
 
-  /** The number of bytes that the system had not taken when the connection ended. */
+  /** The number of bytes that the kernel had not accepted when the connection ended. */
   get unsentBytes(): number {
     return this.#unsentBytes;
   }
 
   /**
-   * Stops passing on frames, even in the middle of a chunk, and stops reading the socket. If the peer
-   * ends meanwhile, everything read before is still passed on.
+   * Stops delivering frames, even in the middle of a chunk, and stops reading the socket. If the
+   * peer ends its stream meanwhile, all frames already read are still delivered.
    */
   pause(): void {
     this.#session.pause();
-    this.#readOrNot();
+    this.#updateReading();
     this.#setAlarm();
   }
 
-  /** Continues, first with what has been read already. */
+  /** Resumes, starting with the data already read. */
   resume(): void {
     this.#guard(() => this.#session.resume(this.#clock.nowMs()));
-    this.#readOrNot();
+    this.#updateReading();
     if (this.#isEndUnread) this.#peerEnded();
   }
 
   /** Lets replies overtake while paused; see `Session.readAhead`. */
   readAhead(): void {
     this.#guard(() => this.#session.readAhead(this.#clock.nowMs()));
-    this.#readOrNot();
+    this.#updateReading();
   }
 
   /** Admits a waiting peer; see `Session.admit`. */
   admit(): void {
     this.#guard(() => this.#session.admit(this.#clock.nowMs()));
-    this.#readOrNot();
+    this.#updateReading();
   }
 
-  /** From now on PONGs return no context, because this end drops incoming messages. */
+  /** From now on PONGs carry no context, because the owner is dropping incoming messages. */
   stopEchoing(): void {
     this.#session.stopEchoing();
   }
 
   /**
-   * Sends a PING after everything sent before, with the context of the sink: now, or when the system
-   * takes bytes again. One waiting PING serves all callers. Does nothing before `ready`.
+   * Sends a PING with the sink's context behind all earlier data: now, or when the socket drains.
+   * All callers share one deferred PING. Does nothing before `ready`.
    */
   ping(): void {
     this.#guard(() => this.#session.ping(this.#clock.nowMs()));
   }
 
   /**
-   * Sends what is pending, and ends when the peer has ended, too. Frames that arrive until then are
-   * still passed on. While paused, the peer's end is noticed only after everything before it has been
-   * read.
-   * @param lingerMs The connection is destroyed after this time. If bytes are still pending then, that
-   *   becomes its close reason. With 0, only what the system takes at once is sent. Of several calls,
-   *   the one that ends first decides.
+   * Closes gracefully: sends the pending data, then waits for the peer to end its stream. Frames
+   * that arrive until then are still delivered. While paused, the connection notices the peer's end
+   * only after reading all data before it.
+   * @param lingerMs The connection is destroyed after this time. If bytes are still pending then,
+   *   that becomes the close reason. With 0, only what the kernel accepts at once is sent. Across
+   *   several calls, the earliest deadline applies.
    */
   end(lingerMs: number): void {
     const endsMs = this.#clock.nowMs() + lingerMs;
-    if (this.#endsMs !== undefined && this.#endsMs <= endsMs) return;
-    this.#endsMs = endsMs;
+    if (this.#lingerEndsMs !== undefined && this.#lingerEndsMs <= endsMs) return;
+    this.#lingerEndsMs = endsMs;
     if (this.#session.state !== "traffic") this.#session.close();
     this.#output.flush();
-    if (lingerMs === 0) this.#endInVain();
+    if (lingerMs === 0) this.#lingerExpired();
     else this.#setAlarm();
   }
 
-  /** Ends the connection, and tells the peer why if it can understand that (see `Session.refuse`). */
+  /** Ends the connection, and sends the reason to a plexo peer (see `Session.refuse`). */
   refuse(reason: string): void {
     this.#session.refuse(reason);
-    this.#part();
+    this.#endAfterError();
   }
 
-  /** The same because the peer broke a rule. */
+  /** Like `refuse`, after a protocol violation. `cause` becomes the close reason. */
   giveUp(cause: PeerError): void {
     this.#reason ??= cause;
     this.refuse(cause.message);
   }
 
   /**
-   * Ends the connection at once and drops what is pending. `closed` is called afterwards.
+   * Ends the connection at once and drops pending data. `closed` is called afterwards.
    * @param reason Undefined for a normal end.
    */
   destroy(reason?: PeerError | TransportError): void {
@@ -247,11 +254,11 @@ export class Connection {
       },
       knocks: (peer) => {
         this.#sink.knocks(peer);
-        this.#readOrNot();
+        this.#updateReading();
       },
       ready: (peer, cipher) => {
         if (cipher !== undefined) this.#encrypt(cipher);
-        this.#maker.readied?.(this);
+        this.#hooks.readied?.(this);
         this.#sink.ready(peer, this.#output);
         return this.#sink;
       },
@@ -276,12 +283,12 @@ export class Connection {
       write: (pieces) => this.#write(pieces),
       writable: () => this.#sink.writable(),
       emptied: () => {
-        if (this.#endsMs !== undefined) this.#endOutput();
+        if (this.#lingerEndsMs !== undefined) this.#endOutput();
       },
     };
   }
 
-  #readOrNot(): void {
+  #updateReading(): void {
     if (this.#session.isReading) this.#socket.resume();
     else this.#socket.pause();
   }
@@ -290,10 +297,10 @@ export class Connection {
     // Not a Buffer, whose `slice` differs from that of a Uint8Array.
     const bytes = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length);
     this.#guard(() => this.#session.receive(bytes, this.#clock.nowMs()));
-    if (this.#session.hasReadAhead) this.#readOrNot();
+    if (this.#session.hasReadAhead) this.#updateReading();
   }
 
-  /** @returns True if the system has taken everything. */
+  /** @returns True if the kernel has accepted everything. */
   #write(pieces: readonly Uint8Array[]): boolean {
     const socket = this.#socket;
     socket.cork();
@@ -301,32 +308,32 @@ export class Connection {
     socket.uncork();
     if (this.#isGone) return false;
     if (socket.writableLength === 0) return true;
-    this.#writeWaits = true;
+    this.#isWritePending = true;
     this.#session.sendBlocked();
     return false;
   }
 
   /**
-   * Called late for a write that the system took at once, when nothing waits. Node also calls it,
-   * without an error, for data that a closed socket never wrote.
+   * The write callback. For a write that the kernel accepted at once, it comes late, when no write
+   * is waiting. Node also calls it, without an error, for data that a closed socket never wrote.
    */
   #written(): void {
-    if (!this.#writeWaits || this.#socket.writableLength > 0 || this.#isGone) return;
-    this.#writeWaits = false;
-    this.#roomCount += 1;
+    if (!this.#isWritePending || this.#socket.writableLength > 0 || this.#isGone) return;
+    this.#isWritePending = false;
+    this.#drainCount += 1;
     this.#guard(() => this.#session.sendProgressed(this.#clock.nowMs()));
     this.#output.written();
   }
 
   /**
-   * True from the end of the socket to the call of `closed`. The system takes nothing more, so
-   * everything pending counts as unsent.
+   * True from the end of the socket until the call of `closed`. The kernel accepts nothing more, so
+   * all pending data counts as unsent.
    */
   get #isGone(): boolean {
     return this.#socket.destroyed || this.#socket.errored !== null;
   }
 
-  /** Runs `act`, in which the session may find a reason to end the connection. */
+  /** Runs `act`, and ends the connection if the session throws. */
   #guard(act: () => void): void {
     try {
       act();
@@ -339,7 +346,7 @@ export class Connection {
   #fail(error: unknown): void {
     if (error instanceof PeerError) {
       this.#reason ??= error;
-      this.#part();
+      this.#endAfterError();
       return;
     }
     this.#socket.destroy();
@@ -347,15 +354,16 @@ export class Connection {
     this.#reason ??= error;
   }
 
-  /** Ends after an error of the peer, but lets it read first what the session may have told it. */
-  #part(): void {
-    // With unread bytes the system would reset the connection, and the peer would lose what was sent.
+  /** Ends the connection, but gives the peer time to read any ERROR that the session has sent. */
+  #endAfterError(): void {
+    // Closing with unread bytes would send a TCP reset, and the peer would lose the data sent to
+    // it.
     this.#socket.resume();
-    this.end(partingMs);
+    this.end(errorLingerMs);
   }
 
-  #failedBySystem(error: NodeJS.ErrnoException): void {
-    if (!endCodes.has(error.code)) {
+  #handleSocketError(error: NodeJS.ErrnoException): void {
+    if (!disconnectCodes.has(error.code)) {
       this.#reason ??= new TransportError(
         `the system ended the connection: ${error.code ?? error.message}`,
         { cause: error, details: { remote: this.remote, code: error.code } },
@@ -368,8 +376,9 @@ export class Connection {
     this.#isEndUnread = this.#session.hasReadAhead;
     if (this.#isEndUnread) return;
     this.#endSession();
-    // If this end is ending already, the peer has the rest of `lingerMs` to read what is pending.
-    if (this.#endsMs === undefined) this.end(partingMs);
+    // If the connection is already ending, the peer has the rest of `lingerMs` to read pending
+    // data.
+    if (this.#lingerEndsMs === undefined) this.end(errorLingerMs);
   }
 
   #endSession(): void {
@@ -384,7 +393,7 @@ export class Connection {
     this.#socket.end();
   }
 
-  #endInVain(): void {
+  #lingerExpired(): void {
     const pendingBytes = this.#output.pendingBytes;
     if (pendingBytes > 0) {
       this.#reason ??= new TransportError(
@@ -398,13 +407,13 @@ export class Connection {
   #setAlarm(): void {
     if (this.#socket.destroyed) return;
     const deadlineMs = this.#session.deadlineMs ?? Number.POSITIVE_INFINITY;
-    const earlierMs = Math.min(deadlineMs, this.#endsMs ?? Number.POSITIVE_INFINITY);
+    const earlierMs = Math.min(deadlineMs, this.#lingerEndsMs ?? Number.POSITIVE_INFINITY);
     this.#alarm.set(Number.isFinite(earlierMs) ? earlierMs : undefined);
   }
 
-  #ring(): void {
+  #handleAlarm(): void {
     const nowMs = this.#clock.nowMs();
-    if (nowMs >= (this.#endsMs ?? Number.POSITIVE_INFINITY)) this.#endInVain();
+    if (nowMs >= (this.#lingerEndsMs ?? Number.POSITIVE_INFINITY)) this.#lingerExpired();
     else this.#guard(() => this.#session.wake(nowMs));
   }
 
@@ -414,6 +423,6 @@ export class Connection {
     this.#unsentBytes = this.#output.pendingBytes;
     this.#output.close();
     this.#sink.closed(this.#reason);
-    this.#maker.closed?.(this, this.#reason);
+    this.#hooks.closed?.(this, this.#reason);
   }
 }

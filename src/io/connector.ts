@@ -1,4 +1,4 @@
-/** Connector: makes a connection over TCP or to a path, and makes it again when it has ended. */
+/** Connects to a TCP or Unix-domain address, and reconnects when the connection ends. */
 import type { Socket } from "node:net";
 import { PeerError, TransportError } from "../errors.ts";
 import { checkSessionOptions } from "../protocol/zmtp/session.ts";
@@ -15,25 +15,25 @@ import {
 } from "./connection.ts";
 import { Dial } from "./dial.ts";
 import { type EndpointOwner, remoteOf } from "./endpoint.ts";
-import { isKeptAliveByConnecting } from "./kept-alive.ts";
-import { systemNames } from "./names.ts";
-import { isOneOf, type Judgement, judge } from "./system-error.ts";
+import { systemResolver } from "./host-resolver.ts";
+import { isKeptAliveByConnecting } from "./pending-connects.ts";
+import { hasErrorCode, judge, type SystemErrorInfo } from "./system-error.ts";
 
 export interface ConnectorOptions extends ConnectionOptions, BackOffOptions {
-  /** Time until the connection is made; the handshake has its own limit. Default: 10,000. */
+  /** The timeout for connecting; the handshake has its own timeout. Default: 10,000. */
   readonly connectTimeoutMs?: number | undefined;
-  /** Added to the error if nobody listens at the address: what the user may have forgotten. */
+  /** Appended to the error if nothing listens at the address: what the user may have forgotten. */
   readonly absenceHint?: string | undefined;
 }
 
 const connectTimeoutMsDefault = 10_000;
-/** How often an unreferenced connector looks whether it alone keeps the process alive. */
-const lookAroundMs = 200;
+/** How often an unreferenced connector checks whether it alone keeps the process alive. */
+const exitCheckMs = 200;
 
 /**
- * Connects, and reconnects whenever there is no connection, until closed. The waits grow with each
- * failure, and are longest after the peer broke a rule or refused this end. They become short again
- * after a connection that completed its handshake and lasted as long as the wait before it.
+ * Connects and reconnects until closed. The retry delay grows with each failure, and is longest
+ * after the peer violated the protocol or refused the connection. The delay resets after a
+ * connection that completed its handshake and lasted as long as the preceding delay.
  */
 export class Connector {
   readonly address: StreamAddress;
@@ -41,22 +41,26 @@ export class Connector {
   readonly #owner: EndpointOwner;
   readonly #clock: Clock;
   readonly #backOff: BackOff;
-  /** Ends the wait before the next attempt, or an attempt that takes too long. */
+  /** Fires at the end of the retry delay, or at the connect timeout. */
   readonly #alarm: Alarm;
-  /** Only while unreferenced: rings when it is time to look whether the process could end. */
-  readonly #lookout: Alarm;
+  /** Only while unreferenced: fires when it is time to check whether the process could exit. */
+  readonly #exitCheck: Alarm;
   #dial: Dial | undefined;
   #isWaiting = false;
-  /** The last attempt was given up so that the process could end, but it lives on. */
-  #hasLetGo = false;
-  /** The end of the last wait. An attempt before it does not count for the later waits if it fails. */
+  /**
+   * True if the last attempt was aborted to let the process exit, but the process is still running.
+   */
+  #wasAbortedForExit = false;
+  /**
+   * The end of the last retry delay. An earlier attempt that fails does not increase the backoff.
+   */
   #waitEndsMs = Number.NEGATIVE_INFINITY;
   #referenced = true;
   #closed = false;
 
   /**
-   * Starts to connect. Calls the owner only after it has returned.
-   * @throws {UsageError} if the address or an option is not in its range.
+   * Starts connecting. Never calls the owner synchronously.
+   * @throws {UsageError} if the address or an option is out of range.
    */
   constructor(
     address: StreamAddress,
@@ -72,15 +76,15 @@ export class Connector {
     this.#owner = owner;
     this.#clock = clock;
     this.#backOff = new BackOff(options);
-    this.#alarm = new Alarm(clock, () => this.#ring());
-    this.#lookout = new Alarm(clock, () => this.#lookAround());
-    this.#lookout.unref();
+    this.#alarm = new Alarm(clock, () => this.#handleAlarm());
+    this.#exitCheck = new Alarm(clock, () => this.#checkExit());
+    this.#exitCheck.unref();
     this.#connect();
   }
 
   /**
-   * Makes the next attempt now, for somebody who waits for it.
-   * @returns False if it makes none: it is connected, is connecting already, or is closed.
+   * Skips the rest of the retry delay, for a caller that needs the connection now.
+   * @returns False if no attempt starts: the connector is connected, connecting or closed.
    */
   tryNow(): boolean {
     if (!this.#isWaiting) return false;
@@ -88,7 +92,9 @@ export class Connector {
     return true;
   }
 
-  /** Stops trying. An existing connection stays, and belongs to the owner. Can be called again. */
+  /**
+   * Stops reconnecting. An existing connection stays open, and belongs to the owner. Idempotent.
+   */
   close(): void {
     this.#closed = true;
     this.#isWaiting = false;
@@ -101,7 +107,7 @@ export class Connector {
     this.#referenced = true;
     this.#alarm.ref();
     this.#dial?.ref();
-    this.#lookout.set(undefined);
+    this.#exitCheck.set(undefined);
   }
 
   /** Applies to future connections, too. */
@@ -109,27 +115,27 @@ export class Connector {
     this.#referenced = false;
     this.#alarm.unref();
     this.#dial?.unref();
-    this.#keepLookout();
+    this.#scheduleExitCheck();
   }
 
   #connect(): void {
     this.#isWaiting = false;
     this.#dial = new Dial(this.address, {
       clock: this.#clock,
-      addressesOf: (host) => systemNames.addressesOf(host),
+      addressesOf: (host) => systemResolver.addressesOf(host),
       connected: (socket) => this.#connected(socket),
       failed: (cause) => this.#failed(judge("connect", cause), cause),
     });
     if (!this.#referenced) this.#dial.unref();
     this.#alarm.set(this.#clock.nowMs() + this.#connectTimeoutMs);
-    if (!this.#hasLetGo) this.#keepLookout();
-    this.#hasLetGo = false;
+    if (!this.#wasAbortedForExit) this.#scheduleExitCheck();
+    this.#wasAbortedForExit = false;
   }
 
   #endDial(): void {
     this.#dial?.abort();
     this.#dial = undefined;
-    this.#lookout.set(undefined);
+    this.#exitCheck.set(undefined);
   }
 
   #connected(socket: Socket): void {
@@ -147,11 +153,11 @@ export class Connector {
       if (readyMs !== undefined) this.#backOff.worked(this.#clock.nowMs() - readyMs);
       this.#retry(reason instanceof PeerError ? this.#backOff.longest() : this.#backOff.next());
     };
-    const place = { remote: remoteOf(socket, this.address), address: this.address };
-    new Connection(socket, place, this.#options, { accept, readied, closed }, this.#clock).start();
+    const peer = { remote: remoteOf(socket, this.address), address: this.address };
+    new Connection(socket, peer, this.#options, { accept, readied, closed }, this.#clock).start();
   }
 
-  #failed({ codes: reason, text, blame, isFinal }: Judgement, cause?: unknown): void {
+  #failed({ codes: reason, text, blame, isFinal }: SystemErrorInfo, cause?: unknown): void {
     this.#endDial();
     const leftMs = this.#waitEndsMs - this.#clock.nowMs();
     const nextMs = (): number => (isFinal ? this.#backOff.longest() : this.#backOff.next());
@@ -159,7 +165,7 @@ export class Connector {
     this.#retry(retryMs);
     const where = formatAddress(this.address);
     const { absenceHint } = this.#options;
-    const isAbsent = isOneOf(cause, "ECONNREFUSED", "ENOENT");
+    const isAbsent = hasErrorCode(cause, "ECONNREFUSED", "ENOENT");
     const hint = isAbsent && absenceHint !== undefined ? `. ${absenceHint}` : "";
     this.#owner.failed(
       new TransportError(`cannot connect to ${where}: ${text}; next try in ${retryMs} ms${hint}`, {
@@ -176,7 +182,7 @@ export class Connector {
     this.#alarm.set(this.#waitEndsMs);
   }
 
-  #ring(): void {
+  #handleAlarm(): void {
     if (this.#dial === undefined) {
       this.#connect();
       return;
@@ -186,21 +192,21 @@ export class Connector {
     this.#failed({ codes: text, text, blame: "network", isFinal: false });
   }
 
-  // The event loop waits for a request to connect even if its socket is unreferenced.
+  // A pending connect keeps the event loop alive even if its socket is unreferenced.
 
-  #keepLookout(): void {
+  #scheduleExitCheck(): void {
     if (this.#referenced || this.#dial === undefined) return;
-    this.#lookout.set(this.#clock.nowMs() + lookAroundMs);
+    this.#exitCheck.set(this.#clock.nowMs() + exitCheckMs);
   }
 
-  #lookAround(): void {
+  #checkExit(): void {
     if (!isKeptAliveByConnecting()) {
-      this.#keepLookout();
+      this.#scheduleExitCheck();
       return;
     }
     this.#endDial();
-    // If something else keeps the process alive, the next attempt has all its time.
-    this.#hasLetGo = true;
+    // If the process stays alive for another reason, the next attempt gets its full timeout.
+    this.#wasAbortedForExit = true;
     this.#retry(this.#backOff.next());
   }
 

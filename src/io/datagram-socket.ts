@@ -1,35 +1,38 @@
-/** Datagram socket: a UDP socket on an address that several processes of a host may bind. */
+/** A UDP socket for multicast, on an address that several processes on a host may bind. */
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { TransportError } from "../errors.ts";
 import { parseIp } from "../protocol/ip.ts";
 import { hostInterfaces, scopeOf } from "./host-interfaces.ts";
 import type { InterfaceNetworks } from "./interface-networks.ts";
 import type { MulticastInterface } from "./multicast-interface.ts";
-import { isOneOf, judge } from "./system-error.ts";
+import { hasErrorCode, judge } from "./system-error.ts";
 
-/** The kernel's buffer for the time when the process is busy. The system may allow less. */
+/**
+ * The kernel's receive buffer, which holds datagrams while the process is busy. The system may
+ * allow less.
+ */
 const receiveBufferBytes = 4 * 1024 * 1024;
 
-/** How many datagrams the kernel may be taking at a time. Further ones are not sent, but reported. */
+/** The most sends that may be pending. Further datagrams are dropped and reported. */
 const sendsMax = 4_096;
 
 /**
- * Deno sends datagrams that are under way together in any order, most often the last one first. It reads each
+ * Deno reorders concurrent sends, usually sending the last one first. It also reads each datagram
  * into memory as large as the receive buffer.
  */
 const isDeno = "Deno" in globalThis;
 
 export interface DatagramSocketOptions {
   readonly via: MulticastInterface;
-  /** The address to bind: a group, or that of the interface. */
+  /** The address to bind: a multicast group, or the interface's address. */
   readonly address: string;
-  /** 0 lets the system choose one that nobody else has. */
+  /** 0 lets the system choose an unused port. */
   readonly port: number;
-  /** A group to receive from. */
+  /** A multicast group to join. */
   readonly group?: string;
-  /** If given, datagrams to the group that arrived by another interface are ignored. */
+  /** If given, datagrams that arrived on another interface are ignored. */
   readonly networks?: InterfaceNetworks;
-  /** How many routers a packet to a group may pass, plus one. */
+  /** The multicast TTL: how many routers a packet may pass, plus one. */
   readonly hops?: number;
   readonly receive?: (bytes: Uint8Array, from: Uint8Array) => void;
   /** The system refused to send or to receive. */
@@ -41,7 +44,7 @@ export class DatagramSocket {
   readonly #options: DatagramSocketOptions;
   readonly #scope: string;
   #pendingCount = 0;
-  /** In Deno, resolves when everything so far is sent. */
+  /** Only in Deno: resolves when all datagrams so far have been sent. */
   #sent: Promise<void> | undefined;
   #fromText = "";
   #from: Uint8Array = new Uint8Array(4);
@@ -54,16 +57,16 @@ export class DatagramSocket {
     const isShared = options.port !== 0;
     const socket = createSocket({
       type: options.via.family === "IPv4" ? "udp4" : "udp6",
-      // Otherwise the system may choose a port that another such socket has.
+      // With port 0, reuse would let the system choose a port that another such socket has bound.
       reuseAddr: isShared,
       ...(canReusePort && isShared ? { reusePort: true } : {}),
-      // Skips the look-up, and the turn of the event loop it takes, because all addresses are numeric.
+      // All addresses are numeric, so skip the DNS lookup and the event-loop tick that it takes.
       lookup: (hostname, _options, callback) => {
         callback(null, hostname, options.via.family === "IPv4" ? 4 : 6);
       },
     });
     try {
-      await bound(socket, scope, options);
+      await bindSocket(socket, scope, options);
       configure(socket, scope, options);
     } catch (cause) {
       socket.close();
@@ -78,7 +81,7 @@ export class DatagramSocket {
     this.#options = options;
     socket.on("error", (cause) => {
       options.failed(
-        new TransportError(`UDP socket of ${where(options)}: ${cause.message}`, { cause }),
+        new TransportError(`UDP socket of ${describeSocket(options)}: ${cause.message}`, { cause }),
       );
     });
     const { receive } = options;
@@ -89,7 +92,7 @@ export class DatagramSocket {
     });
   }
 
-  /** The port it is bound to. */
+  /** The bound port. */
   get port(): number {
     return this.#socket.address().port;
   }
@@ -98,7 +101,7 @@ export class DatagramSocket {
   send(bytes: Uint8Array, address: string, port: number): void {
     if (this.#isClosed) return;
     if (this.#pendingCount >= sendsMax) {
-      this.#fail(address, `${sendsMax} datagrams wait for the system to take them`);
+      this.#fail(address, `${sendsMax} datagrams are already waiting to be sent`);
       return;
     }
     this.#pendingCount += 1;
@@ -170,7 +173,7 @@ export function hasReusePort(nodeVersion: string, platform: string): boolean {
 
 export const canReusePort: boolean = hasReusePort(process.versions.node, process.platform);
 
-function bound(
+function bindSocket(
   socket: Socket,
   scope: string,
   { address, port }: DatagramSocketOptions,
@@ -217,19 +220,19 @@ function scoped(address: string, scope: string): string {
 
 function openError(options: DatagramSocketOptions, cause: unknown): TransportError {
   const { via, group } = options;
-  const why = isOneOf(cause, "EADDRINUSE") ? takenText : judge("join", cause).text;
-  return new TransportError(`cannot open UDP ${where(options)}: ${why}`, {
+  const why = hasErrorCode(cause, "EADDRINUSE") ? portInUseText : judge("join", cause).text;
+  return new TransportError(`cannot open UDP ${describeSocket(options)}: ${why}`, {
     cause,
     details: { group, interface: via.name, code: (cause as NodeJS.ErrnoException).code },
   });
 }
 
-const takenText =
+const portInUseText =
   canReusePort || process.platform !== "linux"
     ? "another program or user has exclusive use of this port; stop it or use another port"
     : `another program has exclusive use of this port, or shares it by SO_REUSEPORT, as libzmq does, which Node ${process.versions.node} cannot; stop it, use another port, or Node 22.12 or newer`;
 
-function where({ address, port, via, group }: DatagramSocketOptions): string {
+function describeSocket({ address, port, via, group }: DatagramSocketOptions): string {
   const at = address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
   return group === undefined || group === address
     ? `${at} on ${via.name}`

@@ -1,22 +1,22 @@
 /**
- * FairAlarm: an alarm for a deadline that a peer has to meet.
+ * An alarm for peer timeouts, which lets pending input be read before it fires.
  *
- * After a long computation, timers run before the bytes that have arrived meanwhile are read, and an
- * active peer would seem silent. So this rings one turn of the event loop later. By then the deadline
- * may have moved, so check the clock.
+ * After a long computation, timers run before the bytes that arrived meanwhile are read, so an
+ * active peer would seem silent. This alarm therefore fires one event-loop tick later. By then the
+ * deadline may have moved, so the callback must check the clock.
  */
 import { Alarm } from "./alarm.ts";
 import type { Clock } from "./clock.ts";
 
 export class FairAlarm {
   readonly #alarm: Alarm;
-  #turn: NodeJS.Immediate | undefined;
+  #immediate: NodeJS.Immediate | undefined;
 
-  constructor(clock: Clock, ring: () => void) {
+  constructor(clock: Clock, callback: () => void) {
     this.#alarm = new Alarm(clock, () => {
-      this.#turn ??= setImmediate(() => {
-        this.#turn = undefined;
-        ring();
+      this.#immediate ??= setImmediate(() => {
+        this.#immediate = undefined;
+        callback();
       });
     });
   }
@@ -25,11 +25,11 @@ export class FairAlarm {
   set(deadlineMs: number | undefined): void {
     this.#alarm.set(deadlineMs);
     if (deadlineMs !== undefined) return;
-    clearImmediate(this.#turn);
-    this.#turn = undefined;
+    clearImmediate(this.#immediate);
+    this.#immediate = undefined;
   }
 
-  /** Keeps the process alive until it rings; the default. */
+  /** Keeps the process alive until the alarm fires; the default. */
   ref(): void {
     this.#alarm.ref();
   }

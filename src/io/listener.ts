@@ -1,4 +1,4 @@
-/** Listener: accepts connections over TCP or at a path, and passes them to its owner. */
+/** Accepts connections at a TCP or Unix-domain address, and passes them to an owner. */
 import type { Server, Socket } from "node:net";
 import { PlexoError, TransportError } from "../errors.ts";
 import { checkSessionOptions } from "../protocol/zmtp/session.ts";
@@ -6,7 +6,7 @@ import { listenError, type StreamAddress } from "./address.ts";
 import { bind, bindTcp } from "./bind.ts";
 import { checkAddress } from "./check-address.ts";
 import { type Clock, systemClock } from "./clock.ts";
-import { Connection, type ConnectionMaker, type ConnectionOptions } from "./connection.ts";
+import { Connection, type ConnectionHooks, type ConnectionOptions } from "./connection.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { type EndpointOwner, remoteOf } from "./endpoint.ts";
 import { checkSocketMode, SocketFile } from "./socket-file.ts";
@@ -14,13 +14,13 @@ import { judge } from "./system-error.ts";
 
 export interface ListenerOptions extends ConnectionOptions {
   /**
-   * Maximum number of connections. A further one replaces the oldest that has been in its handshake for
-   * a second, or is closed at once if there is none. Default: 1,024.
+   * Maximum number of connections. A further connection evicts the oldest one that has been in its
+   * handshake for a second, or is closed at once if there is none. Default: 1,024.
    */
   readonly connectionsMax?: number | undefined;
   /**
-   * Permissions of the file of a Unix-domain socket: who may write to it may connect. Default:
-   * 0o600, the owner only.
+   * The file mode of a Unix-domain socket. Write permission allows connecting. Default: 0o600, the
+   * owner only.
    */
   readonly socketMode?: number | undefined;
 }
@@ -30,7 +30,7 @@ const socketModeDefault = 0o600;
 
 /**
  * Starts to listen.
- * @throws {UsageError} (rejects) if the address or an option is not in its range.
+ * @throws {UsageError} (rejects) if the address or an option is out of range.
  * @throws {TransportError} (rejects) if the system refuses the address.
  */
 export async function listen(
@@ -45,35 +45,35 @@ export async function listen(
   options.mechanismAt?.(undefined);
   const connectionsMax = options.connectionsMax ?? connectionsMaxDefault;
   const limit = new ConnectionLimit(connectionsMax, clock);
-  const maker: ConnectionMaker = {
+  const connectionHooks: ConnectionHooks = {
     accept: (connection) => {
-      limit.enter(connection);
+      limit.add(connection);
       return owner.accept(connection);
     },
-    readied: (connection) => limit.settle(connection),
-    closed: (connection) => limit.leave(connection),
+    readied: (connection) => limit.markEstablished(connection),
+    closed: (connection) => limit.remove(connection),
   };
-  const door = {
-    enters: (socket: Socket): void => {
+  const serverHooks = {
+    accepted: (socket: Socket): void => {
       const remote = remoteOf(socket, wanted);
       if (limit.makeRoom()) {
-        new Connection(socket, { remote }, options, maker, clock).start();
+        new Connection(socket, { remote }, options, connectionHooks, clock).start();
         return;
       }
       socket.destroy();
-      owner.failed(surplusError(remote, connectionsMax), { remote });
+      owner.failed(tooManyConnectionsError(remote, connectionsMax), { remote });
     },
     failed: (cause: Error) => owner.failed(systemListenError(wanted, cause)),
   };
   const servers: Server[] = [];
   try {
     if (wanted.path === undefined) {
-      const { bound, first } = await bindTcp(wanted, door);
+      const { bound, first } = await bindTcp(wanted, serverHooks);
       return new Listener(bound, first);
     }
     const file = await SocketFile.take(wanted.path, {
       mode: options.socketMode ?? socketModeDefault,
-      bind: async (path) => void servers.push(await bind({ path }, door)),
+      bind: async (path) => void servers.push(await bind({ path }, serverHooks)),
       clock,
     });
     return new Listener(servers, wanted, file);
@@ -83,7 +83,7 @@ export async function listen(
   }
 }
 
-/** @throws {UsageError} if an option is not in its range. */
+/** @throws {UsageError} if an option is out of range. */
 export function checkListenerOptions(options: ListenerOptions): void {
   checkSessionOptions(options);
   if (options.socketMode !== undefined) checkSocketMode(options.socketMode);
@@ -91,8 +91,8 @@ export function checkListenerOptions(options: ListenerOptions): void {
 
 export class Listener {
   /**
-   * Where it listens, with the port that the system chose if none was given. If it listens at several
-   * addresses, this is the first.
+   * The bound address, with the port that the system chose if the given port was 0. If several
+   * addresses are bound, this is the first.
    */
   readonly address: StreamAddress;
   readonly #servers: readonly Server[];
@@ -105,8 +105,8 @@ export class Listener {
   }
 
   /**
-   * Accepts no further connections. Existing ones stay, and belong to the owner. Resolves when they
-   * have ended, too. Can be called again.
+   * Stops accepting connections. Existing ones stay open, and belong to the owner. Resolves when
+   * they have ended, too. Idempotent.
    */
   async close(): Promise<void> {
     this.#file?.remove();
@@ -135,7 +135,7 @@ function systemListenError(address: StreamAddress, cause: unknown): TransportErr
   return listenError(address, judge("listen", cause).text, cause);
 }
 
-function surplusError(remote: string, connectionsMax: number): TransportError {
+function tooManyConnectionsError(remote: string, connectionsMax: number): TransportError {
   return new TransportError(
     `it was refused: there are ${connectionsMax} connections, and no more are allowed`,
     { details: { remote, connectionsMax } },

@@ -1,48 +1,49 @@
 /**
- * SendBuffer: collects everything sent in one tick for a single write.
+ * Batches everything sent in one tick into a single socket write.
  *
- * Small parts are copied into a chunk, large ones are kept by reference. The buffer is flushed on
- * `process.nextTick`, so that a burst, even a loop over resolved promises, becomes one write, or
- * earlier if a chunk is full. Only one write is under way at a time. Later data waits here.
+ * Small parts are copied into a chunk, and large ones are kept by reference. The buffer flushes on
+ * `process.nextTick`, or earlier if a chunk is full, so that a burst, even a loop over resolved
+ * promises, becomes one write. Only one write is in flight at a time; later data waits in the
+ * buffer.
  */
 import { ClosedError } from "../errors.ts";
 import { Chunk, noChunk } from "../protocol/chunk.ts";
 import { Departures } from "../waiting/departures.ts";
 
-/** What the buffer needs of the socket. */
+/** The socket, as the buffer sees it. */
 export interface SendTarget {
   /**
-   * Gives the pieces to the system in this order.
-   * @returns True if the system took all at once. Otherwise the pieces must not change, and nothing
-   *   else is written, until the target calls `written`.
+   * Writes the pieces in order.
+   * @returns True if the kernel accepted all of them at once. Otherwise the buffer leaves the
+   *   pieces unchanged, and writes nothing else, until the target calls `written`.
    */
   write(pieces: readonly Uint8Array[]): boolean;
-  /** The buffer is writable again after it was not. */
+  /** The buffer has become writable again. */
   writable(): void;
-  /** The system has taken everything. */
+  /** The kernel has accepted all pending data. */
   emptied(): void;
 }
 
-/** Transforms the stream on its way to the system. It may hold back a part, and return it later. */
+/** Transforms the stream on its way to the socket. It may hold back a part, and return it later. */
 export type StreamFilter = (part: Uint8Array) => readonly Uint8Array[];
 
 /** All values are in bytes. The defaults were measured; tests use smaller ones. */
 export interface SendBufferOptions {
-  /** Once this much waits for the system, the buffer is not writable until only half of it is left. */
+  /** Once this much is pending, the buffer is not writable until only half of it is left. */
   readonly highWater: number;
-  /** Size of a chunk, which limits what waits for the end of the tick. Default: 64 KiB. */
+  /** The chunk size, which limits how much waits for the end of the tick. Default: 64 KiB. */
   readonly chunk?: number;
   /** From this length on `append` keeps data by reference; shorter data is copied. Default: 12 KiB. */
   readonly byReferenceMin?: number;
-  /** Maximum size of a write. It lets the progress of a long payload be seen. Default: 256 KiB. */
+  /** Maximum size of one write, so that progress on a long payload is visible. Default: 256 KiB. */
   readonly writeMax?: number;
-  /** Maximum number of bytes written in one turn of the event loop. Default: 1 MiB. */
+  /** Maximum number of bytes written per event-loop iteration. Default: 1 MiB. */
   readonly turnMax?: number;
 }
 
 /**
- * Payloads from this length on are sent from where they are; shorter ones are copied. Up to 8 KiB
- * the copy was cheaper.
+ * Payloads of at least this length are sent by reference; shorter ones are copied. In measurements,
+ * copying was cheaper up to 8 KiB.
  */
 export const byReferenceBytesMin: number = 12 * 1024;
 
@@ -61,16 +62,16 @@ export class SendBuffer {
   /** The part of the chunk that is not in the queue yet. */
   #start = 0;
   #end = 0;
-  /** Up to this position, `reserve` has nothing else to do. */
+  /** Up to this position, `reserve` can take its fast path. */
   #limit = 0;
   #queue: Uint8Array[] = [];
-  /** Bytes in the queue, and in the write that is under way. */
+  /** Bytes in the queue, plus the bytes of the write in flight. */
   #queuedBytes = 0;
   #writingBytes = 0;
-  readonly #departures = new Departures();
+  readonly #drainCounter = new Departures();
   #turnBytes = 0;
   #turnEnd: NodeJS.Immediate | undefined;
-  #flushComes = false;
+  #isFlushScheduled = false;
   #writable = true;
   #closed = false;
   #filter: StreamFilter | undefined;
@@ -86,14 +87,14 @@ export class SendBuffer {
   }
 
   /**
-   * Makes room for `byteCount` bytes in `chunk`, which may be a new one afterwards. Fill all of them at
-   * once: they are sent at the end of the tick.
+   * Reserves `byteCount` bytes in `chunk`, which may be a new chunk afterwards. Fill them all
+   * immediately: they are sent at the end of the tick.
    * @returns The offset in `chunk`.
    * @throws {ClosedError} after `close`.
    */
   reserve(byteCount: number): number {
     const at = this.#end;
-    if (at + byteCount > this.#limit) return this.#reserveWithCare(byteCount);
+    if (at + byteCount > this.#limit) return this.#reserveSlowly(byteCount);
     this.#end = at + byteCount;
     return at;
   }
@@ -115,57 +116,59 @@ export class SendBuffer {
       return;
     }
     this.#checkOpen();
-    this.#seal();
+    this.#enqueueChunk();
     if (this.#queuedBytes >= this.#chunkBytes) this.#write();
     this.#enqueue(bytes);
     this.#scheduleFlush();
-    this.#noticeFullness();
+    this.#updateWritable();
   }
 
   /** Sends all further data through `filter`. */
   filterBy(filter: StreamFilter): void {
-    this.#seal();
+    this.#enqueueChunk();
     this.#filter = filter;
   }
 
   /**
-   * False while so much waits that the sender should wait for the target's `writable`. The buffer still
+   * Backpressure: false while the sender should wait for the target's `writable`. The buffer still
    * accepts data.
    */
   get writable(): boolean {
     return this.#writable;
   }
 
-  /** Bytes that the system has not taken yet. */
+  /** Bytes that the kernel has not accepted yet. */
   get pendingBytes(): number {
     return this.#queuedBytes + this.#end - this.#start;
   }
 
-  /** Resolves when the system has taken everything that is here now, or the buffer is closed. */
+  /**
+   * Resolves when the kernel has accepted all data that is pending now, or the buffer is closed.
+   */
   taken(signal?: AbortSignal): Promise<void> {
-    this.#seal();
+    this.#enqueueChunk();
     if (this.#queuedBytes === 0) return Promise.resolve();
-    return this.#departures.wait(this.#queuedBytes, signal);
+    return this.#drainCounter.wait(this.#queuedBytes, signal);
   }
 
   /** Writes everything now instead of at the end of the tick. */
   flush(): void {
-    this.#flushComes = false;
+    this.#isFlushScheduled = false;
     if (this.#closed) return;
-    this.#seal();
+    this.#enqueueChunk();
     this.#write();
-    this.#tellTarget();
+    this.#notifyTarget();
   }
 
-  /** Called by the target: the system has taken the write that was under way. */
+  /** Called by the target when the write in flight has completed. */
   written(): void {
     if (this.#closed) return;
     this.#writeEnded();
     this.#write();
-    this.#tellTarget();
+    this.#notifyTarget();
   }
 
-  /** Drops what is pending. Not writable from then on. */
+  /** Drops pending data. The buffer is never writable again. */
   close(): void {
     this.#closed = true;
     this.#writable = false;
@@ -175,7 +178,7 @@ export class SendBuffer {
     this.#limit = 0;
     this.#queue = [];
     this.#queuedBytes = 0;
-    this.#departures.left(0, 0);
+    this.#drainCounter.left(0, 0);
     clearImmediate(this.#turnEnd);
   }
 
@@ -183,22 +186,22 @@ export class SendBuffer {
     return this.#closed;
   }
 
-  #reserveWithCare(byteCount: number): number {
+  #reserveSlowly(byteCount: number): number {
     this.#checkOpen();
     if (this.#end + byteCount > this.#chunk.bytes.length) this.#makeRoom(byteCount);
     this.#scheduleFlush();
     const at = this.#end;
     this.#end = at + byteCount;
-    this.#noticeFullness();
+    this.#updateWritable();
     return at;
   }
 
   #makeRoom(byteCount: number): void {
-    this.#seal();
+    this.#enqueueChunk();
     this.#write();
     if (this.#end + byteCount <= this.#chunk.bytes.length) return;
-    // The old chunk is needed until its last write has ended. Not as a Buffer, because the engine would
-    // look up its inherited properties at each use.
+    // Allocate a new chunk, because the old one is needed until its last write completes. Not a
+    // Buffer, because the engine would look up its inherited properties at each use.
     const { buffer } = Buffer.allocUnsafeSlow(Math.max(this.#chunkBytes, byteCount));
     this.#chunk = new Chunk(new Uint8Array(buffer));
     this.#start = 0;
@@ -206,7 +209,7 @@ export class SendBuffer {
   }
 
   /** Moves the unsent part of the chunk into the queue. */
-  #seal(): void {
+  #enqueueChunk(): void {
     this.#limit = 0;
     if (this.#start === this.#end) return;
     this.#enqueue(this.#chunk.bytes.subarray(this.#start, this.#end));
@@ -226,7 +229,7 @@ export class SendBuffer {
       this.#turnBytes += this.#writingBytes;
       if (this.#target.write(pieces)) this.#writeEnded();
     }
-    // With a peer that reads fast, this would never pause, but other sockets and timers need their turn.
+    // A fast reader would never block these writes, so yield to other sockets and timers.
     if (this.#turnBytes >= this.#turnMax) this.#turnEnd ??= setImmediate(() => this.#nextTurn());
   }
 
@@ -246,10 +249,10 @@ export class SendBuffer {
 
   #writeEnded(): void {
     this.#queuedBytes -= this.#writingBytes;
-    this.#departures.left(this.#writingBytes, this.#queuedBytes);
+    this.#drainCounter.left(this.#writingBytes, this.#queuedBytes);
     this.#writingBytes = 0;
     if (this.#queuedBytes > 0 || this.#start < this.#end) return;
-    // The system no longer reads the chunk, so it can be filled from the start again.
+    // The kernel no longer reads the chunk, so it can be reused from the start.
     this.#start = 0;
     this.#end = 0;
     this.#limit = 0;
@@ -260,12 +263,12 @@ export class SendBuffer {
     this.#turnEnd = undefined;
     this.#turnBytes = 0;
     this.#write();
-    this.#tellTarget();
+    this.#notifyTarget();
   }
 
-  #tellTarget(): void {
+  #notifyTarget(): void {
     if (this.#closed) return;
-    this.#noticeFullness();
+    this.#updateWritable();
     if (this.#queuedBytes === 0 && this.#start === this.#end) this.#target.emptied();
     if (this.#writable || this.#closed) return;
     if (this.pendingBytes > this.#highWater / 2 || this.#turnEnd !== undefined) return;
@@ -273,16 +276,18 @@ export class SendBuffer {
     this.#target.writable();
   }
 
-  /** Updates `writable`, and the position up to which it stays as it is. */
-  #noticeFullness(): void {
+  /** Updates `writable`, and the limit up to which `reserve` need not check it again. */
+  #updateWritable(): void {
     if (this.pendingBytes >= this.#highWater || this.#turnEnd !== undefined) this.#writable = false;
     const room = this.#writable ? this.#highWater - this.#queuedBytes : this.#chunk.bytes.length;
-    this.#limit = this.#flushComes ? Math.min(this.#chunk.bytes.length, this.#start + room) : 0;
+    this.#limit = this.#isFlushScheduled
+      ? Math.min(this.#chunk.bytes.length, this.#start + room)
+      : 0;
   }
 
   #scheduleFlush(): void {
-    if (this.#flushComes) return;
-    this.#flushComes = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     process.nextTick(this.#flushOnTick);
   }
 

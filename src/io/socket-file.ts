@@ -1,22 +1,23 @@
 /**
- * SocketFile: the file of a Unix-domain socket, and how one listener gets its path.
+ * Creates the file of a Unix-domain socket, so that only one of several racing listeners gets the
+ * path.
  *
- * The system cannot replace a file only if it is still the one that was checked. Removing an old socket
- * and then binding a new one takes two steps. Between them, a second process that has seen the same old
- * file would remove the first one's new socket. So:
+ * File systems have no compare-and-swap. Removing a stale socket and binding a new one takes two
+ * steps. Between them, a second process that saw the same stale file would remove the first one's
+ * new socket. So:
  *
- * 1. The socket is made in a folder of its own, which nobody else may enter, and gets its mode there.
- * 2. That folder becomes the claim on the path: it is renamed to a name that all processes use for a
- *    claim on this path. The system renames a folder only to a name that is free or belongs to an empty
- *    folder, so there is only one claim at a time.
- * 3. The process with the claim checks whether anybody listens at the path. If not, it moves the socket
- *    there from the claim, in one step.
+ * 1. The listener binds its socket in a private staging folder, and sets the file mode there.
+ * 2. The staging folder becomes the claim, a lock on the path: the listener renames it to a name
+ *    that all processes use for this path. A folder can be renamed only to a name that is free or
+ *    belongs to an empty folder, so there is only one claim at a time.
+ * 3. The holder of the claim checks whether a process listens at the path. If not, the holder moves
+ *    its socket from the claim to the path atomically.
  *
- * A claim is removed after a second if its owner has died or hangs. That is safe at any time: the owner
- * then finds no socket in it that it could move.
+ * If the holder dies or hangs, another process removes the claim after a second. That is always
+ * safe: the former holder then finds no socket to move.
  *
- * Binding elsewhere has another advantage: at close, libuv removes whatever is at the path that was
- * bound, even a successor's socket. Here it finds nothing.
+ * Binding elsewhere has another advantage: on close, libuv removes whatever is at the bound path,
+ * even a successor's socket. Here it finds nothing.
  */
 import {
   chmodSync,
@@ -33,19 +34,22 @@ import { UsageError } from "../errors.ts";
 import { listenError } from "./address.ts";
 import { pathBytesMax } from "./check-address.ts";
 import type { Clock } from "./clock.ts";
-import { isOneOf, judge } from "./system-error.ts";
+import { hasErrorCode, judge } from "./system-error.ts";
 
 export interface SocketFileOptions {
-  /** The permissions of the file. Anyone who may write to it may connect. */
+  /** The file mode. Write permission allows connecting. */
   readonly mode: number;
-  /** Makes a socket at the given path, and listens there. */
+  /** Creates a socket at the given path, and listens there. */
   readonly bind: (path: string) => Promise<void>;
   readonly clock: Clock;
 }
 
-/** Time between attempts to get the claim. It is held for as long as a local connection takes to fail. */
+/**
+ * The delay between attempts to get the claim, which is held as long as a local connect takes to
+ * fail.
+ */
 const retryMs = 10;
-/** A process that holds the claim for this long will never finish. */
+/** A process that holds the claim for this long is considered dead. */
 const claimMsMax = 1_000;
 
 /** @throws {UsageError} unless `mode` is a valid file mode. */
@@ -67,28 +71,28 @@ export class SocketFile {
   }
 
   /**
-   * Resolves when a socket made by `bind` is at `path`, which must be absolute.
-   * @throws {UsageError} (rejects) if the path is too long for the name under which the socket is made.
-   * @throws {TransportError} (rejects) if somebody listens there, a file there is not a socket, or
-   *   another process gets the path first. System errors are passed on. In all cases the caller has to
-   *   close the socket that `bind` has made.
+   * Resolves when a socket created by `bind` is at `path`, which must be absolute.
+   * @throws {UsageError} (rejects) if the path's folder is too long for the staging path.
+   * @throws {TransportError} (rejects) if a process listens there, the file there is not a socket,
+   *   or another process gets the path first. System errors are passed on. In all cases the caller
+   *   must close the socket that `bind` has created.
    */
   static async take(path: string, options: SocketFileOptions): Promise<SocketFile> {
-    const den = makeDen(path);
+    const staging = makeStagingFolder(path);
     try {
-      const bound = join(den, nameIn(den, path));
+      const bound = join(staging, nameIn(staging, path));
       await options.bind(bound);
       chmodSync(bound, options.mode);
       const identity = lstatSync(bound, { bigint: true });
-      // A name that no other claim contains, so that only this socket can be moved.
-      const token = basename(den);
-      renameSync(bound, join(den, token));
+      // A unique name, so that this process can never move the socket of another process's claim.
+      const token = basename(staging);
+      renameSync(bound, join(staging, token));
       const claim = join(dirname(path), `.${basename(path)}.claim`);
-      await moveToClaim(den, claim, options.clock);
+      await moveToClaim(staging, claim, options.clock);
       await publish(path, claim, join(claim, token));
       return new SocketFile(path, identity);
     } finally {
-      discard(den);
+      discard(staging);
     }
   }
 
@@ -96,11 +100,11 @@ export class SocketFile {
   remove(): void {
     try {
       // While a socket is bound to a file, no other file gets its inode number.
-      const there = lstatSync(this.#path, { bigint: true });
+      const existing = lstatSync(this.#path, { bigint: true });
       const { dev, ino } = this.#identity;
-      if (there.dev === dev && there.ino === ino) unlinkSync(this.#path);
+      if (existing.dev === dev && existing.ino === ino) unlinkSync(this.#path);
     } catch {
-      // The file is gone already, or stays behind, and the next process finds that nobody listens.
+      // The file is already gone, or stays behind, and the next process finds it stale.
     }
   }
 }
@@ -110,8 +114,8 @@ interface FileIdentity {
   readonly ino: bigint;
 }
 
-/** Makes a folder beside `path` that only this user may enter. */
-function makeDen(path: string): string {
+/** Creates a folder beside `path` that only this user may enter. */
+function makeStagingFolder(path: string): string {
   const folder = dirname(path);
   const prefix = join(folder, ".s");
   const byteCount = Buffer.byteLength(folder);
@@ -130,22 +134,24 @@ function makeDen(path: string): string {
 }
 
 function folderErrorText(folder: string, cause: unknown): string {
-  if (isOneOf(cause, "ENOENT")) return `there is no folder ${folder}`;
-  if (isOneOf(cause, "ENOTDIR")) return `${folder} is not a folder`;
+  if (hasErrorCode(cause, "ENOENT")) return `there is no folder ${folder}`;
+  if (hasErrorCode(cause, "ENOTDIR")) return `${folder} is not a folder`;
   return `no socket can be made in the folder ${folder}: ${judge("write", cause).text}`;
 }
 
-/** The name ends like `path` if there is room, because `ss` and `lsof` show the path that was bound. */
-function nameIn(den: string, path: string): string {
+/**
+ * Uses the file name of `path` if it fits, because `ss` and `lsof` show the path that was bound.
+ */
+function nameIn(staging: string, path: string): string {
   const name = basename(path);
-  return Buffer.byteLength(join(den, name)) <= pathBytesMax ? name : "s";
+  return Buffer.byteLength(join(staging, name)) <= pathBytesMax ? name : "s";
 }
 
-async function moveToClaim(den: string, claim: string, clock: Clock): Promise<void> {
+async function moveToClaim(staging: string, claim: string, clock: Clock): Promise<void> {
   let waitsSinceMs = clock.nowMs();
-  while (!tryToMove(den, claim)) {
+  while (!tryToMove(staging, claim)) {
     if (clock.nowMs() - waitsSinceMs >= claimMsMax) {
-      takeAway(claim, `${den}.old`);
+      breakClaim(claim, `${staging}.old`);
       waitsSinceMs = clock.nowMs();
     } else {
       await new Promise<void>((resolve) => clock.startTimer(retryMs, resolve));
@@ -154,70 +160,72 @@ async function moveToClaim(den: string, claim: string, clock: Clock): Promise<vo
 }
 
 /** @returns False if another process has the claim. */
-function tryToMove(den: string, claim: string): boolean {
+function tryToMove(staging: string, claim: string): boolean {
   try {
-    renameSync(den, claim);
+    renameSync(staging, claim);
     return true;
   } catch (cause) {
-    if (isOneOf(cause, "ENOTEMPTY", "EEXIST")) return false;
+    if (hasErrorCode(cause, "ENOTEMPTY", "EEXIST")) return false;
     throw cause;
   }
 }
 
-function takeAway(claim: string, to: string): void {
+function breakClaim(claim: string, to: string): void {
   try {
     renameSync(claim, to);
   } catch (cause) {
-    // The claim was given up meanwhile.
-    if (!isOneOf(cause, "ENOENT")) throw cause;
+    // The holder has released the claim meanwhile.
+    if (!hasErrorCode(cause, "ENOENT")) throw cause;
   }
   discard(to);
 }
 
 /**
- * @throws {TransportError} (rejects) if there is something at `path` that must stay, or the claim is
- *   lost.
+ * Moves the socket from the claim to `path`, and releases the claim.
+ * @throws {TransportError} (rejects) if `path` is occupied, or the claim was lost.
  */
 async function publish(path: string, claim: string, claimed: string): Promise<void> {
   try {
     await checkVacant(path);
     renameSync(claimed, path);
   } catch (cause) {
-    if (!isOneOf(cause, "ENOENT")) throw cause;
-    throw listenError({ path }, "another process has taken the claim on it", cause);
+    if (!hasErrorCode(cause, "ENOENT")) throw cause;
+    throw listenError({ path }, "another process has taken over the lock on this path", cause);
   } finally {
     discard(claimed);
     removeIfEmpty(claim);
   }
 }
 
-/** @throws {TransportError} (rejects) if there is something at `path` that must stay. */
+/** @throws {TransportError} (rejects) if `path` holds anything but a stale socket. */
 async function checkVacant(path: string): Promise<void> {
-  const there = lstatSync(path, { throwIfNoEntry: false });
-  if (there === undefined) return;
-  // The system refuses a connection to any file in the same way as one to an old socket.
-  if (!there.isSocket()) {
+  const existing = lstatSync(path, { throwIfNoEntry: false });
+  if (existing === undefined) return;
+  // Connecting to a regular file fails with the same error as connecting to a stale socket.
+  if (!existing.isSocket()) {
     throw listenError({ path }, "the path is a file, not a socket; remove it, or use another path");
   }
-  const refusal = await knock(path);
-  if (isOneOf(refusal, "ECONNREFUSED", "ENOENT")) return;
-  // EAGAIN: somebody listens, but too many connections wait to be accepted.
-  if (refusal === undefined || isOneOf(refusal, "EAGAIN")) {
-    throw listenError({ path }, "in use by a listening process", takenError(path));
+  const refusal = await probe(path);
+  if (hasErrorCode(refusal, "ECONNREFUSED", "ENOENT")) return;
+  // EAGAIN: a process is listening, but its backlog is full.
+  if (refusal === undefined || hasErrorCode(refusal, "EAGAIN")) {
+    throw listenError({ path }, "in use by a listening process", addressInUseError(path));
   }
   const { text } = judge("connect", refusal);
   throw listenError({ path }, `a socket is there, and may be in use: ${text}`);
 }
 
-/** The cause that a taken port has. Of a path the system does not say it, since another name was bound. */
-function takenError(path: string): NodeJS.ErrnoException {
+/**
+ * The same cause as for a port in use. The system does not report it, since another path was bound.
+ */
+function addressInUseError(path: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`listen EADDRINUSE: address already in use ${path}`), {
     code: "EADDRINUSE",
   });
 }
 
-/** Tries to connect. @returns The error, or undefined if somebody listens at `path`. */
-function knock(path: string): Promise<Error | undefined> {
+/** Tries to connect. @returns The error, or undefined if a process listens at `path`. */
+function probe(path: string): Promise<Error | undefined> {
   return new Promise((resolve) => {
     const socket = connect({ path });
     socket.on("error", resolve);
@@ -228,14 +236,14 @@ function knock(path: string): Promise<Error | undefined> {
   });
 }
 
-/** Removes a file or folder. One that cannot be removed does no harm. */
+/** Removes a file or folder. Ignores errors, because a leftover is harmless. */
 function discard(path: string): void {
   try {
     rmSync(path, { recursive: true, force: true });
   } catch {}
 }
 
-/** Another process's claim is not empty, and stays. */
+/** Leaves another process's claim in place, because that claim is not empty. */
 function removeIfEmpty(folder: string): void {
   try {
     rmdirSync(folder);

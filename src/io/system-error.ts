@@ -1,30 +1,31 @@
 /**
- * System errors: what a refusal of the system means for somebody who connects, listens, uses multicast, or
- * writes or reads a file.
+ * Explains system error codes from connecting, listening, multicast and file access.
  *
- * Sources: the pages connect(2), bind(2), accept(2), send(2), open(2), ip(7), unix(7) and getaddrinfo(3) of
- * Linux, whose codes other systems share; for ENOTFOUND Node's page "Errors". For macOS, Apple's TN3179.
- * Codes that are not here are shown as they are, and count as passing.
+ * Sources: the Linux man pages connect(2), bind(2), accept(2), send(2), open(2), ip(7), unix(7) and
+ * getaddrinfo(3), whose codes other systems share; Node's "Errors" page for ENOTFOUND; Apple's
+ * TN3179 for macOS. Unlisted codes are shown as they are, and count as transient.
  */
 
 /**
- * Who can fix it: somebody at this machine, at the other end, or at the network between them, name
- * servers included.
+ * Where the problem must be fixed: on this machine, at the peer, or in the network between them,
+ * including name servers.
  */
 type Blame = "here" | "peer" | "network";
 
 interface Meaning {
-  /** For a sentence. It says what to do where that is not obvious. */
+  /** A phrase for the error message, with the remedy if that is not obvious. */
   readonly text: string;
   /** Undefined if the code has several causes. */
   readonly blame: Blame | undefined;
-  /** True if it lasts until somebody changes something, so that trying again soon is of no use. */
+  /**
+   * True if the error persists until an operator changes something, so a quick retry cannot help.
+   */
   readonly isFinal?: true;
 }
 
 type Meanings = Readonly<Record<string, Meaning>>;
 
-const whateverOneDoes: Meanings = {
+const commonMeanings: Meanings = {
   EAFNOSUPPORT: {
     text: "this machine has no addresses of this kind",
     blame: "here",
@@ -36,20 +37,20 @@ const whateverOneDoes: Meanings = {
     blame: "here",
   },
   ENFILE: { text: "this machine has too many files open", blame: "here" },
-  ENOBUFS: { text: "this machine has no memory left for it", blame: "here" },
-  ENOMEM: { text: "this machine has no memory left for it", blame: "here" },
+  ENOBUFS: { text: "this machine is out of memory", blame: "here" },
+  ENOMEM: { text: "this machine is out of memory", blame: "here" },
   ENOTFOUND: { text: "this name is unknown", blame: "network" },
 };
 
 const toConnect: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: {
     text: "this user has no permission, or a firewall of this machine forbids it",
     blame: "here",
     isFinal: true,
   },
   EADDRNOTAVAIL: { text: "this machine has no address or free port for it", blame: "here" },
-  EAGAIN: { text: "too many others wait there to be accepted", blame: "peer" },
+  EAGAIN: { text: "the listener's backlog is full", blame: "peer" },
   ECONNREFUSED: { text: "nobody listens there", blame: "peer" },
   ECONNRESET: { text: "the peer reset the connection", blame: "peer" },
   EHOSTDOWN: { text: "that machine does not answer", blame: "network" },
@@ -69,14 +70,14 @@ const noPrivilege: Meaning = {
 };
 
 const toListen: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: noPrivilege,
   EADDRINUSE: { text: "in use by a listening process", blame: "here", isFinal: true },
-  EADDRNOTAVAIL: { text: "no address of this machine", blame: "here", isFinal: true },
+  EADDRNOTAVAIL: { text: "not an address of this machine", blame: "here", isFinal: true },
 };
 
 const toJoin: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: noPrivilege,
   EADDRNOTAVAIL: {
     text: "the system does not know this address",
@@ -91,7 +92,7 @@ const toJoin: Meanings = {
 };
 
 const toSend: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: { text: "this machine forbids it; allow UDP to multicast groups", blame: "here" },
   EMSGSIZE: {
     text: "the datagram is too long for the system; lower datagramBytesMax",
@@ -111,7 +112,7 @@ const toSend: Meanings = {
 };
 
 const toWrite: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: { text: "this user may not write there", blame: "here", isFinal: true },
   EEXIST: {
     text: "there is one already, which is never overwritten; choose another name",
@@ -125,16 +126,19 @@ const toWrite: Meanings = {
 };
 
 const toRead: Meanings = {
-  ...whateverOneDoes,
+  ...commonMeanings,
   EACCES: { text: "this user may not read it", blame: "here", isFinal: true },
   EISDIR: { text: "it is a folder", blame: "here", isFinal: true },
   ENOENT: { text: "there is no such file", blame: "here", isFinal: true },
 };
 
-/** What was to be done: connect, listen, join a multicast group or send to it, or write or read a file. */
-export type Act = "connect" | "listen" | "join" | "send" | "write" | "read";
+/**
+ * The operation that failed. `join` and `send` refer to a multicast group, `write` and `read` to a
+ * file.
+ */
+export type Operation = "connect" | "listen" | "join" | "send" | "write" | "read";
 
-const meaningsOf: Readonly<Record<Act, Meanings>> = {
+const meaningsByOperation: Readonly<Record<Operation, Meanings>> = {
   connect: toConnect,
   listen: toListen,
   join: toJoin,
@@ -156,8 +160,8 @@ const reservedPort = (protocol: "tcp" | "udp"): Meaning => ({
   isFinal: true,
 });
 
-/** What takes precedence on one system, by `process.platform`. */
-const meaningsOn: Readonly<Record<string, Partial<Record<Act | "any", Meanings>>>> = {
+/** Overrides for specific platforms, by `process.platform`. */
+const meaningsByPlatform: Readonly<Record<string, Partial<Record<Operation | "any", Meanings>>>> = {
   linux: {
     join: {
       ENOBUFS: {
@@ -188,20 +192,27 @@ const meaningsOn: Readonly<Record<string, Partial<Record<Act | "any", Meanings>>
   },
 };
 
-export interface Judgement {
-  /** `ECONNREFUSED`. For a name with several addresses, all different ones: `ETIMEDOUT, ENETUNREACH`. */
+export interface SystemErrorInfo {
+  /**
+   * `ECONNREFUSED`. For a name with several addresses, each distinct code:
+   * `ETIMEDOUT, ENETUNREACH`.
+   */
   readonly codes: string;
   /** `nobody listens there (ECONNREFUSED)` */
   readonly text: string;
-  /** Undefined if the error is not known, or several addresses differ in it. */
+  /** Undefined if the code is unknown, or the addresses of a name failed with different blame. */
   readonly blame: Blame | undefined;
   readonly isFinal: boolean;
 }
 
-/** Judges what the system answered. */
-export function judge(act: Act, error: unknown, platform: string = process.platform): Judgement {
-  const own = meaningsOn[platform];
-  const known = { ...meaningsOf[act], ...own?.any, ...own?.[act] };
+/** Explains and classifies a system error. */
+export function judge(
+  operation: Operation,
+  error: unknown,
+  platform: string = process.platform,
+): SystemErrorInfo {
+  const own = meaningsByPlatform[platform];
+  const known = { ...meaningsByOperation[operation], ...own?.any, ...own?.[operation] };
   const codes = codesOf(error);
   const meanings = codes.map((code) => (Object.hasOwn(known, code) ? known[code] : undefined));
   const texts = codes.map((code, index) => {
@@ -217,15 +228,15 @@ export function judge(act: Act, error: unknown, platform: string = process.platf
   };
 }
 
-/** Whether the system has answered with one of these codes. */
-export function isOneOf(error: unknown, ...codes: readonly string[]): boolean {
+/** Whether `error` has one of these codes. */
+export function hasErrorCode(error: unknown, ...codes: readonly string[]): boolean {
   return codes.includes(codesOf(error).join());
 }
 
 /**
- * The codes of a system error, each once: several for an AggregateError. The message replaces a
- * missing code. Errors are recognised by their shape, because a test runner may give a program other
- * classes.
+ * The distinct codes of a system error; an AggregateError may have several. The message replaces a
+ * missing code. Errors are recognised by shape, because a test runner may run the program in a
+ * realm with its own classes.
  */
 function codesOf(error: unknown): readonly string[] {
   const { code, errors, message } = (error ?? {}) as {

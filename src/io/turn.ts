@@ -1,19 +1,19 @@
 /**
- * Turn: runs a function once at the end of this turn of the event loop, however often that is
- * requested.
+ * Runs a function once at the end of the current event-loop tick (`setImmediate`), however often it
+ * is scheduled.
  */
 export class Turn {
-  readonly #act: () => void;
+  readonly #callback: () => void;
   #cancel: (() => void) | undefined;
 
-  constructor(act: () => void) {
-    this.#act = act;
+  constructor(callback: () => void) {
+    this.#callback = callback;
   }
 
   ask(): void {
-    this.#cancel ??= atTurnEnd(() => {
+    this.#cancel ??= scheduleImmediate(() => {
       this.#cancel = undefined;
-      this.#act();
+      this.#callback();
     });
   }
 
@@ -23,18 +23,18 @@ export class Turn {
   }
 }
 
-/** Resolves at the end of this turn of the event loop. */
+/** Resolves at the end of the current event-loop tick. */
 export function nextTurn(): Promise<void> {
-  return new Promise((resolve) => void atTurnEnd(resolve));
+  return new Promise((resolve) => void scheduleImmediate(resolve));
 }
 
-/** @returns A function that prevents it. */
-function atTurnEnd(act: () => void): () => void {
+/** @returns A function that cancels the call. */
+function scheduleImmediate(callback: () => void): () => void {
   // Browsers have no `setImmediate`.
   if (typeof setImmediate === "undefined") {
-    const timer = setTimeout(act);
+    const timer = setTimeout(callback);
     return () => clearTimeout(timer);
   }
-  const immediate = setImmediate(act);
+  const immediate = setImmediate(callback);
   return () => clearImmediate(immediate);
 }

@@ -1,23 +1,23 @@
-/** News: distinguishes new reports from repeated ones. */
+/** Distinguishes new reports from repeats, so that callers can suppress the repeats. */
 
 /**
- * How many subjects of one kind count as new. A peer can cause any number, for example by topics that it
- * makes up.
+ * How many subjects of one kind count as new. A peer can cause any number of subjects, for example
+ * by inventing topics.
  */
 const subjectsMax = 100;
 
 export class News {
-  readonly #said = new Map<string, Set<string>>();
+  readonly #seen = new Map<string, Set<string>>();
 
-  /** True once for each `subject`, for the first hundred of their `kind`. */
+  /** True once per `subject`, for the first hundred subjects of each `kind`. */
   isNew(kind: string, subject: string): boolean {
-    let said = this.#said.get(kind);
-    if (said === undefined) {
-      said = new Set();
-      this.#said.set(kind, said);
+    let seen = this.#seen.get(kind);
+    if (seen === undefined) {
+      seen = new Set();
+      this.#seen.set(kind, seen);
     }
-    if (said.has(subject) || said.size >= subjectsMax) return false;
-    said.add(subject);
+    if (seen.has(subject) || seen.size >= subjectsMax) return false;
+    seen.add(subject);
     return true;
   }
 }

@@ -1,10 +1,10 @@
-/** Milestones: callers that wait until a count has reached a number. */
+/** Lets callers wait until a counter reaches a given value. */
 import { unlessAborted } from "./abort.ts";
 
 interface Waiter {
   readonly count: number;
-  readonly tell: () => void;
-  readonly fail: (cause: Error) => void;
+  readonly resolve: () => void;
+  readonly reject: (cause: Error) => void;
 }
 
 export class Milestones {
@@ -15,14 +15,14 @@ export class Milestones {
   }
 
   /**
-   * Resolves when `reached` is called with `count` or more. Rejects after `giveUp`, or when `signal` is
-   * aborted, and then keeps nothing of this caller in memory.
+   * Resolves when `reached` is called with `count` or more. Rejects after `rejectAll`, or when
+   * `signal` is aborted; the waiter is then removed.
    */
   wait(count: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted) return Promise.reject(signal.reason);
     let forget = (): void => {};
-    const reached = new Promise<void>((tell, fail) => {
-      const waiter = { count, tell, fail };
+    const reached = new Promise<void>((resolve, reject) => {
+      const waiter = { count, resolve, reject };
       this.#waiting.add(waiter);
       forget = () => this.#waiting.delete(waiter);
     });
@@ -30,21 +30,21 @@ export class Milestones {
   }
 
   /**
-   * Checks only the first waiting caller: later ones wait for the same number or more, or for little
-   * less.
+   * Resolves waiters in order, and stops at the first that needs a higher count. Later waiters need
+   * the same count, a higher one, or one only slightly lower.
    */
   reached(count: number): void {
     for (const waiter of this.#waiting) {
       if (waiter.count > count) return;
       this.#waiting.delete(waiter);
-      waiter.tell();
+      waiter.resolve();
     }
   }
 
-  /** Rejects the promises of all waiting callers. */
+  /** Rejects all waiters. */
   giveUp(cause: Error): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
-    for (const { fail } of waiting) fail(cause);
+    for (const { reject } of waiting) reject(cause);
   }
 }

@@ -1,23 +1,25 @@
 import { Refusal } from "./refusal.ts";
 
-/** What a sender has to wait for. Mostly nothing, which is undefined and saves a promise. */
+/**
+ * Backpressure for a sender: a promise to await, or usually undefined, which saves allocating one.
+ */
 export type Wait = undefined | Promise<void>;
 
 /**
- * Joins two waits: settles when both have, and rejects with the first failure. If one has failed
- * already, it does not wait for the other.
+ * Joins two waits: settles when both have settled, and rejects with the first failure. If one is
+ * already rejected, the result does not wait for the other.
  */
 export function both(first: Wait, second: Wait): Wait {
   if (first === undefined) return second;
   if (second === undefined) return first;
-  if (first instanceof Refusal) return instead(first, second);
-  if (second instanceof Refusal) return instead(second, first);
+  if (first instanceof Refusal) return ignoringOther(first, second);
+  if (second instanceof Refusal) return ignoringOther(second, first);
   return bothSettled(first, second);
 }
 
-function instead(refusal: Refusal, other: Promise<void>): Refusal {
+function ignoringOther(rejection: Refusal, other: Promise<void>): Refusal {
   other.catch(() => {});
-  return refusal;
+  return rejection;
 }
 
 async function bothSettled(first: Promise<void>, second: Promise<void>): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * The short nonces of CURVE. Each end counts what it sends, from 1 on, so that nothing can be reordered
- * or repeated.
+ * The short nonces of CURVE. Each peer numbers its boxes from 1, so that the receiver detects
+ * reordering and replay.
  *
  * Source: RFC 26 (CurveZMQ), "Connection Nonces".
  */
@@ -9,8 +9,8 @@ import { readUint32, writeUint32 } from "../big-endian.ts";
 
 export const shortNonceByteCount = 8;
 
-/** The nonces of this end. */
-export class OwnNonces {
+/** Generates the nonces of outgoing boxes. */
+export class NonceCounter {
   readonly #bytes = new Uint8Array(shortNonceByteCount);
   #high = 0;
   #low = 0;
@@ -25,8 +25,8 @@ export class OwnNonces {
   }
 }
 
-/** Checks the nonces of the peer. */
-export class PeerNonces {
+/** Checks the nonces of incoming boxes. */
+export class NonceChecker {
   #high = 0;
   #low = 0;
 
@@ -34,7 +34,7 @@ export class PeerNonces {
    * @returns `nonce`.
    * @throws {PeerError} unless it is greater than all earlier ones.
    */
-  take(nonce: Uint8Array): Uint8Array {
+  check(nonce: Uint8Array): Uint8Array {
     const high = readUint32(nonce, 0);
     const low = readUint32(nonce, 4);
     if (high < this.#high || (high === this.#high && low <= this.#low)) {

@@ -1,10 +1,10 @@
-/** FrameSealer: encrypts each frame in a stream of frames. */
+/** Encrypts each frame of an outgoing stream. */
 import type { Span } from "../span.ts";
 import { FrameRules, frameHeadByteCount } from "./frame.ts";
 import { type FrameHandler, FrameReader } from "./frame-reader.ts";
 import type { FrameCipher } from "./mechanism.ts";
 
-/** Sealed frames are collected in chunks of this size. A longer frame gets its own. */
+/** Encrypted frames are collected in chunks of this size. A longer frame gets its own chunk. */
 const chunkByteCount = 64 * 1024;
 
 export class FrameSealer implements FrameHandler {
@@ -14,26 +14,25 @@ export class FrameSealer implements FrameHandler {
   /** The bytes from #start to #end have not been returned yet. */
   #start = 0;
   #end = 0;
-  #full: Uint8Array[] = [];
+  #sealed: Uint8Array[] = [];
 
   constructor(cipher: FrameCipher) {
     this.#cipher = cipher;
-    // Frames of this end need no limit.
+    // Outgoing frames need no size limit.
     const rules = new FrameRules(Number.POSITIVE_INFINITY);
     rules.allowMessages(Number.POSITIVE_INFINITY);
     this.#reader = new FrameReader(this, rules);
   }
 
   /**
-   * Takes the next part of the stream, which may end within a frame.
-   * @returns The bytes to send. There are none until a frame is complete. They do not change
-   *   afterwards.
+   * Encrypts the next part of the stream, which may end in the middle of a frame.
+   * @returns The bytes to send; none until a frame is complete. They do not change afterwards.
    */
   seal(part: Uint8Array): readonly Uint8Array[] {
     this.#reader.push(part);
-    this.#take();
-    const sealed = this.#full;
-    this.#full = [];
+    this.#collect();
+    const sealed = this.#sealed;
+    this.#sealed = [];
     return sealed;
   }
 
@@ -42,7 +41,7 @@ export class FrameSealer implements FrameHandler {
     const bodyByteCount = body.byteCount + this.#cipher.addedByteCount;
     const byteCount = frameHeadByteCount(bodyByteCount) + bodyByteCount;
     if (this.#end + byteCount > this.#chunk.length) {
-      this.#take();
+      this.#collect();
       this.#chunk = new Uint8Array(Math.max(chunkByteCount, byteCount));
       this.#start = 0;
       this.#end = 0;
@@ -50,9 +49,9 @@ export class FrameSealer implements FrameHandler {
     this.#end = this.#cipher.seal(body, flags, this.#chunk, this.#end);
   }
 
-  #take(): void {
+  #collect(): void {
     if (this.#start === this.#end) return;
-    this.#full.push(this.#chunk.subarray(this.#start, this.#end));
+    this.#sealed.push(this.#chunk.subarray(this.#start, this.#end));
     this.#start = this.#end;
   }
 }

@@ -1,13 +1,13 @@
 /**
- * PrefixTree: finds the holders of all prefixes of a topic in one walk along it. It is a radix tree: a
- * run of bytes without branches is one step.
+ * A radix tree that finds the holders (subscribers) of all prefixes of a topic in one pass. A run
+ * of bytes without branches is one edge.
  */
 
 /** A prefix with holders, or one where longer prefixes branch. */
 export class PrefixNode<H> {
   /**
-   * The whole prefix, with a character for each byte, because a short string takes less memory than a
-   * short array. The part after the parent's prefix is the step from there.
+   * The whole prefix, one character per byte, because a short string takes less memory than a short
+   * array. The part after the parent's prefix is the label of the edge.
    */
   readonly text: string;
   /** Undefined only for the root, which is the empty prefix. */
@@ -26,8 +26,8 @@ export class PrefixNode<H> {
     return this.#holders;
   }
 
-  /** @returns The position of the new holder. */
-  hold(holder: H): number {
+  /** @returns The index of the new holder. */
+  addHolder(holder: H): number {
     if (this.#holders.length > 0) return this.#holders.push(holder) - 1;
     // Most nodes have one holder, and `push` would allocate room for 17.
     this.#holders = [holder];
@@ -35,13 +35,13 @@ export class PrefixNode<H> {
   }
 
   /**
-   * Removes the holder at `place`.
-   * @returns The holder that is there now, which was the last one; undefined if there is none.
+   * Removes the holder at `index`, and moves the last holder into the gap.
+   * @returns The moved holder; undefined if none was moved.
    */
-  leave(place: number): H | undefined {
+  removeHolder(index: number): H | undefined {
     const last = this.#holders.pop();
-    if (last === undefined || place === this.#holders.length) return undefined;
-    this.#holders[place] = last;
+    if (last === undefined || index === this.#holders.length) return undefined;
+    this.#holders[index] = last;
     return last;
   }
 
@@ -49,23 +49,23 @@ export class PrefixNode<H> {
     return this.#children.length;
   }
 
-  /** The child whose step begins with `byte`, if there is one. */
+  /** The child whose edge begins with `byte`, if there is one. */
   child(byte: number | undefined): PrefixNode<H> | undefined {
     if (byte === undefined) return undefined;
-    const child = this.#children[this.#placeOf(byte)];
-    return child !== undefined && this.#stepOf(child) === byte ? child : undefined;
+    const child = this.#children[this.#indexOf(byte)];
+    return child !== undefined && this.#edgeByteOf(child) === byte ? child : undefined;
   }
 
-  /** Makes `node` a child. It replaces the child with the same byte. */
-  adopt(node: PrefixNode<H>): void {
-    const byte = this.#stepOf(node);
-    const isPlaceTaken = this.child(byte) !== undefined;
-    this.#children.splice(this.#placeOf(byte), isPlaceTaken ? 1 : 0, node);
+  /** Makes `node` a child. It replaces any child whose edge begins with the same byte. */
+  setChild(node: PrefixNode<H>): void {
+    const byte = this.#edgeByteOf(node);
+    const isReplacing = this.child(byte) !== undefined;
+    this.#children.splice(this.#indexOf(byte), isReplacing ? 1 : 0, node);
     node.parent = this;
   }
 
-  disown(child: PrefixNode<H>): void {
-    this.#children.splice(this.#placeOf(this.#stepOf(child)), 1);
+  removeChild(child: PrefixNode<H>): void {
+    this.#children.splice(this.#indexOf(this.#edgeByteOf(child)), 1);
   }
 
   /** The only child; undefined if there are none or several. */
@@ -73,18 +73,18 @@ export class PrefixNode<H> {
     return this.#children.length === 1 ? this.#children[0] : undefined;
   }
 
-  #stepOf(child: PrefixNode<H>): number {
+  #edgeByteOf(child: PrefixNode<H>): number {
     return child.text.charCodeAt(this.text.length);
   }
 
-  /** The position of the child with `byte`, or where it would be. */
-  #placeOf(byte: number): number {
+  /** The index of the child with `byte`, or the index at which to insert it. */
+  #indexOf(byte: number): number {
     let low = 0;
     let high = this.#children.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       // "as": `middle` is below `high`, so the child exists.
-      if (this.#stepOf(this.#children[middle] as PrefixNode<H>) < byte) low = middle + 1;
+      if (this.#edgeByteOf(this.#children[middle] as PrefixNode<H>) < byte) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -95,8 +95,8 @@ export class PrefixTree<H> {
   readonly #root = new PrefixNode<H>("", undefined);
 
   /**
-   * The node of the longest prefix of `topic`. Its ancestors are the nodes of all shorter ones. Reads
-   * each byte of the topic twice at most.
+   * Finds the node of the longest prefix of `topic`. Its ancestors are the nodes of all shorter
+   * prefixes. Reads each byte of the topic at most twice.
    */
   longest(topic: Uint8Array): PrefixNode<H> {
     let node = this.#root;
@@ -116,16 +116,16 @@ export class PrefixTree<H> {
     return node.text.length === prefix.length ? node : undefined;
   }
 
-  /** The node of exactly this prefix, made if there was none. Give it a holder, or `release` it. */
+  /** Finds or creates the node of exactly this prefix. Add a holder to it, or `release` it. */
   obtain(prefix: Uint8Array): PrefixNode<H> {
     const above = this.longest(prefix);
     const depth = above.text.length;
     if (depth === prefix.length) return above;
-    const rival = above.child(prefix[depth]);
-    if (rival === undefined) return insert(prefix, above);
-    // The new node goes between the two: where the prefix ends, or where it differs from the rival.
-    const fork = insert(prefix.subarray(0, sharedLength(rival.text, prefix, depth)), above);
-    fork.adopt(rival);
+    const existing = above.child(prefix[depth]);
+    if (existing === undefined) return insert(prefix, above);
+    // Split the edge where the prefix ends, or where it differs from the existing child.
+    const fork = insert(prefix.subarray(0, sharedLength(existing.text, prefix, depth)), above);
+    fork.setChild(existing);
     return fork.text.length === prefix.length ? fork : insert(prefix, fork);
   }
 
@@ -134,21 +134,21 @@ export class PrefixTree<H> {
     const parent = node.parent;
     if (parent === undefined || node.holders.length > 0 || node.childCount > 1) return;
     if (node.onlyChild !== undefined) {
-      parent.adopt(node.onlyChild);
+      parent.setChild(node.onlyChild);
       return;
     }
-    parent.disown(node);
+    parent.removeChild(node);
     this.release(parent);
   }
 }
 
 function insert<H>(prefix: Uint8Array, parent: PrefixNode<H>): PrefixNode<H> {
   const node = new PrefixNode(textOf(prefix), parent);
-  parent.adopt(node);
+  parent.setChild(node);
   return node;
 }
 
-/** The length of the common start. The first `from` bytes are known to be equal. */
+/** The length of the common prefix. The first `from` bytes are known to be equal. */
 function sharedLength(text: string, bytes: Uint8Array, from: number): number {
   const lengthMax = Math.min(text.length, bytes.length);
   let length = from;
@@ -159,7 +159,7 @@ function sharedLength(text: string, bytes: Uint8Array, from: number): number {
 // This many arguments fit on any stack.
 const argumentsMax = 4_096;
 
-/** Makes a new string, because a part of another would keep all of it in memory. */
+/** Builds a new string, because a substring would keep its whole parent string in memory. */
 function textOf(bytes: Uint8Array): string {
   const pieces: string[] = [];
   for (let at = 0; at < bytes.length; at += argumentsMax) {

@@ -1,17 +1,17 @@
-/** SubscriptionIndex: finds the subscribers of a publisher that want a topic. */
+/** A publisher's index of subscriptions, which finds the subscribers of a topic. */
 import { PeerError } from "../../errors.ts";
 import { checkAbove0 } from "../check-above-0.ts";
 import { asciiBytes } from "./ascii.ts";
 import { type PrefixNode, PrefixTree } from "./prefix-tree.ts";
 
 /**
- * How much memory one subscriber may use at a publisher. All together may use sixteen times as much,
- * and at least sixteen times the default.
+ * Limits the memory that one subscriber may use at a publisher. All subscribers together may use
+ * sixteen times as much, and at least sixteen times the default.
  */
 export interface SubscriptionLimits {
   /** Maximum number of prefixes of one subscriber. Default: 65,536. */
   readonly subscriptionsMax?: number | undefined;
-  /** Maximum number of bytes in all its prefixes together. Default: 4 MiB. */
+  /** Maximum total size of one subscriber's prefixes, in bytes. Default: 4 MiB. */
   readonly prefixBytesMax?: number | undefined;
 }
 
@@ -20,21 +20,20 @@ const prefixBytesMaxDefault = 4 * 1024 * 1024;
 const sharesMax = 16;
 
 interface Subscriber<S> {
-  readonly who: S;
-  /** Its prefixes, with its position among the holders of each. */
-  readonly places: Map<Node<S>, number>;
+  readonly client: S;
+  /** The nodes of its prefixes, each with the subscriber's index among the node's holders. */
+  readonly nodes: Map<Node<S>, number>;
   prefixBytes: number;
-  /** The number of the last search that found it. */
+  /** The number of the last search that matched this subscriber, to avoid duplicates. */
   foundBy: number;
 }
 
 type Node<S> = PrefixNode<Subscriber<S>>;
 
 /**
- * Each subscriber has a set of prefixes, in bytes. Adding one twice changes nothing, and removing it
- * once is enough. This follows libzmq, whose SUB sends every subscription, but only the last
- * cancellation. RFC 37 wants them to be counted ("Subscriptions SHALL be additive and SHALL NOT be
- * idempotent").
+ * Each subscriber has a set of byte prefixes: adding one twice changes nothing, and one removal is
+ * enough. This follows libzmq, whose SUB sends every subscription but only the last cancellation.
+ * RFC 37 requires counting instead ("Subscriptions SHALL be additive and SHALL NOT be idempotent").
  *
  * The cost of a search depends on the length of the topic and the number of results, not on the number
  * of subscriptions.
@@ -45,7 +44,7 @@ export class SubscriptionIndex<S> {
   readonly #prefixBytesMax: number;
   readonly #subscriptionsTotalMax: number;
   readonly #prefixBytesTotalMax: number;
-  readonly #gaveWay: (who: S, cause: PeerError) => void;
+  readonly #evicted: (client: S, cause: PeerError) => void;
   readonly #tree = new PrefixTree<Subscriber<S>>();
   readonly #subscribers = new Map<S, Subscriber<S>>();
   #subscriptionsTotal = 0;
@@ -54,13 +53,13 @@ export class SubscriptionIndex<S> {
   #searches = 0;
 
   /**
-   * @param gaveWay Called with the subscriber that had the most prefixes, if all together have too
-   *   many. Its prefixes are removed, to make room for others.
+   * @param evicted Called when the total limit is exceeded, with the subscriber that used the most.
+   *   The index has removed its prefixes to make room for others.
    * @throws {UsageError} if a limit is not above 0.
    */
   constructor(
     limits: SubscriptionLimits = {},
-    gaveWay: (who: S, cause: PeerError) => void = () => {},
+    evicted: (client: S, cause: PeerError) => void = () => {},
   ) {
     checkAbove0("subscriptionsMax", limits.subscriptionsMax);
     checkAbove0("prefixBytesMax", limits.prefixBytesMax);
@@ -69,66 +68,66 @@ export class SubscriptionIndex<S> {
     this.#subscriptionsTotalMax =
       sharesMax * Math.max(this.#subscriptionsMax, subscriptionsMaxDefault);
     this.#prefixBytesTotalMax = sharesMax * Math.max(this.#prefixBytesMax, prefixBytesMaxDefault);
-    this.#gaveWay = gaveWay;
+    this.#evicted = evicted;
   }
 
-  /** Changes whenever `match` may find something else. */
+  /** Changes whenever the results of `match` may have changed. */
   get version(): number {
     return this.#version;
   }
 
   /**
-   * Subscribes `who` to all topics that begin with `prefix`, which is copied.
+   * Subscribes `client` to all topics that begin with `prefix`, which is copied.
    * @returns false if it was subscribed already.
-   * @throws {PeerError} if `who` exceeds its own limit, or has the most when all together exceed
-   *   theirs. Nothing is changed then.
+   * @throws {PeerError} if `client` exceeds its own limit, or is the largest subscriber when the
+   *   total limit is exceeded. Nothing is changed then.
    */
-  add(who: S, prefix: Uint8Array): boolean {
-    const subscriber = this.#subscribers.get(who) ?? newcomer(who);
+  add(client: S, prefix: Uint8Array): boolean {
+    const subscriber = this.#subscribers.get(client) ?? newSubscriber(client);
     const present = this.#tree.find(prefix);
-    if (present !== undefined && subscriber.places.has(present)) return false;
+    if (present !== undefined && subscriber.nodes.has(present)) return false;
     this.#checkLimits(subscriber, prefix.length);
     this.#makeRoom(subscriber, prefix.length);
     const node = this.#tree.obtain(prefix);
-    subscriber.places.set(node, node.hold(subscriber));
+    subscriber.nodes.set(node, node.addHolder(subscriber));
     subscriber.prefixBytes += prefix.length;
     this.#subscriptionsTotal += 1;
     this.#prefixBytesTotal += prefix.length;
-    this.#subscribers.set(who, subscriber);
+    this.#subscribers.set(client, subscriber);
     this.#version += 1;
     return true;
   }
 
   /**
-   * Removes a prefix of `who`, whose other prefixes stay.
+   * Removes one prefix of `client`.
    * @returns false if it had no such prefix.
    */
-  remove(who: S, prefix: Uint8Array): boolean {
-    const subscriber = this.#subscribers.get(who);
+  remove(client: S, prefix: Uint8Array): boolean {
+    const subscriber = this.#subscribers.get(client);
     const node = this.#tree.find(prefix);
-    if (subscriber === undefined || node === undefined || !subscriber.places.has(node)) {
+    if (subscriber === undefined || node === undefined || !subscriber.nodes.has(node)) {
       return false;
     }
-    this.#leave(subscriber, node);
-    if (subscriber.places.size === 0) this.#subscribers.delete(who);
+    this.#unsubscribe(subscriber, node);
+    if (subscriber.nodes.size === 0) this.#subscribers.delete(client);
     this.#version += 1;
     return true;
   }
 
   /**
-   * Removes all prefixes of `who`.
+   * Removes all prefixes of `client`.
    * @returns false if it had none.
    */
-  removeAll(who: S): boolean {
-    const subscriber = this.#subscribers.get(who);
+  removeAll(client: S): boolean {
+    const subscriber = this.#subscribers.get(client);
     if (subscriber === undefined) return false;
-    for (const node of subscriber.places.keys()) this.#leave(subscriber, node);
-    this.#subscribers.delete(who);
+    for (const node of subscriber.nodes.keys()) this.#unsubscribe(subscriber, node);
+    this.#subscribers.delete(client);
     this.#version += 1;
     return true;
   }
 
-  /** The subscribers that want `topic`, each once, in any order. */
+  /** The subscribers that match `topic`, each once, in any order. */
   match(topic: Uint8Array): S[] {
     const search = ++this.#searches;
     const found: S[] = [];
@@ -137,21 +136,21 @@ export class SubscriptionIndex<S> {
       for (const subscriber of node.holders) {
         if (subscriber.foundBy === search) continue;
         subscriber.foundBy = search;
-        found.push(subscriber.who);
+        found.push(subscriber.client);
       }
     }
     return found;
   }
 
-  /** What has been subscribed to, each prefix once for each subscriber. */
+  /** All subscribed prefixes, each once per subscriber. */
   *prefixes(): Generator<Uint8Array> {
-    for (const { places } of this.#subscribers.values()) {
-      for (const { text } of places.keys()) yield asciiBytes(text);
+    for (const { nodes } of this.#subscribers.values()) {
+      for (const { text } of nodes.keys()) yield asciiBytes(text);
     }
   }
 
   #checkLimits(subscriber: Subscriber<S>, byteCount: number): void {
-    const count = subscriber.places.size + 1;
+    const count = subscriber.nodes.size + 1;
     if (count > this.#subscriptionsMax) {
       throw new PeerError(
         `${count} subscriptions of one subscriber, at most ${this.#subscriptionsMax} accepted: ` +
@@ -170,33 +169,33 @@ export class SubscriptionIndex<S> {
   }
 
   /**
-   * Removes the subscriber with the most prefixes, if all together would have too many.
-   * @throws {PeerError} if that is the one that asks.
+   * Evicts the largest subscribers until one more prefix fits the total limits.
+   * @throws {PeerError} if the requester itself is the largest.
    */
-  #makeRoom(asking: Subscriber<S>, byteCount: number): void {
+  #makeRoom(requester: Subscriber<S>, byteCount: number): void {
     while (
       this.#subscriptionsTotal + 1 > this.#subscriptionsTotalMax ||
       this.#prefixBytesTotal + byteCount > this.#prefixBytesTotalMax
     ) {
-      const largest = this.#largest(asking);
-      const cause = this.#tooMuch(largest);
-      if (largest === asking) throw cause;
-      this.removeAll(largest.who);
-      this.#gaveWay(largest.who, cause);
+      const largest = this.#largest(requester);
+      const cause = this.#totalLimitError(largest);
+      if (largest === requester) throw cause;
+      this.removeAll(largest.client);
+      this.#evicted(largest.client, cause);
     }
   }
 
-  #largest(asking: Subscriber<S>): Subscriber<S> {
-    const shareOf = ({ places, prefixBytes }: Subscriber<S>): number =>
-      Math.max(places.size / this.#subscriptionsMax, prefixBytes / this.#prefixBytesMax);
-    let largest = asking;
+  #largest(requester: Subscriber<S>): Subscriber<S> {
+    const shareOf = ({ nodes, prefixBytes }: Subscriber<S>): number =>
+      Math.max(nodes.size / this.#subscriptionsMax, prefixBytes / this.#prefixBytesMax);
+    let largest = requester;
     for (const subscriber of this.#subscribers.values()) {
       if (shareOf(subscriber) > shareOf(largest)) largest = subscriber;
     }
     return largest;
   }
 
-  #tooMuch({ places: { size: count }, prefixBytes }: Subscriber<S>): PeerError {
+  #totalLimitError({ nodes: { size: count }, prefixBytes }: Subscriber<S>): PeerError {
     const subscriptionsTotalMax = this.#subscriptionsTotalMax;
     const prefixBytesTotalMax = this.#prefixBytesTotalMax;
     return new PeerError(
@@ -207,11 +206,11 @@ export class SubscriptionIndex<S> {
     );
   }
 
-  #leave(subscriber: Subscriber<S>, node: Node<S>): void {
-    // "as": each holder of a node has a position there.
-    const place = subscriber.places.get(node) as number;
-    node.leave(place)?.places.set(node, place);
-    subscriber.places.delete(node);
+  #unsubscribe(subscriber: Subscriber<S>, node: Node<S>): void {
+    // "as": every holder of a node has an index there.
+    const index = subscriber.nodes.get(node) as number;
+    node.removeHolder(index)?.nodes.set(node, index);
+    subscriber.nodes.delete(node);
     subscriber.prefixBytes -= node.text.length;
     this.#subscriptionsTotal -= 1;
     this.#prefixBytesTotal -= node.text.length;
@@ -219,6 +218,6 @@ export class SubscriptionIndex<S> {
   }
 }
 
-function newcomer<S>(who: S): Subscriber<S> {
-  return { who, places: new Map(), prefixBytes: 0, foundBy: 0 };
+function newSubscriber<S>(client: S): Subscriber<S> {
+  return { client, nodes: new Map(), prefixBytes: 0, foundBy: 0 };
 }
