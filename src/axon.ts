@@ -1,4 +1,4 @@
-/** Axon (plain term: typed handle): a neuron bound to one ganglion. */
+/** Axon: a typed handle for publishing and subscribing to one neuron in one ganglion. */
 
 import { checkOptions, type OptionTable } from "./checks/options.ts";
 import { ClosedError } from "./errors.ts";
@@ -19,7 +19,7 @@ import type { Subscription } from "./subscription.ts";
 export interface ValuesOptions {
   /** Ends the iteration. */
   readonly signal?: AbortSignal | undefined;
-  /** Holds values until you ask for them. Default: 1000 messages, policy `block`. */
+  /** Buffers values until the loop reads them. Default: 1000 messages, policy `block`. */
   readonly queue?: QueueOptions | undefined;
 }
 
@@ -30,7 +30,7 @@ const valuesOptionTable: OptionTable<ValuesOptions> = {
 
 /** Options of `once()`. */
 export interface OnceOptions {
-  /** Gives up waiting. */
+  /** Cancels the wait. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -38,13 +38,13 @@ const onceOptionTable: OptionTable<OnceOptions> = { signal: "an AbortSignal" };
 
 /** An async iterator over incoming values. */
 export interface AxonValues<T> extends AsyncIterableIterator<T> {
-  /** Resolves when every message sent from then on will arrive, as `Subscription.ready` does. */
+  /** Resolves once the subscription is in effect; see `Subscription.ready`. */
   readonly ready: Promise<void>;
 }
 
 /**
- * A neuron bound to one ganglion, so that you name neither again. Iterate over it to receive
- * values.
+ * A typed handle for one topic: a neuron bound to a ganglion, so that calls need neither as an
+ * argument. Iterate over it to receive values.
  *
  * ```ts
  * for await (const { celsius } of plexus.axon(Temperature)) console.log(celsius);
@@ -62,42 +62,42 @@ export class Axon<T> implements AsyncIterable<T> {
     this.ganglion = ganglion;
   }
 
-  /** Calls `reactant` with every value that arrives from now on. */
+  /** Subscribes: calls the handler `reactant` with every value that arrives from now on. */
   react(reactant: Reactant<T>, options?: ReactOptions): Subscription {
     return this.ganglion.react(this.neuron, reactant, options);
   }
 
-  /** Calls `reactant` with the payload of every message, which is not decoded. */
+  /** Subscribes without decoding: calls `reactant` with the payload of every message. */
   reactRaw(reactant: RawReactant, options?: ReactOptions): Subscription {
     return this.ganglion.reactRaw(this.neuron, reactant, options);
   }
 
   /**
-   * Sends a value to everyone who reacts to the neuron. It resolves when the message is queued, and need
+   * Publishes a value to all subscribers. The promise resolves when the message is queued, and need
    * not be awaited; see `Ganglion.transmit`.
    */
   transmit(value: T, options?: TransmitOptions): Promise<void> {
     return this.ganglion.transmit(this.neuron, value, options);
   }
 
-  /** Sends an encoded payload. Do not change the bytes afterwards. */
+  /** Publishes a payload that is already encoded. Do not modify the bytes afterwards. */
   transmitRaw(bytes: Uint8Array, options?: TransmitOptions): Promise<void> {
     return this.ganglion.transmitRaw(this.neuron, bytes, options);
   }
 
-  /** Makes the neuron known, so that a plexus forwards it between its networks. */
+  /** Registers the neuron, so that a plexus forwards its messages between networks. */
   adapt(options?: AdaptOptions): Promise<void> {
     return this.ganglion.adapt(this.neuron, options);
   }
 
-  /** Resolves when a message sent now would reach someone; see `Ganglion.ready`. */
+  /** Resolves when a message sent now would reach a subscriber; see `Ganglion.ready`. */
   ready(options?: ReadyOptions): Promise<void> {
     return this.ganglion.ready(this.neuron, options);
   }
 
   /**
-   * Iterates over every value that arrives from now on. It ends on `break`, on the signal, or when
-   * the ganglion closes.
+   * Iterates over every value that arrives from now on. The iteration ends on `break`, when the
+   * signal aborts, or when the ganglion closes.
    */
   values(options: ValuesOptions = {}): AxonValues<T> {
     checkOptions("values", options, valuesOptionTable);
@@ -105,8 +105,8 @@ export class Axon<T> implements AsyncIterable<T> {
   }
 
   /**
-   * Resolves with the next value that arrives. Use `values()` for several: what arrives between two
-   * calls of `once` goes to neither.
+   * Resolves with the next value that arrives. Use `values()` for several, because a value that
+   * arrives between two calls of `once` is missed.
    * @throws {ClosedError} (rejects) if the ganglion closes first.
    */
   async once(options: OnceOptions = {}): Promise<T> {
@@ -119,7 +119,7 @@ export class Axon<T> implements AsyncIterable<T> {
         subscription.unsubscribe();
       }, options);
       void subscription.ended.then(() => {
-        // Without effect if there was a value.
+        // Has no effect if a value has already resolved the promise.
         reject(signal?.aborted ? signal.reason : this.#closedError());
       });
     });
@@ -140,13 +140,13 @@ export class Axon<T> implements AsyncIterable<T> {
   }
 }
 
-/** A reactant whose call lasts until the value is taken. */
+/** The iterator of `values()`. Its reactant stays busy until the consumer takes the value. */
 class Values<T> implements AxonValues<T> {
   readonly #subscription: Subscription;
   // At most one value is held here; further ones are in the reactant's queue.
   #held: { readonly value: T; settle(result?: typeof untaken): void } | undefined;
-  // Callers of `next()` that wait for a value, in order; empty while a value is held.
-  readonly #asked: ((result: IteratorResult<T>) => void)[] = [];
+  // Pending `next()` calls, in order; empty while a value is held.
+  readonly #pendingReads: ((result: IteratorResult<T>) => void)[] = [];
   #ended = false;
 
   constructor(axon: Axon<T>, options: ValuesOptions) {
@@ -167,7 +167,7 @@ class Values<T> implements AxonValues<T> {
     }
     if (this.#ended) return Promise.resolve({ done: true, value: undefined });
     return new Promise((resolve) => {
-      this.#asked.push(resolve);
+      this.#pendingReads.push(resolve);
     });
   }
 
@@ -183,9 +183,9 @@ class Values<T> implements AxonValues<T> {
   }
 
   #take(value: T): void | Promise<unknown> {
-    const asked = this.#asked.shift();
-    if (asked !== undefined) {
-      asked({ done: false, value });
+    const read = this.#pendingReads.shift();
+    if (read !== undefined) {
+      read({ done: false, value });
       return undefined;
     }
     return new Promise((resolve) => {
@@ -195,6 +195,6 @@ class Values<T> implements AxonValues<T> {
 
   #end(): void {
     this.#ended = true;
-    for (const asked of this.#asked.splice(0)) asked({ done: true, value: undefined });
+    for (const read of this.#pendingReads.splice(0)) read({ done: true, value: undefined });
   }
 }

@@ -1,4 +1,4 @@
-/** Compatible: compares two versions of a type by their schemas. */
+/** Checks two versions of a message type for schema compatibility. */
 import type { Neuron } from "./neuron.ts";
 import type { Obstacle, Schema } from "./schema.ts";
 
@@ -8,33 +8,33 @@ export interface Compatibility {
   readonly backward: boolean;
   /** True if programs with the old version can read everything the new version sends. */
   readonly forward: boolean;
-  /** The reasons, if either is false. */
+  /** The incompatibilities, if `backward` or `forward` is false. */
   readonly obstacles: readonly VersionObstacle[];
 }
 
-/** An obstacle and its direction. */
+/** An incompatibility, and the direction in which it applies. */
 export interface VersionObstacle extends Obstacle {
   /** `backward`: the new version cannot read the old one. `forward`: the reverse. */
   readonly direction: "backward" | "forward";
 }
 
 /**
- * Tells whether two versions of a type understand each other, before programs with both run.
- * Anything the schemas leave open counts as an obstacle, such as a codec without a schema, or a
- * keyword that only a validator understands.
+ * Checks whether two versions of a message type can read each other's messages. Use it before you
+ * deploy both. Anything that the schemas cannot decide counts as an obstacle, such as a codec
+ * without a schema, or a keyword that only a validator understands.
  *
- * It compares schemas, not programs. A reader may accept values that its schema would refuse if it
- * does not validate them. It may refuse others by checks that are functions, such as `refine` in
- * zod or `narrow` in arktype, because no schema shows them.
+ * The check compares schemas, not programs. A reader that does not validate may accept values that
+ * its schema forbids. A reader may also reject values through validation functions, such as
+ * `refine` in zod or `narrow` in arktype, which no schema shows.
  */
 export function compatible(older: Neuron, newer: Neuron): Compatibility {
   const obstacles = [
     ...obstaclesBetween(newer, older).map((each) => ({ ...each, direction: "backward" as const })),
     ...obstaclesBetween(older, newer).map((each) => ({ ...each, direction: "forward" as const })),
   ];
-  const isFree = (direction: VersionObstacle["direction"]): boolean =>
+  const isCompatible = (direction: VersionObstacle["direction"]): boolean =>
     !obstacles.some((each) => each.direction === direction);
-  return { backward: isFree("backward"), forward: isFree("forward"), obstacles };
+  return { backward: isCompatible("backward"), forward: isCompatible("forward"), obstacles };
 }
 
 function obstaclesBetween(reader: Neuron, writer: Neuron): readonly Obstacle[] {

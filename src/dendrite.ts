@@ -1,4 +1,4 @@
-/** Dendrite (plain term: subscription list): the receptors of one neuron in one ganglion. */
+/** The local subscribers (receptors) of one topic in one ganglion, and delivery to them. */
 
 import type { Codec } from "./codec/codec.ts";
 import type { Impulse } from "./impulse.ts";
@@ -8,22 +8,24 @@ import type { Ledger, Receptor } from "./receptor.ts";
 import { Counters } from "./stats.ts";
 import { both, type Wait } from "./waiting/wait.ts";
 
-// Shared by all topics: with a list for each, every message would touch more memory.
+// Shared by all topics, because an empty list per topic would make every message touch more memory.
 const none: readonly Receptor[] = [];
 
-/** Counts what happens to messages here; `Synapse`, its only subclass, reports it. */
+/**
+ * Counts the outcome of each delivery. `Synapse`, the only direct subclass, reports the failures.
+ */
 export abstract class Dendrite extends Counters implements Ledger {
   // `private` instead of `#` for speed; CONTRIBUTING.md says why.
   /**
-   * The receptor, while there is only one. Most topics have no more, and a Set takes more than all the
-   * rest.
+   * The receptor, while there is only one. Most topics have just one, and a Set would need more
+   * memory than the rest of the synapse.
    */
   private sole: Receptor | undefined;
   /** All receptors, while there are several. */
   #several: Set<Receptor> | undefined;
   /**
-   * `#several` as an array, made anew at the first delivery after a change: a reactant may subscribe or
-   * unsubscribe while it is called, and thousands may come and go between two deliveries.
+   * `#several` as an array, rebuilt at the first delivery after a change. A reactant may subscribe
+   * or unsubscribe during its call, and thousands may come and go between two deliveries.
    */
   #inOrder: readonly Receptor[] | undefined;
 
@@ -67,9 +69,9 @@ export abstract class Dendrite extends Counters implements Ledger {
   abstract unreadable(impulse: Impulse, cause: unknown): void;
 
   /**
-   * Passes `impulse` to each receptor, in the order they were added. If the bytes cannot be decoded,
-   * those that want bytes still get them.
-   * @returns A promise when a receptor's queue made the sender wait.
+   * Passes `impulse` to each receptor, in subscription order. If decoding fails, raw receptors
+   * still get the bytes.
+   * @returns A promise if the sender must wait for room in a receptor's queue.
    */
   transduce(impulse: Impulse, patience?: Patience): Wait {
     const sole = this.sole;
@@ -101,7 +103,7 @@ export abstract class Dendrite extends Counters implements Ledger {
     let wait: Wait;
     let failed: Codec<unknown> | "bytes" | undefined;
     let failure: unknown;
-    // By index: an iterator costs a third of an in-process message.
+    // An indexed loop, because an iterator adds a third to the cost of an in-process message.
     for (let index = 0; index < receptors.length; index++) {
       const receptor = receptors[index] as Receptor;
       const neuron = receptor.neuron;

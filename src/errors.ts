@@ -1,5 +1,5 @@
 /**
- * The error classes of plexo. `code` never changes; `details` contains the values in the message.
+ * plexo's error classes. Each has a stable `code`, and `details` with the values in its message.
  */
 
 /** The stable codes, one per class. Compare these rather than messages. */
@@ -36,37 +36,37 @@ export abstract class PlexoError extends Error {
   }
 }
 
-/** The call is wrong. Thrown by the call, or rejects its promise. */
+/** plexo was called incorrectly. The call throws this error, or rejects with it. */
 export class UsageError extends PlexoError {
   override readonly name: string = "UsageError";
   readonly code = "PLEXO_USAGE";
 }
 
 /**
- * A value, or its bytes, do not fit the codec. Encoding throws it; on arrival it is reported as an
- * incident.
+ * The codec cannot encode a value or decode a payload. An encoding failure is thrown; a decoding
+ * failure is reported as an incident.
  */
 export class CodecError extends PlexoError {
   override readonly name: string = "CodecError";
   readonly code = "PLEXO_CODEC";
 }
 
-/** The peer violated the protocol. Its connection is closed, and an incident reports it. */
+/** A peer violated the protocol. plexo closes the connection and reports an incident. */
 export class PeerError extends PlexoError {
   override readonly name: string = "PeerError";
   readonly code = "PLEXO_PEER";
 }
 
 /**
- * The system or the network refused; see `cause`. Rejects the call that was affected, otherwise an
- * incident reports it.
+ * An operation failed in the operating system or the network; see `cause`. The affected call
+ * rejects with this error. If there is no such call, plexo reports an incident.
  */
 export class TransportError extends PlexoError {
   override readonly name: string = "TransportError";
   readonly code = "PLEXO_TRANSPORT";
 }
 
-/** The nodes did not agree on an address in time. Rejects `adapt` of a multicast ganglion. */
+/** Multicast nodes did not agree on an address in time. `adapt` rejects with this error. */
 export class ConsensusError extends PlexoError {
   override readonly name: string = "ConsensusError";
   readonly code = "PLEXO_CONSENSUS";
@@ -81,22 +81,22 @@ export class ClosedError extends PlexoError {
 /** Options of an `AnswerError`. */
 export interface AnswerErrorOptions<Data> extends PlexoErrorOptions {
   readonly data?: Data | undefined;
-  /** A status code as in HTTP, such as 404. NATS clients get it as the code of the service error. */
+  /** An HTTP-style status code, such as 404. NATS clients receive it as the service error code. */
   readonly status?: number | undefined;
 }
 
 /**
- * A handler has failed. Throw one in a handler to send `data` and `status` along with the message;
- * `Question.error` creates one whose data is type-checked. The requester gets an `AnswerError`
- * whatever was thrown.
+ * A request handler failed. Throw one in a handler to send `data` and `status` along with the
+ * message; `Question.error` creates one with type-checked data. The requester gets an `AnswerError`
+ * regardless of what the handler threw.
  */
 export class AnswerError<Data = unknown> extends PlexoError {
   override readonly name: string = "AnswerError";
   readonly code = "PLEXO_ANSWER";
   readonly data: Data;
-  /** The status code that the handler or the NATS service gave, if any. */
+  /** The status code from the handler or the NATS service, if any. */
   readonly status?: number | undefined;
-  /** The name of what was thrown, such as `TypeError` or `AnswerError`. */
+  /** The name of the error that the handler threw, such as `TypeError` or `AnswerError`. */
   readonly thrownName: string;
 
   /** @throws {UsageError} if `status` is not a whole number above 0. */
@@ -109,7 +109,7 @@ export class AnswerError<Data = unknown> extends PlexoError {
     if (status !== undefined && !(Number.isSafeInteger(status) && status > 0)) {
       throw new UsageError(`status is ${status}; give a whole number above 0, such as 404`);
     }
-    // "as": without data, the type has none.
+    // "as": if no data is given, `Data` includes undefined.
     this.data = options.data as Data;
     this.status = status;
     this.thrownName = options.thrownName ?? "AnswerError";
@@ -117,7 +117,7 @@ export class AnswerError<Data = unknown> extends PlexoError {
 }
 
 /**
- * Why a request has no reply. After the first three, no handler has started:
+ * Why a request got no reply. With the first three reasons, no handler has started:
  * - `nobody`: there is no responder.
  * - `busy`: the responder's queue is full.
  * - `unheard`: a responder is known, but the request did not reach it.
@@ -126,7 +126,7 @@ export class AnswerError<Data = unknown> extends PlexoError {
  */
 export type NoAnswerReason = "nobody" | "gone" | "busy" | "unheard" | "timed-out";
 
-/** A request has no reply. */
+/** A request got no reply; `reason` says why. */
 export class NoAnswerError extends PlexoError {
   override readonly name: string = "NoAnswerError";
   readonly code = "PLEXO_NO_ANSWER";

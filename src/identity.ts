@@ -1,6 +1,6 @@
 /**
- * Identity of messages: every impulse that leaves a process has an origin, a number and a hop
- * count, so that copies that arrive by two paths can be recognised.
+ * Message ids and duplicate detection. Every message that leaves a process has an origin, a
+ * sequence number and a hop count, so a receiver can detect copies that arrive by different paths.
  */
 import { forgetOldest } from "./forget-oldest.ts";
 import { randomUint32 } from "./io/entropy.ts";
@@ -10,15 +10,15 @@ export type { Label } from "./protocol/label.ts";
 
 /** The id of a message. */
 export interface ImpulseId {
-  /** The sender: 64 random bits, new for every plexus and every ganglion used on its own. */
+  /** The sender: 64 random bits, generated for each plexus and each standalone ganglion. */
   readonly origin: bigint;
-  /** The message's number among those of this neuron from this origin, from 0. */
+  /** The sequence number, counted from 0 for each origin and neuron. */
   readonly sequence: number;
   /** How many transports the message has crossed. */
   readonly hops: number;
 }
 
-/** The id on arrival: one transport further than when it was written. */
+/** Returns the id of a received message: the id on the wire, with one more hop. */
 export function arrivedLabel({ originHigh, originLow, sequence, hops }: Label): Label {
   return { originHigh, originLow, sequence, hops: hops + 1 };
 }
@@ -26,16 +26,16 @@ export function arrivedLabel({ originHigh, originLow, sequence, hops }: Label): 
 /** A message that has crossed this many transports is delivered, but no longer forwarded. */
 export const hopsMax = 16;
 
-/** How many numbers of one origin and neuron a window remembers. */
+/** How many sequence numbers a window remembers for one origin and neuron. */
 export const repeatWindowWidth = 4_096;
 
-// Each takes half a kilobyte if numbers have come out of order.
+// A window takes 512 bytes once messages have arrived out of order.
 const windowsMaxDefault = 16_384;
 
-// Origins remembered per neuron; the one longest unheard is forgotten first.
+// Origins remembered per neuron. The least recently seen is evicted first.
 const originsMax = 1_024;
 
-/** The origin of an id in 16 hexadecimal digits. */
+/** Formats the origin of an id as 16 hexadecimal digits. */
 export function textOfOrigin({
   originHigh,
   originLow,
@@ -43,7 +43,7 @@ export function textOfOrigin({
   return [originHigh, originLow].map((half) => (half >>> 0).toString(16).padStart(8, "0")).join("");
 }
 
-/** Undoes `textOfOrigin`. */
+/** The inverse of `textOfOrigin`. */
 export function originOfText(text: string): Pick<Label, "originHigh" | "originLow"> {
   const [originHigh, originLow] = [text.slice(0, 8), text.slice(8)].map((half) => {
     return Number.parseInt(half, 16) | 0;
@@ -51,10 +51,10 @@ export function originOfText(text: string): Pick<Label, "originHigh" | "originLo
   return { originHigh, originLow };
 }
 
-/** One sender of impulses. */
+/** The identity of one sender, from which it creates message ids. */
 export class Origin {
   readonly high: number = randomUint32() | 0;
-  // An origin of 0 stands for no id on the wire.
+  // On the wire, origin 0 means "no id".
   readonly low: number = randomUint32() | 0 || 1;
 
   /** The 64 bits in hexadecimal. */
@@ -71,28 +71,28 @@ export class Origin {
   }
 }
 
-/** What a window knows of a number: not seen yet, seen, or too old to tell. */
+/** The result of a duplicate check: not seen yet, already seen, or too old to tell. */
 export type Verdict = "fresh" | "duplicate" | "late";
 
-/** The numbers seen from one origin, the last `repeatWindowWidth` of them. */
+/** A sliding window over the last `duplicateWindowWidth` sequence numbers of one origin. */
 export class RepeatWindow {
   #lowest: number;
   #highest: number;
-  // Made at the first gap: until then every number from #lowest to #highest was seen.
+  // Created at the first gap. Until then, every number from #lowest to #highest has been seen.
   #seen: SeenNumbers | undefined;
 
-  /** A window that has seen `sequence` only. */
+  /** Creates a window that has seen only `sequence`. */
   constructor(sequence: number) {
     this.#lowest = sequence;
     this.#highest = sequence;
   }
 
-  /** The number that comes next if they come in order. It is always new. */
+  /** The next in-order sequence number. It is never a duplicate. */
   get next(): number {
     return this.#highest + 1;
   }
 
-  /** Records that all numbers from `next` to `sequence` have come. */
+  /** Records that all numbers from `next` to `sequence` have arrived. */
   extendTo(sequence: number): void {
     if (this.#seen !== undefined) {
       const first = Math.max(this.next, sequence - repeatWindowWidth + 1);
@@ -134,24 +134,24 @@ export class RepeatWindow {
   }
 }
 
-/** A set of numbers, no two of which are `repeatWindowWidth` or more apart: a bit each, 512 bytes. */
+/** A 512-byte bit set of numbers that are less than `duplicateWindowWidth` apart. */
 class SeenNumbers {
-  // The remainder is below the width, so every word that is asked for is there.
+  // Indexes are taken modulo the width, so every word accessed exists.
   readonly #words = new Uint32Array(repeatWindowWidth / 32);
 
   has(number: number): boolean {
-    const place = number % repeatWindowWidth;
-    return ((this.#words[place >>> 5] as number) & (1 << (place & 31))) !== 0;
+    const bit = number % repeatWindowWidth;
+    return ((this.#words[bit >>> 5] as number) & (1 << (bit & 31))) !== 0;
   }
 
   add(number: number): void {
-    const place = number % repeatWindowWidth;
-    this.#words[place >>> 5] = (this.#words[place >>> 5] as number) | (1 << (place & 31));
+    const bit = number % repeatWindowWidth;
+    this.#words[bit >>> 5] = (this.#words[bit >>> 5] as number) | (1 << (bit & 31));
   }
 
   delete(number: number): void {
-    const place = number % repeatWindowWidth;
-    this.#words[place >>> 5] = (this.#words[place >>> 5] as number) & ~(1 << (place & 31));
+    const bit = number % repeatWindowWidth;
+    this.#words[bit >>> 5] = (this.#words[bit >>> 5] as number) & ~(1 << (bit & 31));
   }
 
   clear(): void {
@@ -178,9 +178,9 @@ export class OriginWindow extends RepeatWindow {
 }
 
 /**
- * How many windows one ganglion has, whatever arrives: a peer may make up origins and topics. Over
- * the limit those that were made or met again longest ago are forgotten, in whatever filters they are;
- * besides these, each synapse may keep the window of its last message's origin.
+ * Limits the number of windows in one ganglion, because a peer can invent origins and topics. Over
+ * the limit, the pool evicts the least recently used windows from their filters. In addition, each
+ * synapse may keep the window of its last message's origin.
  */
 export class RepeatWindowPool {
   readonly #windowsMax: number;
@@ -190,7 +190,7 @@ export class RepeatWindowPool {
     this.#windowsMax = windowsMax;
   }
 
-  /** Records that a window was made or met again. */
+  /** Marks a window as most recently used. */
   use(window: OriginWindow): void {
     this.#windows.delete(window);
     this.#windows.add(window);
@@ -202,12 +202,12 @@ export class RepeatWindowPool {
   }
 }
 
-/** The windows of one neuron, one for each origin. */
+/** Detects duplicate messages of one neuron, with one window per origin. */
 export class RepeatFilter {
   readonly #pool: RepeatWindowPool;
-  // The window of the origin met last. A synapse asks it directly.
+  // The window of the most recent origin. A synapse uses it directly.
   #last: OriginWindow | undefined;
-  // All windows by origin. Made with the second one: most neurons have one, which needs no Map.
+  // All windows by origin. Created with the second window, because most neurons have only one.
   #windows: Map<string, OriginWindow> | undefined;
 
   constructor(pool: RepeatWindowPool = new RepeatWindowPool()) {
@@ -215,15 +215,17 @@ export class RepeatFilter {
   }
 
   accept(label: Label): Verdict {
-    return this.#last?.isOf(label) ? this.#last.accept(label.sequence) : this.#acceptOfOther(label);
+    return this.#last?.isOf(label)
+      ? this.#last.accept(label.sequence)
+      : this.#acceptFromOtherOrigin(label);
   }
 
-  /** The window of the origin that was met last, unless it was forgotten. */
+  /** The window of the most recent origin, unless it was evicted. */
   get last(): OriginWindow | undefined {
     return this.#last;
   }
 
-  #acceptOfOther(label: Label): Verdict {
+  #acceptFromOtherOrigin(label: Label): Verdict {
     const key = keyOf(label);
     const known = this.#windows?.get(key);
     const window = known ?? new OriginWindow(label, this);
@@ -232,11 +234,11 @@ export class RepeatFilter {
     this.#windows?.set(key, window);
     this.#last = window;
     this.#pool.use(window);
-    this.#forgetOldest();
+    this.#evictOldest();
     return known === undefined ? "fresh" : window.accept(label.sequence);
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     if (this.#windows === undefined || this.#windows.size <= originsMax) return;
     for (const window of this.#windows.values()) {
       this.forget(window);

@@ -1,12 +1,15 @@
-/** Turns what an impulse has besides its value and id into optional fields, and back. */
+/**
+ * Converts the metadata of an impulse (trace, timestamp, call mark) to and from optional wire
+ * fields.
+ */
 import type { ArrivalNotes, Impulse } from "./impulse.ts";
 import { encodeFields, type MessageFields } from "./protocol/compact/fields.ts";
 import { traceContextOf } from "./trace-context.ts";
 
-/** The last time that a Date can have. */
+/** The largest timestamp that a Date can hold. */
 const dateMsMax = 8.64e15;
 
-/** Undefined for most messages: they have none. */
+/** Returns undefined if there is no metadata, as for most messages. */
 export function fieldsOf({ trace, sentAtMs, call }: Impulse): Uint8Array | undefined {
   if (trace === undefined && sentAtMs === undefined && call === undefined) return undefined;
   return encodeFields({ ...trace, sentAtMs, call });

@@ -1,6 +1,5 @@
 /**
- * Impulse (plain term: message): one message in flight. Its value and its bytes are each made at
- * most once.
+ * Impulse: one message in flight. It is encoded at most once, and decoded at most once per codec.
  */
 
 import { wrongArgument } from "./checks/given.ts";
@@ -14,43 +13,47 @@ import { because } from "./text/cause.ts";
 import { inspectAs } from "./text/inspect-as.ts";
 import type { TraceContext } from "./trace-context.ts";
 
-/** What travels with a message if its sender asks for it. */
+/** Optional metadata that the sender attaches to a message. */
 interface Marks {
   readonly trace?: TraceContext | undefined;
   /** Milliseconds since 1970. */
   readonly sentAtMs?: number | undefined;
-  /** Identifies a request or a reply; see `protocol/questions/call-mark.ts`. */
+  /** Identifies a request or a reply; see `protocol/requests/call-mark.ts`. */
   readonly call?: Uint8Array | undefined;
 }
 
-/** What a transport knows about an incoming message besides its bytes and its id. */
+/** What a transport knows about an incoming message besides its payload and id. */
 export interface ArrivalNotes extends Marks {
   readonly delivery?: Delivery | undefined;
-  /** Waits for the outcome of the message. */
+  /** Collects the outcome of the message, for the acknowledgement. */
   readonly receipt?: Receipt | undefined;
-  /** True if its sender expects an answer by the transport's own means; see `Requests`. */
+  /**
+   * True if the sender expects a reply through the transport's native request/reply; see
+   * `Requests`.
+   */
   readonly isRequest?: boolean | undefined;
-  /** True if a stream had stored it before the subscription began. */
+  /** True if a stream stored the message before the subscription began. */
   readonly isReplayed?: boolean | undefined;
 }
 
 /**
- * One message in flight. Reactants get it as their second argument, with the topic, the id and the
- * source.
+ * A message with its metadata, such as topic, id and source. Handlers (reactants) receive it as
+ * their second argument.
  */
 export class Impulse<T = unknown> {
-  // One impulse is made for each message. So it has few fields: the neuron stands for its topic, and
-  // what is true or false of an impulse is in the bits of `state`. And they are declared only: fields
-  // that are defined, or private by `#`, take more of the code that the engine puts into one function.
-  // With them a message within the process took half as long again. A method that is private by `#`
-  // would be one more field of each impulse.
+  // One impulse is allocated per message, so the class has few fields: the neuron stands in for its
+  // topic, and all flags are bits of `state`. The fields use `declare`, because defined fields and
+  // `#` fields use up more of V8's inlining budget; with them, an in-process message took 50%
+  // longer. A `#` method would add one more field to each impulse.
 
-  /** The external ganglion it arrived through; undefined if it was transmitted here. */
+  /**
+   * The external ganglion (transport) that received the message; undefined if it was sent locally.
+   */
   declare readonly source: Ganglion | undefined;
-  /** @internal The id as it is used internally. */
+  /** @internal The internal form of the id. */
   declare label: Label | undefined;
   declare private address: Neuron<T> | string;
-  // With `severalCodecs` a Map of the values by their codec, else a T.
+  // With `severalCodecs`, a Map from codec to value; otherwise a T.
   declare private value: T | undefined;
   declare private knownBytes: Uint8Array | undefined;
   declare private state: number;
@@ -74,13 +77,13 @@ export class Impulse<T = unknown> {
     this.state = state;
   }
 
-  /** A message with a value that is transmitted here. */
+  /** Creates a message from a value that is sent locally. */
   static ofValue<T>(neuron: Neuron<T>, value: T): Impulse<T> {
     return new Impulse(neuron, undefined, undefined, undefined, value, states.sentValue);
   }
 
   /**
-   * A message with bytes that are transmitted here, or arrived from `source`.
+   * Creates a message from a payload that is sent locally or was received from `source`.
    * @param address The neuron, or the topic if no neuron is known.
    */
   static ofBytes<T>(
@@ -88,11 +91,11 @@ export class Impulse<T = unknown> {
     bytes: Uint8Array,
     source?: Ganglion,
     label?: Label,
-    notes?: ArrivalNotes,
+    metadata?: ArrivalNotes,
   ): Impulse<T> {
-    return notes === undefined
+    return metadata === undefined
       ? new Impulse(address, source, label, bytes, undefined, 0)
-      : new NotedImpulse(address, source, label, bytes, notes);
+      : new NotedImpulse(address, source, label, bytes, metadata);
   }
 
   get topic(): string {
@@ -106,7 +109,9 @@ export class Impulse<T = unknown> {
     return typeof address === "string" ? undefined : address;
   }
 
-  /** The message's id. Undefined if it never left this process, or if its sender gives none. */
+  /**
+   * The message id. Undefined if the message never left this process, or its sender assigns no ids.
+   */
   get id(): ImpulseId | undefined {
     const label = this.label;
     if (label === undefined) return undefined;
@@ -114,20 +119,21 @@ export class Impulse<T = unknown> {
     return { origin, sequence: label.sequence, hops: label.hops };
   }
 
-  /** The trace it belongs to, if its sender provided one; see `PlexusOptions.traceContext`. */
+  /** The message's trace context, if the sender provided one; see `PlexusOptions.traceContext`. */
   get trace(): TraceContext | undefined {
     return this.marks?.trace;
   }
 
   /**
-   * When it was transmitted, by the sender's clock, if it says so; see `PlexusOptions.timestamps`.
+   * When the message was sent, by the sender's clock, if the sender adds timestamps; see
+   * `PlexusOptions.timestamps`.
    */
   get sentAt(): Date | undefined {
     const { sentAtMs } = this;
     return sentAtMs === undefined ? undefined : new Date(sentAtMs);
   }
 
-  /** @internal The same in milliseconds since 1970. */
+  /** @internal `sentAt` in milliseconds since 1970. */
   get sentAtMs(): number | undefined {
     return this.marks?.sentAtMs;
   }
@@ -137,39 +143,39 @@ export class Impulse<T = unknown> {
     return this.marks?.call;
   }
 
-  /** @internal Notes what travels with a message that is transmitted here. */
+  /** @internal Attaches metadata to a message that is sent locally. */
   mark(marks: Marks): void {
     this.marks = marks;
   }
 
-  /** How it was delivered, if it came from a server that stores messages (JetStream). */
+  /** Delivery details, if the message came from a persistent stream (JetStream). */
   get delivery(): Delivery | undefined {
     return undefined;
   }
 
-  /** @internal Waits for its reactants to finish. */
+  /** @internal Tracks when the message's reactants have finished. */
   get receipt(): Receipt | undefined {
     return undefined;
   }
 
-  /** @internal True if its sender expects an answer by the transport's own means. */
+  /** @internal True if the sender expects a reply through the transport's native request/reply. */
   get isRequest(): boolean {
     return false;
   }
 
-  /** @internal True if a stream had stored it before the subscription began. */
+  /** @internal True if a stream stored the message before the subscription began. */
   get isReplayed(): boolean {
     return false;
   }
 
-  /** @internal True if a server delivered it again on purpose. */
+  /** @internal True if a server redelivered the message on purpose. */
   get isRepeated(): boolean {
     return (this.delivery?.attempt ?? 1) > 1;
   }
 
   /**
-   * The payload: the received bytes, or the encoded value. Received bytes are a view into a buffer
-   * that is reused, so copy what you keep.
+   * The payload: the received bytes, or the encoded value. Received bytes are a view into a reused
+   * buffer, so copy them if you keep them.
    * @throws {CodecError} if the value does not fit its codec.
    */
   get bytes(): Uint8Array {
@@ -188,10 +194,10 @@ export class Impulse<T = unknown> {
   encode(): Uint8Array {
     if (this.knownBytes !== undefined) return this.knownBytes;
     try {
-      // Without bytes it was made by `ofValue`, which has a neuron and its value.
+      // An impulse without bytes comes from `ofValue`, so it has a neuron and a value.
       const neuron = this.address as Neuron<T>;
       const bytes = neuron.codec.encode(this.value as T);
-      // Checked here, because a transport may read them when nobody can catch the error.
+      // Check now, because a transport may read the bytes where no caller can catch the error.
       if (!isBytes(bytes)) throw wrongArgument("the result of encode", bytes, "a Uint8Array");
       this.knownBytes = bytes;
       return bytes;
@@ -200,13 +206,15 @@ export class Impulse<T = unknown> {
     }
   }
 
-  /** @internal True if it arrived from a peer that gives no ids, even if it got one here. */
+  /**
+   * @internal True if the message came from a peer that assigns no ids, even if it got one here.
+   */
   get cameWithoutId(): boolean {
-    // On arrival a peer's id has crossed one transport, and one of this process none.
+    // On arrival, an id from a peer has at least one hop, and a locally assigned id has none.
     return this.source !== undefined && (this.label === undefined || this.label.hops === 0);
   }
 
-  /** @internal True once a reactant has it, or has it in its queue. */
+  /** @internal True once the message was passed to a reactant or to its queue. */
   get isClaimed(): boolean {
     return (this.state & states.claimed) !== 0;
   }
@@ -216,38 +224,41 @@ export class Impulse<T = unknown> {
     this.state |= states.claimed;
   }
 
-  /** @internal True if it must not be sent to other processes any more. */
+  /** @internal True if the message must no longer be sent to other processes. */
   get staysInProcess(): boolean {
     return (this.state & states.staysInProcess) !== 0;
   }
 
-  /** @internal Keeps it from being sent to other processes. */
+  /** @internal Prevents the message from being sent to other processes. */
   keepInProcess(): void {
     this.state |= states.staysInProcess;
   }
 
-  /** @internal True if it holds the value that was transmitted here, whatever the codec. */
+  /**
+   * @internal True if the impulse holds the original value of a local sender, which suits any
+   *   codec.
+   */
   get holdsSentValue(): boolean {
     return (this.state & states.sentValue) !== 0;
   }
 
-  /** @internal That value. */
+  /** @internal The original value, if `holdsSentValue`. */
   get sentValue(): unknown {
     return this.value;
   }
 
   /**
-   * @internal The value: the transmitted one, or the decoded bytes, once per codec.
+   * @internal Returns the original value, or decodes the payload, once per codec.
    * @throws {CodecError} if the codec cannot decode the bytes.
    */
   valueBy<V>(neuron: Neuron<V>): V {
     const state = this.state;
     const isOwnCodec = (state & states.decoded) !== 0 && this.codec === neuron.codec;
-    // The topic is the neuron's, so a value under it is a V by contract.
+    // The message has the neuron's topic, so its value is a V by contract.
     if (isOwnCodec || (state & states.sentValue) !== 0) return this.value as unknown as V;
     if ((state & (states.decoded | states.severalCodecs)) !== 0) return this.valueByAnother(neuron);
     const value = this.decodeBy(neuron);
-    // From here on the neuron says by which codec the value was made.
+    // From now on, `address` records which codec decoded the value.
     this.address = neuron as unknown as Neuron<T>;
     this.value = value as unknown as T;
     this.state |= states.decoded;
@@ -266,7 +277,8 @@ export class Impulse<T = unknown> {
     }
   }
 
-  // Rare: neurons of one name nearly always share their codec. So only from here on is there a Map.
+  // Rare, because neurons of the same name nearly always share a codec. Only this case creates a
+  // Map.
   private valueByAnother<V>(neuron: Neuron<V>): V {
     if ((this.state & states.severalCodecs) === 0) {
       this.value = new Map([[this.codec, this.value]]) as T;
@@ -281,67 +293,64 @@ export class Impulse<T = unknown> {
   }
 }
 
-// Without its value, which might have to be decoded first.
+// Omit the value, which might have to be decoded first.
 inspectAs(Impulse, ({ topic, id, source, trace, sentAt, delivery }) => {
   return { topic, id, source: source?.name, trace, sentAt, delivery };
 });
 
-/** An impulse with notes. It is a class of its own, so that all others need no field for them. */
+/** An impulse with arrival metadata. A subclass, so that other impulses need no field for it. */
 class NotedImpulse<T> extends Impulse<T> {
-  /**
-   * Printed, for example by `console.log`, where the name of this class would mean nothing to
-   * anybody.
-   */
+  /** The name that `console.log` prints. The internal class name would mean nothing to users. */
   static override readonly name = "Impulse";
-  readonly #notes: ArrivalNotes;
+  readonly #metadata: ArrivalNotes;
 
   constructor(
     address: Neuron<T> | string,
     source: Ganglion | undefined,
     label: Label | undefined,
     bytes: Uint8Array,
-    notes: ArrivalNotes,
+    metadata: ArrivalNotes,
   ) {
     super(address, source, label, bytes, undefined, 0);
-    this.#notes = notes;
+    this.#metadata = metadata;
   }
 
   override get trace(): TraceContext | undefined {
-    return this.#notes.trace;
+    return this.#metadata.trace;
   }
 
   override get sentAtMs(): number | undefined {
-    return this.#notes.sentAtMs;
+    return this.#metadata.sentAtMs;
   }
 
   override get call(): Uint8Array | undefined {
-    return this.#notes.call;
+    return this.#metadata.call;
   }
 
   override get isReplayed(): boolean {
-    return this.#notes.isReplayed === true;
+    return this.#metadata.isReplayed === true;
   }
 
   override get delivery(): Delivery | undefined {
-    return this.#notes.delivery;
+    return this.#metadata.delivery;
   }
 
   override get receipt(): Receipt | undefined {
-    return this.#notes.receipt;
+    return this.#metadata.receipt;
   }
 
   override get isRequest(): boolean {
-    return this.#notes.isRequest === true;
+    return this.#metadata.isRequest === true;
   }
 }
 
 /** Bits of an impulse's state. */
 const states = {
-  /** It holds the value that was transmitted here. */
+  /** The impulse holds the original value of a local sender. */
   sentValue: 1,
-  /** It holds the value that its neuron's codec decoded. */
+  /** The impulse holds the value that its neuron's codec decoded. */
   decoded: 2,
-  /** It holds one value for each of several codecs. */
+  /** The impulse holds one decoded value for each of several codecs. */
   severalCodecs: 4,
   /** See `isClaimed`. */
   claimed: 8,
@@ -349,9 +358,9 @@ const states = {
   staysInProcess: 16,
 } as const;
 
-/** Any array of bytes will do: that of an image is a `Uint8ClampedArray`. */
+/** Accepts any byte array, such as the `Uint8ClampedArray` of an image. */
 function isBytes(value: unknown): boolean {
-  // By its shape: it may come from another realm.
+  // Check the shape, because the array may come from another realm.
   return ArrayBuffer.isView(value) && "BYTES_PER_ELEMENT" in value && value.BYTES_PER_ELEMENT === 1;
 }
 

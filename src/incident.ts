@@ -1,4 +1,4 @@
-/** Incidents: typed events for failures that have no caller to throw at. */
+/** Incidents: typed events that report failures for which there is no caller to throw to. */
 
 import { nearestTopic } from "./checks/nearest-topic.ts";
 import { PlexoError } from "./errors.ts";
@@ -17,69 +17,76 @@ export type DropReason =
    * waiting.
    */
   | "timed-out"
-  /** The sender's `AbortSignal` fired while it waited for a place in a queue. */
+  /** The sender's `AbortSignal` fired while the sender waited for room in a queue. */
   | "aborted"
   /**
-   * It was still queued when its subscription ended, its subscriber left, or the ganglion had
-   * closed and `lingerMs` was over.
+   * The message was still queued when its subscription ended, its subscriber left, or the ganglion
+   * closed and `lingerMs` expired.
    */
   | "closed"
-  /** Nobody reacts to its topic. */
+  /** The topic has no subscriber. */
   | "unclaimed"
-  /** Its id was seen before. */
+  /** A message with the same id has already arrived. */
   | "duplicate"
-  /** The codec could not decode it. */
+  /** The codec could not decode the payload. */
   | "undecodable"
-  /** What arrived was not a message. */
+  /** The received data was not a valid message. */
   | "malformed"
-  /** The connection broke before the peer confirmed it. It may have arrived. */
+  /** The connection broke before the peer acknowledged the message. It may have arrived. */
   | "unconfirmed"
-  /** The server did not accept it, for example because this user may not send it. */
+  /**
+   * The server rejected the message, for example because the user lacks permission to publish it.
+   */
   | "refused"
-  /** Its reactants failed too often. It is in the dead letters of its stream. */
+  /** Handlers failed on the message too often. It was moved to the dead letters of its stream. */
   | "dead-letter"
   /**
-   * Lost beyond repair on a multicast network. Counted in packets, which may contain several
+   * Lost on a multicast network and not recoverable. Counted in packets, which may contain several
    * messages.
    */
   | "lost"
-  /** A pattern brought more topics than `topicsMax`, and none of the others could be forgotten. */
+  /** A pattern matched more topics than `topicsMax`, and no other topic could be evicted. */
   | "topic-limit"
-  /** A ganglion could not take it, for example because it is too long for the next network. */
+  /**
+   * A ganglion could not send the message, for example because it is too large for the next
+   * network.
+   */
   | "unsendable"
-  /** Not forwarded: it had crossed 16 transports. Local reactants got it. */
+  /**
+   * Not forwarded, because the message had crossed 16 transports. Local subscribers received it.
+   */
   | "hop-limit"
   /**
-   * It has no id and equals a message sent shortly before, so it is taken for its echo; see
+   * The message has no id and equals one sent shortly before, so it is treated as an echo; see
    * `echoGuardMs`.
    */
   | "echo"
   /**
-   * Not forwarded: its topic circles between two networks, so forwarding pauses. Local reactants
-   * got it.
+   * Not forwarded, because the topic loops between two networks and forwarding is paused. Local
+   * subscribers received the message.
    */
   | "loop"
   /**
-   * Not forwarded: its id is older than those remembered, so it may be a copy. Local reactants got
-   * it.
+   * Not forwarded, because the id is too old for duplicate detection, so the message may be a
+   * duplicate. Local subscribers received it.
    */
   | "late";
 
-/** Reports something that went wrong. Its `kind` tells which fields are always there. */
+/** An event that reports a problem. `kind` determines which fields are always present. */
 export type Incident = DropIncident | FailureIncident | OtherIncident;
 
 /** The kind of an incident. */
 export type IncidentKind = Incident["kind"];
 
-/** The cause of an incident, where its `kind` and `reason` leave that open. */
+/** The specific cause of an incident, where `kind` and `reason` do not identify it. */
 export type IncidentCode =
-  /** The full queue is that of a reactant, not that of a connection. */
+  /** The full queue belongs to a handler (reactant), not to a connection. */
   | "reactant-queue"
-  /** No connection was established. The ganglion tries again. */
+  /** A connection attempt failed. The ganglion retries. */
   | "cannot-connect"
-  /** Another program has the port or the path. */
+  /** Another program is using the port or the socket path. */
   | "address-in-use"
-  /** A pair refused a connection because it has a peer. */
+  /** A pair refused a connection because it already has a peer. */
   | "pair-taken"
   /** A client connected and disconnected without sending anything, as a health check does. */
   | "port-probe";
@@ -90,9 +97,9 @@ export type IncidentCode =
  */
 export const pairTakenReason = "this pair has a peer already, and can have only one";
 
-/** What every incident may have. */
+/** The fields common to all incidents. */
 interface IncidentBase {
-  /** What happened and why, in one sentence for humans. */
+  /** What happened and why, in one human-readable sentence. */
   readonly message: string;
   /** Compare this rather than `message`. Later versions may add codes. */
   readonly code?: IncidentCode;
@@ -101,7 +108,7 @@ interface IncidentBase {
   readonly ganglion?: string;
   /** The address of the peer involved, such as `127.0.0.1:5580` or a path. */
   readonly remote?: string;
-  /** How many messages, connections or failures it reports; 1 if absent. */
+  /** How many messages, connections or failures the incident covers; 1 if absent. */
   readonly count?: number;
   readonly cause?: unknown;
 }
@@ -113,7 +120,7 @@ export interface DropIncident extends IncidentBase {
   readonly reason: DropReason;
 }
 
-/** Something failed: a reactant, a `transmit` that nobody awaited, or a connection. */
+/** A handler (reactant), a connection, or a `transmit` that was not awaited has failed. */
 export interface FailureIncident extends IncidentBase {
   readonly kind: "reactant-failed" | "transmit-failed" | "connection-failed";
   readonly reason?: undefined;
@@ -121,7 +128,7 @@ export interface FailureIncident extends IncidentBase {
   readonly cause: unknown;
 }
 
-/** Anything else. */
+/** Any incident other than a drop or a failure. */
 export interface OtherIncident extends IncidentBase {
   readonly kind:
     | "connection-lost"
@@ -135,21 +142,21 @@ export interface OtherIncident extends IncidentBase {
 }
 
 /**
- * Explains the reasons that are not clear by their names, for incidents without a cause. The texts fit
- * one message or many, and senders as well as receivers.
+ * Explanations of the reasons whose names are not self-explanatory, for incidents without a cause.
+ * Each text must suit one message or many, and senders as well as receivers.
  */
 const explanations: Readonly<Partial<Record<DropReason, string>>> = {
   "timed-out": "a full queue had no room in time, or too many senders waited",
-  aborted: "the sender stopped waiting for a place in a queue",
+  aborted: "the sender stopped waiting for room in a queue",
   closed: "the receiver or the transport was closed first",
   unclaimed: "nobody here reacts to this topic",
   unconfirmed: "the peer did not confirm it, but may have received it",
   lost: "packets did not arrive",
-  "topic-limit": "patterns have brought more topics than topicsMax, and none could be forgotten",
+  "topic-limit": "patterns matched more topics than topicsMax, and none could be evicted",
   "hop-limit": "not forwarded after too many transports",
   echo: "an equal message was sent to this network shortly before",
-  loop: "not forwarded, because the topic circles between networks",
-  late: "not forwarded, because with an old id it may be a copy",
+  loop: "not forwarded, because the topic loops between networks",
+  late: "not forwarded, because its id is too old to rule out a duplicate",
 };
 
 /** An incident about dropped messages. */
@@ -171,9 +178,8 @@ const hints: Readonly<Record<SimilarTopic["difference"], string>> = {
 };
 
 /**
- * Adds the topic that is probably meant to an incident about one that nobody asks for. Returns any other
- * incident as it is.
- * @param wanted The topics that somebody asks for.
+ * Adds a "did you mean" hint to an `unclaimed` incident. Returns any other incident unchanged.
+ * @param wanted The topics that have subscribers.
  */
 export function withSimilarTopic(incident: Incident, wanted: () => Iterable<string>): Incident {
   const { reason, topic, message } = incident;
@@ -187,16 +193,16 @@ export function withSimilarTopic(incident: Incident, wanted: () => Iterable<stri
 }
 
 /**
- * An incident about a topic to which nobody reacts, although somebody sends it or is about to.
- * @param wanted What others react to.
- * @param watcherCount How many only watch it.
+ * An incident about a topic that is being sent, or is about to be, but has no subscriber.
+ * @param wanted The topics and patterns that peers subscribe to.
+ * @param watcherCount The number of passive subscribers of the topic.
  */
 export function nobodyListensIncident(
   topic: string,
   wanted: Iterable<TopicPattern>,
   watcherCount: number,
 ): OtherIncident {
-  // The topic itself is among them if it has receivers, but fewer than awaited.
+  // `wanted` includes the topic itself if it has subscribers, but fewer than the sender waits for.
   const topics = [...wanted].filter((each) => !isPattern(each) && each !== topic);
   const similar = similarTopic(topic, topics);
   const other = similar?.topic ?? nearestTopic(topic, topics)?.topic;
@@ -226,7 +232,7 @@ function codeOf(error: unknown): { readonly code: IncidentCode } | undefined {
   // A ZMTP ERROR has no spaces.
   if (details["reason"] === pairTakenReason.replaceAll(" ", "_")) return { code: "pair-taken" };
   if (details["retryMs"] !== undefined) return { code: "cannot-connect" };
-  // "as": any value may be asked for a member.
+  // "as": reading a member of any value is safe here.
   const isTaken = (cause as { readonly code?: unknown } | undefined)?.code === "EADDRINUSE";
   return isTaken ? { code: "address-in-use" } : undefined;
 }
@@ -235,8 +241,8 @@ function codeOf(error: unknown): { readonly code: IncidentCode } | undefined {
 export type IncidentListener = (incident: Incident) => void;
 
 /**
- * Reports an incident that nobody listens to: on the diagnostics channel, or as a process warning, which
- * is rate-limited if it repeats an earlier one.
+ * Reports an incident that has no listener, on the diagnostics channel or as a process warning.
+ * Repeated warnings are rate-limited.
  */
 export function reportUnheard(incident: Incident): void {
   publishUnheard(incident, () => ({

@@ -1,4 +1,4 @@
-/** Metrics: the counters of a plexus as OpenMetrics text, which Prometheus and others read. */
+/** Exports the counters of a plexus as OpenMetrics text, for Prometheus and compatible systems. */
 import { hasFunctions, wrongArgument } from "./checks/given.ts";
 import { checkOptions } from "./checks/options.ts";
 import { checkCount } from "./checks/ranges.ts";
@@ -9,8 +9,8 @@ import type { Counts, Histogram, RequestStats } from "./stats.ts";
 /** Options of `openMetrics`. */
 export interface OpenMetricsOptions {
   /**
-   * How many topics get metrics of their own: those used first, so that a series that has begun goes
-   * on. The others count only in the totals. Default: 100.
+   * How many topics get their own metrics. The first topics used are listed, so that an existing
+   * time series continues. The others count only in the totals. Default: 100.
    */
   readonly listedTopicsMax?: number | undefined;
 }
@@ -19,11 +19,12 @@ const listedTopicsMaxDefault = 100;
 const topicsHelp =
   "Topics in use. Of many, only the first have metrics of their own (option listedTopicsMax)";
 
-/** The HTTP header `Content-Type` of what `openMetrics` returns. */
+/** The HTTP `Content-Type` for the output of `openMetrics`. */
 export const openMetricsContentType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /**
- * What `stats()` of a plexus or another ganglion counts, as OpenMetrics text: the totals, and the same by topic.
+ * Formats the `stats()` of a plexus or another ganglion as OpenMetrics text, in total and per
+ * topic.
  * @throws {UsageError} if an argument is wrong.
  */
 export function openMetrics(
@@ -53,8 +54,8 @@ export function openMetrics(
 }
 
 /**
- * Totals begin at 0. Prometheus does not see an increase from nothing to 1, so the first drop would
- * raise no alarm.
+ * Totals start at 0. Prometheus sees no increase when a series first appears with the value 1, so
+ * the first drop would raise no alert.
  */
 const noneDropped: Readonly<Record<DropReason, 0>> = {
   "queue-full": 0,
@@ -77,7 +78,7 @@ const noneDropped: Readonly<Record<DropReason, 0>> = {
   late: 0,
 };
 
-/** Name and help of all but the dropped messages. */
+/** The name and help text of each counter except `dropped`. */
 const counters: Readonly<
   Record<Exclude<keyof Counts, "dropped">, readonly [name: string, help: string]>
 > = {
@@ -190,7 +191,7 @@ function textOf(
   return [`# TYPE ${name} ${type}`, ...unit, `# HELP ${name} ${help}`, ...lines, ""].join("\n");
 }
 
-/** OpenMetrics 1.0, "Escaping". A topic may have quotes and backslashes in it. */
+/** OpenMetrics 1.0, "Escaping". A topic may contain quotes and backslashes. */
 function escaped(text: string): string {
   return text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n");
 }

@@ -1,10 +1,10 @@
-/** Namespace (plain term: topic prefix): a dotted path, such as `dev.brewery`. */
+/** Namespace: a dotted topic prefix, such as `dev.brewery`. */
 
 import { wrongArgument } from "./checks/given.ts";
 import { UsageError } from "./errors.ts";
 import { checkTopicPart } from "./topic.ts";
 
-/** A dotted path that neurons share as the beginning of their topics. */
+/** A topic prefix that several neurons share, such as `dev.brewery`. */
 export class Namespace {
   /** The parts, outermost first. */
   readonly parts: readonly string[];
@@ -18,7 +18,7 @@ export class Namespace {
    *   may not have.
    */
   constructor(...parts: readonly [string, ...string[]]) {
-    // In JavaScript the type does not demand a part.
+    // JavaScript callers can pass no part at all.
     if (parts.length < 1) throw new UsageError("a Namespace needs at least one part");
     this.parts = parts.flatMap((part) => {
       if (typeof part === "string") return part.split(".");
@@ -28,7 +28,7 @@ export class Namespace {
     this.path = this.parts.join(".");
   }
 
-  /** Returns a namespace inside this one. */
+  /** Returns a child namespace. */
   extend(...parts: readonly [string, ...string[]]): Namespace {
     return new Namespace(this.path, ...parts);
   }

@@ -1,4 +1,4 @@
-/** Neuron (plain term: typed topic): a type's name in a namespace, with a codec. */
+/** Neuron: a typed topic, made of a namespace, a type name and a codec. */
 
 import { checkCopy, hasFunctions, wrongArgument } from "./checks/given.ts";
 import { checkOptions, type OptionTable } from "./checks/options.ts";
@@ -20,8 +20,9 @@ export interface ValueClass<T> {
 /** Options of a neuron. */
 export interface NeuronOptions<T> {
   /**
-   * Keeps the last message for programs that start later; see `Plexus.state`. If this is a function,
-   * the last one of each key that it returns, so that several things can share a type.
+   * Keeps the last value for late subscribers, like a retained message in MQTT; see `Plexus.state`.
+   * A function returns a key for each value, and the last value of each key is kept, for example
+   * one per device.
    */
   readonly keep?: boolean | ((value: T) => string) | undefined;
 }
@@ -31,12 +32,12 @@ const neuronOptionTable: OptionTable<NeuronOptions<never>> = { keep: "a function
 // Minifiers leave one or two letters; people rarely choose so few.
 const shortenedNameLengthMax = 2;
 
-// A neuron remembers its synapses in this many ganglia. Others look theirs up by topic.
+// A neuron caches its synapses in up to this many ganglia. Further ganglia look theirs up by topic.
 const synapsesMax = 16;
 
 /**
- * A type that can be sent and received. Its name is the address: programs whose neurons have the
- * same name exchange messages.
+ * A typed topic: a message type that programs can publish and subscribe to. Programs exchange
+ * messages if their neurons have the same name.
  *
  * ```ts
  * const Temperature = new Neuron("Temperature", new Namespace("dev.brewery"), jsonCodec(schema));
@@ -53,17 +54,17 @@ export class Neuron<T = unknown> {
    * The class, if the neuron was created from one. It lets `transmit(instance)` find the neuron.
    */
   readonly type: ValueClass<T> | undefined;
-  /** True if its last message, or the last of each key, is kept for programs that start later. */
+  /** True if the last value, or the last value of each key, is kept for late subscribers. */
   readonly isKept: boolean;
-  // Not a function of T: a `Neuron<Reading>` has to fit where a `Neuron` is expected.
+  // Not typed as a function of T, so that a `Neuron<Reading>` is assignable to `Neuron`.
   readonly #keyOf: ((value: never) => unknown) | undefined;
-  /** Its synapses as a linked list, newest first. */
+  /** The neuron's synapses as a linked list, newest first. */
   #synapse: Synapse | undefined;
 
   /**
    * @param type The type's name, or a class. A class is named by its `typeName`, or by its `name`
    *   if it has none.
-   * @param options Whether its last message is kept.
+   * @param options Whether the last value is kept for late subscribers.
    * @throws {UsageError} if an argument is wrong, a part of the topic is empty or contains an
    *   invalid character, or the topic is longer than 245 bytes.
    */
@@ -94,8 +95,8 @@ export class Neuron<T = unknown> {
   }
 
   /**
-   * The key under which a value is kept; "" if there is only one.
-   * @throws {UsageError} if the function `keep` returns anything but text.
+   * Returns the key under which a value is kept, or "" if the neuron has no keys.
+   * @throws {UsageError} if the `keep` function does not return a string.
    */
   keyOf(value: T): string {
     if (this.#keyOf === undefined) return "";
@@ -109,8 +110,8 @@ export class Neuron<T = unknown> {
   }
 
   /**
-   * @internal Its synapse in a ganglion, if it is among the newest. With thousands of types in use, a
-   * table look-up would cost half as much as all the rest.
+   * @internal Returns the neuron's synapse in a ganglion, if it is cached. With thousands of types
+   *   in use, a table look-up would add 50% to the cost of a message.
    */
   synapseIn(owner: SynapseOwner): Synapse | undefined {
     let synapse = this.#synapse;
@@ -118,12 +119,12 @@ export class Neuron<T = unknown> {
     return synapse;
   }
 
-  /** @internal Lets `synapseIn` find it. */
+  /** @internal Caches a synapse for `synapseIn`. */
   join(synapse: Synapse): void {
     synapse.older = this.#synapse;
     this.#synapse = synapse;
-    // Ganglia may be dropped without being closed; a long-lived neuron must not keep them all in
-    // memory.
+    // A ganglion may be abandoned without being closed. A long-lived neuron must not keep all such
+    // ganglia in memory.
     let last: Synapse | undefined = synapse;
     for (let count = 1; count < synapsesMax; count++) last = last?.older;
     if (last !== undefined) last.older = undefined;
@@ -165,7 +166,9 @@ export function checkNeuron(neuron: Neuron, call: string): void {
   );
 }
 
-/** @throws {UsageError} if `given`, no instance of `Neuron`, is a neuron of another copy of plexo. */
+/**
+ * @throws {UsageError} if `given`, which is not a `Neuron`, is a neuron from another copy of plexo.
+ */
 export function checkNeuronCopy(what: string, given: unknown): void {
   checkCopy(what, given, ["typeName", "namespace", "codec"]);
 }
@@ -179,8 +182,8 @@ function checkNamespace(namespace: Namespace): void {
 
 /** @throws {UsageError} */
 function checkNeuronOptions(options: NeuronOptions<never>): void {
-  // In JavaScript it may be null. The table allows one type for each option, and `keep` may also be a
-  // boolean.
+  // JavaScript callers may pass null. The table allows one type per option, but `keep` may also be
+  // a boolean.
   const isBoolean = typeof (options as typeof options | null)?.keep === "boolean";
   checkOptions("Neuron", isBoolean ? { ...options, keep: undefined } : options, neuronOptionTable);
 }
@@ -208,7 +211,7 @@ function expectedOf(given: unknown): string {
 }
 
 function nameOfClass(type: ValueClass<unknown>): string {
-  // An interface does not say that it is a function, which every class is.
+  // Every class is a function, but the `ValueClass` interface does not say so.
   if (typeof (type as unknown) !== "function") {
     throw wrongArgument("the type given to Neuron", type, "its name, or a class");
   }

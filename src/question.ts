@@ -1,4 +1,4 @@
-/** Question (plain term: request and reply): two neurons, bound into one. */
+/** Question: a request/reply type, made of one neuron for requests and one for replies. */
 
 import { checkCopy, wrongArgument } from "./checks/given.ts";
 import type { OptionTable } from "./checks/options.ts";
@@ -10,14 +10,15 @@ import type { TraceContext } from "./trace-context.ts";
 /** Options of a question. */
 export interface QuestionOptions<Failure> {
   /**
-   * Codec of the data that a handler adds to its errors, in `AnswerError.data`. Default: JSON,
-   * which is not validated.
+   * The codec for the data that a handler attaches to its errors (`AnswerError.data`). Default:
+   * JSON, without validation.
    */
   readonly failure?: Codec<Failure> | undefined;
 }
 
 /**
- * The types of a request and its reply. Others can subscribe to both, as to any type.
+ * A request/reply type, like an RPC method: one neuron for the request and one for the reply. Other
+ * programs can subscribe to both neurons as usual.
  *
  * ```ts
  * const Count = new Question(Stock, Level);
@@ -39,7 +40,8 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
     checkNeuron(asked, "Question");
     checkNeuron(answered, "Question");
     if (asked.name === answered.name) {
-      const expected = "another type than the question, so that nobody takes one for the other";
+      const expected =
+        "a different type than the request, so that requests and replies can be told apart";
       throw wrongArgument("the answer given to Question", answered.name, expected);
     }
     this.asked = asked;
@@ -48,7 +50,8 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
   }
 
   /**
-   * Creates an error for a handler to throw. The compiler checks `data` against the codec `failure`.
+   * Creates an error for a handler to throw. The compiler checks `data` against the `failure`
+   * codec.
    *
    * ```ts
    * throw Pour.error("no such tank", { data: { tank }, status: 404 });
@@ -59,8 +62,8 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
   }
 
   /**
-   * True if `error` comes from a handler of this question; its `data` is then typed. With the
-   * option `failure`, true only if there is data.
+   * True if a handler of this question threw `error`; its `data` is then typed. If the question has
+   * a `failure` codec, the error must also have data.
    */
   failedWith(error: unknown): error is AnswerError<Failure> {
     if (!(error instanceof AnswerError) || error.details["topic"] !== this.asked.name) return false;
@@ -80,12 +83,15 @@ export function checkQuestion(question: Question, call: string): void {
   throw wrongArgument(what, question, "a Question, as new Question(Stock, Level)");
 }
 
-/** The second argument of a handler. */
+/** The context of a request, passed to the handler as its second argument. */
 export interface QuestionCall {
-  /** Aborts when the requester no longer waits for the reply, or `close` stops waiting for it. */
+  /**
+   * Aborts when the requester stops waiting for the reply, or `close` stops waiting for the
+   * handler.
+   */
   readonly signal: AbortSignal;
   /**
-   * The id of the requester, as in `impulse.id.origin`, in hexadecimal; undefined if it does not
+   * The requester's id (`impulse.id.origin` in hexadecimal). Undefined if the requester does not
    * use `ask`.
    */
   readonly sender: string | undefined;
@@ -96,8 +102,8 @@ export interface QuestionCall {
 }
 
 /**
- * The handler of a request. It returns the reply, a promise of it, or a stream of parts. What it
- * throws reaches the requester as an `AnswerError`.
+ * A request handler. It returns the reply, a promise of the reply, or an async iterable for a
+ * streamed reply. Anything it throws reaches the requester as an `AnswerError`.
  */
 export type Answerer<Asked, Answered> = (
   question: Asked,
@@ -110,11 +116,11 @@ export interface AnswerOptions {
   readonly signal?: AbortSignal | undefined;
   /** How many handlers may run at once. Default: 100. */
   readonly concurrency?: number | undefined;
-  /** How many further requests may wait. Beyond that, they fail with `busy`. Default: 1000. */
+  /** How many more requests may be queued. Further requests fail with `busy`. Default: 1000. */
   readonly waitingMax?: number | undefined;
   /**
-   * How long this program may be silent before its requests fail with `gone`. Raise it for a long
-   * computation or a breakpoint. Default: about 3,500 ms.
+   * How long this responder may be unresponsive before requests to it fail with `gone`. Raise it
+   * for long synchronous computations or for debugging. Default: about 3,500 ms.
    */
   readonly silenceMsMax?: number | undefined;
 }
@@ -133,14 +139,14 @@ export interface AskOptions<Asked = unknown, Answered = unknown> {
   /** Cancels the request, and aborts the `signal` of its handler. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * For responders that only react and transmit, such as programs with libzmq or pyplexo:
-   * recognises the reply among all values of its type. One value may be the reply to several
-   * requests. Programs that use `answer` reply as usual.
+   * Identifies the reply among all values of the reply type. Use it for responders that only
+   * subscribe and publish, such as libzmq or pyplexo programs. One value may match several
+   * requests. Responders that use `answer` reply as usual.
    */
   readonly match?: ((answer: Answered, question: Asked) => boolean) | undefined;
   /**
-   * Sends the request to this NATS subject, such as `orders.get`, and not to the responders of its
-   * type. The ganglion's `prefix` is not added.
+   * Sends the request to this NATS subject, such as `orders.get`, instead of to the responders of
+   * its type. The ganglion's `prefix` is not added.
    */
   readonly subject?: string | undefined;
 }
@@ -155,7 +161,7 @@ export const askOptionTable: OptionTable<AskOptions> = {
 /** @throws {UsageError} unless a NATS client can publish to the subject. */
 export function checkSubject(subject: string): void {
   const isValid = (part: string): boolean => /^[^\s\p{Cc}]+$/u.test(part) && !/^[*>]$/.test(part);
-  // A server closes the connection after a longer line than 4 KiB.
+  // A NATS server closes the connection if a protocol line exceeds 4 KiB.
   if (subject.length <= 1_000 && subject.split(".").every(isValid)) return;
   const expected = "a NATS subject without spaces or wildcards, such as orders.get";
   throw wrongArgument("the option subject", subject, expected);
@@ -167,6 +173,6 @@ export type Answer<Answered, Failure = unknown> =
   | {
       readonly sender: string | undefined;
       readonly value?: undefined;
-      /** Why there is no reply, or no further one, from this sender. */
+      /** Why this responder sent no reply, or no further part. */
       readonly error: AnswerError<Failure> | NoAnswerError;
     };

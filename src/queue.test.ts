@@ -151,7 +151,7 @@ describe("BoundedQueue", () => {
     const { queue, drops } = makeQueue(2, "block");
     const waits = [1, 2, 3, 4].map((item) => queue.offer(item));
     expect(waits.map((wait) => wait === undefined)).toEqual([true, true, false, false]);
-    await expect(queue.offer(5)).rejects.toThrow(/2 senders wait already/);
+    await expect(queue.offer(5)).rejects.toThrow(/2 senders are already waiting/);
     expect(drops).toEqual([{ item: 5, reason: "timed-out" }]);
     expect(drain(queue)).toEqual([1, 2, 3, 4]);
   });
@@ -294,7 +294,7 @@ describe("BoundedQueue with a limit of bytes", () => {
     const aborted = queue.offer(6, { signal: controller.signal });
     void queue.offer(4);
     const refusal = queue.offer(1);
-    await expect(refusal).rejects.toThrow(/ and 2 senders with 10 bytes wait already;/);
+    await expect(refusal).rejects.toThrow(/ and 2 senders with 10 bytes are already waiting;/);
     await expect(refusal).rejects.toMatchObject({ details: { limit: 4, bytesMax: 10 } });
     controller.abort();
     await expect(aborted).rejects.toThrow("aborted");
@@ -347,7 +347,7 @@ describe("BoundedQueue and time", () => {
     await vi.advanceTimersByTimeAsync(1);
     await expect(outcome).resolves.toMatchObject({
       code: "PLEXO_TRANSPORT",
-      message: expect.stringContaining("no place came free within 50 ms"),
+      message: expect.stringContaining("no room became free within 50 ms"),
     });
     expect(drops).toEqual([{ item: 2, reason: "timed-out" }]);
     expect(drain(queue)).toEqual([1]);

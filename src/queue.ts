@@ -1,4 +1,4 @@
-/** BoundedQueue: first in, first out, with limits and a policy at the limit. */
+/** A bounded FIFO queue with an overflow policy: block, drop or fail. */
 
 import { checkChoice } from "./checks/choice.ts";
 import type { OptionTable } from "./checks/options.ts";
@@ -13,13 +13,13 @@ import type { Wait } from "./waiting/wait.ts";
 
 /** What happens to a message when the queue is full. */
 export type QueuePolicy =
-  /** The sender waits for a place. */
+  /** The sender waits for room (backpressure). */
   | "block"
-  /** The message is dropped. */
+  /** The new message is dropped. */
   | "drop-newest"
   /** The oldest message in the queue is dropped to make room. */
   | "drop-oldest"
-  /** The message is dropped, and `transmit` rejects. */
+  /** The new message is dropped, and `transmit` rejects. */
   | "error";
 
 /** The size of a queue, and what happens when it is full. */
@@ -29,7 +29,7 @@ export interface QueueOptions {
   readonly policy?: QueuePolicy | undefined;
 }
 
-/** The options of a queue, with defaults for those not given. */
+/** Queue options with the defaults filled in. */
 export interface CompleteQueueOptions {
   readonly limit: number;
   readonly policy: QueuePolicy;
@@ -40,7 +40,7 @@ export const queueOptionTable: OptionTable<QueueOptions> = {
   policy: "a string",
 };
 
-/** How long a sender is willing to wait. Without limits it waits forever. */
+/** Limits how long a sender waits for room in a queue. With neither field, it waits forever. */
 export interface Patience {
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -48,7 +48,7 @@ export interface Patience {
 
 interface Waiter<T> {
   readonly item: T;
-  /** Ends its patience; undefined if that is unlimited. */
+  /** The sender's timeout; undefined if it has none. */
   timer: ClockTimer | undefined;
   settle(): void;
   fail(error: unknown): void;
@@ -77,7 +77,7 @@ export class BoundedQueue<T> {
   readonly #bytesMax: number;
   readonly #waitingBytesMax: number;
   readonly #byteCountOf: ((item: T) => number) | undefined;
-  // A ring: `#items[(#head + i) % capacity]`; it grows by doubling up to `limit`.
+  // A ring buffer: `#items[(#head + i) % capacity]`. It doubles in size up to `limit`.
   #items: (T | undefined)[] = [];
   #head = 0;
   #depth = 0;
@@ -87,13 +87,14 @@ export class BoundedQueue<T> {
   /** The same sum over the items of the waiting senders. */
   #waitingBytes = 0;
   #isReferenced = true;
-  readonly #departures = new Departures();
-  #fullnessError: Error | undefined;
+  readonly #drainCounter = new Departures();
+  #cachedDropCause: Error | undefined;
 
   /**
-   * @param options `what` and `details` name the queue in errors. `dropped` is called with each message that is
-   *   given up, and why. `bytes` limits the bytes in the queue to `max`, and those of waiting senders to
-   *   `waitingMax`, by default the same; a single message is accepted whatever its length.
+   * @param options `what` and `details` identify the queue in errors. `dropped` is called with each
+   *   dropped message and the reason. `bytes.max` limits the bytes in the queue, and
+   *   `bytes.waitingMax` (default: the same) the bytes of waiting senders. A single message is
+   *   accepted whatever its size.
    */
   constructor(options: {
     readonly what: string;
@@ -117,7 +118,7 @@ export class BoundedQueue<T> {
     this.#byteCountOf = options.bytes?.countOf;
   }
 
-  /** Messages in the queue, those of waiting senders not counted. */
+  /** The number of queued messages, excluding those of waiting senders. */
   get depth(): number {
     return this.#depth;
   }
@@ -127,9 +128,9 @@ export class BoundedQueue<T> {
     return this.#bytes;
   }
 
-  /** The messages in it, oldest first. */
+  /** The queued messages, oldest first. */
   items(): T[] {
-    // "as": all of these places are taken.
+    // "as": all of these slots are filled.
     const capacity = this.#items.length;
     return Array.from(
       { length: this.#depth },
@@ -138,9 +139,10 @@ export class BoundedQueue<T> {
   }
 
   /**
-   * Puts `item` at the end, or does as the policy says.
-   * @returns undefined when that is done. With `block`, a promise when the sender has to wait: it
-   *   rejects, and the message is dropped, when its patience or the room for waiting is over.
+   * Appends `item`, or applies the policy if the queue is full.
+   * @returns undefined if the sender need not wait. Otherwise, with `block`, a promise. The promise
+   *   rejects, and the message is dropped, on timeout, on abort, or if too many senders are
+   *   waiting.
    */
   offer(item: T, patience?: Patience): Wait {
     if (this.#waiters.size === 0 && this.#hasRoomFor(item)) {
@@ -149,17 +151,17 @@ export class BoundedQueue<T> {
     }
     switch (this.policy) {
       case "drop-newest":
-        this.#dropped(item, "queue-full", this.#fullness);
+        this.#dropped(item, "queue-full", this.#dropCause);
         return undefined;
       case "drop-oldest": {
         const oldest = this.#makeRoomFor(item);
         this.#push(item);
-        for (const each of oldest) this.#dropped(each, "queue-full", this.#fullness);
+        for (const each of oldest) this.#dropped(each, "queue-full", this.#dropCause);
         return undefined;
       }
       case "error":
-        this.#dropped(item, "queue-full", this.#fullness);
-        return Promise.reject(this.#fullError("its policy is to refuse"));
+        this.#dropped(item, "queue-full", this.#dropCause);
+        return Promise.reject(this.#fullError("its policy is to reject new messages"));
       case "block":
         return this.#wait(item, patience);
     }
@@ -170,7 +172,7 @@ export class BoundedQueue<T> {
     return this.#depth === 0 ? undefined : this.#items[this.#head];
   }
 
-  /** Removes and returns the oldest; the first waiting senders get its place. */
+  /** Removes and returns the oldest message, and admits waiting senders to the freed room. */
   shift(): T | undefined {
     if (this.#depth === 0) return undefined;
     // "as": it is among the first `#depth`.
@@ -180,27 +182,27 @@ export class BoundedQueue<T> {
     this.#depth -= 1;
     this.#bytes -= this.#byteCountOf?.(item) ?? 0;
     this.#admit();
-    this.#departures.left(1, this.#depth);
+    this.#drainCounter.left(1, this.#depth);
     return item;
   }
 
   /**
-   * Resolves when all that is in the queue now has left it, waiting senders included. For each of these
-   * senders that gives up, one more message may have to leave.
+   * Resolves when all current messages have left the queue, including those of waiting senders. For
+   * each such sender that gives up, one later message may have to leave as well.
    * @throws (rejects) the error given to `clear`, or the reason of `signal` when that is aborted.
    */
   passed(signal?: AbortSignal): Promise<void> {
     if (this.#depth === 0) return Promise.resolve();
-    return this.#departures.wait(this.#depth + this.#waiters.size, signal);
+    return this.#drainCounter.wait(this.#depth + this.#waiters.size, signal);
   }
 
   /**
-   * Empties the queue and ends the waiting of senders.
+   * Empties the queue and releases the waiting senders.
    * @param error Rejects the promises of waiting senders and of `passed`. Without it they resolve.
    * @returns The messages, oldest first, for the caller to count.
    */
   clear(error?: Error): T[] {
-    if (error !== undefined) this.#departures.giveUp(error);
+    if (error !== undefined) this.#drainCounter.giveUp(error);
     const waiting = [...this.#waiters];
     this.#waiters.clear();
     this.#waitingBytes = 0;
@@ -214,7 +216,7 @@ export class BoundedQueue<T> {
     return items;
   }
 
-  /** Lets waiting senders keep the process alive until their patience is over; the default. */
+  /** Lets waiting senders keep the process alive until they time out. This is the default. */
   ref(): void {
     this.#isReferenced = true;
     for (const { timer } of this.#waiters) timer?.ref();
@@ -225,7 +227,7 @@ export class BoundedQueue<T> {
     for (const { timer } of this.#waiters) timer?.unref();
   }
 
-  /** Gives the waiting senders places in order, as far as there is room. */
+  /** Moves the messages of waiting senders into the queue, in order, while there is room. */
   #admit(): void {
     for (const waiter of this.#waiters) {
       if (!this.#hasRoomFor(waiter.item)) break;
@@ -268,9 +270,11 @@ export class BoundedQueue<T> {
 
   #wait(item: T, patience: Patience = {}): Promise<void> {
     if (!this.#mayWait(item)) {
-      this.#dropped(item, "timed-out", this.#fullness);
+      this.#dropped(item, "timed-out", this.#dropCause);
       const bytes = this.#byteCountOf === undefined ? "" : ` with ${this.#waitingBytes} bytes`;
-      return Promise.reject(this.#fullError(`${this.#waiters.size} senders${bytes} wait already`));
+      return Promise.reject(
+        this.#fullError(`${this.#waiters.size} senders${bytes} are already waiting`),
+      );
     }
     const { timeoutMs, signal } = patience;
     if (signal?.aborted) {
@@ -278,10 +282,10 @@ export class BoundedQueue<T> {
       return Promise.reject(signal.reason);
     }
     return new Promise((resolve, reject) => {
-      let forgetSignal: (() => void) | undefined;
+      let removeAbortListener: (() => void) | undefined;
       const stopWaiting = (): void => {
         waiter.timer?.cancel();
-        forgetSignal?.();
+        removeAbortListener?.();
       };
       const waiter: Waiter<T> = {
         item,
@@ -297,19 +301,19 @@ export class BoundedQueue<T> {
       };
       const giveUp = (reason: DropReason, error: unknown): void => {
         this.#removeWaiter(waiter);
-        this.#dropped(item, reason, reason === "timed-out" ? this.#fullness : undefined);
+        this.#dropped(item, reason, reason === "timed-out" ? this.#dropCause : undefined);
         waiter.fail(error);
-        // Senders behind it may have shorter messages, which fit.
+        // Later senders may have smaller messages that fit now.
         this.#admit();
       };
       if (timeoutMs !== undefined && timeoutMs !== Number.POSITIVE_INFINITY) {
         waiter.timer = systemClock.startTimer(timeoutMs, () =>
-          giveUp("timed-out", this.#fullError(`no place came free within ${timeoutMs} ms`)),
+          giveUp("timed-out", this.#fullError(`no room became free within ${timeoutMs} ms`)),
         );
         if (!this.#isReferenced) waiter.timer.unref();
       }
       if (signal !== undefined) {
-        forgetSignal = onAbort(signal, () => giveUp("aborted", signal.reason));
+        removeAbortListener = onAbort(signal, () => giveUp("aborted", signal.reason));
       }
       this.#waiters.add(waiter);
       this.#waitingBytes += this.#byteCountOf?.(item) ?? 0;
@@ -328,12 +332,12 @@ export class BoundedQueue<T> {
     this.#waitingBytes -= this.#byteCountOf?.(waiter.item) ?? 0;
   }
 
-  /** Says which queue was full. One for all messages, as many may be dropped. */
-  get #fullness(): Error {
-    this.#fullnessError ??= new TransportError(`the ${this.#what} is full`, {
+  /** The cause of a drop, naming the full queue. Shared, because many messages may be dropped. */
+  get #dropCause(): Error {
+    this.#cachedDropCause ??= new TransportError(`the ${this.#what} is full`, {
       details: this.#details,
     });
-    return this.#fullnessError;
+    return this.#cachedDropCause;
   }
 
   #fullError(why: string): TransportError {

@@ -1,4 +1,7 @@
-/** Receptor: one reactant with its queue, so that a slow reactant delays nobody until it is full. */
+/**
+ * Receptor: one handler (reactant) with its queue. A slow handler blocks no sender until the queue
+ * is full.
+ */
 
 import { checkCount } from "./checks/ranges.ts";
 import { noPlaceError, type Receipt } from "./delivery.ts";
@@ -19,28 +22,31 @@ import { checkStackRoom } from "./waiting/stack-room.ts";
 import { isThenable } from "./waiting/thenable.ts";
 import type { Wait } from "./waiting/wait.ts";
 
-/** Records deliveries: the synapse through which the message came. */
+/** Records the outcome of deliveries. Implemented by the synapse that the message came through. */
 export interface Ledger extends Counters {
   reactantFailed(cause: unknown): void;
   dropped(reason: DropReason, count?: number, cause?: unknown): void;
-  /** A message could not be decoded, or not be encoded for a reactant that takes bytes. */
+  /** A message could not be decoded, or could not be encoded for a raw reactant. */
   unreadable(impulse: Impulse, cause: unknown): void;
 }
 
-/** A message that waits for a call. */
+/** A queued message. */
 interface Pending {
   readonly input: unknown;
   readonly impulse: Impulse;
-  readonly ledger: Ledger;
-  /** Noted at the start: a value can be encoded while it waits. */
+  readonly recorder: Ledger;
+  /** Recorded on entry, because the value may get encoded while it is queued. */
   readonly byteCount: number;
   readonly context: AsyncContext;
 }
 
-/** A reactant resolves with this if it did not take the message, because nobody asks for it any more. */
+/**
+ * A reactant resolves with this symbol if it did not take the message because its consumer has
+ * stopped.
+ */
 export const untaken: unique symbol = Symbol("untaken");
 
-// As good as no limit, but finite, so that it can be counted down, and a small integer, which is fast.
+// Effectively unlimited, but finite so that it can be counted down, and a small integer for speed.
 const concurrencyMax = 2 ** 30 - 1;
 
 const queueBytesMaxDefault = 64 * 2 ** 20;
@@ -49,18 +55,18 @@ export class Receptor {
   /** The neuron whose values the reactant takes; undefined if it takes bytes. */
   readonly neuron: Neuron | undefined;
   // `private` instead of `#` for speed; CONTRIBUTING.md says why.
-  // A Reactant or a RawReactant: `neuron` tells which, and with it what the input is.
+  // A Reactant if `neuron` is set, otherwise a RawReactant. That determines the type of the input.
   private readonly call: (input: never, impulse: Impulse<never>) => unknown;
-  /** Called with each message that the reactant does not get, because its value cannot be read. */
+  /** Called with each message that the reactant misses because it cannot be decoded. */
   readonly missed: ((impulse: Impulse, cause: unknown) => void) | undefined;
   readonly #concurrency: number;
   readonly #queueOptions: CompleteQueueOptions;
   readonly #queueBytesMax: number;
-  /** How many further calls may be unsettled; none, or less than none, once it is closed. */
+  /** How many more calls may start now; 0 or less once the receptor is closed. */
   private room: number;
-  /** True once the end of a call needs more work, because of a queue, a caller of `idle`, or `close`. */
+  /** True once there is work to do after each call: for a queue, a caller of `idle`, or `close`. */
   private isWatched = false;
-  // Made when it is first needed: most reactants never have two messages at once.
+  // Created on first use, because most reactants never have two messages at once.
   #queue: BoundedQueue<Pending> | undefined;
   #idle: (() => void)[] | undefined;
   #draining = false;
@@ -87,19 +93,23 @@ export class Receptor {
     );
   }
 
-  /** Calls the reactant, or queues the message while it is busy; a promise when the sender must wait. */
-  take(input: unknown, impulse: Impulse, ledger: Ledger, patience?: Patience): Wait {
-    if (this.room <= 0) return this.takeLater(input, impulse, ledger, patience);
+  /**
+   * Calls the reactant, or queues the message if it is busy. Returns a promise if the sender must
+   * wait.
+   */
+  take(input: unknown, impulse: Impulse, recorder: Ledger, patience?: Patience): Wait {
+    if (this.room <= 0) return this.takeLater(input, impulse, recorder, patience);
     // Counted before the call, so that a reactant that transmits to itself finds itself busy.
     this.room -= 1;
-    ledger.delivered += 1;
+    recorder.delivered += 1;
     try {
       const outcome = this.call(input as never, impulse as Impulse<never>);
-      if (outcome !== undefined && this.follow(outcome, ledger, impulse.receipt)) return undefined;
+      if (outcome !== undefined && this.follow(outcome, recorder, impulse.receipt))
+        return undefined;
     } catch (cause) {
-      // Before the report, which fails as well if the stack is used up. The call is over all the same.
+      // Free the slot first, because the report also throws if the stack is exhausted.
       this.room += 1;
-      this.callFailed(cause, impulse, ledger);
+      this.callFailed(cause, impulse, recorder);
       return undefined;
     }
     this.room += 1;
@@ -107,13 +117,15 @@ export class Receptor {
     return undefined;
   }
 
-  private callFailed(cause: unknown, impulse: Impulse, ledger: Ledger): void {
-    // A caller with more stack reports an overflow: V8 aborts if it has none to compile a RegExp.
+  private callFailed(cause: unknown, impulse: Impulse, recorder: Ledger): void {
+    // Leave a stack overflow to a caller with more stack: V8 aborts if it has none to compile a
+    // RegExp.
     if (cause instanceof RangeError) checkStackRoom();
-    // Busy during the report, so that what its listeners transmit does not overtake waiting messages.
+    // Stay busy during the report, so that messages sent by its listeners do not overtake queued
+    // ones.
     this.room -= 1;
     try {
-      ledger.reactantFailed(cause);
+      recorder.reactantFailed(cause);
       impulse.receipt?.failed(cause);
     } finally {
       this.room += 1;
@@ -121,9 +133,9 @@ export class Receptor {
     if (this.isWatched) this.goOn();
   }
 
-  private takeLater(input: unknown, impulse: Impulse, ledger: Ledger, patience?: Patience): Wait {
+  private takeLater(input: unknown, impulse: Impulse, recorder: Ledger, patience?: Patience): Wait {
     if (this.#closed) {
-      ledger.dropped("closed");
+      recorder.dropped("closed");
       impulse.receipt?.failed(endedError());
       return undefined;
     }
@@ -134,26 +146,27 @@ export class Receptor {
       ...this.#queueOptions,
       bytes: {
         max: this.#queueBytesMax,
-        // Each connection waits with what it has read, so nothing more comes in. Refusing that would lose it.
+        // A waiting connection stops reading, so its backlog is bounded. Rejecting the backlog
+        // would lose it.
         waitingMax: Number.POSITIVE_INFINITY,
         countOf: ({ byteCount }) => byteCount,
       },
-      dropped: ({ ledger: of, impulse: { receipt } }, reason, cause) => {
-        of.queueDepth -= 1;
-        of.dropped(reason, 1, cause);
-        // A policy that drops is its owner's choice, so the message need not come again.
+      dropped: ({ recorder, impulse: { receipt } }, reason, cause) => {
+        recorder.queueDepth -= 1;
+        recorder.dropped(reason, 1, cause);
+        // The subscriber chose a dropping policy, so the server need not redeliver the message.
         if (reason !== "queue-full") receipt?.failed(noPlaceError(reason));
         receipt?.release();
       },
     });
-    ledger.queueDepth += 1;
+    recorder.queueDepth += 1;
     impulse.receipt?.hold();
     const byteCount = impulse.heldByteCount;
     const context = captureContext();
-    return this.#queue.offer({ input, impulse, ledger, byteCount, context }, patience);
+    return this.#queue.offer({ input, impulse, recorder, byteCount, context }, patience);
   }
 
-  /** True once it accepts nothing more. */
+  /** True once the receptor accepts no more messages. */
   get isClosed(): boolean {
     return this.#closed;
   }
@@ -168,7 +181,7 @@ export class Receptor {
     return this.#closed ? 0 : this.#concurrency - this.room;
   }
 
-  /** Resolves when nothing runs and nothing waits. */
+  /** Resolves when no call is running and no message is queued. */
   idle(): Promise<void> {
     if (this.#isIdle) return Promise.resolve();
     return new Promise((resolve) => {
@@ -179,46 +192,46 @@ export class Receptor {
   }
 
   /**
-   * Accepts nothing more, and drops and counts what waits. A call under way goes on.
-   * @param why Rejects the promises of waiting senders. Without it they resolve: nobody wants their
-   *   messages any more, which is no failure.
+   * Stops accepting messages, and drops and counts the queued ones. Running calls continue.
+   * @param why Rejects the promises of waiting senders. Without it they resolve, because
+   *   unsubscribing is not a failure.
    */
   close(why?: Error): void {
     if (this.#closed) return;
     this.#closed = true;
     this.isWatched = true;
-    // Keeps `room` at 0 or less, also when the calls under way are over.
+    // Keeps `freeSlots` at 0 or less, even after the running calls finish.
     this.room -= this.#concurrency;
     const left = this.#queue?.clear(why) ?? [];
-    for (const { impulse, ledger } of left) {
-      ledger.queueDepth -= 1;
+    for (const { impulse, recorder } of left) {
+      recorder.queueDepth -= 1;
       impulse.receipt?.failed(endedError());
       impulse.receipt?.release();
     }
     const lost = left.filter(({ impulse }) => impulse.receipt?.isRecalled !== true);
-    for (const [ledger, count] of countBy(lost, (pending) => pending.ledger)) {
-      ledger.dropped("closed", count);
+    for (const [recorder, count] of countBy(lost, (pending) => pending.recorder)) {
+      recorder.dropped("closed", count);
     }
-    this.#tellIdle();
+    this.#notifyIdle();
   }
 
-  /** Waits for what the reactant returned. False if that cannot be waited for. */
-  private follow(outcome: unknown, ledger: Ledger, receipt: Receipt | undefined): boolean {
+  /** Tracks the promise that the reactant returned. Returns false if the result is not thenable. */
+  private follow(outcome: unknown, recorder: Ledger, receipt: Receipt | undefined): boolean {
     if (!isThenable(outcome)) return false;
     receipt?.hold();
-    // A promise made elsewhere might settle twice, or throw in `then`; ours does neither.
+    // A foreign thenable might settle twice, or throw in `then`. A native promise does neither.
     new Promise((resolve) => resolve(outcome)).then(
       (result) => {
         if (result === untaken) {
-          ledger.delivered -= 1;
-          ledger.dropped("closed");
+          recorder.delivered -= 1;
+          recorder.dropped("closed");
           receipt?.failed(endedError());
         }
         receipt?.release();
         this.#settled();
       },
       (cause: unknown) => {
-        ledger.reactantFailed(cause);
+        recorder.reactantFailed(cause);
         receipt?.failed(cause);
         receipt?.release();
         this.#settled();
@@ -233,13 +246,13 @@ export class Receptor {
     this.goOn();
   }
 
-  /** After a call: starts the next one, or tells callers of `idle` that all are over. */
+  /** After a call: starts the next one, or resolves the promises of `idle`. */
   private goOn(): void {
     if (this.#queue !== undefined) this.#drain(this.#queue);
-    else if (this.#isIdle) this.#tellIdle();
+    else if (this.#isIdle) this.#notifyIdle();
   }
 
-  // A loop, so that a reactant that transmits to itself without end does not grow the stack.
+  // A loop, so that a reactant that keeps transmitting to itself does not grow the stack.
   #drain(queue: BoundedQueue<Pending>): void {
     if (this.#draining) return;
     this.#draining = true;
@@ -247,31 +260,31 @@ export class Receptor {
       while (this.room > 0) {
         const next = queue.shift();
         if (next === undefined) break;
-        const { input, impulse, ledger, context } = next;
+        const { input, impulse, recorder, context } = next;
         const { receipt } = impulse;
-        ledger.queueDepth -= 1;
+        recorder.queueDepth -= 1;
         if (receipt?.isRecalled === true) receipt.failed(endedError());
-        // There is room, so it is called at once.
-        else void context.runInAsyncScope(() => this.take(input, impulse, ledger));
+        // A slot is free, so the reactant is called immediately.
+        else void context.runInAsyncScope(() => this.take(input, impulse, recorder));
         receipt?.release();
       }
     } finally {
       this.#draining = false;
     }
-    if (this.#isIdle) this.#tellIdle();
+    if (this.#isIdle) this.#notifyIdle();
   }
 
   get #isIdle(): boolean {
     return this.#closed || this.room === this.#concurrency;
   }
 
-  #tellIdle(): void {
+  #notifyIdle(): void {
     const waiting = this.#idle;
     this.#idle = undefined;
-    for (const tell of waiting ?? []) tell();
+    for (const resolve of waiting ?? []) resolve();
   }
 }
 
 function endedError(): ClosedError {
-  return new ClosedError("the subscription ended while a message waited");
+  return new ClosedError("the subscription ended while a message was queued");
 }

@@ -1,4 +1,4 @@
-/** Schema: describes the values of a codec as data, to print it or to compare versions. */
+/** Schema: describes the values of a codec as data, for printing and for comparing versions. */
 
 /** Describes the values of a codec at run time, where their TypeScript type no longer exists. */
 export interface Schema {
@@ -14,8 +14,8 @@ export interface Schema {
    */
   readonly descriptorSet?: Uint8Array | undefined;
   /**
-   * Lists what prevents a reader with this schema from reading everything a writer with the other
-   * schema may write. Empty if nothing does.
+   * Lists the incompatibilities that prevent a reader with this schema from reading every value of
+   * the writer's schema. Empty if there are none.
    * @param writer A schema in the same notation.
    */
   obstaclesFrom(writer: Schema): readonly Obstacle[];
@@ -23,9 +23,9 @@ export interface Schema {
 
 /** One reason why the reader cannot read every value of the writer. */
 export interface Obstacle {
-  /** The place in the value, as a JSON pointer. `*` stands for every element or any name. */
+  /** The location in the value, as a JSON pointer. `*` stands for any element or property. */
   readonly path: string;
   readonly reason: string;
-  /** True if the schemas do not settle the question. */
+  /** True if the schemas alone cannot decide whether this is an incompatibility. */
   readonly isDoubt?: boolean;
 }

@@ -1,4 +1,4 @@
-/** State (plain term: live table): the kept values of a neuron, as this process knows them. */
+/** State: a live table of the kept (retained) values of a neuron. */
 
 import { checkFunction, wrongArgument } from "./checks/given.ts";
 import { UsageError } from "./errors.ts";
@@ -11,22 +11,23 @@ export interface StateEntry<T> {
   readonly key: string;
   readonly value: T;
   /**
-   * True if it may be out of date: its sender has closed, or has not been heard for some seconds.
+   * True if the value may be out of date, because its sender has closed or has been silent for
+   * several seconds.
    */
   readonly isStale: boolean;
   /**
-   * The plexus that sent it, as in `impulse.id.origin`, in hexadecimal. Undefined if its message had
-   * no id, like those of foreign programs.
+   * The id of the sending plexus (`impulse.id.origin` in hexadecimal). Undefined if the message had
+   * no id, as with non-plexo clients.
    */
   readonly sender: string | undefined;
   /**
-   * True if it comes from a NATS stream and its sender has not been heard, and so may be gone. Such a
-   * value is always stale.
+   * True if the value comes from a NATS stream and its sender has not been seen, so the sender may
+   * be gone. Such a value is always stale.
    */
   readonly isStored: boolean;
 }
 
-/** A change of a key: what `entry` returns for it now, or that it was withdrawn. */
+/** A change to one key: its new `entry`, or its withdrawal. */
 export type StateChange<T> =
   | (StateEntry<T> & { readonly isWithdrawn: false })
   | {
@@ -35,28 +36,28 @@ export type StateChange<T> =
       readonly isStale: false;
       readonly sender: undefined;
       readonly isStored: false;
-      /** Nobody keeps a value of this key any more. */
+      /** No sender keeps a value for this key any more. */
       readonly isWithdrawn: true;
     };
 
 /** What `State.ready` resolves with. */
 export interface StateReadiness {
   /**
-   * False if values may be missing, because a transport cannot know who is there, as with NATS, or
-   * because some plexuses did not answer.
+   * False if values may be missing, because a transport cannot list its peers (as with NATS), or
+   * because some plexuses did not reply.
    */
   readonly isComplete: boolean;
-  /** How many plexuses did not answer within two seconds. */
+  /** How many plexuses did not reply within two seconds. */
   readonly missingCount: number;
 }
 
-/** @internal What has to be known of a neuron. */
+/** @internal The part of a neuron that a state needs. */
 export type KeyedNeuron = Pick<Neuron, "name" | "hasKeys">;
 
-/** @internal An entry as a plexus has it. */
+/** @internal An entry as a plexus stores it. */
 export type SourceEntry<T> = Omit<StateEntry<T>, "isStored"> & { readonly isStored?: true };
 
-/** @internal What a state needs of its plexus. */
+/** @internal The interface through which a state reads from its plexus. */
 export interface StateSource<T> {
   readonly ready: Promise<StateReadiness>;
   readonly keys: Iterable<string>;
@@ -65,15 +66,15 @@ export interface StateSource<T> {
   all(key: string): readonly SourceEntry<T>[];
   /**
    * Calls `changed` with each key whose values change.
-   * @param tellsAll Whether to begin with the existing keys.
+   * @param includesExisting Whether to report the existing keys first.
    */
-  watch(changed: (key: string) => unknown, tellsAll?: boolean): Subscription;
+  watch(changed: (key: string) => unknown, includesExisting?: boolean): Subscription;
   close(): void;
 }
 
 /**
- * The last value of each key of a neuron with `keep`, whoever sent it, and whenever. It follows all
- * changes until you close it.
+ * A live last-value cache for a neuron with `keep`. It holds the last value of each key from all
+ * senders, including values sent before it was created, and stays up to date until you close it.
  *
  * ```ts
  * const doors = plexus.state(Door);
@@ -93,8 +94,8 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
   }
 
   /**
-   * Resolves when all values that are kept anywhere have arrived, even if there are none. Rejects
-   * only if the plexus, or this state, is closed first.
+   * Resolves when the snapshots of all senders have arrived, even if there are no values. Rejects
+   * only if the plexus or this state is closed first.
    */
   get ready(): Promise<StateReadiness> {
     return this.#source.ready;
@@ -110,15 +111,15 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
   }
 
   /**
-   * The newest value of a key, from a living sender if there is one.
-   * @param key Not for a neuron with `keep: true`, which has one value.
+   * Returns the newest value of a key, preferring senders that are alive.
+   * @param key Omit it for a neuron with `keep: true`, which has a single value.
    * @throws {UsageError} if the key is missing, or given for a neuron without keys.
    */
   get(key?: string): T | undefined {
     return this.#source.current(checkedKey("get", this.#neuron, key))?.value;
   }
 
-  /** The same with its sender, and whether it can still be relied on. */
+  /** Like `get`, but also returns the sender and whether the value is stale. */
   entry(key?: string): StateEntry<T> | undefined {
     const entry = this.#source.current(checkedKey("entry", this.#neuron, key));
     return entry && copyOf(entry);
@@ -129,7 +130,7 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
     return this.#source.all(checkedKey("all", this.#neuron, key)).map(copyOf);
   }
 
-  /** What `entry` returns for each key. */
+  /** Iterates over the `entry` of each key. */
   *entries(): IterableIterator<StateEntry<T>> {
     for (const key of this.keys()) {
       const entry = this.entry(key);
@@ -138,11 +139,11 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
   }
 
   /**
-   * Calls `listener` whenever a value appears, disappears, or becomes stale or certain again. If a key
-   * has several senders, that may change only what `all` returns.
+   * Calls `listener` whenever a value appears, disappears, becomes stale or becomes fresh again. If
+   * a key has several senders, the change may affect only what `all` returns.
    */
   on(event: "change", listener: (change: StateChange<T>) => unknown): Subscription {
-    // The type allows no other event, but a program may not have been checked.
+    // The type allows no other event, but the caller may not be type-checked.
     if ((event as string) !== "change") {
       throw wrongArgument("the event given to on", event, '"change"');
     }
@@ -151,8 +152,8 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
   }
 
   /**
-   * Yields all existing values, and then each change. If you are slower than the changes, you get the
-   * last one of each key.
+   * Yields all existing values, then each change. A slow consumer gets only the latest change of
+   * each key.
    */
   [Symbol.asyncIterator](): AsyncIterator<StateChange<T>> {
     return stoppable((stop) => this.#changes(stop));
@@ -162,7 +163,7 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
     const changed = new Set(this.#source.keys);
     let wake = (): void => {};
     const subscription = this.#source.watch((key) => {
-      // A key that changes again moves behind the others.
+      // A key that changes again moves to the end.
       changed.delete(key);
       changed.add(key);
       wake();
@@ -190,7 +191,7 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
     }
   }
 
-  /** Stops following. What is known stays readable, but no longer changes. */
+  /** Unsubscribes. The current values stay readable, but no longer change. */
   close(): void {
     this.#source.close();
   }
@@ -213,9 +214,9 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
 }
 
 /**
- * @internal Returns the key by which a value is kept.
- * @throws {UsageError} unless there is one exactly if the neuron has keys, or if it is not a string,
- *   such as the number from which `keep` made one.
+ * @internal Validates a key argument, and returns the key under which the value is kept.
+ * @throws {UsageError} if the key is missing for a neuron with keys, given for one without, or not
+ *   a string (such as the number that `keep` converted to one).
  */
 export function checkedKey(
   call: string,
@@ -227,12 +228,12 @@ export function checkedKey(
   }
   if (hasKeys === (key !== undefined) || key === "") return key ?? "";
   const text = hasKeys
-    ? `${call} needs a key: ${topic} has a value for each; give the text that keep returns`
+    ? `${call} needs a key: ${topic} has one value per key; pass the string that keep returns`
     : `${call} was given the key ${JSON.stringify(key)}, but ${topic} has one value and no keys; leave it out`;
   throw new UsageError(text, { details: { topic, key } });
 }
 
-/** A copy, because the entry itself changes when it becomes stale. */
+/** Returns a copy, because the stored entry is modified when it becomes stale. */
 function copyOf<T>({ key, value, isStale, sender, isStored }: SourceEntry<T>): StateEntry<T> {
   return { key, value, isStale, sender, isStored: isStored === true };
 }

@@ -1,4 +1,4 @@
-/** Stats: the counters of a ganglion as data. */
+/** The message and request counters that `stats()` returns. */
 import type { NoAnswerReason } from "./errors.ts";
 import type { DropReason } from "./incident.ts";
 
@@ -10,24 +10,24 @@ export interface Counts {
   /** Messages that arrived from other processes, and the bytes of their payloads. */
   readonly received: number;
   readonly bytesReceived: number;
-  /** Calls of reactants, and how many of them threw or rejected. */
+  /** Handler (reactant) calls, and how many of them threw or rejected. */
   readonly delivered: number;
   readonly failed: number;
   readonly encodeErrors: number;
   readonly decodeErrors: number;
   /**
-   * Messages that were delivered although their id is older than those remembered, so that they may
-   * be copies.
+   * Messages that were delivered although their id was too old for duplicate detection. They may be
+   * duplicates.
    */
   readonly late: number;
   /** Dropped messages by reason. Reasons that did not occur are absent. */
   readonly dropped: Readonly<Partial<Record<DropReason, number>>>;
-  /** Messages waiting in queues now, those of waiting senders included. */
+  /** Messages currently queued, including those of waiting senders. */
   readonly queueDepth: number;
 }
 
 export interface Stats extends Counts {
-  /** Counts per topic. What has no topic appears only in the totals. */
+  /** Counts per topic. Events without a topic appear only in the totals. */
   readonly topics: Readonly<Record<string, Counts>>;
   /** Counts of `ask` and `answer`, by request topic. Absent if a plexus uses neither. */
   readonly requests?: Readonly<Record<string, RequestStats>>;
@@ -35,22 +35,22 @@ export interface Stats extends Counts {
 
 /** Counts of one request type. */
 export interface RequestStats {
-  /** Calls of `ask` and `askAll` that have ended, by outcome. `error` is an `AnswerError`. */
+  /** Completed calls of `ask` and `askAll`, by outcome. `error` means an `AnswerError`. */
   readonly asked: Readonly<
     Record<"ok" | "error" | NoAnswerReason | "cancelled" | "unsendable", number>
   >;
-  /** Those that have not ended yet. */
+  /** Calls of `ask` and `askAll` still in flight. */
   readonly open: number;
-  /** The time from their start to their end. */
+  /** The time from the start of a call to its completion. */
   readonly latency: Histogram;
-  /** Requests to this plexus that have ended, by outcome. */
+  /** Completed incoming requests, by outcome. */
   readonly handled: Readonly<
     Record<"ok" | "error" | "busy" | "cancelled" | "expired" | "handed-back", number>
   >;
-  /** Handlers that run now, and requests that wait for a free slot. */
+  /** Handlers that are running, and requests that are queued for a free slot. */
   readonly running: number;
   readonly waiting: number;
-  /** The time for which handlers ran. */
+  /** How long handlers ran. */
   readonly handlerTime: Histogram;
 }
 
@@ -58,7 +58,7 @@ export interface RequestStats {
 export interface Histogram {
   readonly count: number;
   readonly sumMs: number;
-  /** For each limit in ms, the number of durations up to that limit. */
+  /** Cumulative: for each upper bound in ms, the number of durations up to that bound. */
   readonly buckets: Readonly<Record<string, number>>;
 }
 
@@ -80,20 +80,20 @@ export class Counters {
   delivered = 0;
   sent = 0;
   bytesSent = 0;
-  /** Messages waiting in queues now, those of waiting senders included. */
+  /** Messages currently queued, including those of waiting senders. */
   queueDepth = 0;
   #rare: RareCounters | undefined;
 
   /**
-   * Made at first use. Most topics never need it, and without it the counters that every message
-   * touches lie closer together: with thousands of topics in use that saves a cache miss per message.
+   * Created on first use. Most topics never need it, and keeping it apart packs the hot counters
+   * closer together. With thousands of topics in use, that saves a cache miss per message.
    */
   get rare(): RareCounters {
     this.#rare ??= new RareCounters();
     return this.#rare;
   }
 
-  /** For readers, which should not create it. */
+  /** Reads `rare` without creating it. */
   get rareIfAny(): RareCounters | undefined {
     return this.#rare;
   }
@@ -103,7 +103,7 @@ export class Counters {
     dropped[reason] = (dropped[reason] ?? 0) + count;
   }
 
-  /** Adds what another one has counted. */
+  /** Adds `counts` to these counters. */
   addCounts(counts: Counts): void {
     this.received += counts.received;
     this.bytesReceived += counts.bytesReceived;
@@ -143,7 +143,7 @@ export class Counters {
 const noneRare = new RareCounters();
 const none = new Counters();
 
-/** The totals of `topics` and of what belongs to no topic. */
+/** Adds up the per-topic counts and the counts without a topic. */
 export function totalOf(topics: Readonly<Record<string, Counts>>, others: Counts): Stats {
   return { ...addUp([others, ...Object.values(topics)]), topics };
 }
@@ -153,7 +153,7 @@ export function countsOf(topic: string, { topics }: Stats): Counts {
   return (Object.hasOwn(topics, topic) ? topics[topic] : undefined) ?? none.snapshot();
 }
 
-/** Several ganglia as one. */
+/** Merges the stats of several ganglia. */
 export function sumOf(all: readonly Stats[]): Stats {
   const topics = new Map<string, Counts>();
   for (const each of all) {
@@ -180,7 +180,7 @@ function addNumbers<Tree>(one: Tree, other: Tree): Tree {
   return Object.fromEntries(sum) as Tree;
 }
 
-/** The sum of `all`, which may be none. */
+/** Returns the sum of `all`, which may be empty. */
 export function addUp(all: readonly Counts[]): Counts {
   const total = new Counters();
   for (const counts of all) total.addCounts(counts);

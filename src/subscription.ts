@@ -3,11 +3,12 @@
 import { onAbort } from "./waiting/abort.ts";
 import { type Gate, makeGate } from "./waiting/gate.ts";
 
-/** Returned by `react`, `reactRaw` and `on`. Ends what they started. */
+/** A handle to a subscription or listener, returned by `react`, `reactRaw` and `on`. */
 export interface Subscription extends Disposable {
   /**
-   * Resolves when every message sent from then on will arrive, as far as the transport can tell.
-   * The check starts when you first read this property. You need not await it, even if it rejects.
+   * Resolves once the subscription is in effect: every message sent afterwards will arrive, as far
+   * as the transport can tell. The check starts when you first read this property. You need not
+   * await the promise, even if it rejects.
    */
   readonly ready: Promise<void>;
   /**
@@ -16,23 +17,23 @@ export interface Subscription extends Disposable {
    */
   readonly ended: Promise<void>;
   /**
-   * Ends the subscription at once. Messages in its queue are dropped and counted. You can call it
-   * more than once.
+   * Ends the subscription immediately. Queued messages are dropped and counted. Further calls do
+   * nothing.
    */
   unsubscribe(): void;
 }
 
-/** The side of a subscription that its maker holds. */
+/** The implementation of `Subscription`, as its creator sees it. */
 export class Registration implements Subscription {
   readonly #undo: () => void;
   readonly #inEffect: () => Promise<void>;
   #ready: Promise<void> | undefined;
-  #forgetSignal: (() => void) | undefined;
+  #removeAbortListener: (() => void) | undefined;
   #open = true;
   #ended: Gate | undefined;
 
   /**
-   * @param undo Called once, when it ends.
+   * @param undo Called once, when the subscription ends.
    * @param inEffect See `ready`.
    */
   constructor(undo: () => void, inEffect: () => Promise<void> = () => Promise.resolve()) {
@@ -48,10 +49,10 @@ export class Registration implements Subscription {
     return this.#ready;
   }
 
-  /** Ends when `signal` says so; at once if it has. */
+  /** Unsubscribes when `signal` aborts, or immediately if it already has. */
   endBy(signal: AbortSignal): void {
     if (signal.aborted) this.unsubscribe();
-    else this.#forgetSignal = onAbort(signal, this.unsubscribe);
+    else this.#removeAbortListener = onAbort(signal, this.unsubscribe);
   }
 
   get ended(): Promise<void> {
@@ -60,11 +61,11 @@ export class Registration implements Subscription {
     return this.#ended.opened;
   }
 
-  // A bound function: it is what the signal calls, too.
+  // A bound function, because it is also the abort listener.
   readonly unsubscribe: () => void = () => {
     if (!this.#open) return;
     this.#open = false;
-    this.#forgetSignal?.();
+    this.#removeAbortListener?.();
     this.#undo();
     this.#ended?.open();
   };

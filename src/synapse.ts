@@ -1,4 +1,4 @@
-/** Synapse (plain term: channel): one neuron in one ganglion. */
+/** Synapse: the per-topic state of one ganglion: subscribers, counters and duplicate detection. */
 import { Dendrite } from "./dendrite.ts";
 import type { Ganglion } from "./ganglion/ganglion.ts";
 import {
@@ -13,10 +13,10 @@ import type { Impulse } from "./impulse.ts";
 import { type DropReason, dropIncident, failureIncident, type Incident } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
 
-/** The ganglion a synapse belongs to, as far as a synapse needs it. */
+/** The part of a ganglion that its synapses use. */
 export interface SynapseOwner {
   readonly name: string;
-  /** Holds the windows of its synapses, within one limit. */
+  /** Limits the total number of duplicate windows of the ganglion's synapses. */
   readonly repeatWindows: RepeatWindowPool;
   report(incident: Incident): void;
 }
@@ -25,31 +25,31 @@ export interface SynapseOwner {
 const noSequence = -1;
 
 /**
- * One object holds all that a message needs of a topic, hence the chain of base classes. With
- * thousands of topics in use, each further object would be another cache miss. For the same reason
- * the fields that each message needs are the first of their class.
+ * One object holds all the per-topic state that a message needs, hence the chain of base classes.
+ * With thousands of topics in use, each additional object would cost another cache miss. For the
+ * same reason, the fields that every message needs come first in their class.
  */
 export class Synapse extends Dendrite {
-  /** Undefined for a topic that came in by a pattern. */
+  /** Undefined for a topic that only a pattern matches. */
   neuron: Neuron | undefined;
   /**
-   * The id of the next message, if that comes from the same origin and in order, as nearly all do.
-   * `#window` learns of such messages only when a different one comes, so that each touches one
+   * The expected id of the next message. Nearly all messages come in order from the same origin.
+   * `#window` is updated only when a different id arrives, so that in-order messages touch one
    * object less.
    */
   #nextHigh = 0;
   #nextLow = 0;
   #nextSequence = noSequence;
   readonly topic: string;
-  /** The number of the next message sent from here. */
+  /** The sequence number of the next message sent from here. */
   sequence = 0;
   /** The neuron's next older synapse; see `Neuron.synapseIn`. */
   older: Synapse | undefined;
   readonly owner: SynapseOwner;
-  #repeats: RepeatFilter | undefined;
-  /** The window of the last message's origin, which `#repeats` may have forgotten. */
+  #duplicates: RepeatFilter | undefined;
+  /** The window of the last message's origin. `#duplicates` may have evicted it. */
   #window: OriginWindow | undefined;
-  /** Those of other neurons with this topic; undefined if there is none. */
+  /** The codecs of other neurons with this topic; undefined if there are none. */
   otherCodecs: Set<Neuron["codec"]> | undefined;
 
   constructor(topic: string, neuron: Neuron | undefined, owner: SynapseOwner) {
@@ -59,36 +59,39 @@ export class Synapse extends Dendrite {
     this.owner = owner;
   }
 
-  /** Sets the number of the first message. */
+  /** Sets the sequence number of the first message. */
   startAt(sequence: number): void {
     this.sequence = sequence;
   }
 
-  /** Grows with each message. */
+  /** A number that grows with each message. */
   get activity(): number {
     return this.received + this.sent + this.delivered + this.sequence;
   }
 
-  /** True if nothing is under way, so that the ganglion may forget the topic until its next message. */
+  /** True if no message is queued, so the ganglion may evict the topic until its next message. */
   get isIdle(): boolean {
     return this.queueDepth === 0;
   }
 
   /**
-   * Notes the id of an arrived impulse and tells whether it was seen before. A message that a stream
-   * redelivers on purpose counts as new. A duplicate is counted as dropped.
-   * @param self The origin of messages sent from here, which are duplicates whenever they come back.
+   * Records the id of a received impulse, and returns whether it was seen before. A message that a
+   * stream redelivers on purpose counts as new. A duplicate is counted as dropped.
+   * @param self The local origin. Own messages that come back are always duplicates.
    */
   recognise(impulse: Impulse, label: Label, self: Origin): Verdict {
     const isOwn = self.made(label);
     const verdict = isOwn ? "duplicate" : this.#accept(label);
     if (verdict === "fresh" || (impulse.isRepeated && !isOwn)) return "fresh";
-    // No incident: nothing is lost, and with several paths it happens to every message.
+    // No incident: nothing is lost, and with redundant paths every message has duplicates.
     if (verdict === "duplicate") this.countDropped("duplicate", 1);
     return verdict;
   }
 
-  /** True unless the id of a request or a reply was seen before. It may arrive as a frame and as a copy. */
+  /**
+   * True unless the id of a request or reply was seen before. It may arrive both as a call frame
+   * and as a copy.
+   */
   isNew(impulse: Impulse, self: Origin): boolean {
     const { label } = impulse;
     return label !== undefined && !self.made(label) && this.#accept(label) !== "duplicate";
@@ -118,10 +121,10 @@ export class Synapse extends Dendrite {
 
   #acceptByWindow(label: Label): Verdict {
     if (this.#window?.isOf(label)) return this.#window.accept(label.sequence);
-    // Made with the first id.
-    this.#repeats ??= new RepeatFilter(this.owner.repeatWindows);
-    const verdict = this.#repeats.accept(label);
-    this.#window = this.#repeats.last;
+    // Created when the first id arrives.
+    this.#duplicates ??= new RepeatFilter(this.owner.repeatWindows);
+    const verdict = this.#duplicates.accept(label);
+    this.#window = this.#duplicates.last;
     return verdict;
   }
 
@@ -130,7 +133,7 @@ export class Synapse extends Dendrite {
     this.tellDropped(reason, count, cause);
   }
 
-  /** Reports dropped messages, which are counted already. */
+  /** Reports dropped messages that have already been counted. */
   protected tellDropped(reason: DropReason, count: number, cause?: unknown): void {
     this.#report(dropIncident(reason, count, cause));
   }
@@ -157,7 +160,7 @@ export class Synapse extends Dendrite {
     else this.#report({ ...incident, ganglion: source.name, ...remoteOf(source) });
   }
 
-  /** As `unreadable`, unless a reactant with the same codec has reported the message. */
+  /** Like `unreadable`, unless a reactant with the same codec has already reported the message. */
   unreadableOnce({ codec }: Neuron, impulse: Impulse, cause: unknown): void {
     if (!this.receptors.some(({ neuron }) => neuron?.codec === codec))
       this.unreadable(impulse, cause);

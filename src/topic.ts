@@ -1,7 +1,4 @@
-/**
- * Topic: the full name of a neuron, as it is sent, `namespace.Type.codec`, and patterns that match
- * topics.
- */
+/** Validates and matches topics (`namespace.Type.codec`) and wildcard patterns. */
 
 import { wrongArgument } from "./checks/given.ts";
 import { UsageError } from "./errors.ts";
@@ -10,68 +7,72 @@ import { UsageError } from "./errors.ts";
 export const topicBytesMax = 245;
 
 /**
- * Matches topics the way NATS does: `*` matches one part, a final `>` one or more, as in
- * `dev.brewery.*.json` or `dev.brewery.>`. Without wildcards it matches one topic.
+ * A topic with NATS-style wildcards: `*` matches one part, and a final `>` one or more, as in
+ * `dev.brewery.*.json` or `dev.brewery.>`. Without wildcards, it matches one topic.
  */
 export type TopicPattern = string;
 
-// The dot, control characters, lone surrogates, white space and wildcards are not fit for a part of a
-// NATS subject. Format characters cannot be seen: a topic with one in it would look like another topic.
+// A part of a NATS subject cannot contain dots, control characters, lone surrogates, white space or
+// wildcards. Format characters are invisible, so a topic that contains one would look like another
+// topic.
 const forbidden = /[.\p{Cc}\p{Cf}\p{Cs}\p{Zs}\p{Zl}\p{Zp}*>]/u;
-/** Most topics look like this, and are valid at first sight. */
+/** A fast path: most topics match this, and need no further check. */
 const plain = /^[\w-]+(?:\.[\w-]+)*$/;
 const utf8 = new TextEncoder();
 
 /** @throws {UsageError} if `part` is empty or has a dot, white space, an invisible character, `*` or `>`. */
 export function checkTopicPart(part: string, what: string): void {
   if (typeof part !== "string") throw wrongArgument(`a ${what}`, part, "a string");
-  const fault = faultOf(part);
-  if (fault === undefined) return;
-  throw new UsageError(`${what} ${JSON.stringify(part)} ${fault}`, { details: { part } });
+  const problem = problemOf(part);
+  if (problem === undefined) return;
+  throw new UsageError(`${what} ${JSON.stringify(part)} ${problem}`, { details: { part } });
 }
 
 function checkPartOf(whole: string, what: "topic" | "pattern", part: string): void {
   const [wildcard] = (what === "pattern" && /[*>]/.exec(part)) || [];
-  const fault =
+  const problem =
     wildcard === undefined
-      ? faultOf(part)
+      ? problemOf(part)
       : `has "${wildcard}" in it; * stands for one whole part, and a final > for all that follow`;
-  if (fault === undefined) return;
+  if (problem === undefined) return;
   throw new UsageError(
-    `part ${JSON.stringify(part)} of ${what} ${JSON.stringify(whole)} ${fault}`,
+    `part ${JSON.stringify(part)} of ${what} ${JSON.stringify(whole)} ${problem}`,
     { details: { part, [what]: whole } },
   );
 }
 
-/** What is wrong with a part of a topic; undefined if nothing is. */
-function faultOf(part: string): string | undefined {
+/** Describes what is wrong with a part of a topic; undefined if the part is valid. */
+function problemOf(part: string): string | undefined {
   if (part === "") return "is empty; every part of a topic needs a name";
-  const [unfit] = forbidden.exec(part) ?? [];
-  if (unfit === undefined) return undefined;
+  const [invalid] = forbidden.exec(part) ?? [];
+  if (invalid === undefined) return undefined;
   return (
-    `has ${nameOfCharacter(unfit)} in it; parts of a topic cannot contain dots, white space, ` +
+    `has ${nameOfCharacter(invalid)} in it; parts of a topic cannot contain dots, white space, ` +
     "control or invisible characters, * or >"
   );
 }
 
-/** The character itself if it can be seen, else its number. */
+/** Returns the character if it is printable ASCII, otherwise its code point. */
 function nameOfCharacter(character: string): string {
   if (/[ -~]/.test(character)) return `"${character}"`;
   const number = character.codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0");
   return `U+${number}`;
 }
 
-/** @throws {UsageError} if `topic` is not a valid topic: an empty or unfit part, or too long. */
+/** @throws {UsageError} if `topic` has an empty or invalid part, or is too long. */
 export function checkTopic(topic: string): void {
   checkLength(topic, "topic");
   for (const part of topic.split(".")) checkPartOf(topic, "topic", part);
 }
 
-/** Whether `checkTopic` would accept it. Cheap also if not, because a peer can send many invalid topics. */
+/**
+ * Whether `checkTopic` would accept `topic`. Also cheap for invalid topics, since a peer can send
+ * many.
+ */
 export function isTopic(topic: string): boolean {
   if (topic.length <= topicBytesMax && plain.test(topic)) return true;
   if (utf8.encode(topic).length > topicBytesMax) return false;
-  return topic.split(".").every((part) => faultOf(part) === undefined);
+  return topic.split(".").every((part) => problemOf(part) === undefined);
 }
 
 /** True if it has a wildcard, and so can match more than one topic. */
@@ -92,7 +93,7 @@ export function checkPattern(pattern: TopicPattern): void {
   }
 }
 
-// Checked before the parts, because their check takes time in proportion to the length.
+// Runs before the parts are checked, which takes time proportional to the length.
 function checkLength(text: string, what: string): void {
   const byteCount = utf8.encode(text).length;
   if (byteCount <= topicBytesMax) return;
@@ -144,7 +145,7 @@ function isSame(
   return true;
 }
 
-/** A set of topics and patterns that can tell whether it takes a topic. */
+/** A set of topics and patterns. `has` tests whether any of them matches a topic. */
 export class TopicSet {
   readonly #topics = new Set<string>();
   readonly #patterns = new Set<TopicPattern>();
@@ -157,7 +158,7 @@ export class TopicSet {
     (isPattern(target) ? this.#patterns : this.#topics).delete(target);
   }
 
-  /** Whether this very topic or pattern was added. */
+  /** Whether exactly this topic or pattern was added. */
   names(target: TopicPattern): boolean {
     return (isPattern(target) ? this.#patterns : this.#topics).has(target);
   }
@@ -174,17 +175,17 @@ export function codecNameOf(topic: string): string {
   return topic.slice(topic.lastIndexOf(".") + 1);
 }
 
-/** A topic that was probably meant by another one. */
+/** A "did you mean" suggestion for a topic. */
 export interface SimilarTopic {
   readonly topic: string;
-  /** Letters such as ö can be one character or two, depending on the system that they were typed on. */
+  /** `composition`: a letter such as ö can be one code point or two, depending on the system. */
   readonly difference: "composition" | "codec";
 }
 
 /**
- * Checks a topic that nobody asks for.
- * @param wanted The topics that somebody asks for.
- * @throws {UsageError} if one of them looks the same.
+ * Checks the spelling of a topic that has no subscriber.
+ * @param wanted The topics that have subscribers.
+ * @throws {UsageError} if one of them differs only in Unicode composition.
  */
 export function checkSpelling(topic: string, wanted: Iterable<string>): void {
   if (isAscii(topic)) return;
@@ -197,22 +198,22 @@ export function checkSpelling(topic: string, wanted: Iterable<string>): void {
   );
 }
 
-/** Only other letters can be written in several ways. */
+/** Only non-ASCII letters have several Unicode representations. */
 function isAscii(topic: string): boolean {
   return /^[ -~]*$/.test(topic);
 }
 
 /**
- * The one of `topics` that looks the same as `topic`, or else one that has only another codec.
- * Patterns among them are ignored.
+ * Finds the entry of `topics` that looks the same as `topic`, or else one that differs only in its
+ * codec. Ignores patterns.
  */
 export function similarTopic(topic: string, topics: Iterable<string>): SimilarTopic | undefined {
-  const look = topic.normalize();
+  const normalized = topic.normalize();
   const type = withoutCodec(topic);
   let other: SimilarTopic | undefined;
   for (const each of topics) {
     if (each === topic || isPattern(each)) continue;
-    if (each.normalize() === look) return { topic: each, difference: "composition" };
+    if (each.normalize() === normalized) return { topic: each, difference: "composition" };
     if (withoutCodec(each) === type) other ??= { topic: each, difference: "codec" };
   }
   return other;

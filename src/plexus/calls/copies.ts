@@ -1,4 +1,7 @@
-/** Copies: passes a request or a reply to its subscribers, such as loggers, as an ordinary message. */
+/**
+ * Publishes a copy of each request and reply as an ordinary message, for subscribers such as
+ * loggers.
+ */
 import type { Impulse } from "../../impulse.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { Crossing } from "../crossing.ts";
@@ -9,10 +12,11 @@ import type { NextHop } from "./next-hop.ts";
 export { isCopy } from "../../protocol/questions/call-mark.ts";
 
 /**
- * No request and no reply waits for a copy: the queue that has no room for it counts the drop.
- * @param hops The peers that get the message as a call frame, and pass it on themselves.
- * @param from Where it arrived as a call frame; undefined if it was sent here.
- * @returns A promise while a subscriber in this plexus has no room. It never rejects.
+ * Requests and replies never wait for their copies. A queue without room for a copy counts the
+ * drop.
+ * @param hops The peers that get the message as a call frame, and publish their own copies.
+ * @param from The channel on which the call frame arrived; undefined if it was sent locally.
+ * @returns A promise while a local subscriber has no room. It never rejects.
  */
 export function publishCopies(
   host: CallHost,
@@ -35,10 +39,10 @@ export function publishCopies(
   }
   const junction = host.junction();
   if (junction !== undefined) {
-    const isAbove = (line: PlexusLine): boolean => line.ganglion === undefined;
+    const isToParent = (line: PlexusLine): boolean => line.ganglion === undefined;
     const isServed =
-      (from !== undefined && isAbove(from)) || hops.some(({ line }) => isAbove(line));
-    // Claimed, because nobody has to subscribe to a request or a reply.
+      (from !== undefined && isToParent(from)) || hops.some(({ line }) => isToParent(line));
+    // Claim it, so that a request or reply without subscribers does not count as dropped.
     impulse.claim();
     if (!isServed) junction.arrive(impulse, host.plexus, host.patience)?.catch(() => {});
   }

@@ -1,4 +1,4 @@
-/** CallHost: what the routing of call frames needs from its plexus. */
+/** What the call router needs from its plexus. */
 import type { Ganglion, Junction } from "../../ganglion/ganglion.ts";
 import type { Origin } from "../../identity.ts";
 import type { Incident } from "../../incident.ts";
@@ -10,11 +10,11 @@ export interface CallHost {
   readonly plexus: Ganglion;
   readonly origin: Origin;
   joints(): readonly Joint[];
-  /** The plexus around this one. */
+  /** The link to the parent plexus, if there is one. */
   junction(): Junction | undefined;
-  /** How long a copy for subscribers may wait for a place in a queue. */
+  /** How long a copy for subscribers may wait for room in a queue. */
   readonly patience: Patience;
-  /** The synapse of a topic that the plexus knows, or wants by a pattern. */
+  /** The synapse of a topic that the plexus knows, or subscribes to by a pattern. */
   findCrossing(topic: string): Crossing | undefined;
   report(incident: Incident): void;
 }

@@ -1,4 +1,6 @@
-/** NextHop: the peer to which call frames go next, with the frames that wait for the transport. */
+/**
+ * Sends call frames to one directly connected peer, and queues them while the transport is full.
+ */
 import { TransportError, UsageError } from "../../errors.ts";
 import {
   type CallCarrier,
@@ -20,14 +22,14 @@ export interface Hop {
   send(frame: CallFrame<Impulse>): Error | undefined;
   /** True while replies wait for the transport. */
   readonly isBlocked: boolean;
-  /** True while requests wait for it. */
+  /** True while requests wait for the transport. */
   readonly hasWaitingRequests: boolean;
   readonly isReachable: boolean;
 }
 
 /** Beyond this, requests are rejected, and forwarded frames are dropped. */
 const queueBytesMax = 64 * 1024 * 1024;
-/** An estimate of the memory that a waiting frame takes besides its bytes. */
+/** The estimated memory overhead of a queued frame. */
 const frameByteCount = 256;
 
 export class NextHop implements Hop {
@@ -39,10 +41,10 @@ export class NextHop implements Hop {
   /** Two queues, so that replies do not wait for requests. */
   readonly #requests: FrameQueue;
   readonly #replies: FrameQueue;
-  /** The last topic that the ganglion's filters have let pass. */
-  #passingTopic: string | undefined;
+  /** The last topic that passed the ganglion's filters. */
+  #allowedTopic: string | undefined;
 
-  /** @param unblocked Called when the waiting replies have gone to the transport. */
+  /** @param unblocked Called when all queued replies have been passed to the transport. */
   constructor(line: PlexusLine, peer: string, writer: FrameWriter, unblocked: () => void) {
     this.line = line;
     this.peers = [peer];
@@ -68,9 +70,9 @@ export class NextHop implements Hop {
   send(frame: CallFrame<Impulse>, hops?: number): Error | undefined {
     const { kind, address } = frame;
     const impulse = kind === "request" || kind === "reply" ? frame.message : undefined;
-    if (impulse !== undefined && address.topic !== this.#passingTopic) {
+    if (impulse !== undefined && address.topic !== this.#allowedTopic) {
       if (!this.line.takes(address.topic)) return filteredError(address.topic, this.line);
-      this.#passingTopic = address.topic;
+      this.#allowedTopic = address.topic;
     }
     const outgoing: OutgoingFrame = {
       peer: this.peers[0],
@@ -85,7 +87,7 @@ export class NextHop implements Hop {
       return cause as Error;
     }
     const queue = kind === "request" || kind === "check" ? this.#requests : this.#replies;
-    // The replies of this plexus are limited by `concurrency`: no handler starts while they wait.
+    // Own replies are bounded by `concurrency`, because no handler starts while replies are queued.
     const isOwnReply = hops === undefined && (kind === "reply" || kind === "fail");
     if (queue.isFull && !isOwnReply) return fullError(address.topic);
     queue.send(outgoing);
@@ -93,7 +95,7 @@ export class NextHop implements Hop {
   }
 }
 
-/** Passes frames to a carrier in order, as far as it has room. */
+/** Passes frames to a carrier in order, and queues them while it has no room. */
 class FrameQueue {
   isBlocked = false;
   readonly #carrier: CallCarrier;
@@ -152,7 +154,9 @@ function headOf({ label, trace, sentAtMs }: Impulse): MessageHead {
   };
 }
 
-/** For a plexus inside another one, and for ganglia that have no carrier of their own. */
+/**
+ * Sends call frames as control messages. Used by nested plexuses and by ganglia without a carrier.
+ */
 function carrierOver(talk: Talk): CallCarrier {
   return {
     reaches: (peer) => talk.peers?.has(peer) !== false,
@@ -174,14 +178,14 @@ function filteredError(topic: string, { ganglion }: PlexusLine): UsageError {
 
 function fullError(topic: string): TransportError {
   return new TransportError(
-    `a message of ${topic} was not sent: ${queueBytesMax} bytes of requests or replies wait for the same peer`,
+    `a message of ${topic} was not sent: ${queueBytesMax} bytes of requests or replies are already queued for the same peer`,
     { details: { topic, queueBytesMax } },
   );
 }
 
 /**
- * The topic whose permissions apply to a frame. A `welcome` takes the path of the replies, and so
- * proves that they can arrive.
+ * The topic whose permissions apply to a frame. A `welcome` takes the same path as the replies,
+ * which proves that they can arrive.
  */
 export function permissionTopicOf({ kind, address }: CallFrame<Impulse>): string {
   const isOfType = kind === "request" || kind === "reply" || kind === "fail" || kind === "welcome";

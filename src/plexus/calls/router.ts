@@ -1,6 +1,6 @@
 /**
- * CallRouter: passes call frames to the plexus that they are addressed to. A bridge stores no
- * sessions: it forwards each frame along the route by which it knows the addressee's offers.
+ * Routes call frames to the plexus that they are addressed to. A bridge stores no sessions: it
+ * forwards each frame along the route by which it received the addressee's offers.
  */
 import { PeerError } from "../../errors.ts";
 import { forgetOldest } from "../../forget-oldest.ts";
@@ -32,7 +32,7 @@ import { type Hop, NextHop, permissionTopicOf } from "./next-hop.ts";
 
 /** The requester and the responder of this plexus. */
 export interface CallEndpoint {
-  /** @param hop Leads back to the sender. */
+  /** @param hop The hop back to the sender. */
   receive(frame: CallFrame<Impulse>, hop: Hop): void;
   /** A hop has room for replies again. */
   unblocked(): void;
@@ -47,11 +47,11 @@ export interface CallRoutes {
 export const requestMarks: ArrivalNotes = { call: Uint8Array.of(callRoles.request) };
 export const replyMarks: ArrivalNotes = { call: Uint8Array.of(callRoles.reply) };
 
-/** What is derived from an address, once for all its frames. */
+/** Data derived from an address, cached for all its frames. */
 interface AddressInfo {
   readonly originHigh: number;
   readonly originLow: number;
-  /** The last line on which the filters let its topic pass. */
+  /** The last channel on which the address's topic passed the filters. */
   allowedOn: PlexusLine | undefined;
 }
 
@@ -59,7 +59,7 @@ const hopsPerLineMax = 16_384;
 const noHops: readonly NextHop[] = [];
 
 export class CallRouter {
-  /** Undefined until this plexus asks or answers. */
+  /** Undefined until this plexus uses `ask` or `answer`. */
   endpoint: CallEndpoint | undefined;
   readonly #host: CallHost;
   readonly #routes: CallRoutes;
@@ -68,10 +68,10 @@ export class CallRouter {
   readonly #reader = new FrameReader((address, message) => this.#impulseOf(address, message));
   readonly #addresses = new WeakMap<CallAddress, AddressInfo>();
   readonly #hops = new WeakMap<PlexusLine, Map<string, NextHop>>();
-  /** Of the frame that is being read. */
+  /** This and the next three fields describe the frame that is being read. */
   #source: Ganglion | undefined;
   #hopCount = 0;
-  #marks = requestMarks;
+  #metadata = requestMarks;
   #crossing: Crossing | undefined;
 
   /** For requests to this plexus itself. Each frame keeps the async context of its sender. */
@@ -95,15 +95,15 @@ export class CallRouter {
     return plexus === this.#id ? this.#localHop : this.#nextHopTo(plexus);
   }
 
-  /** Passes a request or a reply that was sent to `hops` to its other subscribers. */
+  /** Publishes a request or reply that was sent to `hops` for its other subscribers. */
   publish(crossing: Crossing, impulse: Impulse, hops: readonly (Hop | undefined)[]): void {
     void publishCopies(this.#host, crossing, impulse, hops.filter(isNextHop));
   }
 
   /**
-   * Takes a call frame from a ganglion, or from the plexus around this one.
-   * @param permitted The only topic that the sender may use, if the transport checks that.
-   * @returns A promise while a subscriber to its message has no room for more.
+   * Handles a call frame from a ganglion, or from the parent plexus.
+   * @param permitted The only topic that the sender may use, if the transport enforces permissions.
+   * @returns A promise while a subscriber to the frame's message has no room for more.
    */
   receive(
     bytes: Uint8Array,
@@ -136,11 +136,11 @@ export class CallRouter {
   }
 
   #read(bytes: Uint8Array, { ganglion, talk }: PlexusLine): CallFrame<Impulse> | undefined {
-    // Between a plexus and one inside it, a frame crosses no transport.
+    // A frame between a plexus and a nested one crosses no transport.
     const isTransport = talk.calls !== undefined || talk.isShared;
     this.#source = isTransport ? ganglion : undefined;
     this.#hopCount = (bytes[1] ?? 0) + (isTransport ? 1 : 0);
-    this.#marks = bytes[0] === callKinds.reply ? replyMarks : requestMarks;
+    this.#metadata = bytes[0] === callKinds.reply ? replyMarks : requestMarks;
     try {
       return this.#hopCount > hopsMax ? undefined : this.#reader.read(bytes);
     } catch (cause) {
@@ -155,10 +155,10 @@ export class CallRouter {
   #impulseOf(address: CallAddress, { sequence, fields, bytes }: FrameMessage): Impulse {
     const { originHigh, originLow } = this.#infoOf(address);
     const label = { originHigh, originLow, sequence, hops: this.#hopCount };
-    const marks = fields ? { ...notesOf(fields), ...this.#marks } : this.#marks;
+    const metadata = fields ? { ...notesOf(fields), ...this.#metadata } : this.#metadata;
     this.#crossing = this.#host.findCrossing(address.topic);
     const neuron = this.#crossing?.neuron ?? address.topic;
-    return Impulse.ofBytes(neuron, bytes, this.#source, label, marks);
+    return Impulse.ofBytes(neuron, bytes, this.#source, label, metadata);
   }
 
   #infoOf(address: CallAddress): AddressInfo {
@@ -189,7 +189,7 @@ export class CallRouter {
     const { kind, address } = frame;
     const next = this.#nextHopTo(address.to);
     if (next === undefined || next === back || !next.line.takes(address.topic)) return undefined;
-    // As for other messages, a bridge passes on only the types that it knows.
+    // As with other messages, a bridge forwards only the types that it knows.
     const isRequest = kind === "request" || kind === "hello";
     const isKnown = (): boolean => this.#host.findCrossing(address.topic) !== undefined;
     if (isRequest && hopCount > 0 && next.line.ganglion !== undefined && !isKnown())
@@ -206,7 +206,7 @@ export class CallRouter {
     const { id, address } = frame;
     const isFull = error.name === "TransportError";
     this.#host.findCrossing(address.topic)?.dropped(isFull ? "queue-full" : "unsendable", 1, error);
-    // The session repairs a loss to a full queue.
+    // The session recovers a frame that was dropped because of a full queue.
     if (isFull) return;
     const message = because(`the bridge ${this.#host.plexus.name} cannot forward it`, error);
     toRequester.send(
@@ -223,7 +223,7 @@ export class CallRouter {
 
   #nextHopTo(plexus: string): NextHop | undefined {
     const { line, peer } = this.#routes.wayTo(plexus) ?? {};
-    // "as": in a plexus, all lines have this class.
+    // "as": in a plexus, all channels have this class.
     return peer === undefined ? undefined : this.#hopOn(line as PlexusLine, peer);
   }
 

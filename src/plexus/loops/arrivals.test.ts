@@ -11,8 +11,8 @@ const y: Network = { name: "y" };
 
 /** How often a payload came from each network by now, by its name. */
 function countsOf(arrivals: Arrivals<Network>, key: number, from: Network, nowMs: number): object {
-  const byNetwork = arrivals.add(key, from, nowMs)?.byNetwork ?? new Map<Network, Tally>();
-  return Object.fromEntries([...byNetwork].map(([{ name }, tally]) => [name, tally.at(nowMs)]));
+  const bySegment = arrivals.add(key, from, nowMs)?.bySegment ?? new Map<Network, Tally>();
+  return Object.fromEntries([...bySegment].map(([{ name }, tally]) => [name, tally.at(nowMs)]));
 }
 
 test("counts how often a payload came from each network within a second", () => {

@@ -1,78 +1,82 @@
 /**
- * Arrivals: from which networks each payload came recently, and how often. For topics without message
- * ids.
+ * Records from which segments each payload recently arrived, and how often, for topics without
+ * message ids.
  *
- * Its size is fixed: with more payloads than places it holds a sample of them. A payload is known by
- * its key, a digest of topic and bytes.
+ * The table has a fixed size, so with more payloads than slots it holds a sample. A payload is
+ * identified by its key, a hash of topic and bytes.
  */
 import { Tally } from "./tally.ts";
 
-/** How many payloads it holds. */
+/** How many payloads the table holds. */
 export const placesMax = 16_384;
-// One newcomer in this many takes a place that is in use. The rest is ignored, so that a payload that
-// goes round among many others is still known when it comes back.
+// One new payload in this many takes over an occupied slot. The others are ignored, so that a
+// looping payload among many others is still in the table when it returns.
 const newcomersForEachPlace = 16;
 
-/** What is known of a payload, its last arrival included. */
-export interface Sighting<Network> {
+/** The history of a payload, including its latest arrival. */
+export interface Sighting<Segment> {
   readonly times: number;
-  /** How often it came from the same network since it came from another. */
+  /** How many times in a row the payload came from the same segment. */
   readonly timesInRow: number;
-  /** The network that it came from before; undefined the first time. */
-  readonly before: Network | undefined;
-  /** How often it came from each network. */
-  readonly byNetwork: ReadonlyMap<Network, Tally>;
+  /** The segment of the previous arrival; undefined the first time. */
+  readonly before: Segment | undefined;
+  /** The payload's arrival rate from each segment. */
+  readonly bySegment: ReadonlyMap<Segment, Tally>;
 }
 
-/** Equal networks are the same object. */
-export class Arrivals<Network extends object> {
-  readonly #places = new Map<number, Place<Network>>();
-  #newcomers = 0;
+/** Segments are compared by identity. */
+export class Arrivals<Segment extends object> {
+  readonly #slots = new Map<number, Place<Segment>>();
+  #collisionCount = 0;
 
-  /** Records a payload. @returns undefined if it is not in the sample. */
-  add(key: number, from: Network, nowMs: number): Sighting<Network> | undefined {
-    const place = this.#placeFor(key);
-    place?.add(from, nowMs);
-    return place;
+  /**
+   * Records a payload.
+   * @returns undefined if the payload is not in the sample.
+   */
+  add(key: number, from: Segment, nowMs: number): Sighting<Segment> | undefined {
+    const slot = this.#slotFor(key);
+    slot?.add(from, nowMs);
+    return slot;
   }
 
-  /** Forgets everything, networks that are gone included. */
+  /** Discards all entries, and with them the references to segments that are gone. */
   clear(): void {
-    this.#places.clear();
+    this.#slots.clear();
   }
 
-  #placeFor(key: number): Place<Network> | undefined {
+  #slotFor(key: number): Place<Segment> | undefined {
     const index = key % placesMax;
-    const known = this.#places.get(index);
+    const known = this.#slots.get(index);
     if (known?.key === key) return known;
-    if (known !== undefined && ++this.#newcomers % newcomersForEachPlace !== 0) return undefined;
-    const place = new Place<Network>(key);
-    this.#places.set(index, place);
-    return place;
+    if (known !== undefined && ++this.#collisionCount % newcomersForEachPlace !== 0)
+      return undefined;
+    const slot = new Place<Segment>(key);
+    this.#slots.set(index, slot);
+    return slot;
   }
 }
 
-class Place<Network> implements Sighting<Network> {
+class Place<Segment> implements Sighting<Segment> {
   readonly key: number;
-  readonly byNetwork = new Map<Network, Tally>();
+  readonly bySegment = new Map<Segment, Tally>();
   times = 0;
   timesInRow = 0;
-  before: Network | undefined;
-  #last: Network | undefined;
+  before: Segment | undefined;
+  #last: Segment | undefined;
 
   constructor(key: number) {
     this.key = key;
   }
 
-  add(from: Network, nowMs: number): void {
+  add(from: Segment, nowMs: number): void {
     this.times += 1;
     this.timesInRow = from === this.#last ? this.timesInRow + 1 : 1;
     this.before = this.#last;
     this.#last = from;
-    let tally = this.byNetwork.get(from);
+    let tally = this.bySegment.get(from);
     if (tally === undefined) {
       tally = new Tally();
-      this.byNetwork.set(from, tally);
+      this.bySegment.set(from, tally);
     }
     tally.add(nowMs);
   }

@@ -1,11 +1,12 @@
 /**
- * EchoGuard: recognises what we sent into a network when it comes back from there without an id.
- * Opt-in (`echoGuardMs`), because a sensor that repeats a value looks like an echo: each copy sent
- * earns one credit, and one equal arrival spends it.
+ * Detects messages that this process sent to a network and that come back without an id. It is
+ * opt-in (`echoGuardMs`), because a sensor that repeats a value looks like an echo. Each copy sent
+ * earns one credit, and each equal arrival spends one.
  */
 import { forgetOldest } from "../../forget-oldest.ts";
 
-// At most; 4,096 at least. The oldest are forgotten first, and their echoes are then taken for messages.
+// Batch eviction leaves at least 4,096. The oldest go first, and their echoes then pass as
+// messages.
 const payloadsMax = 4_400;
 
 interface Credit {
@@ -13,7 +14,7 @@ interface Credit {
   untilMs: number;
 }
 
-/** When a copy was sent, and for how long it is expected back. */
+/** When a copy was sent, and how long its echo is expected. */
 interface Sending {
   readonly nowMs: number;
   readonly validMs: number;
@@ -31,7 +32,7 @@ export class EchoGuard {
     forgetOldest(this.#credits, payloadsMax);
   }
 
-  /** True if what arrived is the echo of a copy that was sent; the copy's credit is spent. */
+  /** True if the arrival is the echo of a sent copy. That spends the copy's credit. */
   isEcho(topic: string, digest: number, nowMs: number): boolean {
     const key = keyOf(topic, digest);
     const credit = this.#credits.get(key);

@@ -1,14 +1,14 @@
 /**
- * LoopBreaker: ends a storm between two networks whose peers give messages no id.
+ * Stops a forwarding loop (a message storm) between two segments whose peers assign no message ids.
  *
- * Where a second bridge joins the same networks, a message that was forwarded from X to Y comes back
- * from Y, is forwarded to X, comes back from there, and so on for ever. Without an id an echo looks
- * like a sensor that says 20.0 twice, so nothing is suppressed; but when payloads make the round too
- * often, forwarding of their topic between the two pauses, longer each time.
+ * If a second bridge joins the same segments, a message forwarded from X to Y comes back from Y, is
+ * forwarded to X, comes back from X, and so on forever. Without ids, an echo looks like a sensor
+ * that reports 20.0 twice, so no single message is suppressed. Instead, when payloads circulate too
+ * often, forwarding of their topic between the two segments pauses, with exponential backoff.
  *
- * Everything that comes from one of the two is forwarded to the other. So what goes round comes from
- * both. Where the second bridge only leads one way, it comes from one, but for the first copy, which
- * may have come from the other: see `RepeatWatch`.
+ * Everything from one segment is forwarded to the other, so a looping payload arrives from both. If
+ * the second bridge forwards only one way, all copies except perhaps the first arrive from one
+ * segment; `OneWayLoopBreaker` handles that case.
  */
 
 import { fnv1a } from "../../protocol/hash.ts";
@@ -16,12 +16,14 @@ import type { Arrivals, Sighting } from "./arrivals.ts";
 import { RepeatWatch } from "./repeat-watch.ts";
 import { Tally } from "./tally.ts";
 
-/** How often in a second a payload may come from both of two networks before it counts as a loop. */
+/**
+ * How often per second a payload may arrive from both of two segments before it counts as a loop.
+ */
 export const roundsMax = 32;
 /**
- * How often in a second payloads of a topic may come from another network than the time before. This
- * finds storms of many messages, of which none makes many rounds, because they slow each other down.
- * Twice this number was too much: with pyplexo on a busy machine, a storm of a hundred messages stayed
+ * How often per second payloads of a topic may arrive from a different segment than last time. This
+ * detects storms of many messages, which slow each other down so that none makes many rounds. Twice
+ * this limit was too high: with pyplexo on a busy machine, a storm of a hundred messages stayed
  * below it for seconds.
  */
 export const turnsMax = 256;
@@ -32,105 +34,109 @@ const pauseMsMax = 60_000;
 const utf8 = new TextEncoder();
 
 /** What an arrival reveals about loops. */
-export interface Finding<Network> {
-  /** The networks between which and the one it came from forwarding pauses from now on. */
-  readonly loops: readonly Network[];
-  /** True when too much comes again and again from that network alone: forwarding it pauses from now on. */
+export interface Finding<Segment> {
+  /** The segments for which forwarding to and from the arrival's segment pauses from now on. */
+  readonly loops: readonly Segment[];
+  /**
+   * True if that segment alone repeats too many payloads. Forwarding from it pauses from now on.
+   */
   readonly isSuspect: boolean;
 }
 
 const nothing: Finding<never> = { loops: [], isSuspect: false };
 const suspicion: Finding<never> = { loops: [], isSuspect: true };
 
-/** Two networks from which equal payloads came. */
+/** The state of two segments from which equal payloads have arrived. */
 interface Couple {
   readonly turns: Tally;
   pausedUntilMs: number;
   pauseMs: number;
 }
 
-/** The breaker of one topic. Equal networks are the same object. */
-export class LoopBreaker<Network extends object> {
+/** The loop breaker of one topic. Segments are compared by identity. */
+export class LoopBreaker<Segment extends object> {
   readonly #topicDigest: number;
-  readonly #arrivals: Arrivals<Network>;
-  // Each couple is stored under both networks.
-  readonly #couples = new WeakMap<Network, WeakMap<Network, Couple>>();
-  readonly #repeatWatch = new RepeatWatch<Network>();
+  readonly #arrivals: Arrivals<Segment>;
+  // Each pair is stored under both segments.
+  readonly #pairs = new WeakMap<Segment, WeakMap<Segment, Couple>>();
+  readonly #oneWayBreaker = new RepeatWatch<Segment>();
 
-  /** @param arrivals The arrivals of all topics at the plexus. */
-  constructor(topic: string, arrivals: Arrivals<Network>) {
+  /** @param arrivals The sample shared by all topics of the plexus. */
+  constructor(topic: string, arrivals: Arrivals<Segment>) {
     this.#topicDigest = fnv1a(utf8.encode(topic));
     this.#arrivals = arrivals;
   }
 
   /**
-   * Records a payload that arrived, to be forwarded.
-   * @param networks All networks of the topic.
+   * Records a received payload that is about to be forwarded.
+   * @param segments All segments that carry the topic.
    */
   arrived(
     payload: Uint8Array,
-    from: Network,
-    networks: readonly Network[],
+    from: Segment,
+    segments: readonly Segment[],
     nowMs: number,
-  ): Finding<Network> {
+  ): Finding<Segment> {
     const key = fnv1a(payload, this.#topicDigest);
-    const sighting = this.#arrivals.add(key, from, nowMs);
-    // Once from each of two networks is no round yet.
-    if (sighting === undefined || sighting.times <= 2) return nothing;
-    const loops = networks.filter(
-      (other) => other !== from && this.#isLoop(sighting, other, from, nowMs),
+    const history = this.#arrivals.add(key, from, nowMs);
+    // One arrival from each of two segments is not a loop yet.
+    if (history === undefined || history.times <= 2) return nothing;
+    const loops = segments.filter(
+      (other) => other !== from && this.#isLoop(history, other, from, nowMs),
     );
     if (loops.length > 0) return { loops, isSuspect: false };
-    // A payload that came from both networks and arrives during their pause is the rest of the storm.
-    for (const other of sighting.byNetwork.keys()) {
+    // A payload that came from both segments and arrives during their pause is left over from the
+    // storm.
+    for (const other of history.bySegment.keys()) {
       if (this.#isPausedBetween(from, other, nowMs)) return nothing;
     }
-    return this.#repeatWatch.isSuspect(sighting, from, nowMs) ? suspicion : nothing;
+    return this.#oneWayBreaker.isSuspect(history, from, nowMs) ? suspicion : nothing;
   }
 
-  /** Whether what comes from one of these may be forwarded to the other now. */
-  mayForward(from: Network, to: Network, nowMs: number): boolean {
-    return !this.#repeatWatch.isPaused(from, nowMs) && !this.#isPausedBetween(from, to, nowMs);
+  /** Whether messages from one segment may be forwarded to the other now. */
+  mayForward(from: Segment, to: Segment, nowMs: number): boolean {
+    return !this.#oneWayBreaker.isPaused(from, nowMs) && !this.#isPausedBetween(from, to, nowMs);
   }
 
-  /** True when forwarding pauses from now on. */
+  /** Returns true if this arrival starts a pause. */
   #isLoop(
-    { before, byNetwork }: Sighting<Network>,
-    other: Network,
-    from: Network,
+    { before, bySegment }: Sighting<Segment>,
+    other: Segment,
+    from: Segment,
     nowMs: number,
   ): boolean {
-    const [there, here] = [byNetwork.get(other), byNetwork.get(from)];
+    const [there, here] = [bySegment.get(other), bySegment.get(from)];
     if (there === undefined || here === undefined) return false;
-    const couple = this.#obtain(other, from);
+    const pair = this.#pairOf(other, from);
     const rounds = Math.min(there.at(nowMs), here.at(nowMs));
-    // Copies that wait at a slow bridge come in clumps, many from the one, then many from the other.
-    if (before === other || rounds > copiesMax) couple.turns.add(nowMs);
-    if (rounds <= roundsMax && couple.turns.at(nowMs) <= turnsMax) return false;
-    if (isPaused(couple, nowMs)) return false;
-    pause(couple, nowMs);
+    // Copies queued at a slow bridge arrive in bursts: many from one segment, then many from the
+    // other.
+    if (before === other || rounds > copiesMax) pair.turns.add(nowMs);
+    if (rounds <= roundsMax && pair.turns.at(nowMs) <= turnsMax) return false;
+    if (isPaused(pair, nowMs)) return false;
+    pause(pair, nowMs);
     return true;
   }
 
-  #isPausedBetween(one: Network, other: Network, nowMs: number): boolean {
-    const couple = this.#couples.get(one)?.get(other);
-    return couple !== undefined && isPaused(couple, nowMs);
+  #isPausedBetween(one: Segment, other: Segment, nowMs: number): boolean {
+    const pair = this.#pairs.get(one)?.get(other);
+    return pair !== undefined && isPaused(pair, nowMs);
   }
 
-  #obtain(one: Network, other: Network): Couple {
-    let couple = this.#couples.get(one)?.get(other);
-    if (couple === undefined) {
-      couple = { turns: new Tally(), pausedUntilMs: Number.NEGATIVE_INFINITY, pauseMs: 0 };
-      this.#remember(one, other, couple);
-      this.#remember(other, one, couple);
+  #pairOf(one: Segment, other: Segment): Couple {
+    let pair = this.#pairs.get(one)?.get(other);
+    if (pair === undefined) {
+      pair = { turns: new Tally(), pausedUntilMs: Number.NEGATIVE_INFINITY, pauseMs: 0 };
+      this.#remember(one, other, pair);
+      this.#remember(other, one, pair);
     }
-    return couple;
+    return pair;
   }
 
-  #remember(one: Network, other: Network, couple: Couple): void {
-    const known = this.#couples.get(one);
-    if (known === undefined) this.#couples.set(one, new WeakMap([[other, couple]]));
-    else known.set(other, couple);
+  #remember(one: Segment, other: Segment, pair: Couple): void {
+    const known = this.#pairs.get(one);
+    if (known === undefined) this.#pairs.set(one, new WeakMap([[other, pair]]));
+    else known.set(other, pair);
   }
 }
 
@@ -138,9 +144,9 @@ function isPaused({ pausedUntilMs }: Couple, nowMs: number): boolean {
   return nowMs < pausedUntilMs;
 }
 
-function pause(couple: Couple, nowMs: number): void {
-  // A storm that comes back soon after its pause is the same one.
-  const isAgain = nowMs < couple.pausedUntilMs + couple.pauseMs;
-  couple.pauseMs = isAgain ? Math.min(couple.pauseMs * 2, pauseMsMax) : pauseMsMin;
-  couple.pausedUntilMs = nowMs + couple.pauseMs;
+function pause(pair: Couple, nowMs: number): void {
+  // A storm that returns soon after its pause is the same storm, so back off.
+  const isAgain = nowMs < pair.pausedUntilMs + pair.pauseMs;
+  pair.pauseMs = isAgain ? Math.min(pair.pauseMs * 2, pauseMsMax) : pauseMsMin;
+  pair.pausedUntilMs = nowMs + pair.pauseMs;
 }

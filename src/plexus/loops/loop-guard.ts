@@ -1,6 +1,6 @@
 /**
- * LoopGuard: keeps messages from circling between networks whose peers give no ids. Nothing
- * distinguishes a copy from a repeated message there, so loops are only damped.
+ * The entry point of loop protection between networks whose peers assign no message ids. There, a
+ * copy cannot be told from a repeated message, so loops can only be damped.
  */
 import type { Impulse } from "../../impulse.ts";
 import type { Incident } from "../../incident.ts";
@@ -11,15 +11,15 @@ import { Round } from "./round.ts";
 export class LoopGuard {
   readonly #report: (incident: Incident, crossing: Crossing) => void;
 
-  /** @param report Called with the loops that arriving messages reveal. */
+  /** @param report Called for each loop that is detected. */
   constructor(report: (incident: Incident, crossing: Crossing) => void) {
     this.#report = report;
   }
 
   /**
-   * Notes the arrival of a message that may be in a loop. Others need no call.
-   * @returns Where it may go; undefined if anywhere; "echo" if this network has only returned what was
-   *   sent there.
+   * Records the arrival of a message for which `mayLoop` is true. Other messages need no call.
+   * @returns The check that says where the message may go; undefined if it may go anywhere; "echo"
+   *   if the segment has only returned a message that was sent to it.
    */
   begin(crossing: Crossing, impulse: Impulse, from: Network): Round | "echo" | undefined {
     if (impulse.cameWithoutId) {
@@ -35,8 +35,8 @@ export class LoopGuard {
 }
 
 /**
- * Whether a message may be in a loop. One with an id may be, too: a bridge to networks without ids gives
- * it a new one in each round.
+ * Whether a message may be part of a loop. That includes messages with an id, because a bridge to
+ * networks without ids assigns a new id in each round.
  */
 export function mayCircle(crossing: Crossing, impulse: Impulse): boolean {
   return impulse.cameWithoutId || crossing.hasBreaker;

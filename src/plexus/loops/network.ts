@@ -1,4 +1,7 @@
-/** Network: what a plexus reaches by one ganglion, or by several with the same segment label. */
+/**
+ * A network segment: the peers that a plexus reaches through one ganglion, or through several with
+ * the same `segment` label.
+ */
 
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { Impulse } from "../../impulse.ts";
@@ -14,19 +17,22 @@ export class Network {
     this.#ganglion = ganglion;
   }
 
-  /** For incidents: the segment, or the name of the only ganglion. */
+  /** For incidents: the segment label, or the name of the only ganglion. */
   get name(): string {
     return this.#ganglion.segment ?? this.#ganglion.name;
   }
 
-  /** Records a copy that is sent to it, by a ganglion with this `echoGuardMs`. */
+  /** Records a copy sent to the segment by a ganglion with this `echoGuardMs`. */
   sent({ topic, bytes }: Impulse, echoGuardMs: number): void {
     this.#echoGuard ??= new EchoGuard();
     const nowMs = systemClock.nowMs();
     this.#echoGuard.sent(topic, fnv1a(bytes), { nowMs, validMs: echoGuardMs });
   }
 
-  /** True if an arrival without an id is a copy that this process has sent, returned through any ganglion. */
+  /**
+   * True if an arrival without an id is the echo of a copy that this process sent, through any
+   * ganglion.
+   */
   isEcho(impulse: Impulse): boolean {
     if (this.#echoGuard === undefined) return false;
     return this.#echoGuard.isEcho(impulse.topic, fnv1a(impulse.bytes), systemClock.nowMs());

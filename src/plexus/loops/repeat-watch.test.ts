@@ -18,7 +18,7 @@ const y: Network = { name: "y" };
 /** The places of those among so many repeats that are suspect. */
 function suspects(watch: RepeatWatch<Network>, count: number, nowMs: number, from = x): number[] {
   const times = timesMin + 1;
-  const sighting = { times, timesInRow: times, before: from, byNetwork: new Map() };
+  const sighting = { times, timesInRow: times, before: from, bySegment: new Map() };
   return Array.from({ length: count }, (_, index) =>
     watch.isSuspect(sighting, from, nowMs) ? [index] : [],
   ).flat();
@@ -29,7 +29,7 @@ test("payloads that came eight times in a row do not count, however many there a
   const watch = new RepeatWatch<Network>();
   for (let index = 0; index < 10_000; index++) {
     const timesInRow = 1 + (index % 8);
-    const sighting = { times: 100, timesInRow, before: x, byNetwork: new Map() };
+    const sighting = { times: 100, timesInRow, before: x, bySegment: new Map() };
     expect(watch.isSuspect(sighting, x, 0)).toBe(false);
   }
   expect(watch.isPaused(x, 0)).toBe(false);

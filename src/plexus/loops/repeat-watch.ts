@@ -1,50 +1,50 @@
 /**
- * RepeatWatch: ends a storm whose copies all come from one network, as if somebody there sent them.
+ * Stops a message storm whose copies all arrive from one segment, and so look like a fast sender.
  *
- * This happens where a second bridge brings back to X what we forward from X to Y, but forwards nothing
- * from X to Y itself. Only a pause tells copies from messages that somebody sends: when nothing is
- * forwarded, copies end and messages go on. A network with such a sender is not paused again after each
- * gap. The price: a storm that begins there meanwhile is not noticed.
+ * This happens if a second bridge returns to X what this plexus forwards from X to Y, but forwards
+ * nothing from X to Y itself. Only a pause can tell copies from real messages: while nothing is
+ * forwarded, copies stop and real messages continue. A segment with a real sender is not paused
+ * again after each gap. The drawback is that a storm that begins there meanwhile goes unnoticed.
  */
 import type { Sighting } from "./arrivals.ts";
 import { Tally } from "./tally.ts";
 
-/** How many repeats per second from one network are taken for messages that somebody sends. */
+/** Up to this many repeats per second from one segment are treated as real messages. */
 export const repeatsMax = 512;
 /**
- * How often in a row a payload may come from one network before it counts as a repeat. A pyplexo bridge
- * sends everything twice, and two in a row four times. What goes round both ways does not come much
- * more often, either, before it comes from the other network: `LoopBreaker` ends that, and can name
- * both.
+ * How many times in a row a payload may arrive from one segment before it counts as a repeat. A
+ * pyplexo bridge sends everything twice, and two such bridges four times. A payload in a two-way
+ * loop does not repeat much more often before it arrives from the other segment; `LoopBreaker`
+ * stops that loop, and can name both segments.
  */
 export const timesMin = 8;
-/** A pause ends when there were not too many repeats for this long. */
+/** A pause ends when the repeat rate has been below the limit for this long. */
 export const pauseMsMin = 2_000;
 /**
- * Repeats that go on for longer than this are no storm. A slow bridge needs seconds for what waits in
- * it.
+ * Repeats that continue longer than this are not a storm. A slow bridge needs seconds to drain its
+ * backlog.
  */
 export const pauseMsMax = 10_000;
-/** A sender that was recognised may be silent for this long, and is still taken for the same one. */
+/** A recognised real sender may be silent for this long and still count as the same sender. */
 export const gapMsMax = 300_000;
 
 interface Repeats {
   readonly tally: Tally;
-  /** When there began to be too many repeats. */
+  /** When the repeat rate first exceeded the limit. */
   sinceMs: number;
-  /** When there were too many repeats last. */
+  /** When the repeat rate last exceeded the limit. */
   lastMs: number;
 }
 
-/** The watch of one topic. Equal networks are the same object. */
-export class RepeatWatch<Network extends object> {
-  readonly #repeats = new WeakMap<Network, Repeats>();
+/** The breaker of one topic. Segments are compared by identity. */
+export class RepeatWatch<Segment extends object> {
+  readonly #repeats = new WeakMap<Segment, Repeats>();
 
   /**
-   * Records a payload that came from this network.
-   * @returns True when these have become too many, so that forwarding them pauses from now on.
+   * Records a payload from this segment.
+   * @returns True if the repeat rate has just exceeded the limit, which starts a pause.
    */
-  isSuspect({ timesInRow }: Sighting<Network>, from: Network, nowMs: number): boolean {
+  isSuspect({ timesInRow }: Sighting<Segment>, from: Segment, nowMs: number): boolean {
     if (timesInRow <= timesMin) return false;
     let repeats = this.#repeats.get(from);
     if (repeats === undefined) {
@@ -53,18 +53,18 @@ export class RepeatWatch<Network extends object> {
       this.#repeats.set(from, repeats);
     }
     repeats.tally.add(nowMs);
-    const isSent = repeats.lastMs - repeats.sinceMs > pauseMsMax;
-    const goesOn = nowMs - repeats.lastMs <= (isSent ? gapMsMax : pauseMsMin);
-    // The lower limit keeps a sender close to the limit from being paused again and again.
-    if (repeats.tally.at(nowMs) <= (goesOn ? repeatsMax / 2 : repeatsMax)) return false;
+    const isRealSender = repeats.lastMs - repeats.sinceMs > pauseMsMax;
+    const isOngoing = nowMs - repeats.lastMs <= (isRealSender ? gapMsMax : pauseMsMin);
+    // Hysteresis: the lower limit keeps a sender near the limit from being paused again and again.
+    if (repeats.tally.at(nowMs) <= (isOngoing ? repeatsMax / 2 : repeatsMax)) return false;
     repeats.lastMs = nowMs;
-    if (goesOn) return false;
+    if (isOngoing) return false;
     repeats.sinceMs = nowMs;
     return true;
   }
 
-  /** Whether forwarding of what comes from this network pauses now. */
-  isPaused(from: Network, nowMs: number): boolean {
+  /** Whether forwarding from this segment is paused. */
+  isPaused(from: Segment, nowMs: number): boolean {
     const repeats = this.#repeats.get(from);
     if (repeats === undefined) return false;
     return nowMs - repeats.lastMs <= pauseMsMin && nowMs - repeats.sinceMs <= pauseMsMax;

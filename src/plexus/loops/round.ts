@@ -1,4 +1,7 @@
-/** Round: the path of one message through a plexus that joins networks without ids. */
+/**
+ * The loop check for one message: to which segments it may be forwarded, and which loops it
+ * revealed.
+ */
 
 import type { Impulse } from "../../impulse.ts";
 import type { Incident } from "../../incident.ts";
@@ -24,7 +27,7 @@ export class Round {
     return this.#crossing.breaker.mayForward(this.#from, network, this.#nowMs);
   }
 
-  /** Reports the loops that the arrival of the message has revealed. */
+  /** The incidents for the loops that this message has revealed. */
   get incidents(): readonly Incident[] {
     const { loops, isSuspect } = this.#finding;
     const paused = loops.map((other) => pausedIncident(this.#from, other));
@@ -36,8 +39,8 @@ function pausedIncident(one: Network, other: Network): Incident {
   return {
     kind: "forwarding-paused",
     message:
-      `messages go round between ${one.name} and ${other.name}; forwarding between them ` +
-      "pauses. If a second bridge joins them, give both ganglia the same segment",
+      `messages loop between ${one.name} and ${other.name}; forwarding between them ` +
+      "is paused. If a second bridge joins them, give both ganglia the same segment",
   };
 }
 
@@ -45,8 +48,8 @@ function suspectIncident({ name }: Network): Incident {
   return {
     kind: "forwarding-paused",
     message:
-      `equal messages come from ${name} more than ${repeatsMax} times a second; forwarding them pauses, ` +
-      "to see whether they end. If they do, another bridge returns what is forwarded: give the " +
+      `identical messages arrive from ${name} more than ${repeatsMax} times a second; forwarding is paused ` +
+      "to see whether they stop. If they do, another bridge is returning the forwarded messages: give the " +
       "ganglia that it joins the same segment",
   };
 }

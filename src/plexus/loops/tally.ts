@@ -1,12 +1,12 @@
-/** Tally: how often something happened within a second. */
+/** Counts events in a one-second window. */
 const windowMs = 1_000;
 
 export class Tally {
-  // The second begins with the first event.
+  // The window starts with the first event.
   #sinceMs = Number.NEGATIVE_INFINITY;
   #count = 0;
 
-  /** It happened once more. */
+  /** Counts one event. */
   add(nowMs: number): void {
     if (this.#isOver(nowMs)) {
       this.#sinceMs = nowMs;

@@ -1,4 +1,4 @@
-/** NoteRequester: sends requests to responders that need notes; see `protocol/questions/notes/`. */
+/** Sends requests with the plexo 0.2 protocol; see `protocol/requests/legacy/`. */
 import type { Impulse } from "../../impulse.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Note } from "../../protocol/questions/notes/note.ts";
@@ -37,7 +37,7 @@ export class NoteRequester {
     this.#calls.receive(from, note);
   }
 
-  /** An ordinary message of a reply type has arrived. */
+  /** Handles an ordinary message of a reply type. */
   published(sender: string, reply: Impulse): void {
     const id = { sender, topic: reply.topic, number: reply.label?.sequence ?? 0 };
     this.#calls.message(id, reply, systemClock.nowMs());

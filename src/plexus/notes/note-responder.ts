@@ -1,6 +1,6 @@
 /**
- * NoteResponder: takes the requests that arrive as ordinary messages from other programs. Such a
- * message is a request for this plexus if a note says so, or if its sender does not use `ask`.
+ * Handles requests that arrive as ordinary messages, as in the plexo 0.2 protocol. Such a message
+ * is a request for this plexus if a note says so, or if its sender does not use `ask`.
  */
 import type { Impulse } from "../../impulse.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
@@ -16,17 +16,17 @@ import type { Endpoint } from "../questions/endpoint.ts";
 import { type CallTimes, PublishedCall } from "../questions/published-calls.ts";
 import type { ServiceParts } from "../questions/service-parts.ts";
 
-/** After a connection has opened, requesters have announced themselves within this time. */
+/** Requesters announce themselves within this time after a connection opens. */
 const settlingMs = 300;
-/** Beyond this many, messages are not held back until then. */
+/** The maximum number of messages held back during that time. */
 const heldMax = 1_000;
 
 export class NoteResponder {
   readonly #parts: ServiceParts;
   readonly #endpointOf: (topic: string) => Endpoint | undefined;
-  readonly #joiner: NoteJoiner<Impulse>;
+  readonly #matcher: NoteJoiner<Impulse>;
   readonly #calls = new Map<string, NotedCall>();
-  /** Messages of unknown senders, which may turn out to be old requesters. */
+  /** Messages from unknown senders, which may turn out to be plexo 0.2 requesters. */
   #held: (readonly [sender: string, message: Impulse])[] = [];
   #settledAtMs = 0;
   #timer: ClockTimer | undefined;
@@ -34,7 +34,7 @@ export class NoteResponder {
   constructor(parts: ServiceParts, endpointOf: (topic: string) => Endpoint | undefined) {
     this.#parts = parts;
     this.#endpointOf = endpointOf;
-    this.#joiner = new NoteJoiner({
+    this.#matcher = new NoteJoiner({
       joined: (request, message, leftMs) => this.#start(request, message, leftMs),
       refused: ({ from, topic, number }, why) =>
         parts.sendNote(from, { kind: "refuse", topic, number, why }),
@@ -45,26 +45,26 @@ export class NoteResponder {
     const request = { from, topic: note.topic, number: note.number };
     const call = this.#calls.get(keyOf(request));
     if (note.kind === "drop") {
-      this.#joiner.drop(request);
+      this.#matcher.drop(request);
       call?.cancel();
     } else if (note.kind === "ask" && (call === undefined || call.state === "ended")) {
       if (this.#endpointOf(note.topic) === undefined) this.#refuseClosed(request);
-      else this.#joiner.note(request, note, systemClock.nowMs());
+      else this.#matcher.note(request, note, systemClock.nowMs());
     }
   }
 
-  /** An ordinary message of a request type has arrived from another program with ids. */
+  /** Handles an ordinary message of a request type from another program that assigns ids. */
   published(sender: string, message: Impulse): void {
     const nowMs = systemClock.nowMs();
     const isEarly = nowMs < this.#settledAtMs && message.source !== undefined;
     const mustWait = (isEarly || this.#held.length > 0) && this.#isPlain(sender, message);
-    if (!mustWait) return this.#take(sender, message);
+    if (!mustWait) return this.#dispatch(sender, message);
     this.#held.push([sender, message]);
     this.#timer ??= systemClock.startTimer(this.#settledAtMs - nowMs, () => this.release());
     if (this.#held.length >= heldMax) this.release();
   }
 
-  /** A connection or a subscription has begun, by which unknown requesters may be heard. */
+  /** Called when a new connection or subscription may bring messages from unknown requesters. */
   peersChanged(): void {
     this.#settledAtMs = systemClock.nowMs() + settlingMs;
   }
@@ -75,11 +75,11 @@ export class NoteResponder {
     this.#held = [];
     this.#timer?.cancel();
     this.#timer = undefined;
-    for (const [sender, message] of held) this.#take(sender, message);
+    for (const [sender, message] of held) this.#dispatch(sender, message);
   }
 
   tick(nowMs: number): void {
-    this.#joiner.tick(nowMs);
+    this.#matcher.tick(nowMs);
     for (const [key, call] of this.#calls) {
       if (call.state === "ended") this.#calls.delete(key);
       else call.checkRequester(this.#parts.isRequester(call.request.from));
@@ -95,12 +95,12 @@ export class NoteResponder {
     return isPlainRequest(call, this.#parts.isRequester(sender));
   }
 
-  #take(from: string, message: Impulse): void {
+  #dispatch(from: string, message: Impulse): void {
     const { topic, label } = message;
     const request = { from, topic, number: label?.sequence ?? 0 };
-    const isPlain = this.#isPlain(from, message) && !this.#joiner.awaits(request);
+    const isPlain = this.#isPlain(from, message) && !this.#matcher.awaits(request);
     const endpoint = this.#endpointOf(topic);
-    if (!isPlain) this.#joiner.message(request, message, systemClock.nowMs());
+    if (!isPlain) this.#matcher.message(request, message, systemClock.nowMs());
     else if (endpoint?.queue.isDraining === false) endpoint.takePlain(message);
     else endpoint?.crossing.dropped("closed");
   }
@@ -145,7 +145,7 @@ class NotedCall extends PublishedCall {
     const part = this.#part;
     const message = reply?.label?.sequence;
     this.#sendNote(from, { kind: "answer", topic, number, part, message, isLast });
-    // If the message cannot be sent, the error takes the place of this part.
+    // If the message cannot be sent, the error replaces this part.
     const sending = reply && this.#endpoint.publish(reply);
     const sent = (): void => void (this.#part = part + 1);
     this.sending = sending?.then(sent);
@@ -159,7 +159,7 @@ class NotedCall extends PublishedCall {
 
   refuse(reason: Refusal): void {
     const { from, topic, number } = this.request;
-    // The requester notices its timeout itself.
+    // The requester detects its own timeout.
     if (reason === "expired") return;
     this.#sendNote(from, {
       kind: "refuse",

@@ -1,4 +1,7 @@
-/** Beats: by these, a sender says that it is alive, and what its last change was. */
+/**
+ * Sends the heartbeats of one topic, which say that the sender is alive and what its last change
+ * was.
+ */
 import type { Line, Way } from "./line.ts";
 import type { Beat } from "./message.ts";
 import { type Parties, renewalMs } from "./parties.ts";
@@ -6,15 +9,15 @@ import type { Shelf } from "./shelf.ts";
 import type { Voice } from "./voice.ts";
 
 export interface BeatsOwner extends Voice {
-  /** The time between the beats of a topic. */
+  /** The heartbeat interval of each topic. */
   readonly beatMs: number;
-  /** The topics for which beats are sent. Each adds and removes itself. */
+  /** The topics that are sending heartbeats. Each adds and removes itself. */
   readonly beating: Set<object>;
 }
 
 export class Beats {
   #shelf: Shelf | undefined;
-  /** Until then, some may follow and get messages who are not known here yet. */
+  /** Until this time, subscribers that are not known here yet may be receiving messages. */
   #newUntilMs: number = Number.NEGATIVE_INFINITY;
   readonly #topic: string;
   readonly #owner: BeatsOwner;
@@ -27,25 +30,25 @@ export class Beats {
     this.#parties = parties;
   }
 
-  /** What the sender keeps; undefined if it keeps nothing of the topic. */
+  /** The sender's values; undefined if it keeps none for this topic. */
   get shelf(): Shelf | undefined {
     return this.#shelf;
   }
 
-  /** @param hasMessages False if only known followers get its values. */
+  /** @param hasMessages False if only known subscribers receive the values. */
   begin(shelf: Shelf, hasMessages: boolean, nowMs: number): void {
     this.#shelf = shelf;
     if (hasMessages) this.#newUntilMs = nowMs + renewalMs;
   }
 
-  /** True while its last words have to go to all. */
+  /** True while the close notice must be broadcast. */
   isNew(nowMs: number): boolean {
     return this.#shelf !== undefined && nowMs < this.#newUntilMs;
   }
 
   /**
-   * Says that the sender closes, and empties its shelf. A new one says it to all, after its withdrawals:
-   * followers that have missed them can no longer ask.
+   * Sends the close notice and clears the cache. A new sender broadcasts the notice, preceded by
+   * its withdrawals, because subscribers that missed them can no longer request a resync.
    */
   end(nowMs: number): void {
     const shelf = this.#shelf;
@@ -53,14 +56,17 @@ export class Beats {
     const isForAll = this.isNew(nowMs);
     const ways = this.waysFor({ isForAll }, nowMs);
     for (const { withdrawn, change } of isForAll ? shelf.withdrawals : []) {
-      this.#say(ways, { ...this.#message(), latest: change, withdrawn, isForAll });
+      this.#sendAll(ways, { ...this.#message(), latest: change, withdrawn, isForAll });
     }
-    this.#say(ways, { ...this.#message(), intervalMs: 0, isForAll });
+    this.#sendAll(ways, { ...this.#message(), intervalMs: 0, isForAll });
     shelf.clear();
     this.#shelf = undefined;
   }
 
-  /** Where a beat goes, of this sender or another. @param except The line through which it came. */
+  /**
+   * The routes for a heartbeat, own or forwarded.
+   * @param except The channel on which it arrived.
+   */
   waysFor({ isForAll }: Pick<Beat, "isForAll">, nowMs: number, except?: Line): Way[] {
     if (!isForAll) return this.#parties.followerWays(nowMs, except);
     const lines = this.#owner.lines.filter((line) => line !== except && line.takes(this.#topic));
@@ -70,7 +76,7 @@ export class Beats {
     });
   }
 
-  /** Beats from now on, as long as there is something to keep and somebody follows. */
+  /** Schedules heartbeats, which continue while there is a cache and a subscriber. */
   plan(nowMs: number): void {
     const isPlanned = this.#nextAtMs !== Number.POSITIVE_INFINITY;
     if (this.#shelf === undefined || isPlanned || !this.#parties.hasFollowers(nowMs)) return;
@@ -91,17 +97,17 @@ export class Beats {
     return this.#nextAtMs;
   }
 
-  /** @param withdrawn The number of a message that was just withdrawn. */
+  /** @param withdrawn The sequence number of a message that was just withdrawn. */
   send(ways: readonly Way[], withdrawn?: number): void {
-    this.#say(ways, { ...this.#message(), withdrawn });
+    this.#sendAll(ways, { ...this.#message(), withdrawn });
   }
 
-  /** Asks all on a line who follows. */
+  /** Asks all peers on a channel to announce their subscribers. */
   seek(line: Line): void {
-    this.#say([{ line, peer: undefined }], { ...this.#message(), seeks: true });
+    this.#sendAll([{ line, peer: undefined }], { ...this.#message(), seeks: true });
   }
 
-  #say(ways: readonly Way[], message: Beat): void {
+  #sendAll(ways: readonly Way[], message: Beat): void {
     for (const way of ways) this.#owner.say(way, message);
   }
 

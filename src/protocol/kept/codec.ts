@@ -1,24 +1,24 @@
 /**
- * Messages about kept values as bytes:
+ * Encodes and decodes the control messages for kept values. The wire format:
  *
  * ```
  * kind     1 byte, see `kinds`
  * hops     1 byte
  * from     8 bytes
  * topic    varint: length; the topic in UTF-8
- * to       varint: count; 8 bytes each, if the message is for some plexuses; otherwise
- * number   varint
+ * to       varint: count; 8 bytes each (only in addressed messages)
+ * number   varint (only in flooded messages)
  * ...      the fields of this kind
  * ```
  *
- * Readers skip kinds that they do not know, and bytes after the fields that they know.
+ * Readers skip unknown kinds, and any bytes after the fields that they know.
  */
 import { PeerError } from "../../errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import type { KeptMessage, KeptValue, PlexusId, Told } from "./message.ts";
 
-// On a connection, 0 begins an introduction; see `src/ganglion/wire/introduction.ts`.
+// Kind 0 is reserved: on a connection it begins an introduction (see `src/ganglion/wire/`).
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6 } as const;
 
 const followFlags = { isNew: 1 } as const;
@@ -26,7 +26,7 @@ const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4 } as const;
 const hereFlags = { isSure: 1 } as const;
 const toldFlags = { isLast: 1, alive: 2 } as const;
 
-/** More than a plexus can have; names beyond that are not sent. */
+/** More names than a plexus can have. Further names are not sent. */
 const namesMax = 10_000;
 
 export function encodeKeptMessage(message: KeptMessage): Uint8Array {
@@ -78,7 +78,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
 }
 
 /**
- * Returns undefined for a kind that is not known. Payloads are views into `bytes`.
+ * Returns undefined for an unknown kind. Payloads are views into `bytes`.
  * @throws {PeerError} if the message is malformed.
  */
 export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
@@ -171,9 +171,9 @@ function readAscending(reader: ByteReader): number[] {
 }
 
 function writeNames(writer: ByteWriter, names: readonly string[]): void {
-  const told = names.slice(0, namesMax);
-  writer.varint(told.length);
-  for (const name of told) writer.text(name);
+  const sent = names.slice(0, namesMax);
+  writer.varint(sent.length);
+  for (const name of sent) writer.text(name);
 }
 
 function readNames(reader: ByteReader): string[] {
@@ -198,7 +198,7 @@ export function bytesOfId(id: PlexusId): Uint8Array {
   return bytes;
 }
 
-/** @throws {PeerError} if it is 0, which stands for no id. */
+/** @throws {PeerError} if the id is 0, which means "no id". */
 export function idOf({ buffer, byteOffset }: Uint8Array): PlexusId {
   const view = new DataView(buffer, byteOffset, 8);
   const [high, low] = [view.getUint32(0), view.getUint32(4)];

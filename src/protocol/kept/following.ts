@@ -1,4 +1,7 @@
-/** Following: what a plexus knows of the senders of a topic that it follows. */
+/**
+ * The subscriber's side of one kept topic: tracks each sender's liveness and gaps, and requests
+ * resyncs.
+ */
 import { LateAnswers } from "./late-answers.ts";
 import type { Line } from "./line.ts";
 import type { Beat, Here, KeptValue, PlexusId, Told } from "./message.ts";
@@ -7,82 +10,82 @@ import { SequenceRun } from "./sequence-run.ts";
 import { withdrawalsMax } from "./shelf.ts";
 import type { PutResult, View } from "./view.ts";
 
-/** How often senders announce that they are alive, if few topics are followed. */
+/** The heartbeat interval while few topics have subscribers. */
 export const beatMsMin = 1_000;
-/** No sender has a reason to be silent for longer, whatever it announces. */
+/** The upper bound on the heartbeat interval that a sender may announce. */
 const beatMsMax = 90_000;
-/** A sender that has missed this many beats may be gone. */
+/** A sender that misses this many heartbeats is considered stale. */
 const beatsMissedMax = 3.5;
 /** How long a sender may be silent if it has not announced its interval. */
 export const silenceMsMax: number = beatsMissedMax * beatMsMin;
 /**
- * Beyond this many senders, some that are gone are forgotten, with their values. If none are gone,
- * no new ones are accepted.
+ * Beyond this many senders, some stale ones are evicted with their values. If none is stale, new
+ * senders are rejected.
  */
 export const sendersMax = 16_384;
-/** A sender whose connection has ended may be gone after this many beats. */
+/** A sender whose connection has closed is considered stale after this many heartbeat intervals. */
 const lostBeats = 1.5;
-/** How long messages of a sender that is gone may still be under way. */
+/** How long messages from a departed sender may still be in flight. */
 const rememberedMs = 300_000;
-/** Messages that waited while nothing was read are read within this time. */
+/** The time allowed for reading the backlog after reading resumes. */
 const readingMs = 100;
-/** A sender that hears of a new follower sends all values unasked. It has this long to begin. */
+/** A sender sends a new subscriber a snapshot unrequested. It has this long to begin. */
 const headStartMs = 500;
 
-/** The id of a message, as far as it matters here. */
+/** The parts of a message id that this protocol uses. */
 export interface MessageId {
   readonly sender: PlexusId;
   readonly sequence: number;
 }
 
-/** What following needs from its plexus. */
+/** What a `TopicSubscriber` needs from its plexus. */
 export interface FollowingOwner {
-  /** Also a sender, if it keeps values itself. */
+  /** The plexus's own id. It is also a sender if it keeps values itself. */
   readonly id: PlexusId;
   readonly lines: readonly Line[];
   ask(sender: PlexusId, since: number): void;
-  /** A kept value has arrived, to be given to `put`. */
+  /** A kept value has arrived, and must be passed to `put`. */
   took(sender: PlexusId, value: KeptValue): void;
-  /** True while messages of the sender may wait unread here. */
+  /** True while messages from the sender may be waiting here unread. */
   isHeld(sender: PlexusId): boolean;
-  /** The roll call is over. */
+  /** The initial sync has finished. */
   ready(result: Extract<RollCallResult, { isOver: true }>): void;
 }
 
 class Sender {
   run = new SequenceRun();
   /**
-   * A message up to this number is late, and no news: its value may have been withdrawn since. If
-   * it still holds, it comes in a `Told`.
+   * Messages up to this number are late and ignored, because their values may have been withdrawn
+   * since. A value that is still valid arrives in a `Snapshot`.
    */
   lateUpTo = -1;
   readonly lateAnswers = new LateAnswers();
-  /** The number up to which its values have to arrive; infinite until that is known. */
+  /** The sequence number at which the sender's snapshot is complete; infinite until known. */
   toldUpTo: number = Number.POSITIVE_INFINITY;
   isStale = false;
   /**
-   * True if it is heard again after a silence. Its values stay stale until it is known that they
-   * have not changed since.
+   * True if the sender has reappeared after a silence. Its values stay stale until they are
+   * confirmed unchanged.
    */
   isBack = false;
-  /** True once it has sent a beat, so that it can be asked. */
+  /** True once the sender has sent a heartbeat, which shows that it supports resync requests. */
   beats = false;
-  /** True once it has closed. What still arrives from it is stale at once. */
+  /** True once the sender has closed. Values that still arrive from it are immediately stale. */
   isGone = false;
-  /** When it counts as silent. */
+  /** When the sender times out. */
   silentAtMs: number = Number.POSITIVE_INFINITY;
-  /** True once that time has passed, while messages that wait here are being read. */
+  /** True during the grace period after the timeout, in which the local backlog is read. */
   isLate = false;
-  /** The longest time between its beats; the usual one, until it announces its own. */
+  /** The sender's longest heartbeat interval; the default until it announces one. */
   intervalMs: number = beatMsMin;
-  /** Its last change, according to its last beat. */
+  /** The sender's last change, according to its previous heartbeat. */
   latestBefore = -1;
-  /** Messages that were withdrawn before they arrived, each with the number of that change. */
+  /** Messages that were withdrawn before they arrived, each with the number of the withdrawal. */
   withdrawn: Map<number, number> | undefined;
-  /** When it was last asked, or last sent what was missing. */
+  /** When the last resync was requested, or a snapshot last filled a gap. */
   askedAtMs: number = Number.NEGATIVE_INFINITY;
 
-  /** True once all values that it kept have arrived. */
+  /** True once the sender's whole snapshot has arrived. */
   get isTold(): boolean {
     return this.run.upTo >= this.toldUpTo;
   }
@@ -93,25 +96,25 @@ export class Following<T> {
   readonly #owner: FollowingOwner;
   readonly #senders = new Map<PlexusId, Sender>();
   readonly #startedMs: number;
-  #rollCall: RollCall | undefined;
-  /** When to look for senders that have fallen silent, or are to be forgotten. */
-  #lookAtMs: number;
+  #initialSync: RollCall | undefined;
+  /** When to check for senders that have timed out or can be forgotten. */
+  #checkAtMs: number;
 
   constructor(view: View<T>, owner: FollowingOwner, nowMs: number) {
     this.view = view;
     this.#owner = owner;
     this.#startedMs = nowMs;
-    this.#lookAtMs = nowMs + rememberedMs;
-    this.#rollCall = new RollCall(nowMs);
+    this.#checkAtMs = nowMs + rememberedMs;
+    this.#initialSync = new RollCall(nowMs);
     this.#senderOf(owner.id);
   }
 
-  /** True until everybody has been heard, or given up. */
+  /** True until the initial sync has finished or timed out. */
   get isNew(): boolean {
-    return this.#rollCall !== undefined;
+    return this.#initialSync !== undefined;
   }
 
-  /** Takes a value from a `Told`, or from a message that has just arrived. */
+  /** Stores a value from a `Snapshot`, or from a message that has just arrived. */
   put(key: string, value: T, id: MessageId | undefined): PutResult {
     if (id === undefined) {
       return this.view.put({ key, value, sender: undefined, sequence: undefined, isStale: false });
@@ -133,30 +136,30 @@ export class Following<T> {
       sender.withdrawn?.delete(sequence);
       return;
     }
-    // The message may take a longer way. If it never arrives, a gap stays, and the sender will be
-    // asked what it still keeps.
+    // The message may be on a longer route. If it never arrives, the gap remains and triggers a
+    // resync.
     sender.withdrawn ??= new Map();
     if (sender.withdrawn.size < withdrawalsMax) sender.withdrawn.set(sequence, change);
   }
 
   /**
-   * Takes note of an ordinary message.
-   * @returns True if it is news, to be given to `put`.
+   * Records the arrival of an ordinary message.
+   * @returns True if the message is new, and must be passed to `put`.
    */
   heardMessage({ sender: id, sequence }: MessageId, nowMs: number): boolean {
     const sender = this.#senderOf(id);
     // `put` will return "full".
     if (sender === undefined) return true;
-    if (!sender.isGone) this.#heard(id, sender, nowMs);
-    const isNews = sequence > sender.lateUpTo && sender.run.add(sequence);
-    if (this.#rollCall?.reached(id, sender.run.upTo) === true) this.#look(nowMs);
-    return isNews;
+    if (!sender.isGone) this.#markAlive(id, sender, nowMs);
+    const isUnseen = sequence > sender.lateUpTo && sender.run.add(sequence);
+    if (this.#initialSync?.reached(id, sender.run.upTo) === true) this.#checkInitialSync(nowMs);
+    return isUnseen;
   }
 
   here(message: Here, nowMs: number): void {
     const upTo = this.#senders.get(message.from)?.run.upTo ?? -1;
-    this.#rollCall?.here(message, upTo, nowMs);
-    this.#look(nowMs);
+    this.#initialSync?.here(message, upTo, nowMs);
+    this.#checkInitialSync(nowMs);
   }
 
   beat({ from, latest, intervalMs, withdrawn }: Beat, nowMs: number): void {
@@ -165,84 +168,87 @@ export class Following<T> {
     if (intervalMs === 0) {
       sender.isGone = true;
       sender.silentAtMs = nowMs;
-      this.#silence(from, sender);
+      this.#markStale(from, sender);
       return;
     }
     sender.intervalMs = Math.min(intervalMs, beatMsMax);
     sender.beats = true;
-    this.#heard(from, sender, nowMs);
-    this.#lookForRobbed(from, sender);
+    this.#markAlive(from, sender, nowMs);
+    this.#resetIfEvicted(from, sender);
     if (withdrawn !== undefined) this.#withdraw(from, sender, withdrawn, latest);
     if (sender.run.upTo >= latest) sender.withdrawn = undefined;
     this.view.settled(from, sender.run.upTo);
     sender.lateAnswers.reached(sender.run.upTo);
-    // All its messages were heard, from the first one on.
+    // All of the sender's messages have arrived, from the first one on, so no snapshot is needed.
     if (!sender.isTold && latest >= 0 && sender.run.upTo >= latest) {
       sender.toldUpTo = latest;
     }
-    if (this.#rollCall?.reached(from, sender.run.upTo) === true) this.#look(nowMs);
+    if (this.#initialSync?.reached(from, sender.run.upTo) === true) this.#checkInitialSync(nowMs);
     if (sender.isTold && sender.run.upTo >= latest) this.#confirm(from, sender);
-    this.#askIfNeeded(from, sender, latest, nowMs);
+    this.#resyncIfNeeded(from, sender, latest, nowMs);
     sender.latestBefore = latest;
   }
 
   told(message: Told, nowMs: number): void {
     const sender = this.#senderOf(message.from);
-    // News may have overtaken it, or it has waited in a bridge that stood still.
+    // Updates may have overtaken the snapshot, or it may have waited in a paused bridge.
     const admitted = sender?.lateAnswers.admit(message);
     if (sender === undefined || admitted === undefined) return;
     const { from, values, after, upTo, latest, isLast, alive } = admitted;
-    if (!sender.isGone) this.#heard(from, sender, nowMs);
+    if (!sender.isGone) this.#markAlive(from, sender, nowMs);
     const wasTold = sender.isTold;
     const knownUpTo = sender.run.upTo;
-    // Values that earlier messages cover may have been withdrawn since.
-    const news = values.filter(({ sequence }) => sequence > knownUpTo);
-    for (const value of news) this.#owner.took(from, value);
+    // Skip values that earlier messages cover, because they may have been withdrawn since.
+    const unseen = values.filter(({ sequence }) => sequence > knownUpTo);
+    for (const value of unseen) this.#owner.took(from, value);
     sender.run.reach(after, upTo);
     sender.lateAnswers.reached(sender.run.upTo);
     sender.lateUpTo = Math.max(sender.lateUpTo, latest);
     if (isLast) sender.toldUpTo = Math.min(sender.toldUpTo, upTo);
-    // There may be more to come. But news beyond a gap may never end, and must not delay the question.
+    // After progress, more parts may follow. Updates beyond a gap may never end, so they must not
+    // delay the resync.
     if (sender.run.upTo > knownUpTo) sender.askedAtMs = nowMs;
     if (alive !== undefined) this.view.prune(from, alive, latest);
     if (sender.isTold && !sender.isGone) this.#confirm(from, sender);
-    this.#rollCall?.told(from, { upTo: sender.run.upTo, wasTold }, nowMs);
-    this.#look(nowMs);
+    this.#initialSync?.told(from, { upTo: sender.run.upTo, wasTold }, nowMs);
+    this.#checkInitialSync(nowMs);
   }
 
-  /** New neighbours are about to be asked. */
+  /** New neighbours are about to receive the subscription. */
   peersCame(nowMs: number): void {
-    this.#rollCall?.asked(nowMs);
+    this.#initialSync?.asked(nowMs);
   }
 
   /** Neighbours have left. */
   peersWent(): void {
-    this.#rollCall?.lineWent();
+    this.#initialSync?.lineWent();
   }
 
   /** Neighbours have joined or left. */
   peersChanged(nowMs: number): void {
-    this.#look(nowMs);
+    this.#checkInitialSync(nowMs);
   }
 
-  /** The connection to a sender is gone. If it is alive, it is soon heard through another. */
+  /**
+   * The connection to a sender has closed. A sender that is alive soon reappears on another route.
+   */
   lostWay(id: PlexusId, nowMs: number): void {
     const sender = this.#senders.get(id);
     if (sender === undefined) return;
     sender.silentAtMs = Math.min(sender.silentAtMs, nowMs + lostBeats * sender.intervalMs);
-    this.#lookAtMs = Math.min(this.#lookAtMs, sender.silentAtMs);
+    this.#checkAtMs = Math.min(this.#checkAtMs, sender.silentAtMs);
   }
 
   /** @returns When to call again. */
   wake(nowMs: number): number {
-    const nextMs = this.#look(nowMs);
+    const nextMs = this.#checkInitialSync(nowMs);
     // This is called for every message, and there may be many senders.
-    if (nowMs >= this.#lookAtMs) this.#lookAtMs = this.#lookForSilent(nowMs);
-    return Math.min(nextMs, this.#lookAtMs);
+    if (nowMs >= this.#checkAtMs) this.#checkAtMs = this.#checkTimeouts(nowMs);
+    return Math.min(nextMs, this.#checkAtMs);
   }
 
-  /** @returns When to look again. */
-  #lookForSilent(nowMs: number): number {
+  /** @returns When to check again. */
+  #checkTimeouts(nowMs: number): number {
     let nextMs = nowMs + rememberedMs;
     for (const [id, sender] of this.#senders) {
       if (sender.isStale) {
@@ -251,11 +257,11 @@ export class Following<T> {
         continue;
       }
       if (nowMs >= sender.silentAtMs) {
-        // Its messages may still wait to be read, even if reading has just resumed.
+        // The sender's messages may still be unread, even if reading has just resumed.
         if (this.#owner.isHeld(id)) {
           sender.isLate = false;
           sender.silentAtMs = nowMs + sender.intervalMs;
-        } else if (sender.isLate) this.#silence(id, sender);
+        } else if (sender.isLate) this.#markStale(id, sender);
         else {
           sender.isLate = true;
           sender.silentAtMs = nowMs + readingMs;
@@ -266,7 +272,7 @@ export class Following<T> {
     return nextMs;
   }
 
-  /** Undefined for a new one if there are too many. */
+  /** Returns undefined for a new sender if there are too many. */
   #senderOf(id: PlexusId): Sender | undefined {
     const known = this.#senders.get(id);
     if (known !== undefined || !this.#makeRoom()) return known;
@@ -277,37 +283,37 @@ export class Following<T> {
 
   #makeRoom(): boolean {
     if (this.#senders.size < sendersMax) return true;
-    // Many at once, because all have to be checked.
+    // Evict in batches, because each eviction scans all senders.
     const gone = [...this.#senders].filter(([, { isStale }]) => isStale).slice(0, sendersMax / 16);
     for (const [id] of gone) this.#forget(id);
     return gone.length > 0;
   }
 
-  /** If it comes back after all, it is asked for everything. */
+  /** If the sender does come back, it is asked for a full snapshot. */
   #forget(id: PlexusId): void {
     this.#senders.delete(id);
     this.view.forget(id);
   }
 
-  /** It is alive, and will be heard again. */
-  #heard(id: PlexusId, sender: Sender, nowMs: number): void {
+  /** Records that the sender is alive, and restarts its timeout. */
+  #markAlive(id: PlexusId, sender: Sender, nowMs: number): void {
     if (id !== this.#owner.id) {
       sender.silentAtMs = nowMs + beatsMissedMax * sender.intervalMs;
       sender.isLate = false;
-      this.#lookAtMs = Math.min(this.#lookAtMs, sender.silentAtMs);
+      this.#checkAtMs = Math.min(this.#checkAtMs, sender.silentAtMs);
     }
     if (!sender.isStale) return;
     sender.isStale = false;
     sender.isBack = true;
-    // Programs with plexo 0.1 cannot be asked.
+    // plexo 0.1 senders do not support resync requests.
     if (!sender.beats) this.#confirm(id, sender);
   }
 
   /**
-   * Values that gave way to those of others are still kept by their sender, so it is to be asked
-   * for everything.
+   * A sender still keeps the values that were evicted here in favour of others, so request a full
+   * snapshot from it.
    */
-  #lookForRobbed(id: PlexusId, sender: Sender): void {
+  #resetIfEvicted(id: PlexusId, sender: Sender): void {
     if (!this.view.wasRobbed(id)) return;
     sender.toldUpTo = Number.POSITIVE_INFINITY;
     sender.lateUpTo = Math.max(sender.lateUpTo, sender.run.upTo);
@@ -315,22 +321,25 @@ export class Following<T> {
     sender.run = new SequenceRun();
   }
 
-  /** The values of the sender still hold. */
+  /** Marks the values of a sender that has come back as fresh. */
   #confirm(id: PlexusId, sender: Sender): void {
     if (!sender.isBack) return;
     sender.isBack = false;
     this.view.setStale(id, false);
   }
 
-  #silence(id: PlexusId, sender: Sender): void {
+  #markStale(id: PlexusId, sender: Sender): void {
     sender.isStale = true;
     sender.isBack = false;
     sender.lateAnswers.refuse();
     this.view.setStale(id, true);
   }
 
-  /** Asks for what was missing at the previous beat already. Later changes may be under way. */
-  #askIfNeeded(id: PlexusId, sender: Sender, latest: number, nowMs: number): void {
+  /**
+   * Requests what was already missing at the previous heartbeat. Later changes may still be in
+   * flight.
+   */
+  #resyncIfNeeded(id: PlexusId, sender: Sender, latest: number, nowMs: number): void {
     const isMissing = sender.isTold
       ? sender.run.upTo < (sender.isBack ? latest : Math.min(latest, sender.latestBefore))
       : latest >= 0 && nowMs >= this.#startedMs + headStartMs;
@@ -339,12 +348,12 @@ export class Following<T> {
     this.#owner.ask(id, sender.run.upTo);
   }
 
-  /** @returns When to look again whether all have been heard. */
-  #look(nowMs: number): number {
-    if (this.#rollCall === undefined) return Number.POSITIVE_INFINITY;
-    const result = this.#rollCall.result(() => this.#owner.lines, nowMs);
+  /** @returns When to check again whether the initial sync has finished. */
+  #checkInitialSync(nowMs: number): number {
+    if (this.#initialSync === undefined) return Number.POSITIVE_INFINITY;
+    const result = this.#initialSync.result(() => this.#owner.lines, nowMs);
     if (!result.isOver) return result.nextMs;
-    this.#rollCall = undefined;
+    this.#initialSync = undefined;
     this.#owner.ready(result);
     return Number.POSITIVE_INFINITY;
   }

@@ -1,16 +1,19 @@
 /**
- * LateAnswers: guards against a `Told` that arrives after a later one of its sender. Its values may
+ * Filters a `Snapshot` that arrives after a later one from the same sender, because its values may
  * have been withdrawn since.
  */
 import type { Told } from "./message.ts";
 
 export class LateAnswers {
-  /** A `Told` from before this change is late. */
+  /** A `Snapshot` from before this change is out of order. */
   #upTo = -1;
-  /** What the sender still kept at that change. Undefined if that is not known, or not needed. */
+  /** The messages that the sender still kept at that change. Undefined if unknown or not needed. */
   #alive: readonly number[] | undefined;
 
-  /** What still holds of a `Told`; undefined if that cannot be known. */
+  /**
+   * Returns the part of a `Snapshot` that is still valid, or undefined if that cannot be
+   * determined.
+   */
   admit(told: Told): Told | undefined {
     if (told.latest >= this.#upTo) {
       if (told.alive !== undefined) [this.#upTo, this.#alive] = [told.latest, told.alive];
@@ -29,7 +32,7 @@ export class LateAnswers {
     if (upTo >= this.#upTo) this.#alive = undefined;
   }
 
-  /** Admits no late `Told` any more, and none from before this change. */
+  /** From now on, rejects all out-of-order snapshots, and all from before this change. */
   refuse(latest: number = this.#upTo): void {
     this.#upTo = Math.max(this.#upTo, latest);
     this.#alive = undefined;

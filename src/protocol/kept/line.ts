@@ -1,27 +1,30 @@
-/** Line: a ganglion as a way to other plexuses. */
+/** Channels and routes: how the kept-value protocol sees a ganglion and its peers. */
 
 export interface Line {
-  /** The name by which others know this plexus. */
+  /** The name by which peers on this channel know this plexus. */
   readonly name: string;
-  /** The plexuses whose messages can arrive through it; undefined if it cannot know them. */
+  /**
+   * The plexuses whose messages can arrive on the channel; undefined if the transport cannot list
+   * them.
+   */
   readonly peers: ReadonlySet<string> | undefined;
-  /** Those at all its connections, also where messages only leave; undefined if `peers` has them all. */
+  /** The peers of all connections, including send-only ones; undefined if the same as `peers`. */
   readonly neighbours?: ReadonlySet<string> | undefined;
-  /** True while it is being opened, so that `peers` may still lack some. */
+  /** True while the channel is opening, so `peers` may be incomplete. */
   readonly isOpening: boolean;
-  /** True if a message to all costs no more than one to a single peer. */
+  /** True if a broadcast costs no more than a unicast. */
   readonly isShared: boolean;
-  /** True if all receive a message for one of them, though only that one reads it. */
+  /** True if unicasts reach all peers, although only the addressee processes them. */
   readonly isOverheard: boolean;
-  /** True while this process reads nothing from it, because a reactant is slow. */
+  /** True while reading from the channel is paused, because a reactant is slow. */
   readonly isHeld: boolean;
-  /** Whether messages of the topic may go through it. */
+  /** Whether the channel may carry messages of the topic. */
   takes(topic: string): boolean;
 }
 
-/** Where a plexus was heard, or where a message goes. */
+/** Where a message came from, or where it goes. */
 export interface Way {
   readonly line: Line;
-  /** One of its peers; undefined for all of them. */
+  /** One peer on the channel; undefined for all peers. */
   readonly peer: string | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * What plexuses tell each other about kept values. Each message is about one topic, and goes only
- * where messages of that topic may go.
+ * The control messages for kept values. Each concerns one topic, and travels only where messages of
+ * that topic may travel.
  */
 
 /** A plexus: the 64 random bits of its origin in 16 hexadecimal digits, as in its messages' ids. */
@@ -10,95 +10,99 @@ export type KeptMessage = Follow | Beat | Here | Ask | Told | Letter;
 
 interface Head {
   readonly topic: string;
-  /** The plexus that sent it first. */
+  /** The plexus that originated the message. */
   readonly from: PlexusId;
-  /** How many plexuses have passed it on. */
+  /** How many plexuses have forwarded the message. */
   readonly hops: number;
 }
 
-/** A message for everybody. Each plexus passes it on once, and recognises it by its number. */
+/** A message for all plexuses. Each forwards it once, and detects duplicates by `number`. */
 interface Spread extends Head {
-  /** Grows with each such message of the same plexus. */
+  /** Increases with each flooded message from the same plexus. */
   readonly number: number;
 }
 
-/** "I follow this topic." */
+/** Starts, renews or ends a subscription to the topic's kept values. */
 export interface Follow extends Spread {
   readonly kind: "follow";
-  /** How long it follows; 0 if it no longer does. */
+  /** How long the subscription lasts; 0 to unsubscribe. */
   readonly leaseMs: number;
-  /** True if it knows nothing yet: it wants all values, and to learn who is there. */
+  /** True during the initial sync: the subscriber wants a snapshot and a `FollowAck`. */
   readonly isNew: boolean;
 }
 
-/** "I am alive, and this is the number of my last change." It goes only to followers. */
+/** A heartbeat, with the number of the sender's last change. It goes only to subscribers. */
 export interface Beat extends Spread {
   readonly kind: "beat";
   /** The number of the sender's last message or withdrawal; -1 if there was none. */
   readonly latest: number;
-  /** The time until the next beat; 0 if there is none, because the sender closes. */
+  /** The time until the next heartbeat; 0 in a close notice. */
   readonly intervalMs: number;
   /** The number of the message just withdrawn. The withdrawal itself has the number `latest`. */
   readonly withdrawn: number | undefined;
   /**
-   * True if it asks who follows, because it may not know all followers. They, or plexuses that know
-   * them, answer with `follow`.
+   * True if the sender may not know all subscribers. Subscribers, or plexuses that know them, reply
+   * with `follow`.
    */
   readonly seeks: boolean;
-  /** True for the last words of a new sender: they are passed on to all, not only to known followers. */
+  /**
+   * True for the close notice of a new sender, which is forwarded to all, not only to known
+   * subscribers.
+   */
   readonly isForAll: boolean;
 }
 
 /**
- * A message for one plexus, which goes back along the way by which that one was heard; or for several
- * that hear each other, which nobody passes on.
+ * A message for specific plexuses. With one addressee, it follows the reverse of the route by which
+ * that plexus's messages arrived. Several addressees must share a channel, and the message is not
+ * forwarded.
  */
 interface Directed extends Head {
   readonly to: readonly PlexusId[];
 }
 
-/** The answer to new followers. */
+/** The reply to new subscribers. */
 export interface Here extends Directed {
   readonly kind: "here";
   /** The names by which its neighbours know this plexus. */
   readonly names: readonly string[];
-  /** The plexuses to which it has passed on the question. */
+  /** The plexuses to which this one has forwarded the `Follow`. */
   readonly others: readonly string[];
-  /** False if there may be more of them. */
+  /** False if `others` may be incomplete. */
   readonly isSure: boolean;
-  /** The number of its last change, up to which it is sending all values; -1 if it keeps none. */
+  /** The number of the plexus's last change, where its snapshot ends; -1 if it keeps no values. */
   readonly latest: number;
-  /** The number of the `follow` that it answers, for each of `to`. */
+  /** For each entry of `to`, the number of the `Follow` that is acknowledged. */
   readonly answers: readonly number[];
 }
 
-/** "Tell me what has changed since this message." */
+/** Requests all changes after the message `since`. */
 export interface Ask extends Directed {
   readonly kind: "ask";
   /** -1 for everything. */
   readonly since: number;
 }
 
-/** All that is kept of the messages between two numbers. */
+/** One part of a snapshot: the values still kept from a range of sequence numbers. */
 export interface Told extends Directed {
   readonly kind: "told";
   readonly values: readonly KeptValue[];
-  /** This covers the messages after this number, */
+  /** The start of the range, exclusive. */
   readonly after: number;
-  /** up to this one. */
+  /** The end of the range, inclusive. */
   readonly upTo: number;
-  /** The number of the sender's last change when it sent this. */
+  /** The number of the sender's last change when it sent this part. */
   readonly latest: number;
   /** True if this is the last part. */
   readonly isLast: boolean;
   /**
-   * The numbers of all messages that are still kept, ascending, so that the follower can remove the
-   * rest. Undefined if nothing was withdrawn after `after`.
+   * The numbers of all messages that are still kept, ascending, so that the subscriber can remove
+   * the rest. Undefined if nothing was withdrawn after `after`.
    */
   readonly alive: readonly number[] | undefined;
 }
 
-/** Something about the topic, which is interpreted elsewhere. */
+/** Opaque content about the topic for one plexus, which a higher layer interprets. */
 export interface Letter extends Directed {
   readonly kind: "letter";
   readonly content: Uint8Array;
@@ -106,12 +110,12 @@ export interface Letter extends Directed {
 
 /** The last message of a key. */
 export interface KeptValue {
-  /** The number in its id. */
+  /** The sequence number in the message's id. */
   readonly sequence: number;
   readonly payload: Uint8Array;
-  /** The other fields of the message, by `encodeFields`; empty for most. */
+  /** The message's metadata, encoded by `encodeFields`; usually empty. */
   readonly fields: Uint8Array;
 }
 
-/** A message that was passed on this often is dropped. */
+/** A message that has been forwarded this many times is dropped. */
 export const keptHopsMax = 16;

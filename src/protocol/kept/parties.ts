@@ -1,20 +1,20 @@
-/** Parties: the other plexuses that were heard about one topic. */
+/** The table of other plexuses that have sent control messages about one topic. */
 import type { Line, Way } from "./line.ts";
 import type { PlexusId } from "./message.ts";
 import { Party } from "./party.ts";
 
-/** A follower renews this lease three times before it expires. */
+/** The duration of a subscription. A subscriber renews it three times per lease. */
 export const leaseMs = 30_000;
-/** Within this time each follower is heard. */
+/** Every subscriber renews its lease within this time. */
 export const renewalMs: number = leaseMs / 3;
-/** How many are remembered. Beyond that, new ones are ignored. */
+/** The size limit of the table. Further plexuses are ignored. */
 const partiesMax = 16_384;
 
 export class Parties extends Map<PlexusId, Party> {
-  /** When to check which are no longer heard. */
+  /** When to check for expired entries. */
   #forgetAtMs: number = Number.POSITIVE_INFINITY;
 
-  /** @param way Where it is heard. */
+  /** @param route The route by which the plexus's message arrived. */
   meet(id: PlexusId, way: Way, nowMs: number): Party | undefined {
     const known = this.get(id);
     if (known !== undefined || this.size >= partiesMax) return known;
@@ -24,9 +24,12 @@ export class Parties extends Map<PlexusId, Party> {
     return party;
   }
 
-  /** Forgets those that are no longer heard. @returns When to call again. */
+  /**
+   * Removes expired entries.
+   * @returns When to call again.
+   */
   wake(nowMs: number): number {
-    // Only now and then, because there may be many.
+    // Scan only occasionally, because the table may be large.
     if (nowMs < this.#forgetAtMs) return this.#forgetAtMs;
     for (const [id, { followsUntilMs, heardMs }] of this) {
       if (Math.max(followsUntilMs, heardMs + leaseMs) <= nowMs) this.delete(id);
@@ -40,7 +43,10 @@ export class Parties extends Map<PlexusId, Party> {
     return false;
   }
 
-  /** Each way to a follower once. @param except The line through which they have heard it. */
+  /**
+   * The distinct routes to subscribers.
+   * @param except A channel whose subscribers already have the message.
+   */
   followerWays(nowMs: number, except?: Line): Way[] {
     const ways: Way[] = [];
     for (const party of this.values()) {

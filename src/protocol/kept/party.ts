@@ -1,19 +1,19 @@
-/** Party: another plexus with regard to one topic: whether it follows, and how it is reached. */
+/** Another plexus, as seen for one topic: whether it subscribes, and the best routes to it. */
 import type { Line, Way } from "./line.ts";
 import type { Beat, Follow } from "./message.ts";
 
-/** The last message of one kind that it sent to everybody. */
+/** The peer's last flooded message of one kind. */
 interface Spoken {
   readonly number: number;
-  /** How many plexuses had passed it on. */
+  /** How many plexuses had forwarded the message. */
   readonly hops: number;
-  /** The shortest way by which it came. */
+  /** The shortest route by which the message arrived. */
   readonly way: Way;
-  /** True if only earlier messages came by that way. */
+  /** True if only earlier messages arrived by that route. */
   readonly isOlder: boolean;
 }
 
-/** False if the neighbour that a way leads over is known to be gone. */
+/** False if the route's next hop is known to be gone. */
 function isOpen({ line, peer }: Way): boolean {
   return peer === undefined || line.peers?.has(peer) !== false;
 }
@@ -26,42 +26,44 @@ function isConnected({ line, peer }: Way): boolean {
 export class Party {
   followsUntilMs: number = Number.NEGATIVE_INFINITY;
   heardMs: number;
-  /** True once it has said that it no longer follows. What comes late does not make it a follower. */
+  /** True once the peer has unsubscribed. Late messages do not subscribe it again. */
   hasLeft = false;
-  /** When it asked for what it has missed. */
+  /** When the peer last requested a resync. */
   askedMs: number = Number.NEGATIVE_INFINITY;
-  /** How often values were sent to it. Only the last time is completed. */
+  /** How many snapshots were started for the peer. Only the latest is completed. */
   toldCount = 0;
-  readonly #met: Way;
+  readonly #firstRoute: Way;
   /**
-   * Beats take only the ways that `follow` messages have established. If they established ways
-   * themselves, a long way would never be given up.
+   * Heartbeats use only routes that `follow` messages have established. If heartbeats established
+   * routes themselves, a long route would never be replaced.
    */
   #follow: Spoken | undefined;
   #beat: Spoken | undefined;
 
-  /** @param met Where it was heard first. */
-  constructor(met: Way, nowMs: number) {
-    this.#met = met;
+  /** @param firstRoute The route by which the peer's first message arrived. */
+  constructor(firstRoute: Way, nowMs: number) {
+    this.#firstRoute = firstRoute;
     this.heardMs = nowMs;
   }
 
-  /** The way for what it follows, and for answers. */
+  /** The route for heartbeats, snapshots and acknowledgements. */
   get wayToFollower(): Way {
-    return (this.#follow ?? this.#beat)?.way ?? this.#met;
+    return (this.#follow ?? this.#beat)?.way ?? this.#firstRoute;
   }
 
-  /** The way for questions about what it keeps. */
+  /** The route for requests about the values that the peer keeps. */
   get wayToSender(): Way {
-    return (this.#beat ?? this.#follow)?.way ?? this.#met;
+    return (this.#beat ?? this.#follow)?.way ?? this.#firstRoute;
   }
 
-  /** Its last message about following; undefined if there was none. */
+  /** The peer's last `follow`; undefined if there was none. */
   get follow(): Spoken | undefined {
     return this.#follow;
   }
 
-  /** Whether its beats came by a peer that is gone now. There may be another way to it. */
+  /**
+   * Whether the peer's heartbeats came through a neighbour that has left. Another route may exist.
+   */
   isCutOff(line: Line, gone: ReadonlySet<string>): boolean {
     const way = this.#beat?.way;
     return way?.line === line && way.peer !== undefined && gone.has(way.peer);
@@ -72,41 +74,44 @@ export class Party {
   }
 
   /**
-   * Takes note of a message to everybody.
-   * @returns "again" if it was heard before, but has now arrived by a shorter way: some plexuses
-   *   may be reached only by that, so it is passed on again. "old" if it is of no use.
+   * Records a flooded message.
+   * @returns "again" for a duplicate that arrived by a shorter route. It must be forwarded again,
+   *   because some plexuses may be reachable only that way. "old" if the message can be ignored.
    */
   hear(message: Follow | Beat, way: Way, nowMs: number): "news" | "again" | "old" {
     const { kind, number, hops } = message;
     const before = kind === "follow" ? this.#follow : this.#beat;
-    const isNews = before === undefined || number > before.number || this.#isBack(message, nowMs);
+    const isUnseen = before === undefined || number > before.number || this.#isBack(message, nowMs);
     const isShorter = before === undefined || hops < before.hops;
-    // A bridge that has restarted repeats the message by a way of the same length.
+    // A restarted bridge repeats the message by a route of the same length.
     const isBetter =
       isShorter ||
       (hops === before.hops && (before.isOlder || (!isConnected(before.way) && isConnected(way))));
-    if (!isNews && (number !== before.number || !isBetter)) return "old";
-    // On the shorter way it may be lost or late. That way is given up if the next message takes a
-    // detour, too, or if it was established long ago, by a plexus that has not followed since.
+    if (!isUnseen && (number !== before.number || !isBetter)) return "old";
+    // The copy on the shorter route may be lost or late. Replace that route only if the next
+    // message also takes a detour, or if the route is old and the peer has not subscribed since.
     const isRecent = kind === "beat" || this.follows(nowMs);
     const isDetour =
-      isNews &&
+      isUnseen &&
       !isShorter &&
       hops > before.hops &&
       !before.isOlder &&
       isRecent &&
       isOpen(before.way);
-    const spoken = isDetour
+    const record = isDetour
       ? { ...before, number, isOlder: true }
       : { number, hops, way, isOlder: false };
     if (message.kind === "follow") {
-      this.#follow = spoken;
+      this.#follow = record;
       this.hasLeft = message.leaseMs === 0;
-    } else this.#beat = spoken;
-    return isNews ? "news" : "again";
+    } else this.#beat = record;
+    return isUnseen ? "news" : "again";
   }
 
-  /** Whether it repeats its last `follow` after its lease has expired, because it was cut off. */
+  /**
+   * Whether the peer repeats its last `follow` after its lease expired, because it was
+   * disconnected.
+   */
   #isBack(message: Follow | Beat, nowMs: number): boolean {
     if (message.kind !== "follow" || message.number !== this.#follow?.number) return false;
     return message.leaseMs > 0 && !this.hasLeft && !this.follows(nowMs);

@@ -1,92 +1,96 @@
 /**
- * RollCall: finds out when a new follower has heard everybody. Each plexus that answers names those
- * that it has passed the question on to, so that in the end all are known.
+ * Detects when a new subscriber has received the snapshots of all plexuses. Each plexus that
+ * replies lists those to which it forwarded the subscription, so the subscriber eventually knows
+ * them all.
  */
 import type { Line } from "./line.ts";
 import type { Here, PlexusId } from "./message.ts";
 
-/** Without news for this long, nobody else is expected if a transport cannot know who is there. */
+/** If a transport cannot list its peers, the sync ends after this long without progress. */
 const quietMs = 250;
-/** A plexus that has not answered within this time is asked again. */
+/** The subscription is repeated if a plexus has not replied within this time. */
 export const askAgainMs = 500;
-/** Without any news for this long, a follower does not wait for the rest. */
+/** After this long without progress, the subscriber stops waiting for the remaining plexuses. */
 const patienceMs = 2_000;
 
-/** What is known of a sender whose values have just arrived. */
+/** The progress of a sender whose snapshot part has just arrived. */
 interface ToldSoFar {
-  /** How far its messages are known now. */
+  /** The number up to which all its messages have now arrived. */
   readonly upTo: number;
-  /** True if all its values had arrived before these. */
+  /** True if its snapshot was already complete before this part. */
   readonly wasTold: boolean;
 }
 
 export class RollCall {
-  #lastNewsMs: number;
+  #lastProgressMs: number;
   #isSure = true;
-  readonly #heard = new Set<string>();
+  readonly #replied = new Set<string>();
   readonly #others = new Set<string>();
   /**
-   * The plexuses whose values have not all arrived, with the numbers of their last changes. What
-   * they sent before they were asked may end earlier.
+   * The plexuses whose snapshots are incomplete, each with the number of its last change. A
+   * snapshot sent before the subscription arrived may end earlier.
    */
-  readonly #telling = new Map<PlexusId, number>();
-  /** One that was missing last time, and its line. While it still is, no others are looked for. */
+  readonly #incomplete = new Map<PlexusId, number>();
+  /**
+   * A plexus that was missing at the last check, and its channel. While it is missing, no scan is
+   * needed.
+   */
   #laggard: { readonly name: string; readonly line: Line | undefined } | undefined;
 
   constructor(nowMs: number) {
-    this.#lastNewsMs = nowMs;
+    this.#lastProgressMs = nowMs;
   }
 
-  /** Somebody else is asked. */
+  /** Restarts the timeout, because the subscription goes to a further peer. */
   asked(nowMs: number): void {
-    this.#lastNewsMs = nowMs;
+    this.#lastProgressMs = nowMs;
   }
 
-  /** @param upTo How far the messages of this plexus are known. */
+  /** @param upTo The number up to which this plexus's messages have arrived. */
   here({ from, names, others, isSure, latest }: Here, upTo: number, nowMs: number): void {
-    this.#lastNewsMs = nowMs;
-    for (const name of names) this.#heard.add(name);
+    this.#lastProgressMs = nowMs;
+    for (const name of names) this.#replied.add(name);
     for (const name of others) this.#others.add(name);
     if (!isSure) this.#isSure = false;
-    if (latest > upTo) this.#telling.set(from, latest);
+    if (latest > upTo) this.#incomplete.set(from, latest);
   }
 
   /**
-   * Values of a sender have arrived. If it had told everything before, they are changes, which may
-   * never end, and nobody is waited for longer.
+   * Records a snapshot part. Parts after a complete snapshot are updates, which may never end, so
+   * they do not extend the timeout.
    */
   told(from: PlexusId, { upTo, wasTold }: ToldSoFar, nowMs: number): void {
-    if (!wasTold || this.#telling.has(from)) this.#lastNewsMs = nowMs;
+    if (!wasTold || this.#incomplete.has(from)) this.#lastProgressMs = nowMs;
     this.reached(from, upTo);
   }
 
   /**
-   * The messages of a sender are known up to this number.
-   * @returns True if that completes its values.
+   * Records that a sender's messages have arrived up to this number.
+   * @returns True if that completes its snapshot.
    */
   reached(from: PlexusId, upTo: number): boolean {
-    const latest = this.#telling.get(from);
-    return latest !== undefined && upTo >= latest && this.#telling.delete(from);
+    const latest = this.#incomplete.get(from);
+    return latest !== undefined && upTo >= latest && this.#incomplete.delete(from);
   }
 
-  /** The plexuses that have not answered, or not sent all values. Some may appear twice. */
+  /** The plexuses that have not replied or not completed their snapshot. Some may appear twice. */
   *#missing(lines: readonly Line[]): Generator<string> {
-    // A bridge may have passed the question on to this plexus.
+    // A bridge may have forwarded the subscription back to this plexus.
     const own = new Set(lines.map(({ name }) => name));
-    const isExpected = (name: string): boolean => !this.#heard.has(name) && !own.has(name);
+    const isExpected = (name: string): boolean => !this.#replied.has(name) && !own.has(name);
     for (const { peers } of lines) for (const name of peers ?? []) if (isExpected(name)) yield name;
     for (const name of this.#others) if (isExpected(name)) yield name;
-    yield* this.#telling.keys();
+    yield* this.#incomplete.keys();
   }
 
-  /** A line is gone, with its peers. */
+  /** A channel is gone, with its peers. */
   lineWent(): void {
     this.#laggard = undefined;
   }
 
-  /** The outcome, or when to look again. This is called for every message. */
+  /** Returns the outcome, or when to check again. This is called for every message. */
   result(linesNow: () => readonly Line[], nowMs: number): RollCallResult {
-    const endsMs = this.#lastNewsMs + patienceMs;
+    const endsMs = this.#lastProgressMs + patienceMs;
     if (nowMs < endsMs && this.#isLagging) return { isOver: false, nextMs: endsMs };
     const lines = linesNow();
     const isOpening = lines.some((line) => line.isOpening);
@@ -94,13 +98,13 @@ export class RollCall {
     const missing = [...new Set(this.#missing(lines))];
     const isMissing = missing.length > 0;
     const isSure = this.#isSure && lines.every(({ peers }) => peers !== undefined);
-    const quietEndsMs = this.#lastNewsMs + quietMs;
+    const quietEndsMs = this.#lastProgressMs + quietMs;
     if (!isOpening && !isMissing) {
       if (isSure || nowMs >= quietEndsMs) return { isOver: true, isSure, missing: [] };
       return { isOver: false, nextMs: quietEndsMs };
     }
     if (nowMs >= endsMs) return { isOver: true, isSure: false, missing };
-    // The last one, because they answer in about this order.
+    // Pick the last one, because plexuses reply in roughly this order.
     const name = missing.at(-1) ?? "";
     this.#laggard = { name, line: lines.find(({ peers }) => peers?.has(name)) };
     return { isOver: false, nextMs: endsMs };
@@ -109,8 +113,8 @@ export class RollCall {
   get #isLagging(): boolean {
     if (this.#laggard === undefined) return false;
     const { name, line } = this.#laggard;
-    if (this.#telling.has(name)) return true;
-    if (this.#heard.has(name)) return false;
+    if (this.#incomplete.has(name)) return true;
+    if (this.#replied.has(name)) return false;
     return this.#others.has(name) || line?.peers?.has(name) === true;
   }
 }

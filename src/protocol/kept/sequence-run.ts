@@ -1,11 +1,11 @@
-/** SequenceRun: the number up to which everything from a sender has arrived. */
+/** Tracks the sequence number up to which all messages from a sender have arrived. */
 
-/** How many gaps are remembered. Beyond that, the sender is also asked for what came after them. */
+/** How many gaps are remembered. Beyond that, a resync also requests what arrived after them. */
 const aheadMax = 4_096;
 
 export class SequenceRun {
   #upTo = -1;
-  /** What arrived ahead of a gap: all numbers after one, up to another. */
+  /** The ranges that arrived beyond a gap, from start (exclusive) to end (inclusive). */
   readonly #ahead = new Map<number, number>();
 
   /** The last number without a gap before it; -1 at the start. */
@@ -13,7 +13,7 @@ export class SequenceRun {
     return this.#upTo;
   }
 
-  /** Takes note of one number. False if it was covered already. */
+  /** Records one number. Returns false if it was already covered. */
   add(sequence: number): boolean {
     if (sequence <= this.#upTo) return false;
     if (sequence !== this.#upTo + 1) this.#keepAhead(sequence - 1, sequence);
@@ -25,7 +25,7 @@ export class SequenceRun {
     return true;
   }
 
-  /** Takes note of all numbers after one, up to another. */
+  /** Records the range from `after` (exclusive) to `upTo` (inclusive). */
   reach(after: number, upTo: number): void {
     if (upTo <= this.#upTo) return;
     if (after > this.#upTo) this.#keepAhead(after, upTo);

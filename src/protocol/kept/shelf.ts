@@ -1,14 +1,14 @@
-/** Shelf: the last message of each key of one topic, as its sender keeps them. */
+/** The sender's last-value cache for one topic: the last message of each key. */
 import { UsageError } from "../../errors.ts";
 import type { KeptValue, Told } from "./message.ts";
 
-/** The most that one plexus keeps, for all topics together. */
+/** The limits on what one plexus keeps, across all topics. */
 export interface KeptLimits {
   readonly keysMax: number;
   readonly bytesMax: number;
 }
 
-/** Counts what all shelves of a plexus hold. */
+/** Enforces the limits across all topic caches of a plexus. */
 export class ShelfSpace {
   readonly #limits: KeptLimits;
   #keyCount = 0;
@@ -19,8 +19,8 @@ export class ShelfSpace {
   }
 
   /**
-   * Takes or returns space.
-   * @throws {UsageError} if there is too little of it; then nothing changes.
+   * Reserves space, or releases it if the counts are negative.
+   * @throws {UsageError} if a limit would be exceeded. Nothing changes in that case.
    */
   take(keyCount: number, byteCount: number, topic: string): void {
     const { keysMax, bytesMax } = this.#limits;
@@ -43,18 +43,18 @@ export class ShelfSpace {
 }
 
 /**
- * Values are sent in messages of at most this length, unless a single one is longer, so that other
- * messages get their turn.
+ * The size limit of a snapshot part, unless a single value is larger. Small parts let other
+ * messages be sent in between.
  */
 const toldBytesMax = 32 * 1024;
 
 /**
- * How many withdrawals a sender remembers for followers that are not known yet, and a follower while it
- * waits for their messages.
+ * How many withdrawals a sender remembers for subscribers it does not know yet. Also how many a
+ * subscriber remembers while it waits for the withdrawn messages.
  */
 export const withdrawalsMax = 1_000;
 
-/** A message is no longer kept. */
+/** Records that a message is no longer kept. */
 export interface Withdrawal {
   /** The number of the message. */
   readonly withdrawn: number;
@@ -64,8 +64,8 @@ export interface Withdrawal {
 
 export class Shelf {
   readonly #topic: string;
-  readonly #space: ShelfSpace;
-  /** In the order of their numbers. */
+  readonly #budget: ShelfSpace;
+  /** Ordered by sequence number. */
   readonly #values = new Map<string, KeptValue>();
   #byteCount = 0;
   #latest = -1;
@@ -73,7 +73,7 @@ export class Shelf {
 
   constructor(topic: string, space: ShelfSpace) {
     this.#topic = topic;
-    this.#space = space;
+    this.#budget = space;
   }
 
   /** The number of the last change; -1 if there was none. */
@@ -81,7 +81,7 @@ export class Shelf {
     return this.#latest;
   }
 
-  /** True if everything fits into one message. */
+  /** True if the whole snapshot fits into one message. */
   get isShort(): boolean {
     return this.#byteCount <= toldBytesMax;
   }
@@ -90,7 +90,7 @@ export class Shelf {
     return this.#values.values();
   }
 
-  /** The last ones, oldest first. */
+  /** The most recent withdrawals, oldest first. */
   get withdrawals(): readonly Withdrawal[] {
     return this.#withdrawals;
   }
@@ -100,13 +100,13 @@ export class Shelf {
   }
 
   /**
-   * Keeps a value instead of the one that the key had.
+   * Stores a value, replacing the key's previous one.
    * @throws {UsageError} if the plexus is full.
    */
   keep(key: string, value: KeptValue): void {
     const before = this.#values.get(key);
     const byteCount = byteCountOf(key, value) - (before ? byteCountOf(key, before) : 0);
-    this.#space.take(before ? 0 : 1, byteCount, this.#topic);
+    this.#budget.take(before ? 0 : 1, byteCount, this.#topic);
     this.#byteCount += byteCount;
     this.#values.delete(key);
     this.#values.set(key, value);
@@ -114,15 +114,15 @@ export class Shelf {
   }
 
   /**
-   * Forgets the value of a key.
+   * Removes the value of a key.
    * @param sequence The number of this change.
-   * @returns The number of the message that is gone; undefined if there was none.
+   * @returns The number of the removed message; undefined if there was none.
    */
   withdraw(key: string, sequence: number): number | undefined {
     const value = this.#values.get(key);
     if (value === undefined) return undefined;
     this.#values.delete(key);
-    this.#space.take(-1, -byteCountOf(key, value), this.#topic);
+    this.#budget.take(-1, -byteCountOf(key, value), this.#topic);
     this.#byteCount -= byteCountOf(key, value);
     this.#latest = sequence;
     const withdrawal = { withdrawn: value.sequence, change: sequence };
@@ -130,51 +130,51 @@ export class Shelf {
     return value.sequence;
   }
 
-  /** Gives back its space. */
+  /** Removes all values and releases their space. */
   clear(): void {
     for (const [key, value] of this.#values) {
-      this.#space.take(-1, -byteCountOf(key, value), this.#topic);
+      this.#budget.take(-1, -byteCountOf(key, value), this.#topic);
     }
     this.#values.clear();
     this.#byteCount = 0;
   }
 
   /**
-   * What has changed since a message, in parts; -1 for everything. Each part is created on demand,
-   * from what is kept then.
+   * Yields a snapshot of the changes after a message, in parts; -1 for a full snapshot. Each part
+   * is created on demand, from the values kept at that time.
    */
   *since(sequence: number): Generator<ToldPart> {
     const latest = this.#latest;
     const atStart = [...this.#values];
     const sequences = atStart.map(([, { sequence: each }]) => each);
     const lastWithdrawal = this.#withdrawals.at(-1)?.change ?? -1;
-    // In each part that covers a withdrawal, because others may get lost.
+    // Include the list in every part that covers a withdrawal, because other parts may be lost.
     const aliveFor = (after: number): readonly number[] | undefined =>
       lastWithdrawal > after ? sequences : undefined;
     let after = sequence;
     let values: KeptValue[] = [];
     let byteCount = 0;
-    let toldUpTo = sequence;
+    let sentUpTo = sequence;
     for (const [key, { sequence: upTo }] of atStart) {
       // A newer value may have replaced it meanwhile.
       const value = this.#values.get(key);
       if (value === undefined || upTo <= sequence) continue;
       const valueBytes = value.payload.length + value.fields.length;
       if (byteCount > 0 && byteCount + valueBytes > toldBytesMax) {
-        yield { values, after, upTo: toldUpTo, latest, isLast: false, alive: aliveFor(after) };
-        after = toldUpTo;
+        yield { values, after, upTo: sentUpTo, latest, isLast: false, alive: aliveFor(after) };
+        after = sentUpTo;
         values = [];
         byteCount = 0;
       }
       values.push(value);
       byteCount += valueBytes;
-      toldUpTo = upTo;
+      sentUpTo = upTo;
     }
     yield { values, after, upTo: latest, latest, isLast: true, alive: aliveFor(after) };
   }
 }
 
-/** The fields of a `Told` that a shelf provides. */
+/** The fields of a `Snapshot` that the cache provides. */
 export type ToldPart = Pick<Told, "values" | "after" | "upTo" | "latest" | "isLast" | "alive">;
 
 /** A character of a key may take two bytes. */

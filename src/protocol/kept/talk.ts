@@ -1,4 +1,6 @@
-/** KeptTalk: what a plexus says to others about kept values, its own and those that it follows. */
+/**
+ * The state machine of the kept-value protocol for one plexus, as sender, subscriber and bridge.
+ */
 import type { Machine } from "../machine.ts";
 import { beatMsMin, type Following, type MessageId, silenceMsMax } from "./following.ts";
 import type { Line, Way } from "./line.ts";
@@ -7,7 +9,7 @@ import type { Shelf } from "./shelf.ts";
 import { TopicTalk, type TopicTalkOwner } from "./topic-talk.ts";
 import type { View } from "./view.ts";
 
-/** A message, and the way by which it came. */
+/** A received message, and the route by which it arrived. */
 export interface Heard {
   readonly message: KeptMessage;
   readonly way: Way;
@@ -15,13 +17,14 @@ export interface Heard {
 
 export type KeptOutput = SayOutput | TellOutput | TookOutput | ReadyOutput | LetterOutput;
 
+/** A control message to send. */
 interface SayOutput {
   readonly kind: "say";
   readonly way: Way;
   readonly message: KeptMessage;
 }
 
-/** Messages to be sent one after the other, when there is room for each. */
+/** Messages to send one at a time, each when the channel has room. */
 interface TellOutput {
   readonly kind: "tell";
   readonly way: Way;
@@ -29,7 +32,7 @@ interface TellOutput {
   readonly messages: Iterator<KeptMessage>;
 }
 
-/** A kept value has arrived: decode it, and give it to `put` of the topic's `Following`. */
+/** A kept value has arrived: decode it, and pass it to `put` of the topic's `TopicSubscriber`. */
 interface TookOutput {
   readonly kind: "took";
   readonly topic: string;
@@ -37,7 +40,7 @@ interface TookOutput {
   readonly value: KeptValue;
 }
 
-/** A letter has arrived. Its content is a view. */
+/** A `Unicast` has arrived. Its content is a view into the receive buffer. */
 interface LetterOutput {
   readonly kind: "letter";
   readonly topic: string;
@@ -45,27 +48,27 @@ interface LetterOutput {
   readonly content: Uint8Array;
 }
 
-/** A new follower has heard everybody, or has given up on some. */
+/** A new subscriber has finished its initial sync, or has timed out on some plexuses. */
 export interface ReadyOutput {
   readonly kind: "ready";
   readonly topic: string;
-  /** False if there may be others, because a transport cannot know who is there. */
+  /** False if there may be more senders, because a transport cannot list its peers. */
   readonly isSure: boolean;
-  /** Who did not answer. */
+  /** The plexuses that did not reply. */
   readonly missing: readonly string[];
 }
 
 export interface KeptTalkOptions {
   readonly id: PlexusId;
-  /** Read each time, because ganglia come and go. */
+  /** Called each time, because ganglia can be added and removed. */
   readonly lines: () => readonly Line[];
 }
 
-/** The most beats a second, for all topics together. */
+/** The maximum heartbeat rate, across all topics. */
 const beatsPerSecondMax = 200;
-/** How many topics others can make it remember. */
+/** The maximum number of topics for which peers can create state here. */
 const topicsMax = 16_384;
-/** Deadlines are rounded up to a multiple of this, so that topics are looked at together. */
+/** Deadlines are rounded up to a multiple of this, so that topics share wake-ups. */
 const tickMs = 50;
 
 const nobody: ReadonlySet<string> = new Set();
@@ -75,7 +78,7 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
   readonly #lines: () => readonly Line[];
   readonly #peers = new Map<Line, ReadonlySet<string>>();
   readonly #topics = new Map<string, TopicTalk<T>>();
-  /** The topics for which beats are sent. */
+  /** The topics that are sending heartbeats. */
   readonly #beating = new Set<object>();
   #outputs: KeptOutput[] = [];
   #number = 0;
@@ -108,7 +111,7 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
     return this.#wakeAtMs === Number.POSITIVE_INFINITY ? undefined : this.#wakeAtMs;
   }
 
-  /** True if this plexus keeps or follows something. */
+  /** True if this plexus keeps or subscribes to any topic. */
   get isUsed(): boolean {
     for (const { shelf, following } of this.#topics.values()) if (shelf || following) return true;
     return false;
@@ -119,16 +122,16 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
   }
 
   receive({ message, way }: Heard, nowMs: number): void {
-    const topic = this.#topics.get(message.topic) ?? this.#meet(message.topic);
+    const topic = this.#topics.get(message.topic) ?? this.#addRemoteTopic(message.topic);
     if (topic === undefined) return;
-    if (topic.receive(message, way, nowMs)) this.#plan(topic.wake(nowMs));
+    if (topic.receive(message, way, nowMs)) this.#schedule(topic.wake(nowMs));
   }
 
   wake(nowMs: number): void {
     if (nowMs < this.#wakeAtMs) return;
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
     for (const [name, topic] of this.#topics) {
-      this.#plan(topic.wake(nowMs));
+      this.#schedule(topic.wake(nowMs));
       if (topic.isIdle) this.#topics.delete(name);
     }
   }
@@ -140,71 +143,75 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
   }
 
   /**
-   * Takes note of an ordinary message.
-   * @returns True if it is news, to be given to `put` of the topic's `Following`.
+   * Records the arrival of an ordinary message.
+   * @returns True if the message is new, and must be passed to `put` of the topic's
+   *   `TopicSubscriber`.
    */
   heardMessage(topic: string, id: MessageId, nowMs: number): boolean {
     const { following } = this.#topics.get(topic) ?? {};
     if (following === undefined) return false;
-    this.#plan(nowMs + silenceMsMax);
+    this.#schedule(nowMs + silenceMsMax);
     return following.heardMessage(id, nowMs);
   }
 
   /**
-   * This plexus keeps values of a topic from now on.
-   * @param hasMessages False if changes go by `tellNews`.
+   * Starts serving the kept values of a topic.
+   * @param hasMessages False if changes are sent by `pushChanges` instead of ordinary messages.
    */
   keepOn(topic: string, shelf: Shelf, nowMs: number, hasMessages = true): void {
-    this.#act(topic, nowMs, (talk) => talk.keepOn(shelf, hasMessages, nowMs));
+    this.#withTopic(topic, nowMs, (protocol) => protocol.keepOn(shelf, hasMessages, nowMs));
   }
 
-  /** A message was withdrawn from the shelf. */
+  /** Announces that a message was withdrawn from the cache. */
   withdrew(topic: string, sequence: number, nowMs: number): void {
-    this.#act(topic, nowMs, (talk) => talk.withdrew(sequence, nowMs));
+    this.#withTopic(topic, nowMs, (protocol) => protocol.withdrew(sequence, nowMs));
   }
 
   /**
-   * Tells followers at once what was kept or withdrawn after a message. Only for a topic without
-   * messages: otherwise they get each as it is sent.
+   * Immediately sends subscribers all changes after a message. Only for topics without ordinary
+   * messages, which would otherwise carry the changes.
    */
   tellNews(topic: string, after: number, nowMs: number): void {
     this.#topics.get(topic)?.tellNews(after, nowMs);
   }
 
-  /** See `TopicTalk.renew`. */
+  /** See `TopicProtocol.renew`. */
   renew(topic: string): void {
     this.#topics.get(topic)?.renew();
   }
 
-  /** Sends a letter to a plexus that was heard about a topic. @returns False if it was not. */
+  /**
+   * Sends a `Unicast` to a plexus.
+   * @returns False if the plexus is not known for this topic.
+   */
   write(topic: string, to: PlexusId, content: Uint8Array): boolean {
     return this.#topics.get(topic)?.write(to, content) ?? false;
   }
 
-  /** The route to a plexus that was heard about a topic. */
+  /** The route to a plexus that is known for this topic. */
   wayTo(topic: string, id: PlexusId): Way | undefined {
     return this.#topics.get(topic)?.wayTo(id);
   }
 
-  /** Whether another plexus follows a topic. */
+  /** Whether the given plexus subscribes to a topic. */
   isFollowedBy(topic: string, id: PlexusId, nowMs: number): boolean {
     return this.#topics.get(topic)?.isFollowedBy(id, nowMs) ?? false;
   }
 
-  /** Whether somebody follows a topic, here or elsewhere. */
+  /** Whether a topic has a subscriber, local or remote. */
   isFollowed(topic: string, nowMs: number): boolean {
     return this.#topics.get(topic)?.isFollowed(nowMs) ?? false;
   }
 
   follow(topic: string, view: View<T>, nowMs: number): void {
-    this.#act(topic, nowMs, (talk) => talk.follow(view, nowMs));
+    this.#withTopic(topic, nowMs, (protocol) => protocol.follow(view, nowMs));
   }
 
   unfollow(topic: string, nowMs: number): void {
-    this.#act(topic, nowMs, (talk) => talk.unfollow());
+    this.#withTopic(topic, nowMs, (protocol) => protocol.unfollow());
   }
 
-  /** Ganglia have come or gone, or their peers. */
+  /** Handles a change in the set of ganglia or their peers. */
   peersChanged(nowMs: number): void {
     const lines = new Set(this.#lines());
     for (const [line, peers] of this.#peers) {
@@ -213,18 +220,18 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
       for (const topic of this.#topics.values()) topic.peersWent(line, peers);
     }
     for (const line of lines) {
-      // Messages sent while it opens may reach nobody.
+      // Messages sent while the channel opens may be lost.
       if (line.peers === undefined && line.isOpening) continue;
       const before = this.#peers.get(line);
       const { peers: given = nobody } = line;
-      // Usually one of many lines has changed.
+      // Usually only one of many channels has changed.
       if (before !== undefined && isSame(before, given)) continue;
       const peers = new Set(given);
       this.#peers.set(line, peers);
       const gone = new Set([...(before ?? [])].filter((peer) => !peers.has(peer)));
       if (gone.size > 0) for (const topic of this.#topics.values()) topic.peersWent(line, gone);
       const come: (string | undefined)[] = [...peers].filter((peer) => before?.has(peer) !== true);
-      // Its peers are unknown, so all are told.
+      // The channel cannot list its peers, so broadcast to them.
       if (line.peers === undefined && before === undefined) come.push(undefined);
       if (come.length === 0) continue;
       for (const topic of this.#topics.values()) topic.peersCame(line, come, nowMs);
@@ -233,39 +240,41 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
     this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs);
   }
 
-  /** True while a goodbye has to go to all, because some followers may not be known yet. */
+  /** True while a close notice must be broadcast, because some subscribers may not be known yet. */
   isNewSender(nowMs: number): boolean {
     return [...this.#topics.values()].some((topic) => topic.isNewSender(nowMs));
   }
 
-  /** What is kept here is stale from now on. What others say is still passed on. */
+  /**
+   * Sends close notices, which make this plexus's values stale. Forwarding for others continues.
+   */
   goodbye(nowMs: number): void {
     for (const topic of this.#topics.values()) topic.goodbye(nowMs);
   }
 
-  /** Says goodbye, and forgets everything. */
+  /** Sends close notices and discards all state. */
   close(nowMs: number): void {
     this.goodbye(nowMs);
     this.#topics.clear();
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #act(name: string, nowMs: number, action: (topic: TopicTalk<T>) => void): void {
+  #withTopic(name: string, nowMs: number, action: (topic: TopicTalk<T>) => void): void {
     let topic = this.#topics.get(name);
     if (topic === undefined) this.#topics.set(name, (topic = new TopicTalk<T>(name, this.#owner)));
     action(topic);
-    this.#plan(topic.wake(nowMs));
+    this.#schedule(topic.wake(nowMs));
   }
 
-  /** A topic that others speak of. */
-  #meet(name: string): TopicTalk<T> | undefined {
+  /** Creates the state for a topic that a peer has mentioned. */
+  #addRemoteTopic(name: string): TopicTalk<T> | undefined {
     if (this.#topics.size >= topicsMax) return undefined;
     const topic = new TopicTalk<T>(name, this.#owner);
     this.#topics.set(name, topic);
     return topic;
   }
 
-  #plan(atMs: number): void {
+  #schedule(atMs: number): void {
     if (atMs >= this.#wakeAtMs) return;
     this.#wakeAtMs = Math.min(this.#wakeAtMs, Math.ceil(atMs / tickMs) * tickMs);
   }

@@ -1,7 +1,6 @@
 /**
- * TopicTalk: what one plexus says and passes on about one topic: as a sender that keeps values, as
- * a follower, and as a bridge between others. A bridge stores no values, only by which way each
- * plexus was heard.
+ * The kept-value protocol for one topic, in three roles: sender, subscriber and bridge. A bridge
+ * stores no values, only the route to each plexus.
  */
 import { Beats, type BeatsOwner } from "./beats.ts";
 import { Following, type FollowingOwner } from "./following.ts";
@@ -25,11 +24,11 @@ import { askAgainMs, type RollCallResult } from "./roll-call.ts";
 import type { Shelf } from "./shelf.ts";
 import type { View } from "./view.ts";
 
-/** What the talk about a topic needs from its plexus. */
+/** What a `TopicProtocol` needs from its plexus. */
 export interface TopicTalkOwner extends BeatsOwner {
-  /** A kept value has arrived, to be decoded and given to `Following.put`. */
+  /** A kept value has arrived, and must be decoded and passed to `TopicSubscriber.put`. */
   took(topic: string, sender: PlexusId, value: KeptValue): void;
-  /** A letter for this plexus has arrived. */
+  /** A `Unicast` for this plexus has arrived. */
   lettered(topic: string, sender: PlexusId, content: Uint8Array): void;
   ready(topic: string, result: Extract<RollCallResult, { isOver: true }>): void;
 }
@@ -40,14 +39,14 @@ export class TopicTalk<T> {
   readonly #parties = new Parties();
   readonly #beats: Beats;
   readonly #replies: Replies;
-  #following: Following<T> | undefined;
+  #subscriber: Following<T> | undefined;
   #followAtMs: number = Number.POSITIVE_INFINITY;
   /** The number of the last `follow` of this plexus. */
   #followNumber = 0;
-  /** The number of the first `follow` since it began to follow. */
+  /** The number of the first `follow` of the current subscription. */
   #firstFollowNumber = 0;
-  /** When to repeat an unanswered question, because a message may have been lost. */
-  #askAgainAtMs: number = Number.POSITIVE_INFINITY;
+  /** When to repeat an unacknowledged `follow`, in case a message was lost. */
+  #retryAtMs: number = Number.POSITIVE_INFINITY;
 
   constructor(topic: string, owner: TopicTalkOwner) {
     this.topic = topic;
@@ -57,7 +56,8 @@ export class TopicTalk<T> {
       parties: this.#parties,
       beats: this.#beats,
       linesBeyond: (question, from) => this.#linesBeyond(question, from),
-      greet: ({ line, peer }, asking, nowMs) => this.#tellFollowers(line, [peer], asking, nowMs),
+      greet: ({ line, peer }, asking, nowMs) =>
+        this.#announceSubscribers(line, [peer], asking, nowMs),
     });
   }
 
@@ -66,38 +66,38 @@ export class TopicTalk<T> {
   }
 
   get following(): Following<T> | undefined {
-    return this.#following;
+    return this.#subscriber;
   }
 
-  /** True if it can be forgotten. */
+  /** True if this object holds no state and can be discarded. */
   get isIdle(): boolean {
-    return !this.#beats.shelf && !this.#following && this.#parties.size === 0;
+    return !this.#beats.shelf && !this.#subscriber && this.#parties.size === 0;
   }
 
   // The sender.
 
-  /** This plexus keeps values of the topic from now on. */
+  /** Starts serving the kept values of the topic. */
   keepOn(shelf: Shelf, hasMessages: boolean, nowMs: number): void {
     this.#beats.begin(shelf, hasMessages, nowMs);
-    // Existing followers may not be known here.
+    // Existing subscribers may not be known here.
     for (const line of this.#lines) if (line.isShared) this.#beats.seek(line);
     this.#beats.plan(nowMs);
   }
 
-  /** A message was withdrawn. */
+  /** Announces that a message was withdrawn. */
   withdrew(sequence: number, nowMs: number): void {
-    this.#following?.view.withdraw(this.#owner.id, sequence);
+    this.#subscriber?.view.withdraw(this.#owner.id, sequence);
     if (this.#parties.hasFollowers(nowMs))
       this.#beats.send(this.#parties.followerWays(nowMs), sequence);
   }
 
-  /** Tells at once what was kept or withdrawn after a message, because no message carries it. */
+  /** Immediately sends all changes after a message, for a topic that has no ordinary messages. */
   tellNews(after: number, nowMs: number): void {
     for (const part of this.#beats.shelf?.since(after) ?? []) {
-      if (this.#following !== undefined) {
+      if (this.#subscriber !== undefined) {
         for (const value of part.values) this.#owner.took(this.topic, this.#owner.id, value);
         if (part.alive !== undefined) {
-          this.#following.view.prune(this.#owner.id, part.alive, part.latest);
+          this.#subscriber.view.prune(this.#owner.id, part.alive, part.latest);
         }
       }
       for (const [to, party] of this.#parties) {
@@ -112,66 +112,69 @@ export class TopicTalk<T> {
     }
   }
 
-  /** Whether somebody follows, here or elsewhere. */
+  /** Whether the topic has a subscriber, local or remote. */
   isFollowed(nowMs: number): boolean {
-    return this.#following !== undefined || this.#parties.hasFollowers(nowMs);
+    return this.#subscriber !== undefined || this.#parties.hasFollowers(nowMs);
   }
 
-  /** Whether this other plexus follows. */
+  /** Whether the given plexus subscribes. */
   isFollowedBy(id: PlexusId, nowMs: number): boolean {
     return this.#parties.get(id)?.follows(nowMs) === true;
   }
 
   /** Announces that this sender closes. */
   goodbye(nowMs: number): void {
-    if (this.#following !== undefined) this.unfollow();
+    if (this.#subscriber !== undefined) this.unfollow();
     this.#beats.end(nowMs);
   }
 
-  /** True while its goodbye has to go to all. */
+  /** True while the close notice must be broadcast. */
   isNewSender(nowMs: number): boolean {
     return this.#beats.isNew(nowMs);
   }
 
-  // The follower.
+  // The subscriber.
 
   follow(view: View<T>, nowMs: number): void {
     const { topic } = this;
     const owner = this.#owner;
-    const followingOwner: FollowingOwner = {
+    const subscriberOwner: FollowingOwner = {
       id: owner.id,
       get lines() {
         return owner.lines.filter((line) => line.takes(topic));
       },
-      ask: (sender, since) => this.#ask(sender, since),
+      ask: (sender, since) => this.#requestResync(sender, since),
       took: (sender, value) => owner.took(topic, sender, value),
       isHeld: (sender) => {
-        // A new sender may have sent only ordinary messages, through any line.
+        // A new sender may have sent only ordinary messages so far, on any channel.
         const line = this.#parties.get(sender)?.wayToSender.line;
         return line?.isHeld ?? owner.lines.some(({ isHeld }) => isHeld);
       },
       ready: (result) => owner.ready(topic, result),
     };
-    this.#following = new Following(view, followingOwner, nowMs);
+    this.#subscriber = new Following(view, subscriberOwner, nowMs);
     for (const value of this.#beats.shelf?.values ?? []) owner.took(topic, owner.id, value);
-    this.#sayFollow();
+    this.#sendFollow();
     this.#firstFollowNumber = this.#followNumber;
     this.#followAtMs = nowMs + renewalMs;
-    this.#askAgainAtMs = nowMs + askAgainMs;
+    this.#retryAtMs = nowMs + askAgainMs;
   }
 
-  /** Renews the lease early, so that a bridge that has just started learns of this follower. */
+  /** Renews the lease early, so that a bridge that has just started learns of this subscriber. */
   renew(): void {
-    if (this.#following !== undefined) this.#sayFollow();
+    if (this.#subscriber !== undefined) this.#sendFollow();
   }
 
   unfollow(): void {
-    this.#following = undefined;
+    this.#subscriber = undefined;
     this.#followAtMs = Number.POSITIVE_INFINITY;
-    this.#toAll({ kind: "follow", ...this.#head(), leaseMs: 0, isNew: false });
+    this.#broadcast({ kind: "follow", ...this.#floodedHeader(), leaseMs: 0, isNew: false });
   }
 
-  /** Sends a letter to a plexus that has been heard. @returns False if it was not. */
+  /**
+   * Sends a `Unicast` to a plexus.
+   * @returns False if the plexus is not known.
+   */
   write(to: PlexusId, content: Uint8Array): boolean {
     const way = this.#parties.get(to)?.wayToSender;
     if (way === undefined) return false;
@@ -179,79 +182,80 @@ export class TopicTalk<T> {
     return true;
   }
 
-  /** The route to a plexus that has been heard. */
+  /** The route to a known plexus. */
   wayTo(id: PlexusId): Way | undefined {
     return this.#parties.get(id)?.wayToSender;
   }
 
-  // Everybody.
+  // All roles.
 
   /**
-   * Plexuses have appeared on a line: they learn who follows.
-   * @param peers `undefined` stands for all peers of a line that cannot know them, and has just
-   *   opened.
+   * Announces the known subscribers to plexuses that have joined a channel.
+   * @param peers `undefined` stands for all peers of a channel that has just opened and cannot list
+   *   them.
    */
   peersCame(line: Line, peers: readonly (string | undefined)[], nowMs: number): void {
     if (!line.takes(this.topic)) return;
-    // A message to all costs no more than to one, and those who know it already ignore it.
-    const hearers = line.isShared ? [undefined] : peers;
+    // A broadcast costs no more than a unicast here, and peers ignore what they already know.
+    const recipients = line.isShared ? [undefined] : peers;
     if (line.isOverheard) this.#replies.greet({ line, peer: undefined });
-    else this.#tellFollowers(line, hearers, this.#replies.asking, nowMs);
-    this.#following?.peersCame(nowMs);
+    else this.#announceSubscribers(line, recipients, this.#replies.asking, nowMs);
+    this.#subscriber?.peersCame(nowMs);
     if (this.#beats.shelf !== undefined && peers.includes(undefined)) this.#beats.seek(line);
   }
 
-  /** Says who follows, here and behind other lines. */
-  #tellFollowers(
+  /** Announces the local subscriber, and those behind other channels. */
+  #announceSubscribers(
     line: Line,
-    hearers: readonly (string | undefined)[],
+    recipients: readonly (string | undefined)[],
     asking: ReadonlySet<PlexusId>,
     nowMs: number,
   ): void {
-    const say = (message: Follow): void => {
-      for (const peer of hearers) this.#owner.say({ line, peer }, message);
+    const send = (message: Follow): void => {
+      for (const peer of recipients) this.#owner.say({ line, peer }, message);
     };
     for (const [from, party] of this.#parties) {
       const leftMs = Math.ceil(party.followsUntilMs - nowMs);
-      // A plexus that has only sent an `ask` so far will announce itself that it follows.
+      // A plexus that has only requested a resync so far will send its own `follow`.
       if (leftMs <= 0 || party.follow === undefined || party.follow.way.line === line) continue;
       const { topic } = this;
       const { number } = party.follow;
       const hops = party.follow.hops + 1;
       if (hops > keptHopsMax) continue;
       const isNew = asking.has(from);
-      say({ kind: "follow", topic, from, hops, number, leaseMs: leftMs, isNew });
+      send({ kind: "follow", topic, from, hops, number, leaseMs: leftMs, isNew });
     }
-    if (this.#following === undefined) return;
-    const { isNew } = this.#following;
-    // With a new number, plexuses that are near already would take the way through the newcomer for
-    // the best.
+    if (this.#subscriber === undefined) return;
+    const { isNew } = this.#subscriber;
+    // Reuse the number, or neighbours would reroute through the new peer.
     const number = this.#followNumber;
-    say({ kind: "follow", ...this.#header(), number, leaseMs, isNew });
+    send({ kind: "follow", ...this.#header(), number, leaseMs, isNew });
   }
 
   /**
-   * Plexuses have left a line. The senders behind them may still be there, and learn now by which
-   * way this follower is reached.
+   * Handles plexuses leaving a channel. Senders behind them may still be alive, so a new `follow`
+   * gives them another route to this subscriber.
    */
   peersWent(line: Line, gone: ReadonlySet<string>): void {
-    if (this.#following === undefined) return;
-    this.#following.peersWent();
+    if (this.#subscriber === undefined) return;
+    this.#subscriber.peersWent();
     const parties = [...this.#parties.values()];
-    if (parties.some((party) => party.isCutOff(line, gone))) this.#sayFollow();
+    if (parties.some((party) => party.isCutOff(line, gone))) this.#sendFollow();
   }
 
-  /** Plexuses have left a line, or it has opened. */
+  /** Called when peers have left a channel, or a channel has opened. */
   peersChanged(nowMs: number): void {
-    this.#following?.peersChanged(nowMs);
+    this.#subscriber?.peersChanged(nowMs);
     for (const [id, party] of this.#parties) {
       const { line, peer } = party.wayToSender;
       const isLost = peer !== undefined && line.peers?.has(peer) === false;
-      if (isLost) this.#following?.lostWay(id, nowMs);
+      if (isLost) this.#subscriber?.lostWay(id, nowMs);
     }
   }
 
-  /** @returns False if it was of no use, like most messages that arrive through several bridges. */
+  /**
+   * @returns False if the message needs no wake-up, like most duplicates from redundant bridges.
+   */
   receive(message: KeptMessage, way: Way, nowMs: number): boolean {
     if (message.from === this.#owner.id) return false;
     const party = this.#parties.meet(message.from, way, nowMs);
@@ -260,10 +264,10 @@ export class TopicTalk<T> {
     if (message.kind === "beat" || message.kind === "follow") {
       const result = party.hear(message, way, nowMs);
       if (result === "old") return false;
-      if (message.kind === "beat") this.#beaten(message, way, nowMs);
-      else this.#followed(message, party, way, result === "news", nowMs);
-    } else if (message.to.includes(this.#owner.id)) this.#receiveOwn(message, party, nowMs);
-    else this.#passBack(message, way);
+      if (message.kind === "beat") this.#handleHeartbeat(message, way, nowMs);
+      else this.#handleFollow(message, party, way, result === "news", nowMs);
+    } else if (message.to.includes(this.#owner.id)) this.#handleAddressed(message, party, nowMs);
+    else this.#forwardAddressed(message, way);
     return message.kind !== "letter";
   }
 
@@ -272,77 +276,77 @@ export class TopicTalk<T> {
     const beatAtMs = this.#beats.wake(nowMs);
     if (nowMs >= this.#followAtMs) {
       this.#followAtMs = nowMs + renewalMs;
-      this.#sayFollow();
+      this.#sendFollow();
     }
-    if (nowMs >= this.#askAgainAtMs) {
-      this.#askAgainAtMs = Number.POSITIVE_INFINITY;
-      if (this.#following?.isNew === true) this.#sayFollow();
+    if (nowMs >= this.#retryAtMs) {
+      this.#retryAtMs = Number.POSITIVE_INFINITY;
+      if (this.#subscriber?.isNew === true) this.#sendFollow();
     }
-    let nextMs = Math.min(beatAtMs, this.#followAtMs, this.#askAgainAtMs);
-    if (this.#following !== undefined) nextMs = Math.min(nextMs, this.#following.wake(nowMs));
+    let nextMs = Math.min(beatAtMs, this.#followAtMs, this.#retryAtMs);
+    if (this.#subscriber !== undefined) nextMs = Math.min(nextMs, this.#subscriber.wake(nowMs));
     return Math.min(nextMs, this.#replies.wake(nowMs), this.#parties.wake(nowMs));
   }
 
   // Incoming messages.
 
-  #followed(message: Follow, party: Party, from: Way, isNews: boolean, nowMs: number): void {
-    const wasFollower = party.follows(nowMs);
+  #handleFollow(message: Follow, party: Party, from: Way, isUnseen: boolean, nowMs: number): void {
+    const wasSubscriber = party.follows(nowMs);
     const isKnown = party.followsUntilMs !== Number.NEGATIVE_INFINITY;
-    const isFollower = message.leaseMs > 0;
-    party.followsUntilMs = isFollower ? nowMs + message.leaseMs : Number.NEGATIVE_INFINITY;
-    this.#passOn(message, from);
-    if (!isFollower) {
-      // What is being sent to it ends.
+    const isSubscriber = message.leaseMs > 0;
+    party.followsUntilMs = isSubscriber ? nowMs + message.leaseMs : Number.NEGATIVE_INFINITY;
+    this.#forwardFollow(message, from);
+    if (!isSubscriber) {
+      // Cancel the snapshot that is being sent to the peer.
       party.toldCount += 1;
       this.#replies.forget(message.from);
     }
-    if (!isFollower || !isNews) return;
+    if (!isSubscriber || !isUnseen) return;
     if (message.isNew) this.#replies.owe(message.from, { question: message });
     if (this.#beats.shelf === undefined) return;
-    // A plexus that has followed for long, but never got values from here, has only now met this
-    // sender, or was away for so long that it was forgotten here. It would ask what has changed; a
-    // short shelf is sent sooner.
-    const isStranger =
+    // A long-standing subscriber that never got a snapshot from here has only just met this sender,
+    // or was away so long that its entry expired. It would request a resync, but sending a small
+    // cache right away is faster.
+    const needsSnapshot =
       message.isNew || (!isKnown && party.toldCount === 0 && this.#beats.shelf.isShort);
-    if (!wasFollower && isStranger) this.#replies.owe(message.from, { since: -1 });
-    else if (!wasFollower || message.isNew) this.#replies.owe(message.from, { wantsBeat: true });
+    if (!wasSubscriber && needsSnapshot) this.#replies.owe(message.from, { since: -1 });
+    else if (!wasSubscriber || message.isNew) this.#replies.owe(message.from, { wantsBeat: true });
     this.#beats.plan(nowMs);
   }
 
-  #beaten(message: Beat, way: Way, nowMs: number): void {
+  #handleHeartbeat(message: Beat, way: Way, nowMs: number): void {
     const hops = message.hops + 1;
-    // Most plexuses have one line only, and this is called for every beat.
+    // Most plexuses have only one channel, and this is called for every heartbeat.
     const isBridge = this.#owner.lines.some((line) => line !== way.line);
     const ways =
       isBridge && hops <= keptHopsMax ? this.#beats.waysFor(message, nowMs, way.line) : [];
     if (ways.length > 0) {
-      const passedOn = { ...message, hops };
-      for (const each of ways) this.#owner.say(each, passedOn);
+      const forwarded = { ...message, hops };
+      for (const each of ways) this.#owner.say(each, forwarded);
     }
-    this.#following?.beat(message, nowMs);
+    this.#subscriber?.beat(message, nowMs);
     if (!message.seeks) return;
     if (way.line.isOverheard) this.#replies.greet(way);
-    else this.#tellFollowers(way.line, [way.peer], this.#replies.asking, nowMs);
+    else this.#announceSubscribers(way.line, [way.peer], this.#replies.asking, nowMs);
   }
 
-  #receiveOwn(message: Here | Ask | Told | Letter, party: Party, nowMs: number): void {
+  #handleAddressed(message: Here | Ask | Told | Letter, party: Party, nowMs: number): void {
     switch (message.kind) {
       case "here":
-        // It may answer a `follow` from before this plexus stopped following and began again. More
-        // was kept since.
-        if (this.#isAnswered(message)) this.#following?.here(message, nowMs);
+        // Ignore the acknowledgement of an earlier subscription, because more may have been kept
+        // since.
+        if (this.#isForCurrentSubscription(message)) this.#subscriber?.here(message, nowMs);
         break;
       case "ask":
         if (party.hasLeft) break;
         party.followsUntilMs = Math.max(party.followsUntilMs, nowMs + leaseMs);
-        // A follower does not ask more often.
+        // A correct subscriber does not request resyncs more often than this.
         if (this.#beats.shelf === undefined || nowMs < party.askedMs + askAgainMs) break;
         party.askedMs = nowMs;
         this.#replies.owe(message.from, { since: message.since });
         this.#beats.plan(nowMs);
         break;
       case "told":
-        this.#following?.told(message, nowMs);
+        this.#subscriber?.told(message, nowMs);
         break;
       case "letter":
         this.#owner.lettered(this.topic, message.from, message.content);
@@ -352,13 +356,13 @@ export class TopicTalk<T> {
     }
   }
 
-  #isAnswered({ to, answers }: Here): boolean {
+  #isForCurrentSubscription({ to, answers }: Here): boolean {
     return (answers[to.indexOf(this.#owner.id)] ?? -1) >= this.#firstFollowNumber;
   }
 
   // Forwarding.
 
-  #passOn(message: Follow, from: Way): void {
+  #forwardFollow(message: Follow, from: Way): void {
     const hops = message.hops + 1;
     for (const line of this.#linesBeyond(message, from)) {
       this.#owner.say({ line, peer: undefined }, { ...message, hops });
@@ -369,7 +373,7 @@ export class TopicTalk<T> {
     return hops >= keptHopsMax ? [] : this.#lines.filter((line) => line !== from.line);
   }
 
-  #passBack(message: Here | Ask | Told | Letter, from: Way): void {
+  #forwardAddressed(message: Here | Ask | Told | Letter, from: Way): void {
     const [to, ...others] = message.to;
     if (to === undefined || others.length > 0) return;
     const party = this.#parties.get(to);
@@ -377,28 +381,29 @@ export class TopicTalk<T> {
     const way = isForSender ? party?.wayToSender : party?.wayToFollower;
     const hops = message.hops + 1;
     if (way === undefined || hops > keptHopsMax) return;
-    // It may go back on the same line to another peer: the way that led here was not the shortest.
+    // The message may return on the same channel to another peer, if it did not take the shortest
+    // route.
     if (way.line === from.line && way.peer === from.peer) return;
     this.#owner.say(way, { ...message, hops });
   }
 
   // Outgoing messages.
 
-  /** While there are answers to come, each repeats the question, as it may overtake those before. */
-  #sayFollow(): void {
-    const head = this.#head();
+  /** During the initial sync every `follow` sets `isNew`, because it may overtake earlier ones. */
+  #sendFollow(): void {
+    const head = this.#floodedHeader();
     this.#followNumber = head.number;
-    const isNew = this.#following?.isNew === true;
-    this.#toAll({ kind: "follow", ...head, leaseMs, isNew });
+    const isNew = this.#subscriber?.isNew === true;
+    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew });
   }
 
-  #ask(to: PlexusId, since: number): void {
+  #requestResync(to: PlexusId, since: number): void {
     const way = this.#parties.get(to)?.wayToSender;
     if (way !== undefined)
       this.#owner.say(way, { kind: "ask", ...this.#header(), to: [to], since });
   }
 
-  #toAll(message: Follow): void {
+  #broadcast(message: Follow): void {
     for (const line of this.#lines) this.#owner.say({ line, peer: undefined }, message);
   }
 
@@ -410,7 +415,7 @@ export class TopicTalk<T> {
     return { topic: this.topic, from: this.#owner.id, hops: 0 };
   }
 
-  #head(): { topic: string; from: PlexusId; hops: number; number: number } {
+  #floodedHeader(): { topic: string; from: PlexusId; hops: number; number: number } {
     return { ...this.#header(), number: this.#owner.nextNumber() };
   }
 }

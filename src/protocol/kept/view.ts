@@ -1,21 +1,21 @@
-/** View: the state as a follower knows it: for each key the value of every sender. */
+/** A subscriber's copy of a kept topic: for each key, the value of every sender. */
 import type { PlexusId } from "./message.ts";
 
-/** A value as a follower has it. */
+/** A value as a subscriber stores it. */
 export interface ViewedValue<T> {
   readonly key: string;
   readonly value: T;
   /** The plexus that sent it; undefined if its message had no id. */
   readonly sender: PlexusId | undefined;
-  /** True if it may be outdated: its sender has closed, or is not heard. */
+  /** True if the value may be out of date, because its sender has closed or timed out. */
   readonly isStale: boolean;
-  /** The number of its message among those of its sender. */
+  /** The sequence number of the value's message. */
   readonly sequence: number;
 }
 
 /** A value that has arrived. */
 export interface Arrival<T> extends Omit<ViewedValue<T>, "sequence"> {
-  /** The number of its message; undefined if that had no id. */
+  /** The sequence number of the message; undefined if the message had no id. */
   readonly sequence: number | undefined;
 }
 
@@ -24,8 +24,9 @@ export type PutResult = "taken" | "old" | "full";
 interface Held<T> extends ViewedValue<T> {
   isStale: boolean;
   /**
-   * True if another sender has withdrawn a value of the key since. It still holds if its sender is
-   * alive; but a restarted program may have meant this one.
+   * True if another sender has since withdrawn a value of this key. This value stays valid while
+   * its sender is alive, but the withdrawal may come from a restarted program that meant this
+   * value.
    */
   isDoubtful: boolean;
 }
@@ -33,23 +34,23 @@ interface Held<T> extends ViewedValue<T> {
 export class View<T> {
   readonly #valuesMax: number;
   readonly #changed: (key: string) => void;
-  /** In the order in which they came. */
+  /** In order of arrival. */
   readonly #byKey = new Map<string, readonly Held<T>[]>();
   readonly #bySender = new Map<PlexusId | undefined, Map<number, Held<T>>>();
   /** In the order in which they became stale. */
   readonly #stale = new Set<Held<T>>();
-  /** Senders whose stale values had to be removed. They may come back, and still keep them. */
-  readonly #robbed = new Set<PlexusId | undefined>();
+  /** Senders whose stale values were evicted. They may come back and still keep those values. */
+  readonly #evicted = new Set<PlexusId | undefined>();
   /**
-   * For each sender and key whose value was removed, the number up to which messages are no longer
-   * accepted: an older one may still be under way.
+   * For each sender and key whose value was removed, the number up to which messages are rejected,
+   * because an older message may still be in flight.
    */
-  readonly #over = new Map<PlexusId, Map<string, number>>();
+  readonly #tombstones = new Map<PlexusId, Map<string, number>>();
   #count = 0;
 
   /**
-   * @param valuesMax Beyond it, the value that has been stale for longest gives way.
-   * @param changed Called when a value of the key has come, gone, or become stale or certain.
+   * @param valuesMax Beyond this limit, the value that has been stale longest is evicted.
+   * @param changed Called when a value of the key is added, removed, or becomes stale or fresh.
    */
   constructor(valuesMax: number, changed: (key: string) => void) {
     this.#valuesMax = valuesMax;
@@ -69,24 +70,24 @@ export class View<T> {
     return this.#byKey.get(key) ?? [];
   }
 
-  /** The value that arrived last; one of a live sender, if there is any. */
+  /** The most recently received value, preferring senders that are alive. */
   current(key: string): ViewedValue<T> | undefined {
     const values = this.#byKey.get(key) ?? [];
     return values.findLast(({ isStale }) => !isStale) ?? values.at(-1);
   }
 
   /**
-   * Takes a value, unless there is a newer one of its sender.
+   * Stores a value, unless a newer one from the same sender is present.
    * @returns "old" if it was ignored, and "full" if there is no room for it.
    */
   put({ key, value, sender, sequence, isStale }: Arrival<T>): PutResult {
     const before = this.#byKey.get(key)?.find((each) => each.sender === sender);
     // Without ids, the value that arrives later is newer.
     const number = sequence ?? (before?.sequence ?? -1) + 1;
-    if ((before?.sequence ?? this.#lastOver(sender, key)) >= number) return "old";
+    if ((before?.sequence ?? this.#tombstoneOf(sender, key)) >= number) return "old";
     if (before !== undefined) this.#remove(before);
-    // A restarted program is a new sender: the values of its predecessor have been replaced.
-    if (!isStale) this.#robStale(key);
+    // A restarted program is a new sender, and its values replace those of its predecessor.
+    if (!isStale) this.#evictStale(key);
     if (this.#count >= this.#valuesMax && !this.#makeRoom()) return "full";
     const held: Held<T> = { key, value, sender, sequence: number, isStale, isDoubtful: false };
     if (isStale) this.#stale.add(held);
@@ -103,22 +104,24 @@ export class View<T> {
     return this.#bySender.has(sender);
   }
 
-  /** Removes the value that a sender has withdrawn. False if it is not here. */
+  /** Removes a value that its sender has withdrawn. Returns false if the value is not present. */
   withdraw(sender: PlexusId, sequence: number): boolean {
     const held = this.#bySender.get(sender)?.get(sequence);
     if (held === undefined) return false;
     this.#remove(held, sequence);
-    this.#robStale(held.key);
+    this.#evictStale(held.key);
     for (const other of this.#byKey.get(held.key) ?? []) other.isDoubtful = true;
     this.#changed(held.key);
     return true;
   }
 
-  /** Nothing that a sender sent up to this number is under way any more. */
+  /**
+   * Drops a sender's tombstones up to this number, because no such message is in flight any more.
+   */
   settled(sender: PlexusId, upTo: number): void {
-    const over = this.#over.get(sender);
+    const over = this.#tombstones.get(sender);
     for (const [key, sequence] of over ?? []) if (sequence <= upTo) over?.delete(key);
-    if (over?.size === 0) this.#over.delete(sender);
+    if (over?.size === 0) this.#tombstones.delete(sender);
   }
 
   /**
@@ -132,62 +135,64 @@ export class View<T> {
     }
   }
 
-  /** Notes whether a sender can be relied on. */
+  /** Marks all values of a sender as stale or fresh. */
   setStale(sender: PlexusId, isStale: boolean): void {
     for (const held of [...(this.#bySender.get(sender)?.values() ?? [])]) {
       if (held.isStale === isStale) continue;
       held.isStale = isStale;
-      if (isStale && held.isDoubtful) this.#rob(held);
+      if (isStale && held.isDoubtful) this.#evict(held);
       else if (isStale) this.#stale.add(held);
       else this.#stale.delete(held);
       this.#changed(held.key);
     }
   }
 
-  /** Whether values of this sender have given way since the last call. */
+  /** Whether values of this sender were evicted since the last call. */
   wasRobbed(sender: PlexusId): boolean {
-    return this.#robbed.delete(sender);
+    return this.#evicted.delete(sender);
   }
 
-  /** Removes everything of a sender that is not expected back. */
+  /** Removes all state of a sender that is not expected to return. */
   forget(sender: PlexusId): void {
     for (const held of [...(this.#bySender.get(sender)?.values() ?? [])]) {
       this.#remove(held);
       this.#changed(held.key);
     }
-    this.#over.delete(sender);
-    this.#robbed.delete(sender);
+    this.#tombstones.delete(sender);
+    this.#evicted.delete(sender);
   }
 
   #makeRoom(): boolean {
     for (const oldest of this.#stale) {
-      this.#rob(oldest);
+      this.#evict(oldest);
       this.#changed(oldest.key);
       return true;
     }
     return false;
   }
 
-  #robStale(key: string): void {
+  #evictStale(key: string): void {
     if (this.#stale.size === 0) return;
-    for (const each of this.#byKey.get(key) ?? []) if (each.isStale) this.#rob(each);
+    for (const each of this.#byKey.get(key) ?? []) if (each.isStale) this.#evict(each);
   }
 
-  #rob(stale: Held<T>): void {
-    // Its sender may send it again.
+  #evict(stale: Held<T>): void {
+    // The sender may send the same message again.
     this.#remove(stale, stale.sequence - 1);
-    this.#robbed.add(stale.sender);
+    this.#evicted.add(stale.sender);
   }
 
-  #lastOver(sender: PlexusId | undefined, key: string): number {
-    return (sender === undefined ? undefined : this.#over.get(sender)?.get(key)) ?? -1;
+  #tombstoneOf(sender: PlexusId | undefined, key: string): number {
+    return (sender === undefined ? undefined : this.#tombstones.get(sender)?.get(key)) ?? -1;
   }
 
-  /** @param over The number up to which its messages are no longer accepted, if there is one. */
+  /**
+   * @param tombstone The number up to which messages for this key and sender are rejected, if any.
+   */
   #remove(held: Held<T>, over?: number): void {
     if (over !== undefined && held.sender !== undefined) {
-      let ofSender = this.#over.get(held.sender);
-      if (!ofSender) this.#over.set(held.sender, (ofSender = new Map<string, number>()));
+      let ofSender = this.#tombstones.get(held.sender);
+      if (!ofSender) this.#tombstones.set(held.sender, (ofSender = new Map<string, number>()));
       ofSender.set(held.key, over);
     }
     this.#count -= 1;

@@ -1,4 +1,4 @@
-/** Voice: how a plexus speaks to others about what is kept. */
+/** The interface through which the kept-value protocol sends control messages. */
 import type { Line, Way } from "./line.ts";
 import type { KeptMessage, PlexusId } from "./message.ts";
 
@@ -6,9 +6,9 @@ export interface Voice {
   /** The id of the plexus. */
   readonly id: PlexusId;
   readonly lines: readonly Line[];
-  /** A number for the next message to everybody. */
+  /** Returns the number for the next flooded message. */
   nextNumber(): number;
   say(way: Way, message: KeptMessage): void;
-  /** The same for a sequence of messages, each created when the one before has been sent. */
+  /** Sends a sequence of messages. Each is created when the previous one has been sent. */
   tell(way: Way, messages: Iterator<KeptMessage>, topic: string): void;
 }

@@ -1,13 +1,13 @@
 /**
- * CallFrame: what a requester and a responder send each other. A call is one request to one
- * responder, with its replies. Calls belong to a session: one requester, one responder and one
- * request type. docs/protocols/requests.md describes the protocol.
+ * The frames that a requester and a responder exchange. A call is one request to one responder,
+ * with its replies. Calls belong to a session: one requester, one responder and one request type.
+ * docs/protocols/requests.md describes the protocol.
  */
 
 import type { PlexusId } from "../kept/message.ts";
 import { callKinds } from "./call-kinds.ts";
 
-/** The encoded value of a request or a reply. The cores need only its length. */
+/** The encoded value of a request or a reply. The protocol needs only its length. */
 export interface CallMessage {
   readonly bytes: Uint8Array;
 }
@@ -16,7 +16,7 @@ export interface CallMessage {
 export interface CallAddress {
   readonly from: PlexusId;
   readonly to: PlexusId;
-  /** The request topic in frames of the requester, the reply topic in those of the responder. */
+  /** The request topic in the requester's frames, the reply topic in the responder's. */
   readonly topic: string;
   /** Chosen by the requester, which never uses a number twice. */
   readonly session: number;
@@ -54,7 +54,7 @@ interface Cancel extends Addressed {
   readonly id: number;
 }
 
-/** Lets a reply stream continue. */
+/** Flow control: lets a reply stream continue. */
 interface Credit extends Addressed {
   readonly kind: "credit";
   readonly id: number;
@@ -108,7 +108,7 @@ export interface Reply<M> extends Addressed {
 export interface Failure {
   readonly name: string;
   readonly message: string;
-  /** As in HTTP; undefined if the handler gave none. */
+  /** An HTTP-style status code; undefined if the handler gave none. */
   readonly status?: number | undefined;
   /** Encoded by the question's `failure` codec; empty if there is none. */
   readonly data: Uint8Array;
@@ -151,7 +151,7 @@ interface Drain extends Addressed {
 /** The responder does not know the session, or will not open it. */
 export interface Reset extends Addressed {
   readonly kind: "reset";
-  /** Both are those of the `hello` or `request` that it rejects. */
+  /** Both are copied from the rejected `hello` or `request`. */
   readonly token: number;
   readonly sentMs: number;
 }
@@ -169,16 +169,16 @@ export interface CallChannel<F> {
   readonly isReachable: boolean;
 }
 
-/** Sessions count time in ticks, so that a paused process does not take its peers for silent. */
+/** Sessions count time in ticks, so that a paused process does not consider its peers silent. */
 export const tickMs = 500;
 
 /** A responder remembers a silent session for this long. */
 export const sessionMemoryMs = 60_000;
 
-/** A reply stream waits while its unconsumed parts cost this much. */
+/** The flow-control window: a reply stream waits once its unconsumed parts cost this much. */
 export const windowCost: number = 1024 * 1024;
 
-/** The payload, and an estimate of the memory for the decoded part. */
+/** The payload size plus an estimate of the memory for the decoded part. */
 export function costOf(message: CallMessage | undefined): number {
   return 1024 + (message?.bytes.length ?? 0);
 }

@@ -1,6 +1,9 @@
-/** The first byte of each call frame: all that a transport has to know about these frames. */
+/**
+ * The kind byte that starts each call frame. Transports need to know nothing else about these
+ * frames.
+ */
 
-/** Frames share the control channel with the messages about kept values, whose kinds are lower. */
+/** Call frames share the control channel with kept-value messages, whose kinds are lower. */
 export const callKinds = {
   hello: 16,
   request: 17,

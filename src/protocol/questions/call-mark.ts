@@ -1,6 +1,6 @@
 /**
- * CallMark: the optional field that identifies an ordinary message as a request or a reply.
- * Subscribers get such messages like any others. Responders must not execute them.
+ * The call mark: an optional field that identifies an ordinary message as a request or a reply.
+ * Subscribers receive such messages like any others. Responders must not execute them.
  *
  * ```
  * role     1 byte, see `callRoles`
@@ -20,7 +20,7 @@ export const callRoles = {
   request: 1,
   /** The copy of a reply for subscribers. */
   reply: 2,
-  /** A request whose responder gets a note; see `notes/`. */
+  /** A request in the plexo 0.2 protocol, whose responder gets a note; see `legacy/`. */
   noted: 3,
   /** A request without a known responder. The transport may choose one, as NATS does. */
   open: 4,
@@ -51,14 +51,17 @@ export function encodeOpenMark(timeoutMs: number): Uint8Array {
   return writer.finish();
 }
 
-/** The timeout of an open request; undefined for other roles. @throws {PeerError} if malformed. */
+/**
+ * The timeout of an open request; undefined for other roles.
+ * @throws {PeerError} if the mark is malformed.
+ */
 export function timeoutIn(mark: Uint8Array): number | undefined {
   const reader = new ByteReader(mark);
   return reader.byte() === callRoles.open ? reader.varint() : undefined;
 }
 
 /**
- * The heads of the frames for a peer, some perhaps empty; none if the mark does not name the peer.
+ * The frame heads for a peer, of which some may be empty; none if the mark does not name the peer.
  * @throws {PeerError} if the mark is malformed.
  */
 export function headsFor(mark: Uint8Array, peer: string): Uint8Array[] {
@@ -75,12 +78,12 @@ export function headsFor(mark: Uint8Array, peer: string): Uint8Array[] {
 
 const nameLength = 16;
 
-/** A head for a mark: the receiver needs the name of the sending peer for its response. */
+/** Prefixes a frame head with the sender's name, which the receiver needs for its response. */
 export function signedHead(sender: string, head: Uint8Array): Uint8Array {
   return joinBytes(asciiBytes(sender), head);
 }
 
-/** Undoes `signedHead`, and completes the frame with its payload. */
+/** The inverse of `signedHead`. Also appends the payload, to complete the frame. */
 export function frameOf(
   signed: Uint8Array,
   payload: Uint8Array,
@@ -95,8 +98,8 @@ export function roleOnly(mark: Uint8Array): Uint8Array {
 }
 
 /**
- * Whether every responder executes a message of its request type. That is so if the sender does
- * not use `ask`. The mark decides; knowledge of the sender matters only for messages without one.
+ * Whether every responder executes a message of its request type, which is the case if the sender
+ * does not use `ask`. The mark decides. `isKnownRequester` matters only for unmarked messages.
  * @param isKnownRequester True if the sender is known to use `ask`.
  */
 export function isPlainRequest(mark: Uint8Array | undefined, isKnownRequester: boolean): boolean {
@@ -109,7 +112,7 @@ export function wholeMsOf(timeMs: number): number {
   return Math.min(Math.max(0, Math.ceil(timeMs)), 2 ** 42);
 }
 
-/** True for the mark of a request's or a reply's copy, to which nobody has to subscribe. */
+/** True if the mark identifies the copy of a request or a reply, which needs no subscriber. */
 export function isCopy(mark: Uint8Array | undefined): boolean {
   return mark?.[0] === callRoles.request || mark?.[0] === callRoles.reply;
 }

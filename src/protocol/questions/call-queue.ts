@@ -1,6 +1,6 @@
 /**
- * CallQueue: decides when the requests of one type start. It applies the limits of `answer` to
- * calls from all sources, and never starts a call that was cancelled or has expired.
+ * Schedules the incoming requests of one type. The queue applies the limits of `answer` to calls
+ * from all sources, and never starts a call that was cancelled or has expired.
  */
 
 import type { PlexusId } from "../kept/message.ts";
@@ -36,7 +36,7 @@ export abstract class Call<M> {
   onChange: (() => void) | undefined = undefined;
   /** For the owner: the async context in which the request arrived. */
   context: { runInAsyncScope(act: () => void): void } | undefined = undefined;
-  // The rest belongs to the queue, which is a linked list.
+  // The remaining fields belong to the queue, which is a linked list.
   state: "new" | "waiting" | "running" | "ended" = "new";
   startNumber = -1;
   previous: Call<M> | undefined = undefined;
@@ -50,7 +50,7 @@ export abstract class Call<M> {
 
   /** Undefined for a requester without an id. */
   abstract readonly sender: PlexusId | undefined;
-  /** A cancellation that arrived before this time has been read. */
+  /** Any cancellation that arrived before this time has been read. */
   abstract readonly readUntilMs: number;
   /** False if the requester cannot pass the request to another responder. */
   abstract readonly canHandBack: boolean;
@@ -70,14 +70,14 @@ export abstract class Call<M> {
 
 /** What a queue needs from its owner. */
 export interface CallQueueOwner {
-  /** A call may be able to start: call `next` after the frames that have arrived are processed. */
+  /** A call may be able to start. Call `next` once the received frames have been processed. */
   changed(): void;
-  /** A call begins or stops waiting. */
+  /** A call has entered or left the queue. */
   waiting(call: Call<unknown>, change: 1 | -1): void;
   ended(outcome: CallOutcome): void;
 }
 
-/** A call starts only if the input was read this recently: a cancellation may wait there. */
+/** A call starts only if the input was read this recently, because it may hold a cancellation. */
 const unreadMsMax = 25;
 
 export class CallQueue<M> {
@@ -155,7 +155,7 @@ export class CallQueue<M> {
     return undefined;
   }
 
-  /** The handler of a call has ended. An aborted call keeps its slot until then. */
+  /** Records that a call's handler has ended. An aborted call keeps its slot until then. */
   finish(call: Call<M>, outcome: "ok" | "error"): void {
     if (call.state !== "running") return;
     this.#running.delete(call.startNumber);
@@ -165,7 +165,7 @@ export class CallQueue<M> {
     if (this.#first !== undefined || this.#isDraining) this.#owner.changed();
   }
 
-  /** The requester no longer waits for a call. */
+  /** Cancels a call for which the requester no longer waits. */
   cancel(call: Call<M>): void {
     if (call.state === "running") this.#abort(call, "cancelled");
     if (call.state !== "waiting") return;
@@ -175,7 +175,7 @@ export class CallQueue<M> {
     if (this.#isDraining) this.#owner.changed();
   }
 
-  /** A requester is no longer blocked. */
+  /** Called when the transport has room for replies to a requester again. */
   unblocked(): void {
     if (this.#first !== undefined) this.#owner.changed();
   }

@@ -1,4 +1,4 @@
-/** FrameReader: decodes call frames; `FrameWriter` has the layout. */
+/** Decodes call frames. `frame-writer.ts` documents the layout. */
 import { PeerError } from "../../errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { type MessageFields, readFields } from "../compact/fields.ts";
@@ -25,10 +25,13 @@ const addressAt = 2;
 const idBytes = 8;
 const addressesMax = 4_096;
 
-/** @typeParam M What the owner makes of a message. */
+/** @typeParam M The type into which the owner converts a message. */
 export class FrameReader<M> {
   readonly #convert: (address: CallAddress, message: FrameMessage) => M;
-  /** Decoded addresses by the hash of their bytes. Decoding would cost more than the whole frame. */
+  /**
+   * A cache of decoded addresses, by hash. Decoding an address costs more than the rest of the
+   * frame.
+   */
   readonly #addresses = new Map<number, KnownAddress>();
 
   constructor(convert: (address: CallAddress, message: FrameMessage) => M) {

@@ -1,5 +1,5 @@
 /**
- * FrameWriter: encodes call frames.
+ * Encodes call frames. The wire format:
  *
  * ```
  * kind     1 byte, see `callKinds`
@@ -11,7 +11,7 @@
  * ...      the fields of this kind
  * ```
  *
- * The first four are those of every control message, so that older peers can skip the frame.
+ * The first four fields are common to all control messages, so that older peers can skip the frame.
  */
 import { ByteWriter } from "../byte-writer.ts";
 import { writeVarint } from "../compact/varint.ts";
@@ -19,9 +19,9 @@ import { bytesOfId } from "../kept/codec.ts";
 import { type CallAddress, type CallFrame, refusals } from "./call-frame.ts";
 import { callKinds } from "./call-kinds.ts";
 
-/** What a frame carries of a message besides its payload. */
+/** The parts of a message that a frame carries besides the payload. */
 export interface MessageHead {
-  /** The number in the id of the message, whose origin is the sender of the frame. */
+  /** The sequence number in the message's id. The id's origin is the sender of the frame. */
   readonly sequence: number;
   /** From `encodeFields`; undefined if there are none. */
   readonly fields: Uint8Array | undefined;
@@ -29,7 +29,9 @@ export interface MessageHead {
 
 export const replyFlags = { isLast: 1, hasMessage: 2 } as const;
 
-/** Heads are cut from a slab: an array of their own would cost more than all the rest. */
+/**
+ * Heads are cut from a slab, because allocating an array for each would cost more than encoding it.
+ */
 const slabBytes = 16 * 1024;
 /** Kind, hops, flags and seven varints. */
 const numbersBytesMax = 3 + 7 * 8;
@@ -41,7 +43,7 @@ export class FrameWriter {
 
   /**
    * Returns the frame up to the payload of its message. The bytes are never overwritten.
-   * @param head Of the frame's message, if it has one.
+   * @param head The head of the frame's message, if the frame has one.
    */
   write(frame: CallFrame<unknown>, hops: number, head?: MessageHead): Uint8Array {
     const address = this.#bytesOf(frame.address);

@@ -1,9 +1,9 @@
 /**
- * IdTable: a map for short-lived entries with rising integer ids.
+ * A map for short-lived entries with increasing integer ids.
  *
- * A `Map` that is used like this keeps its deleted entries alive until the next full garbage
- * collection, because each of its outgrown tables points to the next. That took a third of the
- * time of a request.
+ * A `Map` used this way keeps its deleted entries alive until the next full garbage collection,
+ * because each of its outgrown tables points to the next. That took a third of the time of a
+ * request.
  */
 
 const slotCountMin = 16;
@@ -53,7 +53,7 @@ export class IdTable<V extends object> {
     if (slotCount > slotCountMin && 16 * this.size < slotCount) this.#resize(slotCount / 4);
   }
 
-  /** A copy, in the order of the ids. */
+  /** Returns a copy of the values, ordered by id. */
   values(): V[] {
     return this.#entries()
       .sort(([one], [other]) => one - other)

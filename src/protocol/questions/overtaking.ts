@@ -1,4 +1,6 @@
-/** Overtaking: which control messages may pass the ordinary messages that wait for a slow subscriber. */
+/**
+ * Decides which control messages may overtake ordinary messages that wait for a slow subscriber.
+ */
 import { encodeUtf8 } from "../utf8.ts";
 import { isCallFrame, isOrderedFrame } from "./call-kinds.ts";
 
@@ -8,12 +10,14 @@ export const answersTopic = "$plexo.Answers.json";
 const topicBytes = encodeUtf8(answersTopic);
 /** The length of the topic follows kind, hops and sender. */
 const topicAt = 10;
-/** A letter carries a note, which has to stay close to its message. */
-const letterKind = 6;
+/** A unicast carries a plexo 0.2 note, which must stay close to its message. */
+const unicastKind = 6;
 
-/** True for replies, for what controls them, and for the offers by which responders are found. */
+/**
+ * True for all unordered call frames, such as replies, and for the offers that announce responders.
+ */
 export function mayOvertake(message: Uint8Array): boolean {
   if (isCallFrame(message)) return !isOrderedFrame(message);
-  if (message[0] === letterKind || message[topicAt] !== topicBytes.length) return false;
+  if (message[0] === unicastKind || message[topicAt] !== topicBytes.length) return false;
   return topicBytes.every((byte, index) => message[topicAt + 1 + index] === byte);
 }

@@ -1,6 +1,6 @@
 /**
- * RequesterSession: the requester's side of a session. Each call ends once, and its end says
- * whether the request can be repeated safely.
+ * The requester's side of a session. Each call ends exactly once, and its outcome says whether the
+ * request can be retried safely.
  */
 
 import {
@@ -35,7 +35,7 @@ export function isSafeToRepeat(end: CallEnd): boolean {
   return end !== "aborted" && end !== "lost" && end !== "gone";
 }
 
-/** Takes the outcome of a call. Every call but `part` is the last one. */
+/** Receives the outcome of a call. Every method except `part` ends the call. */
 export interface CallSink<M> {
   part(message: M): void;
   /** @param message Undefined for the end of a stream. */
@@ -74,7 +74,10 @@ export interface RequesterChannel<M> extends CallChannel<RequesterFrame<M>> {
   readonly silenceMsMax: number;
 }
 
-/** `retired`: finishes its calls, and takes no more. `refused`: the responder did not open it. */
+/**
+ * `retired`: finishes its calls, but accepts no new ones. `refused`: the responder rejected the
+ * session.
+ */
 export type SessionState = "opening" | "open" | "retired" | "refused" | "closed";
 
 /** A session without calls is closed after this time, so that an idle program sends nothing. */
@@ -113,7 +116,7 @@ export class RequesterSession<M extends CallMessage> {
     return this.#calls.size + this.#unsent.size;
   }
 
-  /** True if calls are open, and the responder has been silent since the last tick but one. */
+  /** True if calls are open and the responder has been silent for two ticks. */
   get isSuspect(): boolean {
     return this.#silentMs >= 2 * tickMs;
   }
@@ -132,14 +135,14 @@ export class RequesterSession<M extends CallMessage> {
     });
   }
 
-  /** Only while the session is opening or open. */
+  /** Call this only while the session is opening or open. */
   start(call: OutgoingCall<M>, nowMs: number): void {
     this.#usedMs = nowMs;
     if (this.state !== "open") {
       this.#unsent.add(call);
       return;
     }
-    // After a pause, the `welcome` may be read before the timer of the timeout has run.
+    // After a pause, the `welcome` may be read before the timeout's timer has fired.
     if (nowMs >= call.endsMs) return call.sink.unanswered("expired");
     call.id = this.#nextId++;
     call.sentMs = nowMs;
@@ -158,14 +161,14 @@ export class RequesterSession<M extends CallMessage> {
     if (error !== undefined && this.#remove(call)) call.sink.unsendable(error);
   }
 
-  /** The caller no longer waits. The sink is not called again. */
+  /** Cancels a call. Its sink is not called again. */
   cancel(call: OutgoingCall<M>): void {
     if (call.id < 0) this.#unsent.delete(call);
     if (!this.#remove(call)) return;
     this.channel.send({ kind: "cancel", address: this.address, id: call.id });
   }
 
-  /** The reader has taken a part, whose `costOf` is given. */
+  /** Records that the reader has consumed a part with this `costOf`. */
   consume(call: OutgoingCall<M>, cost: number): void {
     call.consumed += 1;
     call.bufferedCost -= cost;
@@ -187,11 +190,12 @@ export class RequesterSession<M extends CallMessage> {
       const call = this.#calls.get(frame.id);
       if (call === undefined) return;
       if (frame.kind === "refuse") {
-        // The responder's estimate is wrong if the clock here has stopped, as in a suspended laptop.
+        // The responder's estimate is wrong if the local clock has stopped, as in a suspended
+        // laptop.
         if (frame.reason === "expired" && call.endsMs - nowMs > tickMs) this.state = "retired";
         this.#end(call, frame.reason);
       } else if (frame.part === call.received) {
-        // A bridge may have sent the error. Then the handler is still running.
+        // The error may come from a bridge, in which case the handler is still running.
         this.cancel(call);
         call.sink.failed(frame.failure);
       }
@@ -216,7 +220,10 @@ export class RequesterSession<M extends CallMessage> {
     else if (this.state === "opening" || this.#reportedBelow < this.#endedBelow) this.greet(nowMs);
   }
 
-  /** Ends the session. @param end For calls that were sent. */
+  /**
+   * Ends the session.
+   * @param end The outcome of the calls that were already sent.
+   */
   close(end: CallEnd): void {
     if (this.state === "closed") return;
     this.state = "closed";
@@ -260,7 +267,7 @@ export class RequesterSession<M extends CallMessage> {
       this.#remove(call);
       call.sink.completed(message);
     } else if (call.bufferedCost >= windowCost || message === undefined) {
-      // The responder breaks the protocol.
+      // The responder has violated the protocol.
       this.cancel(call);
       call.sink.unanswered("lost");
     } else {

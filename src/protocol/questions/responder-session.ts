@@ -1,6 +1,6 @@
 /**
- * ResponderSession: the responder's side of a session. It accepts each call id at most once,
- * whatever is duplicated, reordered or replayed.
+ * The responder's side of a session. It accepts each call id at most once, even if frames are
+ * duplicated, reordered or replayed.
  */
 
 import {
@@ -38,9 +38,12 @@ export interface ResponderSessionParts<M extends CallMessage> {
 
 /** Calls are cancelled when their requester has been silent for this long. */
 const silenceMsMax = 30_000;
-/** The same while the connection is closed. It covers the longest delay before a reconnect. */
+/** The limit while the connection is closed. It covers the longest reconnect delay. */
 const disconnectedMsMax = 8_000;
-/** How many ids are remembered whose requests have not arrived. Further ones count as used. */
+/**
+ * How many skipped ids (whose requests have not arrived) are remembered. Further ones count as
+ * used.
+ */
 const skippedMax = 10_000;
 /** Two clocks may differ in speed by this much. */
 const driftMax = 0.001;
@@ -63,7 +66,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   readonly #skipped = new Set<number>();
   #endedBelow = 0;
   #isDraining = false;
-  /** The least difference so far between a frame's time of arrival and its `sentMs`. */
+  /** The smallest difference so far between a frame's arrival time and its `sentMs`. */
   #offsetMs = Number.POSITIVE_INFINITY;
   #offsetAtMs = 0;
 
@@ -124,7 +127,9 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     this.queue.unblocked();
   }
 
-  /** Hands back all calls whose requests have not arrived. The queue hands back those that wait. */
+  /**
+   * Hands back all calls whose requests have not arrived. The queue hands back the waiting ones.
+   */
   drain(): void {
     this.#isDraining = true;
     for (const id of this.#skipped) this.#refuse(id, "handed-back");
@@ -156,7 +161,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     else this.queue.add(call);
   }
 
-  /** @returns How much longer the frame was under way than the fastest one. */
+  /** @returns How much longer the frame was in flight than the fastest frame so far. */
   #observe({ sentMs, endedBelow }: Hello | Request<M>, nowMs: number): number {
     const driftMs = (nowMs - this.#offsetAtMs) * driftMax;
     this.#offsetMs = Math.min(this.#offsetMs + driftMs, nowMs - sentMs);

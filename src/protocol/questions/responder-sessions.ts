@@ -1,4 +1,4 @@
-/** ResponderSessions: all sessions of a responder. It opens them, and forgets silent ones. */
+/** The session table of a responder. It opens sessions, and expires silent ones. */
 import type { PlexusId } from "../kept/message.ts";
 import {
   type CallAddress,
@@ -27,7 +27,7 @@ export type Connect<M> = (
 const sessionsMax = 16_384;
 /** Beyond this, the outcome of a finished call is not kept, and cannot be sent again. */
 const outcomesCostMax = 32 * 1024 * 1024;
-/** How many ids all sessions together remember whose requests have not arrived. */
+/** How many skipped ids (whose requests have not arrived) all sessions together remember. */
 const skippedIdsMax = 500_000;
 
 export class ResponderSessions<M extends CallMessage> {
@@ -83,7 +83,7 @@ export class ResponderSessions<M extends CallMessage> {
 
   /** Hands back all calls of a queue that have not started. */
   drain(queue: CallQueue<M>): void {
-    // First, so that requesters do not send the calls back here.
+    // Notify the sessions first, so that requesters do not send the calls back here.
     for (const session of this.all) if (session.queue === queue) session.drain();
     queue.drain();
   }

@@ -1,6 +1,6 @@
 /**
- * SessionCall: a call that arrived in a session. It keeps the frames that it has sent until the
- * requester has them, and can send them again.
+ * An incoming call in a session. It buffers the frames that it has sent until the requester has
+ * them, so that it can retransmit them.
  */
 import type { PlexusId } from "../kept/message.ts";
 import {
@@ -40,12 +40,12 @@ interface SentFrame<M> {
 export class SessionCall<M extends CallMessage> extends Call<M> {
   readonly id: number;
   readonly canHandBack = true;
-  /** The cost of the frames that are kept. */
+  /** The total cost of the buffered frames. */
   cost = 0;
-  /** The part of the responder's limit for finished calls that this one takes. */
+  /** This call's share of the responder's memory limit for finished calls. */
   reservedCost = 0;
   readonly #session: CallSession<M>;
-  /** Sent and not consumed, from the part `#consumed` on. */
+  /** The frames that were sent but not consumed, starting with part `#consumed`. */
   #sent: SentFrame<M>[] = [];
   #consumed = 0;
 
@@ -96,7 +96,7 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
     this.#send({ kind: "refuse", address, id: this.id, reason }, costOf(undefined), true);
   }
 
-  /** The reader has consumed so many parts. */
+  /** Releases the first `consumed` parts, which the reader has consumed. */
   credit(consumed: number): void {
     const released = this.#sent.splice(0, Math.max(0, consumed - this.#consumed));
     this.#consumed += released.length;
@@ -105,7 +105,7 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   }
 
   /**
-   * Sends the frames again that the requester lacks. A frame is lost, and not just under way, if a
+   * Retransmits the frames that the requester lacks. A frame is lost, rather than in flight, if a
    * `welcome` that was sent after it has arrived.
    */
   check({ received, consumed }: CallProgress, seenBeat: number): void {
@@ -121,10 +121,10 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   #send(frame: SentFrame<M>["frame"], cost: number, isLast: boolean): Error | undefined {
     const session = this.#session;
     const error = session.channel.send(frame);
-    // The next `check` repairs a refusal that found no room.
+    // If a refusal cannot be sent now, the next `check` retransmits it.
     if (error !== undefined && frame.kind !== "refuse") return error;
     const sent = { frame, cost, beat: session.beat };
-    // A literal has no spare capacity, and most calls send one frame.
+    // An array literal has no spare capacity, and most calls send only one frame.
     if (this.#sent.length === 0) this.#sent = [sent];
     else this.#sent.push(sent);
     this.cost += cost;

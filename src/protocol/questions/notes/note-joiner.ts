@@ -1,4 +1,7 @@
-/** NoteJoiner: the responder's side of notes. It joins each request with its note, in either order. */
+/**
+ * The responder's side of the plexo 0.2 protocol: matches each request with its note, in either
+ * order.
+ */
 import type { PlexusId } from "../../kept/message.ts";
 import type { NoteRefusal, QuestionId } from "./note.ts";
 
@@ -12,12 +15,12 @@ export interface NoteJoinerSink<M> {
 }
 
 /**
- * A note and its message arrive within this time, or one of them was lost. A long message may take
- * half of the request's timeout.
+ * A note and its message arrive within this time of each other, or one of them was lost. A large
+ * message may take half of the request's timeout.
  */
-const togetherMs = 1_000;
-const togetherMsMax = 10_000;
-/** How many notes may wait; beyond that, requests are refused. As many messages are remembered. */
+const matchTimeoutMs = 1_000;
+const matchTimeoutMsMax = 10_000;
+/** How many notes may wait before requests are refused. Also the limit on waiting messages. */
 const waitingMax = 10_000;
 
 interface WaitingNote {
@@ -54,7 +57,7 @@ export class NoteJoiner<M> {
       this.#sink.joined(request, known.message, leftMs);
     } else if (this.#notes.size >= waitingMax) this.#sink.refused(request, "busy");
     else if (!this.#notes.has(key)) {
-      const untilMs = nowMs + Math.max(togetherMs, Math.min(leftMs / 2, togetherMsMax));
+      const untilMs = nowMs + Math.max(matchTimeoutMs, Math.min(leftMs / 2, matchTimeoutMsMax));
       this.#notes.set(key, { request, endsMs: nowMs + leftMs, isAgain, untilMs });
     }
   }
@@ -67,11 +70,11 @@ export class NoteJoiner<M> {
       this.#sink.joined(request, message, note.endsMs - nowMs);
       return;
     }
-    this.#messages.set(key, { message, untilMs: nowMs + togetherMs });
+    this.#messages.set(key, { message, untilMs: nowMs + matchTimeoutMs });
     if (this.#messages.size > waitingMax) forgetExpired(this.#messages, nowMs, waitingMax / 2);
   }
 
-  /** The requester no longer waits. */
+  /** Drops a request for which the requester no longer waits. */
   drop(request: NotedRequest): void {
     this.#notes.delete(keyOf(request));
   }
@@ -91,7 +94,7 @@ export function keyOf({ from, topic, number }: NotedRequest): string {
   return `${from} ${number} ${topic}`;
 }
 
-/** Forgets the oldest entries: those that have expired, and those beyond `countMax`. */
+/** Removes the oldest entries: those that have expired, and those beyond `countMax`. */
 export function forgetExpired(
   entries: Map<string, { readonly untilMs: number }>,
   nowMs: number,

@@ -1,24 +1,24 @@
 /**
- * Notes: the request protocol of plexo 0.2, for peers without call frames. Request and replies are
- * ordinary messages. A note says which responder has to handle a request, and which request a reply
- * belongs to.
+ * Notes: the control messages of the plexo 0.2 request protocol, for peers without call frames.
+ * Requests and replies are ordinary messages. A note says which responder must handle a request, or
+ * to which request a reply belongs.
  *
  * ```
  * kind    1 byte, see `kinds`
- * topic   varint: length; that of the question, in UTF-8
- * number  varint: that of the question's message, as in its id
+ * topic   varint: length; the request's topic in UTF-8
+ * number  varint: the sequence number of the request's message
  * ...     the fields of this kind
  * ```
  *
- * Readers skip kinds that they do not know, and bytes after the fields that they know.
+ * Readers skip unknown kinds, and any bytes after the fields that they know.
  */
 import { ByteReader } from "../../byte-reader.ts";
 import { ByteWriter } from "../../byte-writer.ts";
 
-/** Identifies a question of the plexus that has asked it. */
+/** Identifies a request among those of its requester. */
 export interface QuestionId {
   readonly topic: string;
-  /** The number in the id of its message. */
+  /** The sequence number in the id of the request's message. */
   readonly number: number;
 }
 
@@ -29,31 +29,31 @@ interface ProbeNote extends QuestionId {
   readonly kind: "probe" | "probed";
 }
 
-/** "This message is a question for you." */
+/** Tells a responder that a message is a request addressed to it. */
 interface AskNote extends QuestionId {
   readonly kind: "ask";
-  /** How long the asker still waits for the answer. */
+  /** How much longer the requester waits for the reply. */
   readonly leftMs: number;
-  /** True if this repeats a note, because something may have been lost since. */
+  /** True if the note is a retransmission, because a message may have been lost. */
   readonly isAgain?: boolean;
 }
 
-/** "Nobody waits for the answer any more." */
+/** Cancels a request. */
 interface DropNote extends QuestionId {
   readonly kind: "drop";
 }
 
-/** "This message is an answer, or a part of it." */
+/** Tells the requester that a message is the reply, or a part of it. */
 export interface AnswerNote extends QuestionId {
   readonly kind: "answer";
   /** Parts are counted from 0. */
   readonly part: number;
-  /** The number of the message; undefined for an end without a value. */
+  /** The sequence number of the reply's message; undefined for the end of a stream. */
   readonly message: number | undefined;
   readonly isLast: boolean;
 }
 
-/** "There is no answer, or no further one, because of this error." */
+/** Ends a request with the handler's error. */
 export interface FailNote extends QuestionId {
   readonly kind: "fail";
   /** How many parts came before. */
@@ -65,14 +65,14 @@ export interface FailNote extends QuestionId {
 }
 
 /**
- * - `busy`: too many questions wait there.
- * - `unheard`: the message of the question has not arrived.
- * - `closed`: it no longer answers.
- * - `lost`: a connection broke meanwhile, and the question or its answer was lost with it.
+ * - `busy`: the responder's queue is full.
+ * - `unheard`: the request's message has not arrived.
+ * - `closed`: the responder no longer handles the type.
+ * - `lost`: a connection broke, and the request or its reply was lost with it.
  */
 export type NoteRefusal = (typeof refusals)[number];
 
-/** "I do not even try to answer." */
+/** Refuses a request. */
 interface RefuseNote extends QuestionId {
   readonly kind: "refuse";
   readonly why: NoteRefusal;
@@ -118,7 +118,7 @@ export function encodeNote(note: Note): Uint8Array {
 }
 
 /**
- * Returns undefined for a kind that is not known.
+ * Returns undefined for an unknown kind.
  * @throws {PeerError} if the note is malformed.
  */
 export function decodeNote(bytes: Uint8Array): Note | undefined {

@@ -1,4 +1,7 @@
-/** NotedCalls: the requester's side of notes. It joins each reply with its note, in either order. */
+/**
+ * The requester's side of the plexo 0.2 protocol: matches each reply with its note, in either
+ * order.
+ */
 import type { PlexusId } from "../../kept/message.ts";
 import type { CallEnd, CallSink } from "../requester-session.ts";
 import type { AnswerNote, FailNote, Note, NoteRefusal, QuestionId } from "./note.ts";
@@ -22,7 +25,7 @@ interface OpenCall<M> {
   readonly call: NotedCall<M>;
   nextPart: number;
   readonly notes: Map<number, AnswerNote | FailNote>;
-  /** The key of the message that the next note names, while that has not arrived. */
+  /** The key of the message that the next note names, while that message is missing. */
   wanted: string | undefined;
 }
 
@@ -54,7 +57,7 @@ export class NotedCalls<M> {
 
   start(call: NotedCall<M>, nowMs: number): void {
     this.#open.set(callKeyOf(call), { call, nextPart: 0, notes: new Map(), wanted: undefined });
-    this.#ask(call, nowMs, false);
+    this.#sendAskNote(call, nowMs, false);
   }
 
   cancel(call: NotedCall<M>): void {
@@ -70,7 +73,7 @@ export class NotedCalls<M> {
       open.call.sink.unanswered(ends[note.why]);
     } else if ((note.kind === "answer" || note.kind === "fail") && note.part >= open.nextPart) {
       open.notes.set(note.part, note);
-      this.#proceed(open);
+      this.#deliverParts(open);
       if (open.notes.size <= notesMax) return;
       this.cancel(open.call);
       open.call.sink.unanswered("lost");
@@ -82,13 +85,15 @@ export class NotedCalls<M> {
     const key = keyOf({ from, topic, number });
     this.#messages.set(key, { message, untilMs: nowMs + messageMs });
     const open = this.#wanted.get(key);
-    if (open !== undefined) this.#proceed(open);
+    if (open !== undefined) this.#deliverParts(open);
     if (this.#messages.size > messagesMax) forgetExpired(this.#messages, nowMs, messagesMax / 2);
   }
 
-  /** A connection was replaced: notes may have been lost with the old one. */
+  /**
+   * Resends all notes after a reconnect, because they may have been lost with the old connection.
+   */
   sendAgain(nowMs: number): void {
-    for (const { call } of this.#open.values()) this.#ask(call, nowMs, true);
+    for (const { call } of this.#open.values()) this.#sendAskNote(call, nowMs, true);
   }
 
   tick(nowMs: number): void {
@@ -98,13 +103,17 @@ export class NotedCalls<M> {
     }
   }
 
-  #ask({ responder, topic, number, endsMs }: NotedCall<M>, nowMs: number, isAgain: boolean): void {
+  #sendAskNote(
+    { responder, topic, number, endsMs }: NotedCall<M>,
+    nowMs: number,
+    isAgain: boolean,
+  ): void {
     const leftMs = Math.min(Math.max(0, Math.ceil(endsMs - nowMs)), leftMsMax);
     this.#send(responder, { kind: "ask", topic, number, leftMs, isAgain });
   }
 
-  /** Passes on the parts that are complete, in order. */
-  #proceed(open: OpenCall<M>): void {
+  /** Delivers the parts that are complete, in order. */
+  #deliverParts(open: OpenCall<M>): void {
     const { call, notes } = open;
     for (let note = notes.get(open.nextPart); note; note = notes.get(open.nextPart)) {
       if (open.wanted !== undefined) this.#wanted.delete(open.wanted);
