@@ -1,20 +1,20 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
+  DuplicateFilter,
+  type DuplicateVerdict,
+  DuplicateWindow,
   type Label,
   Origin,
-  RepeatFilter,
-  RepeatWindow,
   RepeatWindowPool,
   repeatWindowWidth,
-  type Verdict,
 } from "./identity.ts";
 
 describe("Origin", () => {
   test("knows its own labels from those of others", () => {
     const [one, other] = [new Origin(), new Origin()];
-    expect(one.made(one.label(7))).toBe(true);
-    expect(other.made(one.label(7))).toBe(false);
+    expect(one.isOriginOf(one.label(7))).toBe(true);
+    expect(other.isOriginOf(one.label(7))).toBe(false);
     expect(one.label(7)).toEqual({
       originHigh: one.high,
       originLow: one.low,
@@ -38,16 +38,16 @@ describe("Origin", () => {
   });
 });
 
-describe("RepeatWindow", () => {
+describe("DuplicateWindow", () => {
   test("is 4,096 wide", () => {
     expect(repeatWindowWidth).toBe(4_096);
-    const window = new RepeatWindow(10_000);
+    const window = new DuplicateWindow(10_000);
     expect(window.accept(10_000 - 4_095)).toBe("fresh");
     expect(window.accept(10_000 - 4_096)).toBe("late");
   });
 
   test("numbers in a row are fresh once", () => {
-    const window = new RepeatWindow(0);
+    const window = new DuplicateWindow(0);
     for (let number = 1; number < 10_000; number++) expect(window.accept(number)).toBe("fresh");
     expect(window.accept(9_999)).toBe("duplicate");
     expect(window.accept(9_999 - 4_095)).toBe("duplicate");
@@ -58,7 +58,7 @@ describe("RepeatWindow", () => {
   });
 
   test("a number that fills a gap is fresh, once", () => {
-    const window = new RepeatWindow(0);
+    const window = new DuplicateWindow(0);
     expect(window.accept(2)).toBe("fresh");
     expect(window.accept(1)).toBe("fresh");
     expect(window.accept(1)).toBe("duplicate");
@@ -66,7 +66,7 @@ describe("RepeatWindow", () => {
   });
 
   test("a jump of any length forgets only numbers that fell out of the window", () => {
-    const window = new RepeatWindow(0);
+    const window = new DuplicateWindow(0);
     expect(window.accept(4_095)).toBe("fresh");
     expect(window.accept(0)).toBe("duplicate");
     expect(window.accept(4_096)).toBe("fresh");
@@ -90,7 +90,7 @@ describe("RepeatWindow", () => {
   test("gives the same answers as a list of all numbers", () => {
     fc.assert(
       fc.property(fc.nat(20_000), fc.array(step, { maxLength: 200 }), (first, steps) => {
-        const window = new RepeatWindow(first);
+        const window = new DuplicateWindow(first);
         const model = new ModelWindow(first);
         for (const each of steps) {
           const sequence = Math.max(0, model.highest + each);
@@ -104,7 +104,7 @@ describe("RepeatWindow", () => {
   test("also gives them after a run that is long enough to wrap around", () => {
     fc.assert(
       fc.property(fc.integer({ min: 4_000, max: 9_000 }), fc.array(step), (run, steps) => {
-        const window = new RepeatWindow(0);
+        const window = new DuplicateWindow(0);
         const model = new ModelWindow(0);
         for (let number = 1; number <= run; number++) {
           window.accept(number);
@@ -120,7 +120,7 @@ describe("RepeatWindow", () => {
   });
 });
 
-describe("RepeatFilter", () => {
+describe("DuplicateFilter", () => {
   const labelOf = (origin: number, sequence: number): Label => ({
     originHigh: origin,
     originLow: 0xffff_ffff - origin,
@@ -129,7 +129,7 @@ describe("RepeatFilter", () => {
   });
 
   test("origins are independent, even if they differ only in one half", () => {
-    const filter = new RepeatFilter();
+    const filter = new DuplicateFilter();
     const origins = [
       { originHigh: 1, originLow: 2 },
       { originHigh: 1, originLow: 3 },
@@ -148,7 +148,7 @@ describe("RepeatFilter", () => {
     const arrivals = fc.array(fc.tuple(fc.nat(3), fc.nat(30)), { maxLength: 200 });
     fc.assert(
       fc.property(arrivals, (all) => {
-        const filter = new RepeatFilter();
+        const filter = new DuplicateFilter();
         const models = new Map<number, ModelWindow>();
         for (const [origin, sequence] of all) {
           const model = models.get(origin);
@@ -161,7 +161,7 @@ describe("RepeatFilter", () => {
   });
 
   test("1,024 origins are remembered; then the one longest unheard is forgotten", () => {
-    const filter = new RepeatFilter();
+    const filter = new DuplicateFilter();
     for (let origin = 0; origin < 1_024; origin++) filter.accept(labelOf(origin, 0));
     // Heard again, so now 1 is the one longest unheard.
     expect(filter.accept(labelOf(0, 0))).toBe("duplicate");
@@ -185,7 +185,7 @@ class ModelWindow {
     this.#seen = new Set([first]);
   }
 
-  accept(sequence: number): Verdict {
+  accept(sequence: number): DuplicateVerdict {
     if (!this.#hadGap && sequence >= this.#first && sequence <= this.highest) return "duplicate";
     if (sequence <= this.highest - 4_096) return "late";
     if (sequence !== this.highest + 1) this.#hadGap = true;
@@ -196,7 +196,7 @@ class ModelWindow {
   }
 }
 
-describe("RepeatWindowPool", () => {
+describe("DuplicateWindowPool", () => {
   const labelOf = (originLow: number, sequence: number): Label => ({
     originHigh: 1,
     originLow,
@@ -206,7 +206,7 @@ describe("RepeatWindowPool", () => {
 
   test("over its limit the window unused for longest is forgotten, in whatever filter it is", () => {
     const pool = new RepeatWindowPool(2);
-    const [one, other] = [new RepeatFilter(pool), new RepeatFilter(pool)];
+    const [one, other] = [new DuplicateFilter(pool), new DuplicateFilter(pool)];
     expect(one.accept(labelOf(1, 0))).toBe("fresh");
     expect(other.accept(labelOf(2, 0))).toBe("fresh");
     expect(other.accept(labelOf(2, 0))).toBe("duplicate");

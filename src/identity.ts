@@ -66,16 +66,16 @@ export class Origin {
     return { originHigh: this.high, originLow: this.low, sequence, hops: 0 };
   }
 
-  made(label: Label): boolean {
+  isOriginOf(label: Label): boolean {
     return label.originHigh === this.high && label.originLow === this.low;
   }
 }
 
 /** The result of a duplicate check: not seen yet, already seen, or too old to tell. */
-export type Verdict = "fresh" | "duplicate" | "late";
+export type DuplicateVerdict = "fresh" | "duplicate" | "late";
 
 /** A sliding window over the last `duplicateWindowWidth` sequence numbers of one origin. */
-export class RepeatWindow {
+export class DuplicateWindow {
   #lowest: number;
   #highest: number;
   // Created at the first gap. Until then, every number from #lowest to #highest has been seen.
@@ -102,7 +102,7 @@ export class RepeatWindow {
   }
 
   /** Records `sequence`, and returns whether it is new. */
-  accept(sequence: number): Verdict {
+  accept(sequence: number): DuplicateVerdict {
     if (sequence === this.#highest + 1 && this.#seen === undefined) {
       this.#highest = sequence;
       return "fresh";
@@ -121,7 +121,7 @@ export class RepeatWindow {
     return seen;
   }
 
-  #acceptWithGaps(seen: SeenNumbers, sequence: number): Verdict {
+  #acceptWithGaps(seen: SeenNumbers, sequence: number): DuplicateVerdict {
     if (sequence > this.#highest) {
       if (sequence - this.#highest >= repeatWindowWidth) seen.clear();
       else for (let n = this.#highest + 1; n < sequence; n++) seen.delete(n);
@@ -160,12 +160,12 @@ class SeenNumbers {
 }
 
 /** The window of one origin, in the filter of one neuron. */
-export class OriginWindow extends RepeatWindow {
+export class OriginWindow extends DuplicateWindow {
   readonly originHigh: number;
   readonly originLow: number;
-  readonly filter: RepeatFilter;
+  readonly filter: DuplicateFilter;
 
-  constructor({ originHigh, originLow, sequence }: Label, filter: RepeatFilter) {
+  constructor({ originHigh, originLow, sequence }: Label, filter: DuplicateFilter) {
     super(sequence);
     this.originHigh = originHigh;
     this.originLow = originLow;
@@ -194,7 +194,7 @@ export class RepeatWindowPool {
   use(window: OriginWindow): void {
     this.#windows.delete(window);
     this.#windows.add(window);
-    forgetOldest(this.#windows, this.#windowsMax, (oldest) => oldest.filter.forget(oldest));
+    forgetOldest(this.#windows, this.#windowsMax, (oldest) => oldest.filter.evict(oldest));
   }
 
   remove(window: OriginWindow): void {
@@ -203,7 +203,7 @@ export class RepeatWindowPool {
 }
 
 /** Detects duplicate messages of one neuron, with one window per origin. */
-export class RepeatFilter {
+export class DuplicateFilter {
   readonly #pool: RepeatWindowPool;
   // The window of the most recent origin. A synapse uses it directly.
   #last: OriginWindow | undefined;
@@ -214,7 +214,7 @@ export class RepeatFilter {
     this.#pool = pool;
   }
 
-  accept(label: Label): Verdict {
+  accept(label: Label): DuplicateVerdict {
     return this.#last?.isOf(label)
       ? this.#last.accept(label.sequence)
       : this.#acceptFromOtherOrigin(label);
@@ -225,7 +225,7 @@ export class RepeatFilter {
     return this.#last;
   }
 
-  #acceptFromOtherOrigin(label: Label): Verdict {
+  #acceptFromOtherOrigin(label: Label): DuplicateVerdict {
     const key = keyOf(label);
     const known = this.#windows?.get(key);
     const window = known ?? new OriginWindow(label, this);
@@ -241,12 +241,12 @@ export class RepeatFilter {
   #evictOldest(): void {
     if (this.#windows === undefined || this.#windows.size <= originsMax) return;
     for (const window of this.#windows.values()) {
-      this.forget(window);
+      this.evict(window);
       return;
     }
   }
 
-  forget(window: OriginWindow): void {
+  evict(window: OriginWindow): void {
     this.#pool.remove(window);
     this.#windows?.delete(keyOf(window));
     if (this.#last === window) this.#last = undefined;

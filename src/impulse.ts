@@ -14,7 +14,7 @@ import { inspectAs } from "./text/inspect-as.ts";
 import type { TraceContext } from "./trace-context.ts";
 
 /** Optional metadata that the sender attaches to a message. */
-interface Marks {
+interface SenderMetadata {
   readonly trace?: TraceContext | undefined;
   /** Milliseconds since 1970. */
   readonly sentAtMs?: number | undefined;
@@ -23,7 +23,7 @@ interface Marks {
 }
 
 /** What a transport knows about an incoming message besides its payload and id. */
-export interface ArrivalNotes extends Marks {
+export interface ArrivalNotes extends SenderMetadata {
   readonly delivery?: Delivery | undefined;
   /** Collects the outcome of the message, for the acknowledgement. */
   readonly receipt?: Receipt | undefined;
@@ -58,7 +58,7 @@ export class Impulse<T = unknown> {
   declare private knownBytes: Uint8Array | undefined;
   declare private state: number;
   // Only messages with marks have this field at all.
-  declare private marks?: Marks;
+  declare private marks?: SenderMetadata;
 
   /** @internal */
   protected constructor(
@@ -95,7 +95,7 @@ export class Impulse<T = unknown> {
   ): Impulse<T> {
     return metadata === undefined
       ? new Impulse(address, source, label, bytes, undefined, 0)
-      : new NotedImpulse(address, source, label, bytes, metadata);
+      : new ImpulseWithMetadata(address, source, label, bytes, metadata);
   }
 
   get topic(): string {
@@ -144,7 +144,7 @@ export class Impulse<T = unknown> {
   }
 
   /** @internal Attaches metadata to a message that is sent locally. */
-  mark(marks: Marks): void {
+  mark(marks: SenderMetadata): void {
     this.marks = marks;
   }
 
@@ -169,7 +169,7 @@ export class Impulse<T = unknown> {
   }
 
   /** @internal True if a server redelivered the message on purpose. */
-  get isRepeated(): boolean {
+  get isRedelivered(): boolean {
     return (this.delivery?.attempt ?? 1) > 1;
   }
 
@@ -299,7 +299,7 @@ inspectAs(Impulse, ({ topic, id, source, trace, sentAt, delivery }) => {
 });
 
 /** An impulse with arrival metadata. A subclass, so that other impulses need no field for it. */
-class NotedImpulse<T> extends Impulse<T> {
+class ImpulseWithMetadata<T> extends Impulse<T> {
   /** The name that `console.log` prints. The internal class name would mean nothing to users. */
   static override readonly name = "Impulse";
   readonly #metadata: ArrivalNotes;

@@ -63,9 +63,9 @@ export class Receptor {
   readonly #queueOptions: CompleteQueueOptions;
   readonly #queueBytesMax: number;
   /** How many more calls may start now; 0 or less once the receptor is closed. */
-  private room: number;
+  private freeSlots: number;
   /** True once there is work to do after each call: for a queue, a caller of `idle`, or `close`. */
-  private isWatched = false;
+  private needsAfterCall = false;
   // Created on first use, because most reactants never have two messages at once.
   #queue: BoundedQueue<Pending> | undefined;
   #idle: (() => void)[] | undefined;
@@ -85,7 +85,7 @@ export class Receptor {
     this.missed = missed;
     const concurrency = checkCount("concurrency", options.concurrency ?? 1);
     this.#concurrency = Math.min(concurrency, concurrencyMax);
-    this.room = this.#concurrency;
+    this.freeSlots = this.#concurrency;
     this.#queueOptions = completeQueueOptions(options.queue);
     this.#queueBytesMax = checkCount(
       "queueBytesMax",
@@ -98,22 +98,22 @@ export class Receptor {
    * wait.
    */
   take(input: unknown, impulse: Impulse, recorder: Ledger, patience?: Patience): Wait {
-    if (this.room <= 0) return this.takeLater(input, impulse, recorder, patience);
+    if (this.freeSlots <= 0) return this.enqueue(input, impulse, recorder, patience);
     // Counted before the call, so that a reactant that transmits to itself finds itself busy.
-    this.room -= 1;
+    this.freeSlots -= 1;
     recorder.delivered += 1;
     try {
       const outcome = this.call(input as never, impulse as Impulse<never>);
-      if (outcome !== undefined && this.follow(outcome, recorder, impulse.receipt))
+      if (outcome !== undefined && this.trackPromise(outcome, recorder, impulse.receipt))
         return undefined;
     } catch (cause) {
       // Free the slot first, because the report also throws if the stack is exhausted.
-      this.room += 1;
+      this.freeSlots += 1;
       this.callFailed(cause, impulse, recorder);
       return undefined;
     }
-    this.room += 1;
-    if (this.isWatched) this.goOn();
+    this.freeSlots += 1;
+    if (this.needsAfterCall) this.afterCall();
     return undefined;
   }
 
@@ -123,23 +123,23 @@ export class Receptor {
     if (cause instanceof RangeError) checkStackRoom();
     // Stay busy during the report, so that messages sent by its listeners do not overtake queued
     // ones.
-    this.room -= 1;
+    this.freeSlots -= 1;
     try {
       recorder.reactantFailed(cause);
       impulse.receipt?.failed(cause);
     } finally {
-      this.room += 1;
+      this.freeSlots += 1;
     }
-    if (this.isWatched) this.goOn();
+    if (this.needsAfterCall) this.afterCall();
   }
 
-  private takeLater(input: unknown, impulse: Impulse, recorder: Ledger, patience?: Patience): Wait {
+  private enqueue(input: unknown, impulse: Impulse, recorder: Ledger, patience?: Patience): Wait {
     if (this.#closed) {
       recorder.dropped("closed");
       impulse.receipt?.failed(endedError());
       return undefined;
     }
-    this.isWatched = true;
+    this.needsAfterCall = true;
     this.#queue ??= new BoundedQueue<Pending>({
       what: `queue of a reactant to ${impulse.topic}`,
       details: { queue: "reactant" },
@@ -173,19 +173,19 @@ export class Receptor {
 
   /** True while a call has not settled. */
   get isBusy(): boolean {
-    return !this.#closed && this.room < this.#concurrency;
+    return !this.#closed && this.freeSlots < this.#concurrency;
   }
 
   /** How many calls have not settled. */
   get runningCount(): number {
-    return this.#closed ? 0 : this.#concurrency - this.room;
+    return this.#closed ? 0 : this.#concurrency - this.freeSlots;
   }
 
   /** Resolves when no call is running and no message is queued. */
   idle(): Promise<void> {
     if (this.#isIdle) return Promise.resolve();
     return new Promise((resolve) => {
-      this.isWatched = true;
+      this.needsAfterCall = true;
       this.#idle ??= [];
       this.#idle.push(resolve);
     });
@@ -199,9 +199,9 @@ export class Receptor {
   close(why?: Error): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.isWatched = true;
+    this.needsAfterCall = true;
     // Keeps `freeSlots` at 0 or less, even after the running calls finish.
-    this.room -= this.#concurrency;
+    this.freeSlots -= this.#concurrency;
     const left = this.#queue?.clear(why) ?? [];
     for (const { impulse, recorder } of left) {
       recorder.queueDepth -= 1;
@@ -216,7 +216,7 @@ export class Receptor {
   }
 
   /** Tracks the promise that the reactant returned. Returns false if the result is not thenable. */
-  private follow(outcome: unknown, recorder: Ledger, receipt: Receipt | undefined): boolean {
+  private trackPromise(outcome: unknown, recorder: Ledger, receipt: Receipt | undefined): boolean {
     if (!isThenable(outcome)) return false;
     receipt?.hold();
     // A foreign thenable might settle twice, or throw in `then`. A native promise does neither.
@@ -242,12 +242,12 @@ export class Receptor {
 
   #settled(): void {
     this.settledCount += 1;
-    this.room += 1;
-    this.goOn();
+    this.freeSlots += 1;
+    this.afterCall();
   }
 
   /** After a call: starts the next one, or resolves the promises of `idle`. */
-  private goOn(): void {
+  private afterCall(): void {
     if (this.#queue !== undefined) this.#drain(this.#queue);
     else if (this.#isIdle) this.#notifyIdle();
   }
@@ -257,7 +257,7 @@ export class Receptor {
     if (this.#draining) return;
     this.#draining = true;
     try {
-      while (this.room > 0) {
+      while (this.freeSlots > 0) {
         const next = queue.shift();
         if (next === undefined) break;
         const { input, impulse, recorder, context } = next;
@@ -275,7 +275,7 @@ export class Receptor {
   }
 
   get #isIdle(): boolean {
-    return this.#closed || this.room === this.#concurrency;
+    return this.#closed || this.freeSlots === this.#concurrency;
   }
 
   #notifyIdle(): void {

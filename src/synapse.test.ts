@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type Label, Origin, RepeatFilter, RepeatWindowPool } from "./identity.ts";
+import { DuplicateFilter, type Label, Origin, RepeatWindowPool } from "./identity.ts";
 import { Impulse } from "./impulse.ts";
 import { Synapse } from "./synapse.ts";
 
@@ -31,7 +31,7 @@ test("gives the same answer for each id as a filter that sees all of them", () =
   fc.assert(
     fc.property(runs, (all) => {
       const synapse = new Synapse(topic, undefined, owner);
-      const filter = new RepeatFilter();
+      const filter = new DuplicateFilter();
       const self = new Origin();
       for (const each of all) {
         const labels = labelsOf(each);

@@ -1,17 +1,18 @@
 /** Synapse: the per-topic state of one ganglion: subscribers, counters and duplicate detection. */
-import { Dendrite } from "./dendrite.ts";
+
 import type { Ganglion } from "./ganglion/ganglion.ts";
 import {
+  DuplicateFilter,
+  type DuplicateVerdict,
   type Label,
   type Origin,
   type OriginWindow,
-  RepeatFilter,
   type RepeatWindowPool,
-  type Verdict,
 } from "./identity.ts";
 import type { Impulse } from "./impulse.ts";
 import { type DropReason, dropIncident, failureIncident, type Incident } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
+import { ReceptorSet } from "./synapse/receptor-set.ts";
 
 /** The part of a ganglion that its synapses use. */
 export interface SynapseOwner {
@@ -29,7 +30,7 @@ const noSequence = -1;
  * With thousands of topics in use, each additional object would cost another cache miss. For the
  * same reason, the fields that every message needs come first in their class.
  */
-export class Synapse extends Dendrite {
+export class Synapse extends ReceptorSet {
   /** Undefined for a topic that only a pattern matches. */
   neuron: Neuron | undefined;
   /**
@@ -46,7 +47,7 @@ export class Synapse extends Dendrite {
   /** The neuron's next older synapse; see `Neuron.synapseIn`. */
   older: Synapse | undefined;
   readonly owner: SynapseOwner;
-  #duplicates: RepeatFilter | undefined;
+  #duplicates: DuplicateFilter | undefined;
   /** The window of the last message's origin. `#duplicates` may have evicted it. */
   #window: OriginWindow | undefined;
   /** The codecs of other neurons with this topic; undefined if there are none. */
@@ -79,10 +80,10 @@ export class Synapse extends Dendrite {
    * stream redelivers on purpose counts as new. A duplicate is counted as dropped.
    * @param self The local origin. Own messages that come back are always duplicates.
    */
-  recognise(impulse: Impulse, label: Label, self: Origin): Verdict {
-    const isOwn = self.made(label);
+  recognise(impulse: Impulse, label: Label, self: Origin): DuplicateVerdict {
+    const isOwn = self.isOriginOf(label);
     const verdict = isOwn ? "duplicate" : this.#accept(label);
-    if (verdict === "fresh" || (impulse.isRepeated && !isOwn)) return "fresh";
+    if (verdict === "fresh" || (impulse.isRedelivered && !isOwn)) return "fresh";
     // No incident: nothing is lost, and with redundant paths every message has duplicates.
     if (verdict === "duplicate") this.countDropped("duplicate", 1);
     return verdict;
@@ -94,10 +95,10 @@ export class Synapse extends Dendrite {
    */
   isNew(impulse: Impulse, self: Origin): boolean {
     const { label } = impulse;
-    return label !== undefined && !self.made(label) && this.#accept(label) !== "duplicate";
+    return label !== undefined && !self.isOriginOf(label) && this.#accept(label) !== "duplicate";
   }
 
-  #accept(label: Label): Verdict {
+  #accept(label: Label): DuplicateVerdict {
     const { originHigh, originLow, sequence } = label;
     if (
       sequence !== this.#nextSequence ||
@@ -110,7 +111,7 @@ export class Synapse extends Dendrite {
     return "fresh";
   }
 
-  #acceptAnother(label: Label): Verdict {
+  #acceptAnother(label: Label): DuplicateVerdict {
     this.#window?.extendTo(this.#nextSequence - 1);
     const verdict = this.#acceptByWindow(label);
     this.#nextHigh = label.originHigh;
@@ -119,10 +120,10 @@ export class Synapse extends Dendrite {
     return verdict;
   }
 
-  #acceptByWindow(label: Label): Verdict {
+  #acceptByWindow(label: Label): DuplicateVerdict {
     if (this.#window?.isOf(label)) return this.#window.accept(label.sequence);
     // Created when the first id arrives.
-    this.#duplicates ??= new RepeatFilter(this.owner.repeatWindows);
+    this.#duplicates ??= new DuplicateFilter(this.owner.repeatWindows);
     const verdict = this.#duplicates.accept(label);
     this.#window = this.#duplicates.last;
     return verdict;

@@ -21,57 +21,57 @@ export const keptMutations: readonly Mutation[] = [
       broken: "if (false)",
     },
   ),
-  mutation("one-beat", "a sender says that it lives as long as somebody follows", "beats.js", {
-    code: "this.send(this.#parties.followerWays(nowMs));\n        this.plan(nowMs);",
-    broken: "this.send(this.#parties.followerWays(nowMs));",
+  mutation("one-beat", "a sender says that it lives as long as somebody follows", "heartbeats.js", {
+    code: "this.send(this.#peerTable.subscriberRoutes(nowMs));\n        this.schedule(nowMs);",
+    broken: "this.send(this.#peerTable.subscriberRoutes(nowMs));",
   }),
   mutation("never-silent", "a sender that is not heard is stale", "following.js", {
     code: "beatsMissedMax * sender.intervalMs",
     broken: "100 * sender.intervalMs",
   }),
-  mutation("no-goodbye", "a sender that closes says so", "beats.js", {
-    code: "this.#say(ways, { ...this.#message(), intervalMs: 0, isForAll });",
+  mutation("no-goodbye", "a sender that closes says so", "heartbeats.js", {
+    code: "this.#sendAll(routes, { ...this.#message(), intervalMs: 0, isForAll });",
     broken: "{ }",
   }),
-  mutation("quiet-exit", "a new sender that closes says so to all", "beats.js", {
+  mutation("quiet-exit", "a new sender that closes says so to all", "heartbeats.js", {
     code: "nowMs < this.#newUntilMs",
     broken: "false",
   }),
-  mutation("silent-withdrawal", "a withdrawal is told at once", "topic-talk.js", {
-    code: "this.#beats.send(this.#parties.followerWays(nowMs), sequence);",
+  mutation("silent-withdrawal", "a withdrawal is told at once", "topic-protocol.js", {
+    code: "this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), sequence);",
     broken: "{ }",
   }),
-  mutation("first-way", "a shorter way replaces a longer one", "party.js", {
+  mutation("first-way", "a shorter way replaces a longer one", "peer.js", {
     code: "before === undefined || hops < before.hops",
     broken: "before === undefined",
   }),
-  mutation("beats-show-ways", "only followers show the ways to themselves", "party.js", {
-    code: "(this.#follow ?? this.#beat)?.way",
-    broken: "(this.#beat ?? this.#follow)?.way",
+  mutation("beats-show-ways", "only followers show the ways to themselves", "peer.js", {
+    code: "(this.#follow ?? this.#beat)?.route",
+    broken: "(this.#beat ?? this.#follow)?.route",
   }),
   mutation(
     "new-greeting",
     "a greeting is no news to those who know the follower",
-    "topic-talk.js",
+    "topic-protocol.js",
     {
       code: "const number = this.#followNumber;",
       broken: "const number = this.#owner.nextNumber();",
     },
   ),
   mutation("no-greeting", "a newcomer hears who follows", "talk.js", {
-    code: "topic.peersCame(line, come, nowMs);",
+    code: "topic.peersJoined(channel, joined, nowMs);",
     broken: "{ }",
   }),
-  mutation("no-roll-call", "a follower is ready when everybody has told all", "roll-call.js", {
+  mutation("no-roll-call", "a follower is ready when everybody has told all", "initial-sync.js", {
     code: "!isOpening && !isMissing",
     broken: "!isOpening",
   }),
-  mutation("no-renewal", "a follower renews its lease", "topic-talk.js", {
-    code: "renewalMs;\n            this.#sayFollow();",
+  mutation("no-renewal", "a follower renews its lease", "topic-protocol.js", {
+    code: "renewalMs;\n            this.#sendFollow();",
     broken: "renewalMs;",
   }),
-  mutation("no-bridge", "who is on several networks passes messages on", "topic-talk.js", {
-    code: "this.#lines.filter((line) => line !== from.line)",
+  mutation("no-bridge", "who is on several networks passes messages on", "topic-protocol.js", {
+    code: "this.#channels.filter((channel) => channel !== from.line)",
     broken: "[]",
   }),
   mutation(
@@ -79,22 +79,27 @@ export const keptMutations: readonly Mutation[] = [
     "what gave way to others is asked for when its sender is back",
     "following.js",
     {
-      code: "!this.view.wasRobbed(id)",
+      code: "!this.view.wasEvicted(id)",
       broken: "true",
     },
   ),
   mutation("impatient-reader", "who does not read takes nobody for gone", "following.js", {
-    code: "this.#owner.isHeld(id)",
+    code: "this.#owner.isPaused(id)",
     broken: "false",
   }),
   mutation("endless-news", "news beyond a gap do not delay the question for it", "following.js", {
-    code: "if (sender.run.upTo > knownUpTo)",
+    code: "if (sender.received.upTo > knownUpTo)",
     broken: "if (true)",
   }),
-  mutation("late-ghost", "what was withdrawn is not taken from a late answer", "late-answers.js", {
-    code: "|| alive.has(sequence)",
-    broken: "|| true",
-  }),
+  mutation(
+    "late-ghost",
+    "what was withdrawn is not taken from a late answer",
+    "stale-snapshot-filter.js",
+    {
+      code: "|| alive.has(sequence)",
+      broken: "|| true",
+    },
+  ),
 ];
 
 function mutation(

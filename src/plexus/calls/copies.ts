@@ -20,64 +20,70 @@ export { isCopy } from "../../protocol/questions/call-mark.ts";
  */
 export function publishCopies(
   host: CallHost,
-  crossing: Crossing,
+  synapse: Crossing,
   impulse: Impulse,
   hops: readonly NextHop[],
   from?: PlexusLine,
 ): Wait {
-  const { routes } = crossing;
+  const { routes } = synapse;
   const [only] = routes.joints;
   // Nearly always the plexus has one ganglion.
   if (
     routes.joints.length === 1 &&
     hops.length === 1 &&
-    hops[0]?.line.ganglion === only?.ganglion
+    hops[0]?.channel.ganglion === only?.ganglion
   ) {
     if (from === undefined) hops[0]?.carrier.publish?.(impulse, hops[0].peers);
   } else if (routes.joints.length > 1 || only?.ganglion !== from?.ganglion) {
-    publishOnJoints(host, crossing, impulse, hops, from);
+    publishOnGanglia(host, synapse, impulse, hops, from);
   }
   const junction = host.junction();
   if (junction !== undefined) {
-    const isToParent = (line: PlexusLine): boolean => line.ganglion === undefined;
+    const isToParent = (channel: PlexusLine): boolean => channel.ganglion === undefined;
     const isServed =
-      (from !== undefined && isToParent(from)) || hops.some(({ line }) => isToParent(line));
+      (from !== undefined && isToParent(from)) || hops.some(({ channel }) => isToParent(channel));
     // Claim it, so that a request or reply without subscribers does not count as dropped.
     impulse.claim();
     if (!isServed) junction.arrive(impulse, host.plexus, host.patience)?.catch(() => {});
   }
-  if (!crossing.hasReceptors) return undefined;
-  return crossing.transduce(impulse, from ? undefined : host.patience)?.catch(() => {});
+  if (!synapse.hasReceptors) return undefined;
+  return synapse.transduce(impulse, from ? undefined : host.patience)?.catch(() => {});
 }
 
-function publishOnJoints(
+function publishOnGanglia(
   host: CallHost,
-  crossing: Crossing,
+  synapse: Crossing,
   impulse: Impulse,
   hops: readonly NextHop[],
   from: PlexusLine | undefined,
 ): void {
-  const networkOf = ({ ganglion }: PlexusLine): unknown =>
-    host.joints().find((joint) => joint.ganglion === ganglion)?.network;
+  const segmentOf = ({ ganglion }: PlexusLine): unknown =>
+    host.joints().find((attached) => attached.ganglion === ganglion)?.network;
   // Ganglia of one segment reach the same peers.
-  const served = new Set([...hops.map(({ line }) => networkOf(line)), from && networkOf(from)]);
+  const served = new Set([
+    ...hops.map(({ channel }) => segmentOf(channel)),
+    from && segmentOf(from),
+  ]);
   impulse.claim();
-  for (const joint of crossing.routes.joints) {
-    const own = hops.filter(({ line }) => line.ganglion === joint.ganglion);
+  for (const attached of synapse.routes.joints) {
+    const own = hops.filter(({ channel }) => channel.ganglion === attached.ganglion);
     const [first] = own;
-    if (joint.ganglion === from?.ganglion) continue;
-    if (first !== undefined && (first.line.talk.calls !== undefined || !first.line.isShared)) {
+    if (attached.ganglion === from?.ganglion) continue;
+    if (
+      first !== undefined &&
+      (first.channel.talk.calls !== undefined || !first.channel.isShared)
+    ) {
       first.carrier.publish?.(
         impulse,
         own.map(({ peers }) => peers[0]),
       );
-    } else if (first !== undefined || !served.has(joint.network)) {
-      served.add(joint.network);
+    } else if (first !== undefined || !served.has(attached.network)) {
+      served.add(attached.network);
       // Without subscribers, pub/sub would count the copy as dropped.
-      const { calls } = joint.talk ?? {};
+      const { calls } = attached.talk ?? {};
       if (calls?.publish !== undefined) calls.publish(impulse, []);
-      else if (joint.receivers(crossing.topic) !== 0)
-        void joint.forward(impulse, host.patience, crossing);
+      else if (attached.receivers(synapse.topic) !== 0)
+        void attached.forward(impulse, host.patience, synapse);
     }
   }
 }

@@ -33,7 +33,7 @@ const queueBytesMax = 64 * 1024 * 1024;
 const frameByteCount = 256;
 
 export class NextHop implements Hop {
-  readonly line: PlexusLine;
+  readonly channel: PlexusLine;
   /** The name of the peer, as a list for `CallCarrier.publish`. */
   readonly peers: readonly [string];
   readonly carrier: CallCarrier;
@@ -45,10 +45,10 @@ export class NextHop implements Hop {
   #allowedTopic: string | undefined;
 
   /** @param unblocked Called when all queued replies have been passed to the transport. */
-  constructor(line: PlexusLine, peer: string, writer: FrameWriter, unblocked: () => void) {
-    this.line = line;
+  constructor(channel: PlexusLine, peer: string, writer: FrameWriter, unblocked: () => void) {
+    this.channel = channel;
     this.peers = [peer];
-    this.carrier = line.talk.calls ?? carrierOver(line.talk);
+    this.carrier = channel.talk.calls ?? carrierOver(channel.talk);
     this.#writer = writer;
     this.#requests = new FrameQueue(this.carrier, () => {});
     this.#replies = new FrameQueue(this.carrier, unblocked);
@@ -71,7 +71,7 @@ export class NextHop implements Hop {
     const { kind, address } = frame;
     const impulse = kind === "request" || kind === "reply" ? frame.message : undefined;
     if (impulse !== undefined && address.topic !== this.#allowedTopic) {
-      if (!this.line.takes(address.topic)) return filteredError(address.topic, this.line);
+      if (!this.channel.takes(address.topic)) return filteredError(address.topic, this.channel);
       this.#allowedTopic = address.topic;
     }
     const outgoing: OutgoingFrame = {
@@ -157,15 +157,15 @@ function headOf({ label, trace, sentAtMs }: Impulse): MessageHead {
 /**
  * Sends call frames as control messages. Used by nested plexuses and by ganglia without a carrier.
  */
-function carrierOver(talk: Talk): CallCarrier {
+function carrierOver(control: Talk): CallCarrier {
   return {
-    reaches: (peer) => talk.peers?.has(peer) !== false,
+    reaches: (peer) => control.peers?.has(peer) !== false,
     check: (frame) => {
-      const bytesMax = talk.messageBytesMax?.(frame.peer) ?? Number.POSITIVE_INFINITY;
+      const bytesMax = control.messageBytesMax?.(frame.peer) ?? Number.POSITIVE_INFINITY;
       checkFrameLength(frame, bytesMax, "the limit of the transport");
     },
     send: ({ peer, topic, head, impulse }) =>
-      talk.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer),
+      control.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer),
     received: () => undefined,
   };
 }

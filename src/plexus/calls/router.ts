@@ -55,7 +55,7 @@ interface AddressInfo {
   allowedOn: PlexusLine | undefined;
 }
 
-const hopsPerLineMax = 16_384;
+const hopsPerChannelMax = 16_384;
 const noHops: readonly NextHop[] = [];
 
 export class CallRouter {
@@ -72,7 +72,7 @@ export class CallRouter {
   #source: Ganglion | undefined;
   #hopCount = 0;
   #metadata = requestMarks;
-  #crossing: Crossing | undefined;
+  #synapse: Crossing | undefined;
 
   /** For requests to this plexus itself. Each frame keeps the async context of its sender. */
   readonly #localHop: Hop = {
@@ -96,8 +96,8 @@ export class CallRouter {
   }
 
   /** Publishes a request or reply that was sent to `hops` for its other subscribers. */
-  publish(crossing: Crossing, impulse: Impulse, hops: readonly (Hop | undefined)[]): void {
-    void publishCopies(this.#host, crossing, impulse, hops.filter(isNextHop));
+  publish(synapse: Crossing, impulse: Impulse, hops: readonly (Hop | undefined)[]): void {
+    void publishCopies(this.#host, synapse, impulse, hops.filter(isNextHop));
   }
 
   /**
@@ -111,12 +111,12 @@ export class CallRouter {
     peer: string | undefined,
     permitted: string | undefined,
   ): Wait {
-    const line = this.#routes.lineOf(from);
-    if (line === undefined || peer === undefined) return undefined;
-    const frame = this.#read(bytes, line);
-    if (frame === undefined || !this.#isAllowed(frame, line, permitted)) return undefined;
-    const [crossing, hopCount] = [this.#crossing, this.#hopCount];
-    const back = this.#hopOn(line, peer);
+    const channel = this.#routes.lineOf(from);
+    if (channel === undefined || peer === undefined) return undefined;
+    const frame = this.#read(bytes, channel);
+    if (frame === undefined || !this.#isAllowed(frame, channel, permitted)) return undefined;
+    const [synapse, hopCount] = [this.#synapse, this.#hopCount];
+    const back = this.#hopOn(channel, peer);
     const isOwn = frame.address.to === this.#id;
     const next = isOwn ? undefined : this.#forward(frame, back, hopCount);
     if (!isOwn && next === undefined) return undefined;
@@ -126,9 +126,10 @@ export class CallRouter {
     let wait: Wait;
     if ((frame.kind === "request" || frame.kind === "reply") && frame.message !== undefined) {
       wait = back.carrier.received(frame.message)?.catch(() => {});
-      if (crossing?.isNew(frame.message, this.#host.origin) === true) {
+      if (synapse?.isNew(frame.message, this.#host.origin) === true) {
         wait =
-          publishCopies(this.#host, crossing, frame.message, next ? [next] : noHops, line) ?? wait;
+          publishCopies(this.#host, synapse, frame.message, next ? [next] : noHops, channel) ??
+          wait;
       }
     }
     if (isOwn) this.endpoint?.receive(frame, back);
@@ -156,8 +157,8 @@ export class CallRouter {
     const { originHigh, originLow } = this.#infoOf(address);
     const label = { originHigh, originLow, sequence, hops: this.#hopCount };
     const metadata = fields ? { ...notesOf(fields), ...this.#metadata } : this.#metadata;
-    this.#crossing = this.#host.findCrossing(address.topic);
-    const neuron = this.#crossing?.neuron ?? address.topic;
+    this.#synapse = this.#host.findCrossing(address.topic);
+    const neuron = this.#synapse?.neuron ?? address.topic;
     return Impulse.ofBytes(neuron, bytes, this.#source, label, metadata);
   }
 
@@ -171,16 +172,20 @@ export class CallRouter {
     return info;
   }
 
-  #isAllowed(frame: CallFrame<Impulse>, line: PlexusLine, permitted: string | undefined): boolean {
+  #isAllowed(
+    frame: CallFrame<Impulse>,
+    channel: PlexusLine,
+    permitted: string | undefined,
+  ): boolean {
     const { kind, address } = frame;
     const { topic } = address;
     if (permitted !== undefined && permitted !== permissionTopicOf(frame)) return false;
     // A bridge that rejects a request does not know the reply topic.
     if (kind === "fail" && topic === answersTopic) return true;
     const info = this.#infoOf(address);
-    if (info.allowedOn === line) return true;
-    const isAllowed = isTopic(topic) && line.takes(topic) && this.#host.plexus.capable(topic);
-    if (isAllowed) info.allowedOn = line;
+    if (info.allowedOn === channel) return true;
+    const isAllowed = isTopic(topic) && channel.takes(topic) && this.#host.plexus.capable(topic);
+    if (isAllowed) info.allowedOn = channel;
     return isAllowed;
   }
 
@@ -188,11 +193,11 @@ export class CallRouter {
   #forward(frame: CallFrame<Impulse>, back: NextHop, hopCount: number): NextHop | undefined {
     const { kind, address } = frame;
     const next = this.#nextHopTo(address.to);
-    if (next === undefined || next === back || !next.line.takes(address.topic)) return undefined;
+    if (next === undefined || next === back || !next.channel.takes(address.topic)) return undefined;
     // As with other messages, a bridge forwards only the types that it knows.
     const isRequest = kind === "request" || kind === "hello";
     const isKnown = (): boolean => this.#host.findCrossing(address.topic) !== undefined;
-    if (isRequest && hopCount > 0 && next.line.ganglion !== undefined && !isKnown())
+    if (isRequest && hopCount > 0 && next.channel.ganglion !== undefined && !isKnown())
       return undefined;
     const error = next.send(frame, hopCount);
     if (error === undefined) return next;
@@ -222,18 +227,18 @@ export class CallRouter {
   }
 
   #nextHopTo(plexus: string): NextHop | undefined {
-    const { line, peer } = this.#routes.wayTo(plexus) ?? {};
+    const { line: channel, peer } = this.#routes.wayTo(plexus) ?? {};
     // "as": in a plexus, all channels have this class.
-    return peer === undefined ? undefined : this.#hopOn(line as PlexusLine, peer);
+    return peer === undefined ? undefined : this.#hopOn(channel as PlexusLine, peer);
   }
 
-  #hopOn(line: PlexusLine, peer: string): NextHop {
-    let hops = this.#hops.get(line);
-    if (hops === undefined) this.#hops.set(line, (hops = new Map<string, NextHop>()));
+  #hopOn(channel: PlexusLine, peer: string): NextHop {
+    let hops = this.#hops.get(channel);
+    if (hops === undefined) this.#hops.set(channel, (hops = new Map<string, NextHop>()));
     let hop = hops.get(peer);
     if (hop === undefined) {
-      hop = new NextHop(line, peer, this.#writer, () => this.endpoint?.unblocked());
-      forgetOldest(hops.set(peer, hop), hopsPerLineMax);
+      hop = new NextHop(channel, peer, this.#writer, () => this.endpoint?.unblocked());
+      forgetOldest(hops.set(peer, hop), hopsPerChannelMax);
     }
     return hop;
   }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { Arrivals, placesMax } from "./arrivals.ts";
-import type { Tally } from "./tally.ts";
+import { Arrivals, slotsMax } from "./arrivals.ts";
+import type { RateCounter } from "./rate-counter.ts";
 
 interface Network {
   readonly name: string;
@@ -11,7 +11,7 @@ const y: Network = { name: "y" };
 
 /** How often a payload came from each network by now, by its name. */
 function countsOf(arrivals: Arrivals<Network>, key: number, from: Network, nowMs: number): object {
-  const bySegment = arrivals.add(key, from, nowMs)?.bySegment ?? new Map<Network, Tally>();
+  const bySegment = arrivals.add(key, from, nowMs)?.bySegment ?? new Map<Network, RateCounter>();
   return Object.fromEntries([...bySegment].map(([{ name }, tally]) => [name, tally.at(nowMs)]));
 }
 
@@ -40,9 +40,9 @@ test("knows the total count of a payload, and from where it came before", () => 
 
 test("remembers 16,384 payloads; of further ones, every sixteenth replaces another one", () => {
   const arrivals = new Arrivals<Network>();
-  const known = Array.from({ length: placesMax }, (_, key) => arrivals.add(key, x, 0));
+  const known = Array.from({ length: slotsMax }, (_, key) => arrivals.add(key, x, 0));
   expect(known).not.toContain(undefined);
-  const more = Array.from({ length: 160 }, (_, index) => arrivals.add(placesMax + index, x, 0));
+  const more = Array.from({ length: 160 }, (_, index) => arrivals.add(slotsMax + index, x, 0));
   expect(more.filter((each) => each !== undefined)).toHaveLength(10);
   const kept = Array.from({ length: 160 }, (_, key) => countsOf(arrivals, key, y, 0));
   expect(kept.filter((each) => "x" in each)).toHaveLength(150);

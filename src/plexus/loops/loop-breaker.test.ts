@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { Arrivals } from "./arrivals.ts";
-import { LoopBreaker, roundsMax, turnsMax } from "./loop-breaker.ts";
+import { alternationsMax, LoopBreaker, roundsMax } from "./loop-breaker.ts";
 
 interface Network {
   readonly name: string;
@@ -84,7 +84,7 @@ describe("LoopBreaker", () => {
   });
 
   test("payloads that come from the other network than before are a loop over 256 times in a second", () => {
-    expect(turnsMax).toBe(256);
+    expect(alternationsMax).toBe(256);
     const texts = Array.from({ length: 600 }, (_, index) => `${index}`);
     // As a bridge of the original has it: each twice from the one, then twice from the other.
     const found = texts.findIndex((text) => rounds(2, text, 0, x, x).length > 0);

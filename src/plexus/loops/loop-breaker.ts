@@ -12,9 +12,9 @@
  */
 
 import { fnv1a } from "../../protocol/hash.ts";
-import type { Arrivals, Sighting } from "./arrivals.ts";
-import { RepeatWatch } from "./repeat-watch.ts";
-import { Tally } from "./tally.ts";
+import type { Arrivals, PayloadHistory } from "./arrivals.ts";
+import { OneWayLoopBreaker } from "./one-way-loop-breaker.ts";
+import { RateCounter } from "./rate-counter.ts";
 
 /**
  * How often per second a payload may arrive from both of two segments before it counts as a loop.
@@ -26,7 +26,7 @@ export const roundsMax = 32;
  * this limit was too high: with pyplexo on a busy machine, a storm of a hundred messages stayed
  * below it for seconds.
  */
-export const turnsMax = 256;
+export const alternationsMax = 256;
 /** How many copies of each message two pyplexo bridges in a row make. */
 const copiesMax = 4;
 const pauseMsMin = 1_000;
@@ -47,8 +47,8 @@ const nothing: Finding<never> = { loops: [], isSuspect: false };
 const suspicion: Finding<never> = { loops: [], isSuspect: true };
 
 /** The state of two segments from which equal payloads have arrived. */
-interface Couple {
-  readonly turns: Tally;
+interface SegmentPair {
+  readonly alternations: RateCounter;
   pausedUntilMs: number;
   pauseMs: number;
 }
@@ -58,8 +58,8 @@ export class LoopBreaker<Segment extends object> {
   readonly #topicDigest: number;
   readonly #arrivals: Arrivals<Segment>;
   // Each pair is stored under both segments.
-  readonly #pairs = new WeakMap<Segment, WeakMap<Segment, Couple>>();
-  readonly #oneWayBreaker = new RepeatWatch<Segment>();
+  readonly #pairs = new WeakMap<Segment, WeakMap<Segment, SegmentPair>>();
+  readonly #oneWayBreaker = new OneWayLoopBreaker<Segment>();
 
   /** @param arrivals The sample shared by all topics of the plexus. */
   constructor(topic: string, arrivals: Arrivals<Segment>) {
@@ -100,7 +100,7 @@ export class LoopBreaker<Segment extends object> {
 
   /** Returns true if this arrival starts a pause. */
   #isLoop(
-    { before, bySegment }: Sighting<Segment>,
+    { before, bySegment }: PayloadHistory<Segment>,
     other: Segment,
     from: Segment,
     nowMs: number,
@@ -111,8 +111,8 @@ export class LoopBreaker<Segment extends object> {
     const rounds = Math.min(there.at(nowMs), here.at(nowMs));
     // Copies queued at a slow bridge arrive in bursts: many from one segment, then many from the
     // other.
-    if (before === other || rounds > copiesMax) pair.turns.add(nowMs);
-    if (rounds <= roundsMax && pair.turns.at(nowMs) <= turnsMax) return false;
+    if (before === other || rounds > copiesMax) pair.alternations.add(nowMs);
+    if (rounds <= roundsMax && pair.alternations.at(nowMs) <= alternationsMax) return false;
     if (isPaused(pair, nowMs)) return false;
     pause(pair, nowMs);
     return true;
@@ -123,28 +123,32 @@ export class LoopBreaker<Segment extends object> {
     return pair !== undefined && isPaused(pair, nowMs);
   }
 
-  #pairOf(one: Segment, other: Segment): Couple {
+  #pairOf(one: Segment, other: Segment): SegmentPair {
     let pair = this.#pairs.get(one)?.get(other);
     if (pair === undefined) {
-      pair = { turns: new Tally(), pausedUntilMs: Number.NEGATIVE_INFINITY, pauseMs: 0 };
+      pair = {
+        alternations: new RateCounter(),
+        pausedUntilMs: Number.NEGATIVE_INFINITY,
+        pauseMs: 0,
+      };
       this.#remember(one, other, pair);
       this.#remember(other, one, pair);
     }
     return pair;
   }
 
-  #remember(one: Segment, other: Segment, pair: Couple): void {
+  #remember(one: Segment, other: Segment, pair: SegmentPair): void {
     const known = this.#pairs.get(one);
     if (known === undefined) this.#pairs.set(one, new WeakMap([[other, pair]]));
     else known.set(other, pair);
   }
 }
 
-function isPaused({ pausedUntilMs }: Couple, nowMs: number): boolean {
+function isPaused({ pausedUntilMs }: SegmentPair, nowMs: number): boolean {
   return nowMs < pausedUntilMs;
 }
 
-function pause(pair: Couple, nowMs: number): void {
+function pause(pair: SegmentPair, nowMs: number): void {
   // A storm that returns soon after its pause is the same storm, so back off.
   const isAgain = nowMs < pair.pausedUntilMs + pair.pauseMs;
   pair.pauseMs = isAgain ? Math.min(pair.pauseMs * 2, pauseMsMax) : pauseMsMin;

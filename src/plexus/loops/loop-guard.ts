@@ -9,10 +9,10 @@ import type { Network } from "./network.ts";
 import { Round } from "./round.ts";
 
 export class LoopGuard {
-  readonly #report: (incident: Incident, crossing: Crossing) => void;
+  readonly #report: (incident: Incident, synapse: Crossing) => void;
 
   /** @param report Called for each loop that is detected. */
-  constructor(report: (incident: Incident, crossing: Crossing) => void) {
+  constructor(report: (incident: Incident, synapse: Crossing) => void) {
     this.#report = report;
   }
 
@@ -21,16 +21,16 @@ export class LoopGuard {
    * @returns The check that says where the message may go; undefined if it may go anywhere; "echo"
    *   if the segment has only returned a message that was sent to it.
    */
-  begin(crossing: Crossing, impulse: Impulse, from: Network): Round | "echo" | undefined {
+  begin(synapse: Crossing, impulse: Impulse, from: Network): Round | "echo" | undefined {
     if (impulse.cameWithoutId) {
       if (from.isEcho(impulse)) return "echo";
-      if (crossing.routes.networks.every((network) => network === from)) return undefined;
+      if (synapse.routes.networks.every((segment) => segment === from)) return undefined;
     } else if (impulse.source === undefined) {
       return undefined;
     }
-    const round = new Round(crossing, impulse, from);
-    for (const incident of round.incidents) this.#report(incident, crossing);
-    return round;
+    const check = new Round(synapse, impulse, from);
+    for (const incident of check.incidents) this.#report(incident, synapse);
+    return check;
   }
 }
 
@@ -38,6 +38,6 @@ export class LoopGuard {
  * Whether a message may be part of a loop. That includes messages with an id, because a bridge to
  * networks without ids assigns a new id in each round.
  */
-export function mayCircle(crossing: Crossing, impulse: Impulse): boolean {
-  return impulse.cameWithoutId || crossing.hasBreaker;
+export function mayCircle(synapse: Crossing, impulse: Impulse): boolean {
+  return impulse.cameWithoutId || synapse.hasBreaker;
 }

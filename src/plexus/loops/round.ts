@@ -9,22 +9,22 @@ import { systemClock } from "../../io/clock.ts";
 import type { Crossing } from "../crossing.ts";
 import type { Finding } from "./loop-breaker.ts";
 import type { Network } from "./network.ts";
-import { repeatsMax } from "./repeat-watch.ts";
+import { repeatsMax } from "./one-way-loop-breaker.ts";
 
 export class Round {
-  readonly #crossing: Crossing;
+  readonly #synapse: Crossing;
   readonly #from: Network;
   readonly #nowMs: number = systemClock.nowMs();
   readonly #finding: Finding<Network>;
 
-  constructor(crossing: Crossing, { bytes }: Impulse, from: Network) {
-    this.#crossing = crossing;
+  constructor(synapse: Crossing, { bytes }: Impulse, from: Network) {
+    this.#synapse = synapse;
     this.#from = from;
-    this.#finding = crossing.breaker.arrived(bytes, from, crossing.routes.networks, this.#nowMs);
+    this.#finding = synapse.breaker.arrived(bytes, from, synapse.routes.networks, this.#nowMs);
   }
 
-  mayGoTo(network: Network): boolean {
-    return this.#crossing.breaker.mayForward(this.#from, network, this.#nowMs);
+  mayGoTo(segment: Network): boolean {
+    return this.#synapse.breaker.mayForward(this.#from, segment, this.#nowMs);
   }
 
   /** The incidents for the loops that this message has revealed. */

@@ -2,16 +2,16 @@
 import type { Impulse } from "../../impulse.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Note } from "../../protocol/questions/notes/note.ts";
-import { NotedCalls } from "../../protocol/questions/notes/noted-calls.ts";
+import { LegacyReplyMatcher } from "../../protocol/questions/notes/reply-matcher.ts";
 import type { PendingRequest } from "../questions/pending-request.ts";
 import type { ResponderLeg } from "../questions/responder-leg.ts";
 import type { ResponderLink } from "../questions/responder-link.ts";
 
 export class NoteRequester {
-  readonly #calls: NotedCalls<Impulse>;
+  readonly #calls: LegacyReplyMatcher<Impulse>;
 
   constructor(sendNote: (to: string, note: Note) => void) {
-    this.#calls = new NotedCalls(sendNote);
+    this.#calls = new LegacyReplyMatcher(sendNote);
   }
 
   /** Sends the note for a request whose message is about to be transmitted. */
@@ -44,7 +44,7 @@ export class NoteRequester {
   }
 
   sendAgain(nowMs: number): void {
-    this.#calls.sendAgain(nowMs);
+    this.#calls.resendNotes(nowMs);
   }
 
   tick(nowMs: number): void {

@@ -9,9 +9,9 @@ import { isPlainRequest } from "../../protocol/questions/call-mark.ts";
 import type { Note } from "../../protocol/questions/notes/note.ts";
 import {
   keyOf,
-  type NotedRequest,
-  NoteJoiner,
-} from "../../protocol/questions/notes/note-joiner.ts";
+  type LegacyRequest,
+  LegacyRequestMatcher,
+} from "../../protocol/questions/notes/request-matcher.ts";
 import type { Endpoint } from "../questions/endpoint.ts";
 import { type CallTimes, PublishedCall } from "../questions/published-calls.ts";
 import type { ServiceParts } from "../questions/service-parts.ts";
@@ -24,8 +24,8 @@ const heldMax = 1_000;
 export class NoteResponder {
   readonly #parts: ServiceParts;
   readonly #endpointOf: (topic: string) => Endpoint | undefined;
-  readonly #matcher: NoteJoiner<Impulse>;
-  readonly #calls = new Map<string, NotedCall>();
+  readonly #matcher: LegacyRequestMatcher<Impulse>;
+  readonly #calls = new Map<string, IncomingLegacyCall>();
   /** Messages from unknown senders, which may turn out to be plexo 0.2 requesters. */
   #held: (readonly [sender: string, message: Impulse])[] = [];
   #settledAtMs = 0;
@@ -34,8 +34,8 @@ export class NoteResponder {
   constructor(parts: ServiceParts, endpointOf: (topic: string) => Endpoint | undefined) {
     this.#parts = parts;
     this.#endpointOf = endpointOf;
-    this.#matcher = new NoteJoiner({
-      joined: (request, message, leftMs) => this.#start(request, message, leftMs),
+    this.#matcher = new LegacyRequestMatcher({
+      matched: (request, message, leftMs) => this.#start(request, message, leftMs),
       refused: ({ from, topic, number }, why) =>
         parts.sendNote(from, { kind: "refuse", topic, number, why }),
     });
@@ -105,30 +105,30 @@ export class NoteResponder {
     else endpoint?.crossing.dropped("closed");
   }
 
-  #start(request: NotedRequest, message: Impulse, leftMs: number): void {
+  #start(request: LegacyRequest, message: Impulse, leftMs: number): void {
     const endpoint = this.#endpointOf(request.topic);
     if (endpoint === undefined) return this.#refuseClosed(request);
     const times = { arrivedMs: systemClock.nowMs(), leftMs };
-    const call = new NotedCall(request, message, times, endpoint, this.#parts.sendNote);
+    const call = new IncomingLegacyCall(request, message, times, endpoint, this.#parts.sendNote);
     this.#calls.set(keyOf(request), call);
     endpoint.queue.add(call);
   }
 
-  #refuseClosed({ from, topic, number }: NotedRequest): void {
+  #refuseClosed({ from, topic, number }: LegacyRequest): void {
     this.#parts.sendNote(from, { kind: "refuse", topic, number, why: "closed" });
   }
 }
 
 /** A call whose replies are ordinary messages, each with a note. */
-class NotedCall extends PublishedCall {
-  readonly request: NotedRequest;
+class IncomingLegacyCall extends PublishedCall {
+  readonly request: LegacyRequest;
   readonly #endpoint: Endpoint;
   readonly #sendNote: ServiceParts["sendNote"];
   #part = 0;
   #wasRequesterKnown = false;
 
   constructor(
-    request: NotedRequest,
+    request: LegacyRequest,
     message: Impulse,
     times: CallTimes,
     endpoint: Endpoint,

@@ -23,8 +23,8 @@ const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6 } as con
 
 const followFlags = { isNew: 1 } as const;
 const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4 } as const;
-const hereFlags = { isSure: 1 } as const;
-const toldFlags = { isLast: 1, alive: 2 } as const;
+const followAckFlags = { isSure: 1 } as const;
+const snapshotFlags = { isLast: 1, alive: 2 } as const;
 
 /** More names than a plexus can have. Further names are not sent. */
 const namesMax = 10_000;
@@ -56,7 +56,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       if (message.withdrawn !== undefined) writer.varint(message.withdrawn);
       break;
     case "here":
-      writer.byte(message.isSure ? hereFlags.isSure : 0);
+      writer.byte(message.isSure ? followAckFlags.isSure : 0);
       writer.varint(message.latest + 1);
       writeNames(writer, message.names);
       writeNames(writer, message.others);
@@ -66,7 +66,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       writer.varint(message.since + 1);
       break;
     case "told":
-      writeTold(writer, message);
+      writeSnapshot(writer, message);
       break;
     case "letter":
       writer.block(message.content);
@@ -105,7 +105,7 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
     case kinds.here: {
       const to = readIds(reader);
       const flags = reader.byte();
-      const isSure = (flags & hereFlags.isSure) !== 0;
+      const isSure = (flags & followAckFlags.isSure) !== 0;
       const latest = reader.varint() - 1;
       const names = readNames(reader);
       const others = readNames(reader);
@@ -115,7 +115,7 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
     case kinds.ask:
       return { kind: "ask", ...head, to: readIds(reader), since: reader.varint() - 1 };
     case kinds.told:
-      return { kind: "told", ...head, to: readIds(reader), ...readTold(reader) };
+      return { kind: "told", ...head, to: readIds(reader), ...readSnapshot(reader) };
     case kinds.letter:
       return { kind: "letter", ...head, to: readIds(reader), content: reader.block() };
     default:
@@ -123,8 +123,11 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
   }
 }
 
-function writeTold(writer: ByteWriter, { values, after, upTo, latest, isLast, alive }: Told): void {
-  writer.byte((isLast ? toldFlags.isLast : 0) | (alive ? toldFlags.alive : 0));
+function writeSnapshot(
+  writer: ByteWriter,
+  { values, after, upTo, latest, isLast, alive }: Told,
+): void {
+  writer.byte((isLast ? snapshotFlags.isLast : 0) | (alive ? snapshotFlags.alive : 0));
   writer.varint(after + 1);
   writer.varint(upTo + 1);
   writer.varint(latest + 1);
@@ -143,7 +146,7 @@ function writeTold(writer: ByteWriter, { values, after, upTo, latest, isLast, al
   }
 }
 
-function readTold(reader: ByteReader): Omit<Told, "kind" | "from" | "topic" | "hops" | "to"> {
+function readSnapshot(reader: ByteReader): Omit<Told, "kind" | "from" | "topic" | "hops" | "to"> {
   const flags = reader.byte();
   const after = reader.varint() - 1;
   const upTo = reader.varint() - 1;
@@ -154,8 +157,8 @@ function readTold(reader: ByteReader): Omit<Told, "kind" | "from" | "topic" | "h
     const fields = reader.block();
     values.push({ sequence, fields, payload: reader.block() });
   }
-  const alive = (flags & toldFlags.alive) === 0 ? undefined : readAscending(reader);
-  return { values, after, upTo, latest, isLast: (flags & toldFlags.isLast) !== 0, alive };
+  const alive = (flags & snapshotFlags.alive) === 0 ? undefined : readAscending(reader);
+  return { values, after, upTo, latest, isLast: (flags & snapshotFlags.isLast) !== 0, alive };
 }
 
 function readAscending(reader: ByteReader): number[] {

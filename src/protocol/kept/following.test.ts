@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Following, sendersMax } from "./following.ts";
+import { sendersMax, TopicSubscriber } from "./following.ts";
 import { Shelf, ShelfSpace, withdrawalsMax } from "./shelf.ts";
 import { View } from "./view.ts";
 
@@ -13,20 +13,20 @@ const owner = {
 };
 
 test("a late message is no news after its sender was away and has lost a value here", () => {
-  const following = new Following(new View(10, () => {}), owner, 0);
+  const following = new TopicSubscriber(new View(10, () => {}), owner, 0);
   const send = (sender, sequence, key, nowMs) => {
-    if (!following.heardMessage({ sender, sequence }, nowMs)) return "old";
+    if (!following.handleMessage({ sender, sequence }, nowMs)) return "old";
     return following.put(key, sequence, { sender, sequence });
   };
   const beat = { kind: "beat", from: "x", number: 1, latest: 2, intervalMs: 1_000 };
   send("x", 0, "a", 0);
   send("x", 1, "b", 0);
-  following.beat({ ...beat, withdrawn: 0 }, 0);
-  following.beat(beat, 1_000);
+  following.handleHeartbeat({ ...beat, withdrawn: 0 }, 0);
+  following.handleHeartbeat(beat, 1_000);
   for (const nowMs of [4_900, 5_000]) following.wake(nowMs);
   // The value of a living sender replaces the stale one.
   expect(send("y", 0, "b", 5_000)).toBe("taken");
-  following.beat(beat, 6_000);
+  following.handleHeartbeat(beat, 6_000);
   expect(send("x", 0, "a", 6_000)).toBe("old");
   expect([...following.view.keys]).toEqual(["b"]);
 });
@@ -39,60 +39,60 @@ test("what a sender told long ago is passed over after it was away and has lost 
     ask: (sender, since) => asked.push(since),
     took: (sender, { sequence }) => took.push(sequence),
   };
-  const following = new Following(new View(10, () => {}), reader, 0);
+  const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
   const beat = { kind: "beat", from: "x", number: 1, latest: 2, intervalMs: 1_000 };
   const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
   const told = { kind: "told", from: "x", to: ["me"], after: -1, isLast: true, alive: undefined };
   for (const sequence of [0, 1, 2]) {
-    following.heardMessage({ sender: "x", sequence }, 0);
+    following.handleMessage({ sender: "x", sequence }, 0);
     following.put(sequence === 1 ? "b" : "a", sequence, { sender: "x", sequence });
   }
-  following.beat(beat, 0);
+  following.handleHeartbeat(beat, 0);
   for (const nowMs of [4_900, 5_000]) following.wake(nowMs);
-  following.heardMessage({ sender: "y", sequence: 0 }, 5_000);
+  following.handleMessage({ sender: "y", sequence: 0 }, 5_000);
   following.put("b", 0, { sender: "y", sequence: 0 });
-  following.beat(beat, 6_000);
+  following.handleHeartbeat(beat, 6_000);
   expect(asked).toEqual([-1]);
-  following.told({ ...told, values: [value(0)], upTo: 0, latest: 0 }, 6_000);
+  following.handleSnapshot({ ...told, values: [value(0)], upTo: 0, latest: 0 }, 6_000);
   expect(took).toEqual([]);
-  following.told({ ...told, values: [value(1), value(2)], upTo: 2, latest: 2 }, 6_000);
+  following.handleSnapshot({ ...told, values: [value(1), value(2)], upTo: 2, latest: 2 }, 6_000);
   expect(took).toEqual([1, 2]);
 });
 
 test("what was told earlier fills a gap in what was told later, unless it was withdrawn", () => {
   const took = [];
   const reader = { ...owner, took: (_, { sequence }) => took.push(sequence) };
-  const following = new Following(new View(10, () => {}), reader, 0);
+  const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
   const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
   const told = { kind: "told", from: "x", to: ["me"], isLast: false };
   // Message 1 was withdrawn, which was change 3. The part with message 2 is lost.
   const later = { ...told, latest: 3, alive: [0, 2] };
-  following.told({ ...later, values: [value(0)], after: -1, upTo: 0 }, 0);
+  following.handleSnapshot({ ...later, values: [value(0)], after: -1, upTo: 0 }, 0);
   const earlier = { ...told, latest: 2, alive: undefined };
-  following.told({ ...earlier, values: [value(1), value(2)], after: 0, upTo: 2 }, 10);
+  following.handleSnapshot({ ...earlier, values: [value(1), value(2)], after: 0, upTo: 2 }, 10);
   expect(took).toEqual([0, 2]);
-  following.told({ ...later, values: [value(2)], after: 0, upTo: 3 }, 20);
+  following.handleSnapshot({ ...later, values: [value(2)], after: 0, upTo: 3 }, 20);
   expect(took).toEqual([0, 2]);
 });
 
 test("a message that comes after its sender has told what holds is no news", () => {
-  const following = new Following(new View(10, () => {}), owner, 0);
+  const following = new TopicSubscriber(new View(10, () => {}), owner, 0);
   const told = { kind: "told", from: "x", to: ["me"], values: [], isLast: true, alive: [] };
   // Message 1 was withdrawn, which was change 2. Change 0 has not come.
-  following.told({ ...told, after: 0, upTo: 2, latest: 2 }, 0);
-  expect(following.heardMessage({ sender: "x", sequence: 1 }, 10)).toBe(false);
-  expect(following.heardMessage({ sender: "x", sequence: 3 }, 10)).toBe(true);
+  following.handleSnapshot({ ...told, after: 0, upTo: 2, latest: 2 }, 0);
+  expect(following.handleMessage({ sender: "x", sequence: 1 }, 10)).toBe(false);
+  expect(following.handleMessage({ sender: "x", sequence: 3 }, 10)).toBe(true);
 });
 
 test("a message that was withdrawn before it came takes the value before it along", () => {
-  const following = new Following(new View(10, () => {}), owner, 0);
+  const following = new TopicSubscriber(new View(10, () => {}), owner, 0);
   const send = (sequence) => {
-    following.heardMessage({ sender: "x", sequence }, 0);
+    following.handleMessage({ sender: "x", sequence }, 0);
     following.put("a", sequence, { sender: "x", sequence });
   };
   const beat = { kind: "beat", from: "x", number: 1, intervalMs: 1_000 };
   send(0);
-  following.beat({ ...beat, latest: 2, withdrawn: 1 }, 0);
+  following.handleHeartbeat({ ...beat, latest: 2, withdrawn: 1 }, 0);
   expect([...following.view.keys]).toEqual(["a"]);
   send(1);
   expect([...following.view.keys]).toEqual([]);
@@ -101,9 +101,9 @@ test("a message that was withdrawn before it came takes the value before it alon
 });
 
 test("beyond its limit of senders, it takes others only in place of those that are gone", () => {
-  const following = new Following(new View(100_000, () => {}), owner, 0);
+  const following = new TopicSubscriber(new View(100_000, () => {}), owner, 0);
   const send = (sender, nowMs) => {
-    following.heardMessage({ sender, sequence: 0 }, nowMs);
+    following.handleMessage({ sender, sequence: 0 }, nowMs);
     return following.put(sender, 0, { sender, sequence: 0 });
   };
   for (let index = 1; index < sendersMax; index++) expect(send(`${index}`, 0)).toBe("taken");
@@ -117,9 +117,9 @@ test("beyond its limit of senders, it takes others only in place of those that a
 test("when a follower reads again, nobody is gone before all that has waited is read", () => {
   let isHeld = false;
   const reader = { ...owner, isHeld: () => isHeld };
-  const following = new Following(new View(10, () => {}), reader, 0);
+  const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
   const hear = (sender, sequence, nowMs) => {
-    following.heardMessage({ sender, sequence }, nowMs);
+    following.handleMessage({ sender, sequence }, nowMs);
     following.put(sender, sequence, { sender, sequence });
     following.wake(nowMs);
   };
@@ -141,13 +141,21 @@ test("when a follower reads again, nobody is gone before all that has waited is 
 
 test("a sender that was late before the follower stood still gets its time again", () => {
   let isHeld = false;
-  const following = new Following(new View(10, () => {}), { ...owner, isHeld: () => isHeld }, 0);
-  following.heardMessage({ sender: "x", sequence: 0 }, 0);
+  const following = new TopicSubscriber(
+    new View(10, () => {}),
+    { ...owner, isPaused: () => isHeld },
+    0,
+  );
+  following.handleMessage({ sender: "x", sequence: 0 }, 0);
   following.put("x", 0, { sender: "x", sequence: 0 });
   const isStale = () => following.view.current("x").isStale;
   const silentMs = wakeUntil(following, 0, isStale);
-  const other = new Following(new View(10, () => {}), { ...owner, isHeld: () => isHeld }, 0);
-  other.heardMessage({ sender: "x", sequence: 0 }, 0);
+  const other = new TopicSubscriber(
+    new View(10, () => {}),
+    { ...owner, isPaused: () => isHeld },
+    0,
+  );
+  other.handleMessage({ sender: "x", sequence: 0 }, 0);
   other.put("x", 0, { sender: "x", sequence: 0 });
   const isOtherStale = () => other.view.current("x").isStale;
   for (let nowMs = 0; nowMs < silentMs; nowMs += 10) other.wake(nowMs);
@@ -184,10 +192,10 @@ function newcomerOf(peers = ["x"]) {
     took: (_, { sequence }) => took.push(sequence),
     ready: (result) => results.push(result),
   };
-  const following = new Following(new View(10, () => {}), reader, 0);
-  following.here({ from: "x", names: ["x"], others: [], isSure: true, latest: 2 }, 0);
+  const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
+  following.handleFollowAck({ from: "x", names: ["x"], others: [], isSure: true, latest: 2 }, 0);
   const tell = (parts, nowMs = 0) => {
-    for (const part of parts) following.told({ from: "x", ...part }, nowMs);
+    for (const part of parts) following.handleSnapshot({ from: "x", ...part }, nowMs);
   };
   /** Ten changes and one beat a second. */
   const beBusy = (untilMs) => {
@@ -195,7 +203,7 @@ function newcomerOf(peers = ["x"]) {
       keep("count", 1);
       tell(shelf.since(shelf.latest - 1), nowMs);
       const beat = { from: "x", latest: shelf.latest, intervalMs: 1_000 };
-      if (nowMs % 1_000 === 0) following.beat(beat, nowMs);
+      if (nowMs % 1_000 === 0) following.handleHeartbeat(beat, nowMs);
       following.wake(nowMs);
     }
   };
@@ -229,32 +237,32 @@ test("the news of a busy sender do not prolong the wait for one that is silent",
 test("an earlier answer stays late when its sender was away and has lost a value here", () => {
   const took = [];
   const reader = { ...owner, took: (_, { sequence }) => took.push(sequence) };
-  const following = new Following(new View(10, () => {}), reader, 0);
+  const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
   const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
   const told = { kind: "told", from: "x", to: ["me"], after: -1, isLast: true };
   const beat = { kind: "beat", from: "x", number: 1, intervalMs: 1_000 };
-  following.beat({ ...beat, latest: 1 }, 0);
+  following.handleHeartbeat({ ...beat, latest: 1 }, 0);
   // Message 0 was withdrawn after the last beat.
-  following.told({ ...told, values: [value(1)], upTo: 2, latest: 2, alive: [1] }, 0);
+  following.handleSnapshot({ ...told, values: [value(1)], upTo: 2, latest: 2, alive: [1] }, 0);
   following.put("b", 1, { sender: "x", sequence: 1 });
   for (const nowMs of [4_900, 5_000]) following.wake(nowMs);
-  following.heardMessage({ sender: "y", sequence: 0 }, 5_000);
+  following.handleMessage({ sender: "y", sequence: 0 }, 5_000);
   following.put("b", 0, { sender: "y", sequence: 0 });
-  following.beat({ ...beat, latest: 2 }, 6_000);
-  following.told({ ...told, values: [value(0), value(1)], upTo: 1, latest: 1 }, 6_000);
+  following.handleHeartbeat({ ...beat, latest: 2 }, 6_000);
+  following.handleSnapshot({ ...told, values: [value(0), value(1)], upTo: 1, latest: 1 }, 6_000);
   expect(took).toEqual([1]);
 });
 
 test("all that a sender can repeat of its withdrawals may overtake the messages", () => {
-  const following = new Following(new View(10_000, () => {}), owner, 0);
+  const following = new TopicSubscriber(new View(10_000, () => {}), owner, 0);
   const beat = { kind: "beat", from: "x", intervalMs: 1_000 };
   const sequences = Array.from({ length: withdrawalsMax }, (_, index) => index);
   for (const withdrawn of sequences) {
-    following.beat({ ...beat, withdrawn, latest: withdrawalsMax + withdrawn }, 0);
+    following.handleHeartbeat({ ...beat, withdrawn, latest: withdrawalsMax + withdrawn }, 0);
   }
-  following.beat({ ...beat, latest: 2 * withdrawalsMax - 1, intervalMs: 0 }, 0);
+  following.handleHeartbeat({ ...beat, latest: 2 * withdrawalsMax - 1, intervalMs: 0 }, 0);
   for (const sequence of sequences) {
-    expect(following.heardMessage({ sender: "x", sequence }, 1)).toBe(true);
+    expect(following.handleMessage({ sender: "x", sequence }, 1)).toBe(true);
     following.put(`${sequence}`, sequence, { sender: "x", sequence });
   }
   expect(following.view.keyCount).toBe(0);

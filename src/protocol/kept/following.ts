@@ -2,12 +2,13 @@
  * The subscriber's side of one kept topic: tracks each sender's liveness and gaps, and requests
  * resyncs.
  */
-import { LateAnswers } from "./late-answers.ts";
+
+import { InitialSync, type InitialSyncResult } from "./initial-sync.ts";
 import type { Line } from "./line.ts";
-import type { Beat, Here, KeptValue, PlexusId, Told } from "./message.ts";
-import { RollCall, type RollCallResult } from "./roll-call.ts";
-import { SequenceRun } from "./sequence-run.ts";
+import type { FollowAck, Heartbeat, KeptValue, PlexusId, Told } from "./message.ts";
+import { SequenceTracker } from "./sequence-tracker.ts";
 import { withdrawalsMax } from "./shelf.ts";
+import { StaleSnapshotFilter } from "./stale-snapshot-filter.ts";
 import type { PutResult, View } from "./view.ts";
 
 /** The heartbeat interval while few topics have subscribers. */
@@ -28,7 +29,7 @@ const lostBeats = 1.5;
 /** How long messages from a departed sender may still be in flight. */
 const rememberedMs = 300_000;
 /** The time allowed for reading the backlog after reading resumes. */
-const readingMs = 100;
+const graceMs = 100;
 /** A sender sends a new subscriber a snapshot unrequested. It has this long to begin. */
 const headStartMs = 500;
 
@@ -39,29 +40,29 @@ export interface MessageId {
 }
 
 /** What a `TopicSubscriber` needs from its plexus. */
-export interface FollowingOwner {
+export interface TopicSubscriberOwner {
   /** The plexus's own id. It is also a sender if it keeps values itself. */
   readonly id: PlexusId;
-  readonly lines: readonly Line[];
-  ask(sender: PlexusId, since: number): void;
+  readonly channels: readonly Line[];
+  requestResync(sender: PlexusId, since: number): void;
   /** A kept value has arrived, and must be passed to `put`. */
-  took(sender: PlexusId, value: KeptValue): void;
+  valueReceived(sender: PlexusId, value: KeptValue): void;
   /** True while messages from the sender may be waiting here unread. */
-  isHeld(sender: PlexusId): boolean;
+  isPaused(sender: PlexusId): boolean;
   /** The initial sync has finished. */
-  ready(result: Extract<RollCallResult, { isOver: true }>): void;
+  ready(result: Extract<InitialSyncResult, { isOver: true }>): void;
 }
 
 class Sender {
-  run = new SequenceRun();
+  received = new SequenceTracker();
   /**
    * Messages up to this number are late and ignored, because their values may have been withdrawn
    * since. A value that is still valid arrives in a `Snapshot`.
    */
   lateUpTo = -1;
-  readonly lateAnswers = new LateAnswers();
+  readonly snapshotFilter = new StaleSnapshotFilter();
   /** The sequence number at which the sender's snapshot is complete; infinite until known. */
-  toldUpTo: number = Number.POSITIVE_INFINITY;
+  snapshotUpTo: number = Number.POSITIVE_INFINITY;
   isStale = false;
   /**
    * True if the sender has reappeared after a silence. Its values stay stale until they are
@@ -69,13 +70,13 @@ class Sender {
    */
   isBack = false;
   /** True once the sender has sent a heartbeat, which shows that it supports resync requests. */
-  beats = false;
+  sendsHeartbeats = false;
   /** True once the sender has closed. Values that still arrive from it are immediately stale. */
   isGone = false;
   /** When the sender times out. */
-  silentAtMs: number = Number.POSITIVE_INFINITY;
+  timeoutAtMs: number = Number.POSITIVE_INFINITY;
   /** True during the grace period after the timeout, in which the local backlog is read. */
-  isLate = false;
+  isInGracePeriod = false;
   /** The sender's longest heartbeat interval; the default until it announces one. */
   intervalMs: number = beatMsMin;
   /** The sender's last change, according to its previous heartbeat. */
@@ -83,29 +84,29 @@ class Sender {
   /** Messages that were withdrawn before they arrived, each with the number of the withdrawal. */
   withdrawn: Map<number, number> | undefined;
   /** When the last resync was requested, or a snapshot last filled a gap. */
-  askedAtMs: number = Number.NEGATIVE_INFINITY;
+  resyncedAtMs: number = Number.NEGATIVE_INFINITY;
 
   /** True once the sender's whole snapshot has arrived. */
-  get isTold(): boolean {
-    return this.run.upTo >= this.toldUpTo;
+  get hasSnapshot(): boolean {
+    return this.received.upTo >= this.snapshotUpTo;
   }
 }
 
-export class Following<T> {
+export class TopicSubscriber<T> {
   readonly view: View<T>;
-  readonly #owner: FollowingOwner;
+  readonly #owner: TopicSubscriberOwner;
   readonly #senders = new Map<PlexusId, Sender>();
   readonly #startedMs: number;
-  #initialSync: RollCall | undefined;
+  #initialSync: InitialSync | undefined;
   /** When to check for senders that have timed out or can be forgotten. */
   #checkAtMs: number;
 
-  constructor(view: View<T>, owner: FollowingOwner, nowMs: number) {
+  constructor(view: View<T>, owner: TopicSubscriberOwner, nowMs: number) {
     this.view = view;
     this.#owner = owner;
     this.#startedMs = nowMs;
     this.#checkAtMs = nowMs + rememberedMs;
-    this.#initialSync = new RollCall(nowMs);
+    this.#initialSync = new InitialSync(nowMs);
     this.#senderOf(owner.id);
   }
 
@@ -132,7 +133,7 @@ export class Following<T> {
   /** @param change The number of the withdrawal. */
   #withdraw(id: PlexusId, sender: Sender, sequence: number, change: number): void {
     if (this.view.withdraw(id, sequence)) {
-      sender.run.add(change);
+      sender.received.add(change);
       sender.withdrawn?.delete(sequence);
       return;
     }
@@ -146,82 +147,84 @@ export class Following<T> {
    * Records the arrival of an ordinary message.
    * @returns True if the message is new, and must be passed to `put`.
    */
-  heardMessage({ sender: id, sequence }: MessageId, nowMs: number): boolean {
+  handleMessage({ sender: id, sequence }: MessageId, nowMs: number): boolean {
     const sender = this.#senderOf(id);
     // `put` will return "full".
     if (sender === undefined) return true;
     if (!sender.isGone) this.#markAlive(id, sender, nowMs);
-    const isUnseen = sequence > sender.lateUpTo && sender.run.add(sequence);
-    if (this.#initialSync?.reached(id, sender.run.upTo) === true) this.#checkInitialSync(nowMs);
+    const isUnseen = sequence > sender.lateUpTo && sender.received.add(sequence);
+    if (this.#initialSync?.reached(id, sender.received.upTo) === true)
+      this.#checkInitialSync(nowMs);
     return isUnseen;
   }
 
-  here(message: Here, nowMs: number): void {
-    const upTo = this.#senders.get(message.from)?.run.upTo ?? -1;
-    this.#initialSync?.here(message, upTo, nowMs);
+  handleFollowAck(message: FollowAck, nowMs: number): void {
+    const upTo = this.#senders.get(message.from)?.received.upTo ?? -1;
+    this.#initialSync?.handleFollowAck(message, upTo, nowMs);
     this.#checkInitialSync(nowMs);
   }
 
-  beat({ from, latest, intervalMs, withdrawn }: Beat, nowMs: number): void {
+  handleHeartbeat({ from, latest, intervalMs, withdrawn }: Heartbeat, nowMs: number): void {
     const sender = this.#senderOf(from);
     if (sender === undefined) return;
     if (intervalMs === 0) {
       sender.isGone = true;
-      sender.silentAtMs = nowMs;
+      sender.timeoutAtMs = nowMs;
       this.#markStale(from, sender);
       return;
     }
     sender.intervalMs = Math.min(intervalMs, beatMsMax);
-    sender.beats = true;
+    sender.sendsHeartbeats = true;
     this.#markAlive(from, sender, nowMs);
     this.#resetIfEvicted(from, sender);
     if (withdrawn !== undefined) this.#withdraw(from, sender, withdrawn, latest);
-    if (sender.run.upTo >= latest) sender.withdrawn = undefined;
-    this.view.settled(from, sender.run.upTo);
-    sender.lateAnswers.reached(sender.run.upTo);
+    if (sender.received.upTo >= latest) sender.withdrawn = undefined;
+    this.view.settled(from, sender.received.upTo);
+    sender.snapshotFilter.reached(sender.received.upTo);
     // All of the sender's messages have arrived, from the first one on, so no snapshot is needed.
-    if (!sender.isTold && latest >= 0 && sender.run.upTo >= latest) {
-      sender.toldUpTo = latest;
+    if (!sender.hasSnapshot && latest >= 0 && sender.received.upTo >= latest) {
+      sender.snapshotUpTo = latest;
     }
-    if (this.#initialSync?.reached(from, sender.run.upTo) === true) this.#checkInitialSync(nowMs);
-    if (sender.isTold && sender.run.upTo >= latest) this.#confirm(from, sender);
+    if (this.#initialSync?.reached(from, sender.received.upTo) === true)
+      this.#checkInitialSync(nowMs);
+    if (sender.hasSnapshot && sender.received.upTo >= latest) this.#confirm(from, sender);
     this.#resyncIfNeeded(from, sender, latest, nowMs);
     sender.latestBefore = latest;
   }
 
-  told(message: Told, nowMs: number): void {
+  handleSnapshot(message: Told, nowMs: number): void {
     const sender = this.#senderOf(message.from);
     // Updates may have overtaken the snapshot, or it may have waited in a paused bridge.
-    const admitted = sender?.lateAnswers.admit(message);
+    const admitted = sender?.snapshotFilter.admit(message);
     if (sender === undefined || admitted === undefined) return;
     const { from, values, after, upTo, latest, isLast, alive } = admitted;
     if (!sender.isGone) this.#markAlive(from, sender, nowMs);
-    const wasTold = sender.isTold;
-    const knownUpTo = sender.run.upTo;
+    const hadSnapshot = sender.hasSnapshot;
+    const knownUpTo = sender.received.upTo;
     // Skip values that earlier messages cover, because they may have been withdrawn since.
     const unseen = values.filter(({ sequence }) => sequence > knownUpTo);
-    for (const value of unseen) this.#owner.took(from, value);
-    sender.run.reach(after, upTo);
-    sender.lateAnswers.reached(sender.run.upTo);
+    for (const value of unseen) this.#owner.valueReceived(from, value);
+    sender.received.addRange(after, upTo);
+    sender.snapshotFilter.reached(sender.received.upTo);
     sender.lateUpTo = Math.max(sender.lateUpTo, latest);
-    if (isLast) sender.toldUpTo = Math.min(sender.toldUpTo, upTo);
+    if (isLast) sender.snapshotUpTo = Math.min(sender.snapshotUpTo, upTo);
     // After progress, more parts may follow. Updates beyond a gap may never end, so they must not
     // delay the resync.
-    if (sender.run.upTo > knownUpTo) sender.askedAtMs = nowMs;
+    if (sender.received.upTo > knownUpTo) sender.resyncedAtMs = nowMs;
     if (alive !== undefined) this.view.prune(from, alive, latest);
-    if (sender.isTold && !sender.isGone) this.#confirm(from, sender);
-    this.#initialSync?.told(from, { upTo: sender.run.upTo, wasTold }, nowMs);
+    if (sender.hasSnapshot && !sender.isGone) this.#confirm(from, sender);
+    this.#initialSync?.handleSnapshot(from, { upTo: sender.received.upTo, hadSnapshot }, nowMs);
     this.#checkInitialSync(nowMs);
   }
 
   /** New neighbours are about to receive the subscription. */
-  peersCame(nowMs: number): void {
-    this.#initialSync?.asked(nowMs);
+  peersJoined(nowMs: number): void {
+    this.#initialSync?.restartTimeout(nowMs);
   }
 
   /** Neighbours have left. */
-  peersWent(): void {
-    this.#initialSync?.lineWent();
+  peersLeft(): void {
+    this.#initialSync?.channelClosed();
   }
 
   /** Neighbours have joined or left. */
@@ -232,11 +235,11 @@ export class Following<T> {
   /**
    * The connection to a sender has closed. A sender that is alive soon reappears on another route.
    */
-  lostWay(id: PlexusId, nowMs: number): void {
+  routeLost(id: PlexusId, nowMs: number): void {
     const sender = this.#senders.get(id);
     if (sender === undefined) return;
-    sender.silentAtMs = Math.min(sender.silentAtMs, nowMs + lostBeats * sender.intervalMs);
-    this.#checkAtMs = Math.min(this.#checkAtMs, sender.silentAtMs);
+    sender.timeoutAtMs = Math.min(sender.timeoutAtMs, nowMs + lostBeats * sender.intervalMs);
+    this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
   }
 
   /** @returns When to call again. */
@@ -252,22 +255,23 @@ export class Following<T> {
     let nextMs = nowMs + rememberedMs;
     for (const [id, sender] of this.#senders) {
       if (sender.isStale) {
-        const isForgotten = nowMs >= sender.silentAtMs + rememberedMs && !this.view.hasValuesOf(id);
+        const isForgotten =
+          nowMs >= sender.timeoutAtMs + rememberedMs && !this.view.hasValuesOf(id);
         if (isForgotten) this.#forget(id);
         continue;
       }
-      if (nowMs >= sender.silentAtMs) {
+      if (nowMs >= sender.timeoutAtMs) {
         // The sender's messages may still be unread, even if reading has just resumed.
-        if (this.#owner.isHeld(id)) {
-          sender.isLate = false;
-          sender.silentAtMs = nowMs + sender.intervalMs;
-        } else if (sender.isLate) this.#markStale(id, sender);
+        if (this.#owner.isPaused(id)) {
+          sender.isInGracePeriod = false;
+          sender.timeoutAtMs = nowMs + sender.intervalMs;
+        } else if (sender.isInGracePeriod) this.#markStale(id, sender);
         else {
-          sender.isLate = true;
-          sender.silentAtMs = nowMs + readingMs;
+          sender.isInGracePeriod = true;
+          sender.timeoutAtMs = nowMs + graceMs;
         }
       }
-      if (!sender.isStale) nextMs = Math.min(nextMs, sender.silentAtMs);
+      if (!sender.isStale) nextMs = Math.min(nextMs, sender.timeoutAtMs);
     }
     return nextMs;
   }
@@ -298,15 +302,15 @@ export class Following<T> {
   /** Records that the sender is alive, and restarts its timeout. */
   #markAlive(id: PlexusId, sender: Sender, nowMs: number): void {
     if (id !== this.#owner.id) {
-      sender.silentAtMs = nowMs + beatsMissedMax * sender.intervalMs;
-      sender.isLate = false;
-      this.#checkAtMs = Math.min(this.#checkAtMs, sender.silentAtMs);
+      sender.timeoutAtMs = nowMs + beatsMissedMax * sender.intervalMs;
+      sender.isInGracePeriod = false;
+      this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
     }
     if (!sender.isStale) return;
     sender.isStale = false;
     sender.isBack = true;
     // plexo 0.1 senders do not support resync requests.
-    if (!sender.beats) this.#confirm(id, sender);
+    if (!sender.sendsHeartbeats) this.#confirm(id, sender);
   }
 
   /**
@@ -314,11 +318,11 @@ export class Following<T> {
    * snapshot from it.
    */
   #resetIfEvicted(id: PlexusId, sender: Sender): void {
-    if (!this.view.wasRobbed(id)) return;
-    sender.toldUpTo = Number.POSITIVE_INFINITY;
-    sender.lateUpTo = Math.max(sender.lateUpTo, sender.run.upTo);
-    sender.lateAnswers.refuse(sender.latestBefore);
-    sender.run = new SequenceRun();
+    if (!this.view.wasEvicted(id)) return;
+    sender.snapshotUpTo = Number.POSITIVE_INFINITY;
+    sender.lateUpTo = Math.max(sender.lateUpTo, sender.received.upTo);
+    sender.snapshotFilter.refuse(sender.latestBefore);
+    sender.received = new SequenceTracker();
   }
 
   /** Marks the values of a sender that has come back as fresh. */
@@ -331,7 +335,7 @@ export class Following<T> {
   #markStale(id: PlexusId, sender: Sender): void {
     sender.isStale = true;
     sender.isBack = false;
-    sender.lateAnswers.refuse();
+    sender.snapshotFilter.refuse();
     this.view.setStale(id, true);
   }
 
@@ -340,18 +344,18 @@ export class Following<T> {
    * flight.
    */
   #resyncIfNeeded(id: PlexusId, sender: Sender, latest: number, nowMs: number): void {
-    const isMissing = sender.isTold
-      ? sender.run.upTo < (sender.isBack ? latest : Math.min(latest, sender.latestBefore))
+    const isMissing = sender.hasSnapshot
+      ? sender.received.upTo < (sender.isBack ? latest : Math.min(latest, sender.latestBefore))
       : latest >= 0 && nowMs >= this.#startedMs + headStartMs;
-    if (!isMissing || nowMs < sender.askedAtMs + sender.intervalMs) return;
-    sender.askedAtMs = nowMs;
-    this.#owner.ask(id, sender.run.upTo);
+    if (!isMissing || nowMs < sender.resyncedAtMs + sender.intervalMs) return;
+    sender.resyncedAtMs = nowMs;
+    this.#owner.requestResync(id, sender.received.upTo);
   }
 
   /** @returns When to check again whether the initial sync has finished. */
   #checkInitialSync(nowMs: number): number {
     if (this.#initialSync === undefined) return Number.POSITIVE_INFINITY;
-    const result = this.#initialSync.result(() => this.#owner.lines, nowMs);
+    const result = this.#initialSync.result(() => this.#owner.channels, nowMs);
     if (!result.isOver) return result.nextMs;
     this.#initialSync = undefined;
     this.#owner.ready(result);

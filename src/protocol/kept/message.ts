@@ -6,7 +6,7 @@
 /** A plexus: the 64 random bits of its origin in 16 hexadecimal digits, as in its messages' ids. */
 export type PlexusId = string;
 
-export type KeptMessage = Follow | Beat | Here | Ask | Told | Letter;
+export type KeptMessage = Follow | Heartbeat | FollowAck | Resync | Told | Unicast;
 
 interface Head {
   readonly topic: string;
@@ -17,13 +17,13 @@ interface Head {
 }
 
 /** A message for all plexuses. Each forwards it once, and detects duplicates by `number`. */
-interface Spread extends Head {
+interface Flooded extends Head {
   /** Increases with each flooded message from the same plexus. */
   readonly number: number;
 }
 
 /** Starts, renews or ends a subscription to the topic's kept values. */
-export interface Follow extends Spread {
+export interface Follow extends Flooded {
   readonly kind: "follow";
   /** How long the subscription lasts; 0 to unsubscribe. */
   readonly leaseMs: number;
@@ -32,7 +32,7 @@ export interface Follow extends Spread {
 }
 
 /** A heartbeat, with the number of the sender's last change. It goes only to subscribers. */
-export interface Beat extends Spread {
+export interface Heartbeat extends Flooded {
   readonly kind: "beat";
   /** The number of the sender's last message or withdrawal; -1 if there was none. */
   readonly latest: number;
@@ -57,12 +57,12 @@ export interface Beat extends Spread {
  * that plexus's messages arrived. Several addressees must share a channel, and the message is not
  * forwarded.
  */
-interface Directed extends Head {
+interface Addressed extends Head {
   readonly to: readonly PlexusId[];
 }
 
 /** The reply to new subscribers. */
-export interface Here extends Directed {
+export interface FollowAck extends Addressed {
   readonly kind: "here";
   /** The names by which its neighbours know this plexus. */
   readonly names: readonly string[];
@@ -77,14 +77,14 @@ export interface Here extends Directed {
 }
 
 /** Requests all changes after the message `since`. */
-export interface Ask extends Directed {
+export interface Resync extends Addressed {
   readonly kind: "ask";
   /** -1 for everything. */
   readonly since: number;
 }
 
 /** One part of a snapshot: the values still kept from a range of sequence numbers. */
-export interface Told extends Directed {
+export interface Told extends Addressed {
   readonly kind: "told";
   readonly values: readonly KeptValue[];
   /** The start of the range, exclusive. */
@@ -103,7 +103,7 @@ export interface Told extends Directed {
 }
 
 /** Opaque content about the topic for one plexus, which a higher layer interprets. */
-export interface Letter extends Directed {
+export interface Unicast extends Addressed {
   readonly kind: "letter";
   readonly content: Uint8Array;
 }

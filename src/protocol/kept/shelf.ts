@@ -46,7 +46,7 @@ export class ShelfSpace {
  * The size limit of a snapshot part, unless a single value is larger. Small parts let other
  * messages be sent in between.
  */
-const toldBytesMax = 32 * 1024;
+const partBytesMax = 32 * 1024;
 
 /**
  * How many withdrawals a sender remembers for subscribers it does not know yet. Also how many a
@@ -71,9 +71,9 @@ export class Shelf {
   #latest = -1;
   readonly #withdrawals: Withdrawal[] = [];
 
-  constructor(topic: string, space: ShelfSpace) {
+  constructor(topic: string, budget: ShelfSpace) {
     this.#topic = topic;
-    this.#budget = space;
+    this.#budget = budget;
   }
 
   /** The number of the last change; -1 if there was none. */
@@ -82,8 +82,8 @@ export class Shelf {
   }
 
   /** True if the whole snapshot fits into one message. */
-  get isShort(): boolean {
-    return this.#byteCount <= toldBytesMax;
+  get isSmall(): boolean {
+    return this.#byteCount <= partBytesMax;
   }
 
   get values(): Iterable<KeptValue> {
@@ -143,7 +143,7 @@ export class Shelf {
    * Yields a snapshot of the changes after a message, in parts; -1 for a full snapshot. Each part
    * is created on demand, from the values kept at that time.
    */
-  *since(sequence: number): Generator<ToldPart> {
+  *since(sequence: number): Generator<SnapshotPart> {
     const latest = this.#latest;
     const atStart = [...this.#values];
     const sequences = atStart.map(([, { sequence: each }]) => each);
@@ -160,7 +160,7 @@ export class Shelf {
       const value = this.#values.get(key);
       if (value === undefined || upTo <= sequence) continue;
       const valueBytes = value.payload.length + value.fields.length;
-      if (byteCount > 0 && byteCount + valueBytes > toldBytesMax) {
+      if (byteCount > 0 && byteCount + valueBytes > partBytesMax) {
         yield { values, after, upTo: sentUpTo, latest, isLast: false, alive: aliveFor(after) };
         after = sentUpTo;
         values = [];
@@ -175,7 +175,7 @@ export class Shelf {
 }
 
 /** The fields of a `Snapshot` that the cache provides. */
-export type ToldPart = Pick<Told, "values" | "after" | "upTo" | "latest" | "isLast" | "alive">;
+export type SnapshotPart = Pick<Told, "values" | "after" | "upTo" | "latest" | "isLast" | "alive">;
 
 /** A character of a key may take two bytes. */
 function byteCountOf(key: string, { payload, fields }: KeptValue): number {

@@ -2,11 +2,11 @@
  * The state machine of the kept-value protocol for one plexus, as sender, subscriber and bridge.
  */
 import type { Machine } from "../machine.ts";
-import { beatMsMin, type Following, type MessageId, silenceMsMax } from "./following.ts";
+import { beatMsMin, type MessageId, silenceMsMax, type TopicSubscriber } from "./following.ts";
 import type { Line, Way } from "./line.ts";
 import type { KeptMessage, KeptValue, PlexusId } from "./message.ts";
 import type { Shelf } from "./shelf.ts";
-import { TopicTalk, type TopicTalkOwner } from "./topic-talk.ts";
+import { TopicProtocol, type TopicProtocolOwner } from "./topic-protocol.ts";
 import type { View } from "./view.ts";
 
 /** A received message, and the route by which it arrived. */
@@ -15,17 +15,22 @@ export interface Heard {
   readonly way: Way;
 }
 
-export type KeptOutput = SayOutput | TellOutput | TookOutput | ReadyOutput | LetterOutput;
+export type KeptOutput =
+  | SendOutput
+  | SendSequenceOutput
+  | ValueOutput
+  | ReadyOutput
+  | UnicastOutput;
 
 /** A control message to send. */
-interface SayOutput {
+interface SendOutput {
   readonly kind: "say";
   readonly way: Way;
   readonly message: KeptMessage;
 }
 
 /** Messages to send one at a time, each when the channel has room. */
-interface TellOutput {
+interface SendSequenceOutput {
   readonly kind: "tell";
   readonly way: Way;
   readonly topic: string;
@@ -33,7 +38,7 @@ interface TellOutput {
 }
 
 /** A kept value has arrived: decode it, and pass it to `put` of the topic's `TopicSubscriber`. */
-interface TookOutput {
+interface ValueOutput {
   readonly kind: "took";
   readonly topic: string;
   readonly sender: PlexusId;
@@ -41,7 +46,7 @@ interface TookOutput {
 }
 
 /** A `Unicast` has arrived. Its content is a view into the receive buffer. */
-interface LetterOutput {
+interface UnicastOutput {
   readonly kind: "letter";
   readonly topic: string;
   readonly sender: PlexusId;
@@ -58,7 +63,7 @@ export interface ReadyOutput {
   readonly missing: readonly string[];
 }
 
-export interface KeptTalkOptions {
+export interface KeptProtocolOptions {
   readonly id: PlexusId;
   /** Called each time, because ganglia can be added and removed. */
   readonly lines: () => readonly Line[];
@@ -71,36 +76,38 @@ const topicsMax = 16_384;
 /** Deadlines are rounded up to a multiple of this, so that topics share wake-ups. */
 const tickMs = 50;
 
-const nobody: ReadonlySet<string> = new Set();
+const noPeers: ReadonlySet<string> = new Set();
 
 export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
-  readonly #owner: TopicTalkOwner;
-  readonly #lines: () => readonly Line[];
+  readonly #owner: TopicProtocolOwner;
+  readonly #channels: () => readonly Line[];
   readonly #peers = new Map<Line, ReadonlySet<string>>();
-  readonly #topics = new Map<string, TopicTalk<T>>();
+  readonly #topics = new Map<string, TopicProtocol<T>>();
   /** The topics that are sending heartbeats. */
   readonly #beating = new Set<object>();
   #outputs: KeptOutput[] = [];
   #number = 0;
   #wakeAtMs: number = Number.POSITIVE_INFINITY;
 
-  constructor({ id, lines }: KeptTalkOptions) {
-    this.#lines = lines;
+  constructor({ id, lines: channels }: KeptProtocolOptions) {
+    this.#channels = channels;
     const beatMs = (): number => this.#beatMs();
     this.#owner = {
       id,
-      get lines() {
-        return lines();
+      get channels() {
+        return channels();
       },
       get beatMs() {
         return beatMs();
       },
       beating: this.#beating,
       nextNumber: () => this.#number++,
-      say: (way, message) => this.#outputs.push({ kind: "say", way, message }),
-      tell: (way, messages, topic) => this.#outputs.push({ kind: "tell", way, messages, topic }),
-      took: (topic, sender, value) => this.#outputs.push({ kind: "took", topic, sender, value }),
-      lettered: (topic, sender, content) =>
+      send: (route, message) => this.#outputs.push({ kind: "say", way: route, message }),
+      sendSequence: (route, messages, topic) =>
+        this.#outputs.push({ kind: "tell", way: route, messages, topic }),
+      valueReceived: (topic, sender, value) =>
+        this.#outputs.push({ kind: "took", topic, sender, value }),
+      unicastReceived: (topic, sender, content) =>
         this.#outputs.push({ kind: "letter", topic, sender, content }),
       ready: (topic, { isSure, missing }) =>
         this.#outputs.push({ kind: "ready", topic, isSure, missing }),
@@ -113,18 +120,18 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
 
   /** True if this plexus keeps or subscribes to any topic. */
   get isUsed(): boolean {
-    for (const { shelf, following } of this.#topics.values()) if (shelf || following) return true;
+    for (const { cache, subscriber } of this.#topics.values()) if (cache || subscriber) return true;
     return false;
   }
 
-  following(topic: string): Following<T> | undefined {
-    return this.#topics.get(topic)?.following;
+  following(topic: string): TopicSubscriber<T> | undefined {
+    return this.#topics.get(topic)?.subscriber;
   }
 
-  receive({ message, way }: Heard, nowMs: number): void {
+  receive({ message, way: route }: Heard, nowMs: number): void {
     const topic = this.#topics.get(message.topic) ?? this.#addRemoteTopic(message.topic);
     if (topic === undefined) return;
-    if (topic.receive(message, way, nowMs)) this.#schedule(topic.wake(nowMs));
+    if (topic.receive(message, route, nowMs)) this.#schedule(topic.wake(nowMs));
   }
 
   wake(nowMs: number): void {
@@ -148,18 +155,18 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
    *   `TopicSubscriber`.
    */
   heardMessage(topic: string, id: MessageId, nowMs: number): boolean {
-    const { following } = this.#topics.get(topic) ?? {};
-    if (following === undefined) return false;
+    const { subscriber } = this.#topics.get(topic) ?? {};
+    if (subscriber === undefined) return false;
     this.#schedule(nowMs + silenceMsMax);
-    return following.heardMessage(id, nowMs);
+    return subscriber.handleMessage(id, nowMs);
   }
 
   /**
    * Starts serving the kept values of a topic.
    * @param hasMessages False if changes are sent by `pushChanges` instead of ordinary messages.
    */
-  keepOn(topic: string, shelf: Shelf, nowMs: number, hasMessages = true): void {
-    this.#withTopic(topic, nowMs, (protocol) => protocol.keepOn(shelf, hasMessages, nowMs));
+  keepOn(topic: string, cache: Shelf, nowMs: number, hasMessages = true): void {
+    this.#withTopic(topic, nowMs, (protocol) => protocol.serve(cache, hasMessages, nowMs));
   }
 
   /** Announces that a message was withdrawn from the cache. */
@@ -172,7 +179,7 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
    * messages, which would otherwise carry the changes.
    */
   tellNews(topic: string, after: number, nowMs: number): void {
-    this.#topics.get(topic)?.tellNews(after, nowMs);
+    this.#topics.get(topic)?.pushChanges(after, nowMs);
   }
 
   /** See `TopicProtocol.renew`. */
@@ -185,56 +192,58 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
    * @returns False if the plexus is not known for this topic.
    */
   write(topic: string, to: PlexusId, content: Uint8Array): boolean {
-    return this.#topics.get(topic)?.write(to, content) ?? false;
+    return this.#topics.get(topic)?.sendUnicast(to, content) ?? false;
   }
 
   /** The route to a plexus that is known for this topic. */
   wayTo(topic: string, id: PlexusId): Way | undefined {
-    return this.#topics.get(topic)?.wayTo(id);
+    return this.#topics.get(topic)?.routeTo(id);
   }
 
   /** Whether the given plexus subscribes to a topic. */
   isFollowedBy(topic: string, id: PlexusId, nowMs: number): boolean {
-    return this.#topics.get(topic)?.isFollowedBy(id, nowMs) ?? false;
+    return this.#topics.get(topic)?.hasSubscriber(id, nowMs) ?? false;
   }
 
   /** Whether a topic has a subscriber, local or remote. */
   isFollowed(topic: string, nowMs: number): boolean {
-    return this.#topics.get(topic)?.isFollowed(nowMs) ?? false;
+    return this.#topics.get(topic)?.hasSubscribers(nowMs) ?? false;
   }
 
   follow(topic: string, view: View<T>, nowMs: number): void {
-    this.#withTopic(topic, nowMs, (protocol) => protocol.follow(view, nowMs));
+    this.#withTopic(topic, nowMs, (protocol) => protocol.subscribe(view, nowMs));
   }
 
   unfollow(topic: string, nowMs: number): void {
-    this.#withTopic(topic, nowMs, (protocol) => protocol.unfollow());
+    this.#withTopic(topic, nowMs, (protocol) => protocol.unsubscribe());
   }
 
   /** Handles a change in the set of ganglia or their peers. */
   peersChanged(nowMs: number): void {
-    const lines = new Set(this.#lines());
-    for (const [line, peers] of this.#peers) {
-      if (lines.has(line)) continue;
-      this.#peers.delete(line);
-      for (const topic of this.#topics.values()) topic.peersWent(line, peers);
+    const channels = new Set(this.#channels());
+    for (const [channel, peers] of this.#peers) {
+      if (channels.has(channel)) continue;
+      this.#peers.delete(channel);
+      for (const topic of this.#topics.values()) topic.peersLeft(channel, peers);
     }
-    for (const line of lines) {
+    for (const channel of channels) {
       // Messages sent while the channel opens may be lost.
-      if (line.peers === undefined && line.isOpening) continue;
-      const before = this.#peers.get(line);
-      const { peers: given = nobody } = line;
+      if (channel.peers === undefined && channel.isOpening) continue;
+      const before = this.#peers.get(channel);
+      const { peers: given = noPeers } = channel;
       // Usually only one of many channels has changed.
       if (before !== undefined && isSame(before, given)) continue;
       const peers = new Set(given);
-      this.#peers.set(line, peers);
+      this.#peers.set(channel, peers);
       const gone = new Set([...(before ?? [])].filter((peer) => !peers.has(peer)));
-      if (gone.size > 0) for (const topic of this.#topics.values()) topic.peersWent(line, gone);
-      const come: (string | undefined)[] = [...peers].filter((peer) => before?.has(peer) !== true);
+      if (gone.size > 0) for (const topic of this.#topics.values()) topic.peersLeft(channel, gone);
+      const joined: (string | undefined)[] = [...peers].filter(
+        (peer) => before?.has(peer) !== true,
+      );
       // The channel cannot list its peers, so broadcast to them.
-      if (line.peers === undefined && before === undefined) come.push(undefined);
-      if (come.length === 0) continue;
-      for (const topic of this.#topics.values()) topic.peersCame(line, come, nowMs);
+      if (channel.peers === undefined && before === undefined) joined.push(undefined);
+      if (joined.length === 0) continue;
+      for (const topic of this.#topics.values()) topic.peersJoined(channel, joined, nowMs);
     }
     for (const topic of this.#topics.values()) topic.peersChanged(nowMs);
     this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs);
@@ -249,7 +258,7 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
    * Sends close notices, which make this plexus's values stale. Forwarding for others continues.
    */
   goodbye(nowMs: number): void {
-    for (const topic of this.#topics.values()) topic.goodbye(nowMs);
+    for (const topic of this.#topics.values()) topic.sendCloseNotice(nowMs);
   }
 
   /** Sends close notices and discards all state. */
@@ -259,17 +268,18 @@ export class KeptTalk<T> implements Machine<Heard, KeptOutput> {
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #withTopic(name: string, nowMs: number, action: (topic: TopicTalk<T>) => void): void {
+  #withTopic(name: string, nowMs: number, action: (topic: TopicProtocol<T>) => void): void {
     let topic = this.#topics.get(name);
-    if (topic === undefined) this.#topics.set(name, (topic = new TopicTalk<T>(name, this.#owner)));
+    if (topic === undefined)
+      this.#topics.set(name, (topic = new TopicProtocol<T>(name, this.#owner)));
     action(topic);
     this.#schedule(topic.wake(nowMs));
   }
 
   /** Creates the state for a topic that a peer has mentioned. */
-  #addRemoteTopic(name: string): TopicTalk<T> | undefined {
+  #addRemoteTopic(name: string): TopicProtocol<T> | undefined {
     if (this.#topics.size >= topicsMax) return undefined;
-    const topic = new TopicTalk<T>(name, this.#owner);
+    const topic = new TopicProtocol<T>(name, this.#owner);
     this.#topics.set(name, topic);
     return topic;
   }

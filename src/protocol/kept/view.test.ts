@@ -35,7 +35,7 @@ test("a living value replaces stale ones of its key, whose sender may come back"
   view.setStale("x", true);
   view.put(arrival("y", 1));
   expect(valuesOf(view)).toEqual(["y1"]);
-  expect(view.wasRobbed("x")).toBe(true);
+  expect(view.wasEvicted("x")).toBe(true);
   expect(view.put(arrival("x", 1))).toBe("taken");
 });
 

@@ -21,7 +21,7 @@ export interface Arrival<T> extends Omit<ViewedValue<T>, "sequence"> {
 
 export type PutResult = "taken" | "old" | "full";
 
-interface Held<T> extends ViewedValue<T> {
+interface StoredValue<T> extends ViewedValue<T> {
   isStale: boolean;
   /**
    * True if another sender has since withdrawn a value of this key. This value stays valid while
@@ -35,10 +35,10 @@ export class View<T> {
   readonly #valuesMax: number;
   readonly #changed: (key: string) => void;
   /** In order of arrival. */
-  readonly #byKey = new Map<string, readonly Held<T>[]>();
-  readonly #bySender = new Map<PlexusId | undefined, Map<number, Held<T>>>();
+  readonly #byKey = new Map<string, readonly StoredValue<T>[]>();
+  readonly #bySender = new Map<PlexusId | undefined, Map<number, StoredValue<T>>>();
   /** In the order in which they became stale. */
-  readonly #stale = new Set<Held<T>>();
+  readonly #stale = new Set<StoredValue<T>>();
   /** Senders whose stale values were evicted. They may come back and still keep those values. */
   readonly #evicted = new Set<PlexusId | undefined>();
   /**
@@ -89,13 +89,21 @@ export class View<T> {
     // A restarted program is a new sender, and its values replace those of its predecessor.
     if (!isStale) this.#evictStale(key);
     if (this.#count >= this.#valuesMax && !this.#makeRoom()) return "full";
-    const held: Held<T> = { key, value, sender, sequence: number, isStale, isDoubtful: false };
-    if (isStale) this.#stale.add(held);
+    const stored: StoredValue<T> = {
+      key,
+      value,
+      sender,
+      sequence: number,
+      isStale,
+      isDoubtful: false,
+    };
+    if (isStale) this.#stale.add(stored);
     this.#count += 1;
-    this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), held]);
+    this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), stored]);
     let ofSender = this.#bySender.get(sender);
-    if (ofSender === undefined) this.#bySender.set(sender, (ofSender = new Map<number, Held<T>>()));
-    ofSender.set(number, held);
+    if (ofSender === undefined)
+      this.#bySender.set(sender, (ofSender = new Map<number, StoredValue<T>>()));
+    ofSender.set(number, stored);
     this.#changed(key);
     return "taken";
   }
@@ -106,12 +114,12 @@ export class View<T> {
 
   /** Removes a value that its sender has withdrawn. Returns false if the value is not present. */
   withdraw(sender: PlexusId, sequence: number): boolean {
-    const held = this.#bySender.get(sender)?.get(sequence);
-    if (held === undefined) return false;
-    this.#remove(held, sequence);
-    this.#evictStale(held.key);
-    for (const other of this.#byKey.get(held.key) ?? []) other.isDoubtful = true;
-    this.#changed(held.key);
+    const stored = this.#bySender.get(sender)?.get(sequence);
+    if (stored === undefined) return false;
+    this.#remove(stored, sequence);
+    this.#evictStale(stored.key);
+    for (const other of this.#byKey.get(stored.key) ?? []) other.isDoubtful = true;
+    this.#changed(stored.key);
     return true;
   }
 
@@ -119,9 +127,9 @@ export class View<T> {
    * Drops a sender's tombstones up to this number, because no such message is in flight any more.
    */
   settled(sender: PlexusId, upTo: number): void {
-    const over = this.#tombstones.get(sender);
-    for (const [key, sequence] of over ?? []) if (sequence <= upTo) over?.delete(key);
-    if (over?.size === 0) this.#tombstones.delete(sender);
+    const tombstone = this.#tombstones.get(sender);
+    for (const [key, sequence] of tombstone ?? []) if (sequence <= upTo) tombstone?.delete(key);
+    if (tombstone?.size === 0) this.#tombstones.delete(sender);
   }
 
   /**
@@ -137,26 +145,26 @@ export class View<T> {
 
   /** Marks all values of a sender as stale or fresh. */
   setStale(sender: PlexusId, isStale: boolean): void {
-    for (const held of [...(this.#bySender.get(sender)?.values() ?? [])]) {
-      if (held.isStale === isStale) continue;
-      held.isStale = isStale;
-      if (isStale && held.isDoubtful) this.#evict(held);
-      else if (isStale) this.#stale.add(held);
-      else this.#stale.delete(held);
-      this.#changed(held.key);
+    for (const stored of [...(this.#bySender.get(sender)?.values() ?? [])]) {
+      if (stored.isStale === isStale) continue;
+      stored.isStale = isStale;
+      if (isStale && stored.isDoubtful) this.#evict(stored);
+      else if (isStale) this.#stale.add(stored);
+      else this.#stale.delete(stored);
+      this.#changed(stored.key);
     }
   }
 
   /** Whether values of this sender were evicted since the last call. */
-  wasRobbed(sender: PlexusId): boolean {
+  wasEvicted(sender: PlexusId): boolean {
     return this.#evicted.delete(sender);
   }
 
   /** Removes all state of a sender that is not expected to return. */
   forget(sender: PlexusId): void {
-    for (const held of [...(this.#bySender.get(sender)?.values() ?? [])]) {
-      this.#remove(held);
-      this.#changed(held.key);
+    for (const stored of [...(this.#bySender.get(sender)?.values() ?? [])]) {
+      this.#remove(stored);
+      this.#changed(stored.key);
     }
     this.#tombstones.delete(sender);
     this.#evicted.delete(sender);
@@ -176,7 +184,7 @@ export class View<T> {
     for (const each of this.#byKey.get(key) ?? []) if (each.isStale) this.#evict(each);
   }
 
-  #evict(stale: Held<T>): void {
+  #evict(stale: StoredValue<T>): void {
     // The sender may send the same message again.
     this.#remove(stale, stale.sequence - 1);
     this.#evicted.add(stale.sender);
@@ -189,19 +197,19 @@ export class View<T> {
   /**
    * @param tombstone The number up to which messages for this key and sender are rejected, if any.
    */
-  #remove(held: Held<T>, over?: number): void {
-    if (over !== undefined && held.sender !== undefined) {
-      let ofSender = this.#tombstones.get(held.sender);
-      if (!ofSender) this.#tombstones.set(held.sender, (ofSender = new Map<string, number>()));
-      ofSender.set(held.key, over);
+  #remove(stored: StoredValue<T>, tombstone?: number): void {
+    if (tombstone !== undefined && stored.sender !== undefined) {
+      let ofSender = this.#tombstones.get(stored.sender);
+      if (!ofSender) this.#tombstones.set(stored.sender, (ofSender = new Map<string, number>()));
+      ofSender.set(stored.key, tombstone);
     }
     this.#count -= 1;
-    this.#stale.delete(held);
-    const others = (this.#byKey.get(held.key) ?? []).filter((each) => each !== held);
-    if (others.length === 0) this.#byKey.delete(held.key);
-    else this.#byKey.set(held.key, others);
-    const ofSender = this.#bySender.get(held.sender);
-    ofSender?.delete(held.sequence);
-    if (ofSender?.size === 0) this.#bySender.delete(held.sender);
+    this.#stale.delete(stored);
+    const others = (this.#byKey.get(stored.key) ?? []).filter((each) => each !== stored);
+    if (others.length === 0) this.#byKey.delete(stored.key);
+    else this.#byKey.set(stored.key, others);
+    const ofSender = this.#bySender.get(stored.sender);
+    ofSender?.delete(stored.sequence);
+    if (ofSender?.size === 0) this.#bySender.delete(stored.sender);
   }
 }

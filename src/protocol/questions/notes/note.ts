@@ -16,7 +16,7 @@ import { ByteReader } from "../../byte-reader.ts";
 import { ByteWriter } from "../../byte-writer.ts";
 
 /** Identifies a request among those of its requester. */
-export interface QuestionId {
+export interface RequestId {
   readonly topic: string;
   /** The sequence number in the id of the request's message. */
   readonly number: number;
@@ -25,12 +25,12 @@ export interface QuestionId {
 export type Note = AskNote | DropNote | AnswerNote | FailNote | RefuseNote | ProbeNote;
 
 /** A responder echoes `probe` as `probed`. The number is that of a session that is being opened. */
-interface ProbeNote extends QuestionId {
+interface ProbeNote extends RequestId {
   readonly kind: "probe" | "probed";
 }
 
 /** Tells a responder that a message is a request addressed to it. */
-interface AskNote extends QuestionId {
+interface AskNote extends RequestId {
   readonly kind: "ask";
   /** How much longer the requester waits for the reply. */
   readonly leftMs: number;
@@ -39,12 +39,12 @@ interface AskNote extends QuestionId {
 }
 
 /** Cancels a request. */
-interface DropNote extends QuestionId {
+interface DropNote extends RequestId {
   readonly kind: "drop";
 }
 
 /** Tells the requester that a message is the reply, or a part of it. */
-export interface AnswerNote extends QuestionId {
+export interface AnswerNote extends RequestId {
   readonly kind: "answer";
   /** Parts are counted from 0. */
   readonly part: number;
@@ -54,7 +54,7 @@ export interface AnswerNote extends QuestionId {
 }
 
 /** Ends a request with the handler's error. */
-export interface FailNote extends QuestionId {
+export interface FailNote extends RequestId {
   readonly kind: "fail";
   /** How many parts came before. */
   readonly part: number;
@@ -73,7 +73,7 @@ export interface FailNote extends QuestionId {
 export type NoteRefusal = (typeof refusals)[number];
 
 /** Refuses a request. */
-interface RefuseNote extends QuestionId {
+interface RefuseNote extends RequestId {
   readonly kind: "refuse";
   readonly why: NoteRefusal;
 }

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { SequenceRun } from "./sequence-run.ts";
+import { SequenceTracker } from "./sequence-tracker.ts";
 
 test("a gap holds the run up until it is closed", () => {
-  const run = new SequenceRun();
+  const run = new SequenceTracker();
   expect(run.add(0)).toBe(true);
   expect(run.add(2)).toBe(true);
   expect(run.upTo).toBe(0);
@@ -12,20 +12,20 @@ test("a gap holds the run up until it is closed", () => {
 });
 
 test("parts that come in disorder are put together", () => {
-  const run = new SequenceRun();
-  run.reach(9, 20);
+  const run = new SequenceTracker();
+  run.addRange(9, 20);
   run.add(23);
-  run.reach(20, 22);
+  run.addRange(20, 22);
   expect(run.upTo).toBe(-1);
-  run.reach(-1, 9);
+  run.addRange(-1, 9);
   expect(run.upTo).toBe(23);
 });
 
 test("a part that covers others leaves nothing behind that would hold it up", () => {
-  const run = new SequenceRun();
-  run.reach(3, 12);
-  run.reach(-1, 8);
+  const run = new SequenceTracker();
+  run.addRange(3, 12);
+  run.addRange(-1, 8);
   expect(run.upTo).toBe(12);
-  run.reach(2, 5);
+  run.addRange(2, 5);
   expect(run.upTo).toBe(12);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Note } from "./note.ts";
-import { type NotedCall, NotedCalls } from "./noted-calls.ts";
+import { type LegacyCall, LegacyReplyMatcher } from "./reply-matcher.ts";
 
 const id = { topic: "Stock", number: 7 };
 const responder = "responder";
@@ -9,8 +9,8 @@ const responder = "responder";
 function setUp(isGone = () => false) {
   const sent: Note[] = [];
   const events: string[] = [];
-  const calls = new NotedCalls<string>((_, note) => sent.push(note));
-  const call: NotedCall<string> = {
+  const calls = new LegacyReplyMatcher<string>((_, note) => sent.push(note));
+  const call: LegacyCall<string> = {
     ...id,
     responder,
     replyTopic: "Level",
@@ -32,7 +32,7 @@ function setUp(isGone = () => false) {
   return { calls, call, sent, events, note, reply };
 }
 
-describe("NotedCalls", () => {
+describe("LegacyReplyMatcher", () => {
   it("passes on the parts of a stream once and in order, however they arrive", () => {
     const { events, note, reply } = setUp();
     note(2, undefined, true);
@@ -70,10 +70,10 @@ describe("NotedCalls", () => {
 
   it("repeats the note of an open call with the remaining time, and cancels it once", () => {
     const { calls, call, sent, events, note } = setUp();
-    calls.sendAgain(2_000);
+    calls.resendNotes(2_000);
     calls.cancel(call);
     calls.cancel(call);
-    calls.sendAgain(3_000);
+    calls.resendNotes(3_000);
     note(0, undefined, true);
     expect(sent).toEqual([
       { kind: "ask", ...id, leftMs: 5_000, isAgain: false },

@@ -2,13 +2,13 @@
 import type { Line, Way } from "./line.ts";
 import type { KeptMessage, PlexusId } from "./message.ts";
 
-export interface Voice {
+export interface ControlSink {
   /** The id of the plexus. */
   readonly id: PlexusId;
-  readonly lines: readonly Line[];
+  readonly channels: readonly Line[];
   /** Returns the number for the next flooded message. */
   nextNumber(): number;
-  say(way: Way, message: KeptMessage): void;
+  send(route: Way, message: KeptMessage): void;
   /** Sends a sequence of messages. Each is created when the previous one has been sent. */
-  tell(way: Way, messages: Iterator<KeptMessage>, topic: string): void;
+  sendSequence(route: Way, messages: Iterator<KeptMessage>, topic: string): void;
 }

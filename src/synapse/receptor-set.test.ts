@@ -1,13 +1,13 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { CountingCodec, unfitBytes, unfitText } from "../test/support/counting-codec.ts";
-import { makeGate, outcomeOf } from "../test/support/notebook.ts";
-import { RepeatWindowPool } from "./identity.ts";
-import { Impulse } from "./impulse.ts";
-import type { Incident } from "./incident.ts";
-import { Namespace } from "./namespace.ts";
-import { Neuron } from "./neuron.ts";
-import { Receptor } from "./receptor.ts";
-import { Synapse } from "./synapse.ts";
+import { CountingCodec, unfitBytes, unfitText } from "../../test/support/counting-codec.ts";
+import { makeGate, outcomeOf } from "../../test/support/notebook.ts";
+import { RepeatWindowPool } from "../identity.ts";
+import { Impulse } from "../impulse.ts";
+import type { Incident } from "../incident.ts";
+import { Namespace } from "../namespace.ts";
+import { Neuron } from "../neuron.ts";
+import { Receptor } from "../receptor.ts";
+import { Synapse } from "../synapse.ts";
 
 const codec = new CountingCodec();
 const neuron = new Neuron("Text", new Namespace("dev"), codec);
@@ -44,7 +44,7 @@ function arrived(...bytes: number[]): Impulse<string> {
   return Impulse.ofBytes(neuron, Uint8Array.from(bytes));
 }
 
-describe("a dendrite", () => {
+describe("a receptor set", () => {
   test("calls its receptors in the order in which they were added", () => {
     for (const name of ["a", "b", "c"]) synapse.connect(typed(name));
     expect(synapse.transduce(Impulse.ofValue(neuron, "x"))).toBeUndefined();

@@ -1,7 +1,7 @@
 /** Counts events in a one-second window. */
 const windowMs = 1_000;
 
-export class Tally {
+export class RateCounter {
   // The window starts with the first event.
   #sinceMs = Number.NEGATIVE_INFINITY;
   #count = 0;

@@ -3,15 +3,15 @@
  * order.
  */
 import type { PlexusId } from "../../kept/message.ts";
-import type { NoteRefusal, QuestionId } from "./note.ts";
+import type { NoteRefusal, RequestId } from "./note.ts";
 
-export interface NotedRequest extends QuestionId {
+export interface LegacyRequest extends RequestId {
   readonly from: PlexusId;
 }
 
-export interface NoteJoinerSink<M> {
-  joined(request: NotedRequest, message: M, leftMs: number): void;
-  refused(request: NotedRequest, why: NoteRefusal): void;
+export interface LegacyRequestSink<M> {
+  matched(request: LegacyRequest, message: M, leftMs: number): void;
+  refused(request: LegacyRequest, why: NoteRefusal): void;
 }
 
 /**
@@ -24,29 +24,29 @@ const matchTimeoutMsMax = 10_000;
 const waitingMax = 10_000;
 
 interface WaitingNote {
-  readonly request: NotedRequest;
+  readonly request: LegacyRequest;
   readonly endsMs: number;
   readonly isAgain: boolean;
   readonly untilMs: number;
 }
 
-export class NoteJoiner<M> {
-  readonly #sink: NoteJoinerSink<M>;
+export class LegacyRequestMatcher<M> {
+  readonly #sink: LegacyRequestSink<M>;
   readonly #notes = new Map<string, WaitingNote>();
   /** Messages without a note, oldest first. Most are requests for other responders. */
   readonly #messages = new Map<string, { readonly message: M; readonly untilMs: number }>();
 
-  constructor(sink: NoteJoinerSink<M>) {
+  constructor(sink: LegacyRequestSink<M>) {
     this.#sink = sink;
   }
 
   /** True if a note has announced the request. */
-  awaits(request: NotedRequest): boolean {
+  awaits(request: LegacyRequest): boolean {
     return this.#notes.has(keyOf(request));
   }
 
   note(
-    request: NotedRequest,
+    request: LegacyRequest,
     { leftMs, isAgain = false }: { readonly leftMs: number; readonly isAgain?: boolean },
     nowMs: number,
   ): void {
@@ -54,7 +54,7 @@ export class NoteJoiner<M> {
     const known = this.#messages.get(key);
     if (known !== undefined) {
       this.#messages.delete(key);
-      this.#sink.joined(request, known.message, leftMs);
+      this.#sink.matched(request, known.message, leftMs);
     } else if (this.#notes.size >= waitingMax) this.#sink.refused(request, "busy");
     else if (!this.#notes.has(key)) {
       const untilMs = nowMs + Math.max(matchTimeoutMs, Math.min(leftMs / 2, matchTimeoutMsMax));
@@ -62,20 +62,20 @@ export class NoteJoiner<M> {
     }
   }
 
-  message(request: NotedRequest, message: M, nowMs: number): void {
+  message(request: LegacyRequest, message: M, nowMs: number): void {
     const key = keyOf(request);
     const note = this.#notes.get(key);
     if (note !== undefined) {
       this.#notes.delete(key);
-      this.#sink.joined(request, message, note.endsMs - nowMs);
+      this.#sink.matched(request, message, note.endsMs - nowMs);
       return;
     }
     this.#messages.set(key, { message, untilMs: nowMs + matchTimeoutMs });
-    if (this.#messages.size > waitingMax) forgetExpired(this.#messages, nowMs, waitingMax / 2);
+    if (this.#messages.size > waitingMax) evictExpired(this.#messages, nowMs, waitingMax / 2);
   }
 
   /** Drops a request for which the requester no longer waits. */
-  drop(request: NotedRequest): void {
+  drop(request: LegacyRequest): void {
     this.#notes.delete(keyOf(request));
   }
 
@@ -86,16 +86,16 @@ export class NoteJoiner<M> {
       // A request whose note is repeated may have been handled before.
       this.#sink.refused(request, isAgain ? "lost" : "unheard");
     }
-    forgetExpired(this.#messages, nowMs, waitingMax);
+    evictExpired(this.#messages, nowMs, waitingMax);
   }
 }
 
-export function keyOf({ from, topic, number }: NotedRequest): string {
+export function keyOf({ from, topic, number }: LegacyRequest): string {
   return `${from} ${number} ${topic}`;
 }
 
 /** Removes the oldest entries: those that have expired, and those beyond `countMax`. */
-export function forgetExpired(
+export function evictExpired(
   entries: Map<string, { readonly untilMs: number }>,
   nowMs: number,
   countMax: number,

@@ -4,7 +4,7 @@
  */
 import type { Told } from "./message.ts";
 
-export class LateAnswers {
+export class StaleSnapshotFilter {
   /** A `Snapshot` from before this change is out of order. */
   #upTo = -1;
   /** The messages that the sender still kept at that change. Undefined if unknown or not needed. */
@@ -14,17 +14,18 @@ export class LateAnswers {
    * Returns the part of a `Snapshot` that is still valid, or undefined if that cannot be
    * determined.
    */
-  admit(told: Told): Told | undefined {
-    if (told.latest >= this.#upTo) {
-      if (told.alive !== undefined) [this.#upTo, this.#alive] = [told.latest, told.alive];
-      return told;
+  admit(snapshot: Told): Told | undefined {
+    if (snapshot.latest >= this.#upTo) {
+      if (snapshot.alive !== undefined)
+        [this.#upTo, this.#alive] = [snapshot.latest, snapshot.alive];
+      return snapshot;
     }
     if (this.#alive === undefined) return undefined;
     const alive = new Set(this.#alive);
-    const values = told.values.filter(
+    const values = snapshot.values.filter(
       ({ sequence }) => sequence > this.#upTo || alive.has(sequence),
     );
-    return { ...told, values, alive: undefined };
+    return { ...snapshot, values, alive: undefined };
   }
 
   /** Everything has arrived up to this change. */

@@ -2,48 +2,49 @@
  * Sends the heartbeats of one topic, which say that the sender is alive and what its last change
  * was.
  */
-import type { Line, Way } from "./line.ts";
-import type { Beat } from "./message.ts";
-import { type Parties, renewalMs } from "./parties.ts";
-import type { Shelf } from "./shelf.ts";
-import type { Voice } from "./voice.ts";
 
-export interface BeatsOwner extends Voice {
+import type { ControlSink } from "./control-sink.ts";
+import type { Line, Way } from "./line.ts";
+import type { Heartbeat } from "./message.ts";
+import { type PeerTable, renewalMs } from "./peer-table.ts";
+import type { Shelf } from "./shelf.ts";
+
+export interface HeartbeatsOwner extends ControlSink {
   /** The heartbeat interval of each topic. */
   readonly beatMs: number;
   /** The topics that are sending heartbeats. Each adds and removes itself. */
   readonly beating: Set<object>;
 }
 
-export class Beats {
-  #shelf: Shelf | undefined;
+export class Heartbeats {
+  #cache: Shelf | undefined;
   /** Until this time, subscribers that are not known here yet may be receiving messages. */
   #newUntilMs: number = Number.NEGATIVE_INFINITY;
   readonly #topic: string;
-  readonly #owner: BeatsOwner;
-  readonly #parties: Parties;
+  readonly #owner: HeartbeatsOwner;
+  readonly #peerTable: PeerTable;
   #nextAtMs: number = Number.POSITIVE_INFINITY;
 
-  constructor(topic: string, owner: BeatsOwner, parties: Parties) {
+  constructor(topic: string, owner: HeartbeatsOwner, peerTable: PeerTable) {
     this.#topic = topic;
     this.#owner = owner;
-    this.#parties = parties;
+    this.#peerTable = peerTable;
   }
 
   /** The sender's values; undefined if it keeps none for this topic. */
-  get shelf(): Shelf | undefined {
-    return this.#shelf;
+  get cache(): Shelf | undefined {
+    return this.#cache;
   }
 
   /** @param hasMessages False if only known subscribers receive the values. */
-  begin(shelf: Shelf, hasMessages: boolean, nowMs: number): void {
-    this.#shelf = shelf;
+  begin(cache: Shelf, hasMessages: boolean, nowMs: number): void {
+    this.#cache = cache;
     if (hasMessages) this.#newUntilMs = nowMs + renewalMs;
   }
 
   /** True while the close notice must be broadcast. */
   isNew(nowMs: number): boolean {
-    return this.#shelf !== undefined && nowMs < this.#newUntilMs;
+    return this.#cache !== undefined && nowMs < this.#newUntilMs;
   }
 
   /**
@@ -51,35 +52,37 @@ export class Beats {
    * its withdrawals, because subscribers that missed them can no longer request a resync.
    */
   end(nowMs: number): void {
-    const shelf = this.#shelf;
-    if (shelf === undefined) return;
+    const cache = this.#cache;
+    if (cache === undefined) return;
     const isForAll = this.isNew(nowMs);
-    const ways = this.waysFor({ isForAll }, nowMs);
-    for (const { withdrawn, change } of isForAll ? shelf.withdrawals : []) {
-      this.#sendAll(ways, { ...this.#message(), latest: change, withdrawn, isForAll });
+    const routes = this.routesFor({ isForAll }, nowMs);
+    for (const { withdrawn, change } of isForAll ? cache.withdrawals : []) {
+      this.#sendAll(routes, { ...this.#message(), latest: change, withdrawn, isForAll });
     }
-    this.#sendAll(ways, { ...this.#message(), intervalMs: 0, isForAll });
-    shelf.clear();
-    this.#shelf = undefined;
+    this.#sendAll(routes, { ...this.#message(), intervalMs: 0, isForAll });
+    cache.clear();
+    this.#cache = undefined;
   }
 
   /**
    * The routes for a heartbeat, own or forwarded.
    * @param except The channel on which it arrived.
    */
-  waysFor({ isForAll }: Pick<Beat, "isForAll">, nowMs: number, except?: Line): Way[] {
-    if (!isForAll) return this.#parties.followerWays(nowMs, except);
-    const lines = this.#owner.lines.filter((line) => line !== except && line.takes(this.#topic));
-    return lines.flatMap((line) => {
-      const peers = line.isShared ? [undefined] : (line.neighbours ?? line.peers ?? []);
-      return [...peers].map((peer) => ({ line, peer }));
+  routesFor({ isForAll }: Pick<Heartbeat, "isForAll">, nowMs: number, except?: Line): Way[] {
+    if (!isForAll) return this.#peerTable.subscriberRoutes(nowMs, except);
+    const channels = this.#owner.channels.filter(
+      (channel) => channel !== except && channel.takes(this.#topic),
+    );
+    return channels.flatMap((channel) => {
+      const peers = channel.isShared ? [undefined] : (channel.neighbours ?? channel.peers ?? []);
+      return [...peers].map((peer) => ({ line: channel, peer }));
     });
   }
 
   /** Schedules heartbeats, which continue while there is a cache and a subscriber. */
-  plan(nowMs: number): void {
+  schedule(nowMs: number): void {
     const isPlanned = this.#nextAtMs !== Number.POSITIVE_INFINITY;
-    if (this.#shelf === undefined || isPlanned || !this.#parties.hasFollowers(nowMs)) return;
+    if (this.#cache === undefined || isPlanned || !this.#peerTable.hasSubscribers(nowMs)) return;
     this.#owner.beating.add(this);
     this.#nextAtMs = nowMs + this.#owner.beatMs;
   }
@@ -88,33 +91,33 @@ export class Beats {
   wake(nowMs: number): number {
     if (nowMs < this.#nextAtMs) return this.#nextAtMs;
     this.#nextAtMs = Number.POSITIVE_INFINITY;
-    if (this.#shelf === undefined || !this.#parties.hasFollowers(nowMs)) {
+    if (this.#cache === undefined || !this.#peerTable.hasSubscribers(nowMs)) {
       this.#owner.beating.delete(this);
       return this.#nextAtMs;
     }
-    this.send(this.#parties.followerWays(nowMs));
-    this.plan(nowMs);
+    this.send(this.#peerTable.subscriberRoutes(nowMs));
+    this.schedule(nowMs);
     return this.#nextAtMs;
   }
 
   /** @param withdrawn The sequence number of a message that was just withdrawn. */
-  send(ways: readonly Way[], withdrawn?: number): void {
-    this.#sendAll(ways, { ...this.#message(), withdrawn });
+  send(routes: readonly Way[], withdrawn?: number): void {
+    this.#sendAll(routes, { ...this.#message(), withdrawn });
   }
 
   /** Asks all peers on a channel to announce their subscribers. */
-  seek(line: Line): void {
-    this.#sendAll([{ line, peer: undefined }], { ...this.#message(), seeks: true });
+  findSubscribers(channel: Line): void {
+    this.#sendAll([{ line: channel, peer: undefined }], { ...this.#message(), seeks: true });
   }
 
-  #sendAll(ways: readonly Way[], message: Beat): void {
-    for (const way of ways) this.#owner.say(way, message);
+  #sendAll(routes: readonly Way[], message: Heartbeat): void {
+    for (const route of routes) this.#owner.send(route, message);
   }
 
-  #message(): Beat {
+  #message(): Heartbeat {
     const { id: from, beatMs: intervalMs } = this.#owner;
     const number = this.#owner.nextNumber();
-    const latest = this.#shelf?.latest ?? -1;
+    const latest = this.#cache?.latest ?? -1;
     const head = { kind: "beat", topic: this.#topic, from, hops: 0, number } as const;
     return { ...head, latest, intervalMs, withdrawn: undefined, seeks: false, isForAll: false };
   }

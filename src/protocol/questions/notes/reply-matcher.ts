@@ -4,10 +4,10 @@
  */
 import type { PlexusId } from "../../kept/message.ts";
 import type { CallEnd, CallSink } from "../requester-session.ts";
-import type { AnswerNote, FailNote, Note, NoteRefusal, QuestionId } from "./note.ts";
-import { forgetExpired, keyOf } from "./note-joiner.ts";
+import type { AnswerNote, FailNote, Note, NoteRefusal, RequestId } from "./note.ts";
+import { evictExpired, keyOf } from "./request-matcher.ts";
 
-export interface NotedCall<M> extends QuestionId {
+export interface LegacyCall<M> extends RequestId {
   readonly responder: PlexusId;
   readonly replyTopic: string;
   readonly endsMs: number;
@@ -17,12 +17,12 @@ export interface NotedCall<M> extends QuestionId {
 }
 
 /** The id of a reply's message. */
-interface ReplyId extends QuestionId {
+interface ReplyId extends RequestId {
   readonly sender: PlexusId;
 }
 
 interface OpenCall<M> {
-  readonly call: NotedCall<M>;
+  readonly call: LegacyCall<M>;
   nextPart: number;
   readonly notes: Map<number, AnswerNote | FailNote>;
   /** The key of the message that the next note names, while that message is missing. */
@@ -45,7 +45,7 @@ const ends: Readonly<Record<NoteRefusal, CallEnd | "unheard">> = {
   lost: "lost",
 };
 
-export class NotedCalls<M> {
+export class LegacyReplyMatcher<M> {
   readonly #send: (to: PlexusId, note: Note) => void;
   readonly #open = new Map<string, OpenCall<M>>();
   readonly #messages = new Map<string, { readonly message: M; readonly untilMs: number }>();
@@ -55,12 +55,12 @@ export class NotedCalls<M> {
     this.#send = send;
   }
 
-  start(call: NotedCall<M>, nowMs: number): void {
+  start(call: LegacyCall<M>, nowMs: number): void {
     this.#open.set(callKeyOf(call), { call, nextPart: 0, notes: new Map(), wanted: undefined });
     this.#sendAskNote(call, nowMs, false);
   }
 
-  cancel(call: NotedCall<M>): void {
+  cancel(call: LegacyCall<M>): void {
     const { responder, topic, number } = call;
     if (this.#remove(call)) this.#send(responder, { kind: "drop", topic, number });
   }
@@ -86,25 +86,25 @@ export class NotedCalls<M> {
     this.#messages.set(key, { message, untilMs: nowMs + messageMs });
     const open = this.#wanted.get(key);
     if (open !== undefined) this.#deliverParts(open);
-    if (this.#messages.size > messagesMax) forgetExpired(this.#messages, nowMs, messagesMax / 2);
+    if (this.#messages.size > messagesMax) evictExpired(this.#messages, nowMs, messagesMax / 2);
   }
 
   /**
    * Resends all notes after a reconnect, because they may have been lost with the old connection.
    */
-  sendAgain(nowMs: number): void {
+  resendNotes(nowMs: number): void {
     for (const { call } of this.#open.values()) this.#sendAskNote(call, nowMs, true);
   }
 
   tick(nowMs: number): void {
-    forgetExpired(this.#messages, nowMs, this.#open.size === 0 ? 0 : messagesMax);
+    evictExpired(this.#messages, nowMs, this.#open.size === 0 ? 0 : messagesMax);
     for (const { call } of [...this.#open.values()]) {
       if (call.isGone() && this.#remove(call)) call.sink.unanswered("gone");
     }
   }
 
   #sendAskNote(
-    { responder, topic, number, endsMs }: NotedCall<M>,
+    { responder, topic, number, endsMs }: LegacyCall<M>,
     nowMs: number,
     isAgain: boolean,
   ): void {
@@ -134,7 +134,7 @@ export class NotedCalls<M> {
     }
   }
 
-  #remove(call: NotedCall<M>): boolean {
+  #remove(call: LegacyCall<M>): boolean {
     const open = this.#open.get(callKeyOf(call));
     if (open?.wanted !== undefined) this.#wanted.delete(open.wanted);
     open?.notes.clear();
@@ -142,6 +142,6 @@ export class NotedCalls<M> {
   }
 }
 
-function callKeyOf({ responder: from, topic, number }: NotedCall<unknown>): string {
+function callKeyOf({ responder: from, topic, number }: LegacyCall<unknown>): string {
   return keyOf({ from, topic, number });
 }

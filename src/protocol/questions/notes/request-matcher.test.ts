@@ -1,18 +1,18 @@
 import { describe, expect, it } from "vitest";
-import { NoteJoiner } from "./note-joiner.ts";
+import { LegacyRequestMatcher } from "./request-matcher.ts";
 
 const request = { from: "requester", topic: "Stock", number: 7 };
 
 function setUp() {
   const events: string[] = [];
-  const joiner = new NoteJoiner<string>({
-    joined: ({ number }, message, leftMs) => events.push(`${number} ${message}, ${leftMs} ms`),
+  const joiner = new LegacyRequestMatcher<string>({
+    matched: ({ number }, message, leftMs) => events.push(`${number} ${message}, ${leftMs} ms`),
     refused: ({ number }, why) => events.push(`${number} ${why}`),
   });
   return { joiner, events };
 }
 
-describe("NoteJoiner", () => {
+describe("LegacyRequestMatcher", () => {
   it("joins a request with its note once, and subtracts the time that the note has waited", () => {
     const { joiner, events } = setUp();
     joiner.note(request, { leftMs: 5_000 }, 0);

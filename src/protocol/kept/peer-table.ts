@@ -1,27 +1,27 @@
 /** The table of other plexuses that have sent control messages about one topic. */
 import type { Line, Way } from "./line.ts";
 import type { PlexusId } from "./message.ts";
-import { Party } from "./party.ts";
+import { Peer } from "./peer.ts";
 
 /** The duration of a subscription. A subscriber renews it three times per lease. */
 export const leaseMs = 30_000;
 /** Every subscriber renews its lease within this time. */
 export const renewalMs: number = leaseMs / 3;
 /** The size limit of the table. Further plexuses are ignored. */
-const partiesMax = 16_384;
+const peersMax = 16_384;
 
-export class Parties extends Map<PlexusId, Party> {
+export class PeerTable extends Map<PlexusId, Peer> {
   /** When to check for expired entries. */
   #forgetAtMs: number = Number.POSITIVE_INFINITY;
 
   /** @param route The route by which the plexus's message arrived. */
-  meet(id: PlexusId, way: Way, nowMs: number): Party | undefined {
+  getOrAdd(id: PlexusId, route: Way, nowMs: number): Peer | undefined {
     const known = this.get(id);
-    if (known !== undefined || this.size >= partiesMax) return known;
-    const party = new Party(way, nowMs);
-    this.set(id, party);
+    if (known !== undefined || this.size >= peersMax) return known;
+    const remote = new Peer(route, nowMs);
+    this.set(id, remote);
     this.#forgetAtMs = Math.min(this.#forgetAtMs, nowMs + leaseMs);
-    return party;
+    return remote;
   }
 
   /**
@@ -31,15 +31,15 @@ export class Parties extends Map<PlexusId, Party> {
   wake(nowMs: number): number {
     // Scan only occasionally, because the table may be large.
     if (nowMs < this.#forgetAtMs) return this.#forgetAtMs;
-    for (const [id, { followsUntilMs, heardMs }] of this) {
-      if (Math.max(followsUntilMs, heardMs + leaseMs) <= nowMs) this.delete(id);
+    for (const [id, { subscribedUntilMs, lastSeenMs }] of this) {
+      if (Math.max(subscribedUntilMs, lastSeenMs + leaseMs) <= nowMs) this.delete(id);
     }
     this.#forgetAtMs = this.size > 0 ? nowMs + leaseMs / 3 : Number.POSITIVE_INFINITY;
     return this.#forgetAtMs;
   }
 
-  hasFollowers(nowMs: number): boolean {
-    for (const party of this.values()) if (party.follows(nowMs)) return true;
+  hasSubscribers(nowMs: number): boolean {
+    for (const remote of this.values()) if (remote.isSubscribed(nowMs)) return true;
     return false;
   }
 
@@ -47,16 +47,17 @@ export class Parties extends Map<PlexusId, Party> {
    * The distinct routes to subscribers.
    * @param except A channel whose subscribers already have the message.
    */
-  followerWays(nowMs: number, except?: Line): Way[] {
-    const ways: Way[] = [];
-    for (const party of this.values()) {
-      if (!party.follows(nowMs)) continue;
-      const way = party.wayToFollower;
-      const { line } = way;
-      if (line === except) continue;
-      const peer = line.isShared ? undefined : way.peer;
-      if (!ways.some((each) => each.line === line && each.peer === peer)) ways.push({ line, peer });
+  subscriberRoutes(nowMs: number, except?: Line): Way[] {
+    const routes: Way[] = [];
+    for (const remote of this.values()) {
+      if (!remote.isSubscribed(nowMs)) continue;
+      const route = remote.routeToSubscriber;
+      const { line: channel } = route;
+      if (channel === except) continue;
+      const peer = channel.isShared ? undefined : route.peer;
+      if (!routes.some((each) => each.line === channel && each.peer === peer))
+        routes.push({ line: channel, peer });
     }
-    return ways;
+    return routes;
   }
 }

@@ -4,24 +4,24 @@
  * them all.
  */
 import type { Line } from "./line.ts";
-import type { Here, PlexusId } from "./message.ts";
+import type { FollowAck, PlexusId } from "./message.ts";
 
 /** If a transport cannot list its peers, the sync ends after this long without progress. */
 const quietMs = 250;
 /** The subscription is repeated if a plexus has not replied within this time. */
-export const askAgainMs = 500;
+export const retryMs = 500;
 /** After this long without progress, the subscriber stops waiting for the remaining plexuses. */
-const patienceMs = 2_000;
+const syncTimeoutMs = 2_000;
 
 /** The progress of a sender whose snapshot part has just arrived. */
-interface ToldSoFar {
+interface SnapshotProgress {
   /** The number up to which all its messages have now arrived. */
   readonly upTo: number;
   /** True if its snapshot was already complete before this part. */
-  readonly wasTold: boolean;
+  readonly hadSnapshot: boolean;
 }
 
-export class RollCall {
+export class InitialSync {
   #lastProgressMs: number;
   #isSure = true;
   readonly #replied = new Set<string>();
@@ -35,19 +35,23 @@ export class RollCall {
    * A plexus that was missing at the last check, and its channel. While it is missing, no scan is
    * needed.
    */
-  #laggard: { readonly name: string; readonly line: Line | undefined } | undefined;
+  #laggard: { readonly name: string; readonly channel: Line | undefined } | undefined;
 
   constructor(nowMs: number) {
     this.#lastProgressMs = nowMs;
   }
 
   /** Restarts the timeout, because the subscription goes to a further peer. */
-  asked(nowMs: number): void {
+  restartTimeout(nowMs: number): void {
     this.#lastProgressMs = nowMs;
   }
 
   /** @param upTo The number up to which this plexus's messages have arrived. */
-  here({ from, names, others, isSure, latest }: Here, upTo: number, nowMs: number): void {
+  handleFollowAck(
+    { from, names, others, isSure, latest }: FollowAck,
+    upTo: number,
+    nowMs: number,
+  ): void {
     this.#lastProgressMs = nowMs;
     for (const name of names) this.#replied.add(name);
     for (const name of others) this.#others.add(name);
@@ -59,8 +63,8 @@ export class RollCall {
    * Records a snapshot part. Parts after a complete snapshot are updates, which may never end, so
    * they do not extend the timeout.
    */
-  told(from: PlexusId, { upTo, wasTold }: ToldSoFar, nowMs: number): void {
-    if (!wasTold || this.#incomplete.has(from)) this.#lastProgressMs = nowMs;
+  handleSnapshot(from: PlexusId, { upTo, hadSnapshot }: SnapshotProgress, nowMs: number): void {
+    if (!hadSnapshot || this.#incomplete.has(from)) this.#lastProgressMs = nowMs;
     this.reached(from, upTo);
   }
 
@@ -74,30 +78,31 @@ export class RollCall {
   }
 
   /** The plexuses that have not replied or not completed their snapshot. Some may appear twice. */
-  *#missing(lines: readonly Line[]): Generator<string> {
+  *#missing(channels: readonly Line[]): Generator<string> {
     // A bridge may have forwarded the subscription back to this plexus.
-    const own = new Set(lines.map(({ name }) => name));
+    const own = new Set(channels.map(({ name }) => name));
     const isExpected = (name: string): boolean => !this.#replied.has(name) && !own.has(name);
-    for (const { peers } of lines) for (const name of peers ?? []) if (isExpected(name)) yield name;
+    for (const { peers } of channels)
+      for (const name of peers ?? []) if (isExpected(name)) yield name;
     for (const name of this.#others) if (isExpected(name)) yield name;
     yield* this.#incomplete.keys();
   }
 
   /** A channel is gone, with its peers. */
-  lineWent(): void {
+  channelClosed(): void {
     this.#laggard = undefined;
   }
 
   /** Returns the outcome, or when to check again. This is called for every message. */
-  result(linesNow: () => readonly Line[], nowMs: number): RollCallResult {
-    const endsMs = this.#lastProgressMs + patienceMs;
+  result(currentChannels: () => readonly Line[], nowMs: number): InitialSyncResult {
+    const endsMs = this.#lastProgressMs + syncTimeoutMs;
     if (nowMs < endsMs && this.#isLagging) return { isOver: false, nextMs: endsMs };
-    const lines = linesNow();
-    const isOpening = lines.some((line) => line.isOpening);
+    const channels = currentChannels();
+    const isOpening = channels.some((channel) => channel.isOpening);
     if (nowMs < endsMs && isOpening) return { isOver: false, nextMs: endsMs };
-    const missing = [...new Set(this.#missing(lines))];
+    const missing = [...new Set(this.#missing(channels))];
     const isMissing = missing.length > 0;
-    const isSure = this.#isSure && lines.every(({ peers }) => peers !== undefined);
+    const isSure = this.#isSure && channels.every(({ peers }) => peers !== undefined);
     const quietEndsMs = this.#lastProgressMs + quietMs;
     if (!isOpening && !isMissing) {
       if (isSure || nowMs >= quietEndsMs) return { isOver: true, isSure, missing: [] };
@@ -106,19 +111,19 @@ export class RollCall {
     if (nowMs >= endsMs) return { isOver: true, isSure: false, missing };
     // Pick the last one, because plexuses reply in roughly this order.
     const name = missing.at(-1) ?? "";
-    this.#laggard = { name, line: lines.find(({ peers }) => peers?.has(name)) };
+    this.#laggard = { name, channel: channels.find(({ peers }) => peers?.has(name)) };
     return { isOver: false, nextMs: endsMs };
   }
 
   get #isLagging(): boolean {
     if (this.#laggard === undefined) return false;
-    const { name, line } = this.#laggard;
+    const { name, channel } = this.#laggard;
     if (this.#incomplete.has(name)) return true;
     if (this.#replied.has(name)) return false;
-    return this.#others.has(name) || line?.peers?.has(name) === true;
+    return this.#others.has(name) || channel?.peers?.has(name) === true;
   }
 }
 
-export type RollCallResult =
+export type InitialSyncResult =
   | { readonly isOver: false; readonly nextMs: number }
   | { readonly isOver: true; readonly isSure: boolean; readonly missing: readonly string[] };

@@ -3,7 +3,7 @@
 /** How many gaps are remembered. Beyond that, a resync also requests what arrived after them. */
 const aheadMax = 4_096;
 
-export class SequenceRun {
+export class SequenceTracker {
   #upTo = -1;
   /** The ranges that arrived beyond a gap, from start (exclusive) to end (inclusive). */
   readonly #ahead = new Map<number, number>();
@@ -26,7 +26,7 @@ export class SequenceRun {
   }
 
   /** Records the range from `after` (exclusive) to `upTo` (inclusive). */
-  reach(after: number, upTo: number): void {
+  addRange(after: number, upTo: number): void {
     if (upTo <= this.#upTo) return;
     if (after > this.#upTo) this.#keepAhead(after, upTo);
     else {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { RollCall } from "./roll-call.ts";
+import { InitialSync } from "./initial-sync.ts";
 
 const lineOf = (peers, more = {}) => ({
   name: "me",
@@ -18,28 +18,28 @@ const here = (name, more = {}) => ({
 });
 
 test("it is over when all have answered, those behind bridges included", () => {
-  const call = new RollCall(0);
+  const call = new InitialSync(0);
   const lines = [lineOf(["bridge"])];
-  call.here(here("bridge", { others: ["far", "me"] }), -1, 1);
+  call.handleFollowAck(here("bridge", { others: ["far", "me"] }), -1, 1);
   expect(call.result(() => lines, 1)).toMatchObject({ isOver: false });
-  call.here(here("far"), -1, 2);
+  call.handleFollowAck(here("far"), -1, 2);
   expect(call.result(() => lines, 2)).toEqual({ isOver: true, isSure: true, missing: [] });
 });
 
 test("it waits for a sender that has not told everything", () => {
-  const call = new RollCall(0);
+  const call = new InitialSync(0);
   const lines = [lineOf(["x"])];
   // What it had told an earlier follower of this plexus was less.
-  call.here(here("x", { latest: 9 }), 5, 1);
-  call.told("x", { upTo: 8, wasTold: true }, 1);
+  call.handleFollowAck(here("x", { latest: 9 }), 5, 1);
+  call.handleSnapshot("x", { upTo: 8, hadSnapshot: true }, 1);
   expect(call.result(() => lines, 1).isOver).toBe(false);
-  call.told("x", { upTo: 9, wasTold: true }, 2);
+  call.handleSnapshot("x", { upTo: 9, hadSnapshot: true }, 2);
   expect(call.result(() => lines, 2).isOver).toBe(true);
 });
 
 test("where nobody can know who is there, it ends 250 ms after the last answer, and says so", () => {
-  const call = new RollCall(0);
-  call.here(here("x"), -1, 100);
+  const call = new InitialSync(0);
+  call.handleFollowAck(here("x"), -1, 100);
   expect(call.result(() => [lineOf(undefined)], 349)).toEqual({ isOver: false, nextMs: 350 });
   expect(call.result(() => [lineOf(undefined)], 350)).toMatchObject({
     isOver: true,
@@ -48,17 +48,17 @@ test("where nobody can know who is there, it ends 250 ms after the last answer, 
 });
 
 test("who is silent for two seconds is named as missing", () => {
-  const result = new RollCall(0).result(() => [lineOf(["x"])], 2_000);
+  const result = new InitialSync(0).result(() => [lineOf(["x"])], 2_000);
   expect(result).toEqual({ isOver: true, isSure: false, missing: ["x"] });
 });
 
 test("it waits for a line that is opening", () => {
   const lines = [lineOf([], { isOpening: true })];
-  expect(new RollCall(0).result(() => lines, 1).isOver).toBe(false);
+  expect(new InitialSync(0).result(() => lines, 1).isOver).toBe(false);
 });
 
 test("while one is known to be missing, nobody else is looked for", () => {
-  const call = new RollCall(0);
+  const call = new InitialSync(0);
   const lines = [lineOf(["x"]), lineOf(["y"])];
   let lookCount = 0;
   const look = () => {
@@ -66,16 +66,16 @@ test("while one is known to be missing, nobody else is looked for", () => {
     return lines;
   };
   expect(call.result(look, 1).isOver).toBe(false);
-  call.here(here("x"), -1, 2);
+  call.handleFollowAck(here("x"), -1, 2);
   expect(call.result(look, 2).isOver).toBe(false);
   expect(lookCount).toBe(1);
-  call.here(here("y"), -1, 3);
+  call.handleFollowAck(here("y"), -1, 3);
   expect(call.result(look, 3).isOver).toBe(true);
 });
 
 test("it waits no longer for one whose line has gone", () => {
-  const call = new RollCall(0);
+  const call = new InitialSync(0);
   expect(call.result(() => [lineOf(["x"])], 1).isOver).toBe(false);
-  call.lineWent();
+  call.channelClosed();
   expect(call.result(() => [], 2).isOver).toBe(true);
 });

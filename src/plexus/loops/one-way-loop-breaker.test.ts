@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import {
   gapMsMax,
+  OneWayLoopBreaker,
   pauseMsMax,
   pauseMsMin,
-  RepeatWatch,
   repeatsMax,
   timesMin,
-} from "./repeat-watch.ts";
+} from "./one-way-loop-breaker.ts";
 
 interface Network {
   readonly name: string;
@@ -16,7 +16,12 @@ const x: Network = { name: "x" };
 const y: Network = { name: "y" };
 
 /** The places of those among so many repeats that are suspect. */
-function suspects(watch: RepeatWatch<Network>, count: number, nowMs: number, from = x): number[] {
+function suspects(
+  watch: OneWayLoopBreaker<Network>,
+  count: number,
+  nowMs: number,
+  from = x,
+): number[] {
   const times = timesMin + 1;
   const sighting = { times, timesInRow: times, before: from, bySegment: new Map() };
   return Array.from({ length: count }, (_, index) =>
@@ -26,7 +31,7 @@ function suspects(watch: RepeatWatch<Network>, count: number, nowMs: number, fro
 
 test("payloads that came eight times in a row do not count, however many there are", () => {
   expect(timesMin).toBe(8);
-  const watch = new RepeatWatch<Network>();
+  const watch = new OneWayLoopBreaker<Network>();
   for (let index = 0; index < 10_000; index++) {
     const timesInRow = 1 + (index % 8);
     const sighting = { times: 100, timesInRow, before: x, bySegment: new Map() };
@@ -37,7 +42,7 @@ test("payloads that came eight times in a row do not count, however many there a
 
 test("512 repeats in a second count as sent on purpose; one more is suspect, once", () => {
   expect(repeatsMax).toBe(512);
-  const watch = new RepeatWatch<Network>();
+  const watch = new OneWayLoopBreaker<Network>();
   expect(suspects(watch, 512, 0)).toEqual([]);
   expect(watch.isPaused(x, 0)).toBe(false);
   expect(suspects(watch, 1_000, 1_000)).toEqual([0]);
@@ -45,14 +50,14 @@ test("512 repeats in a second count as sent on purpose; one more is suspect, onc
 });
 
 test("repeats from different networks are counted and paused separately", () => {
-  const watch = new RepeatWatch<Network>();
+  const watch = new OneWayLoopBreaker<Network>();
   expect(suspects(watch, 512, 0)).toEqual([]);
   expect(suspects(watch, 513, 0, y)).toEqual([512]);
   expect([x, y].map((network) => watch.isPaused(network, 0))).toEqual([false, true]);
 });
 
 test("the pause lasts until two seconds after the last copy, and a later storm counts again", () => {
-  const watch = new RepeatWatch<Network>();
+  const watch = new OneWayLoopBreaker<Network>();
   expect(suspects(watch, 513, 0)).toEqual([512]);
   // What was on its way when forwarding ended.
   expect(suspects(watch, 400, 1_500)).toEqual([]);
@@ -63,7 +68,7 @@ test("the pause lasts until two seconds after the last copy, and a later storm c
 });
 
 test("repeats that continue for ten seconds of a pause are sent on purpose, and forwarded from then on", () => {
-  const watch = new RepeatWatch<Network>();
+  const watch = new OneWayLoopBreaker<Network>();
   const found: number[] = [];
   const paused: number[] = [];
   // First above the limit, then a little below it.
@@ -77,7 +82,7 @@ test("repeats that continue for ten seconds of a pause are sent on purpose, and 
 
 test("such a network is not paused again, unless it was silent for more than five minutes", () => {
   expect(gapMsMax).toBe(300_000);
-  const watch = new RepeatWatch<Network>();
+  const watch = new OneWayLoopBreaker<Network>();
   /** Sends a thousand a second for twelve seconds. @returns how long forwarding paused. */
   function pausedMsFrom(startMs: number): number {
     let pausedMs = 0;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { Tally } from "./tally.ts";
+import { RateCounter } from "./rate-counter.ts";
 
 test("counts within the second that begins with the first, then from 0", () => {
-  const tally = new Tally();
+  const tally = new RateCounter();
   expect(tally.at(0)).toBe(0);
   tally.add(100);
   tally.add(1_100);

@@ -6,8 +6,8 @@
  * forwarded, copies stop and real messages continue. A segment with a real sender is not paused
  * again after each gap. The drawback is that a storm that begins there meanwhile goes unnoticed.
  */
-import type { Sighting } from "./arrivals.ts";
-import { Tally } from "./tally.ts";
+import type { PayloadHistory } from "./arrivals.ts";
+import { RateCounter } from "./rate-counter.ts";
 
 /** Up to this many repeats per second from one segment are treated as real messages. */
 export const repeatsMax = 512;
@@ -29,7 +29,7 @@ export const pauseMsMax = 10_000;
 export const gapMsMax = 300_000;
 
 interface Repeats {
-  readonly tally: Tally;
+  readonly rate: RateCounter;
   /** When the repeat rate first exceeded the limit. */
   sinceMs: number;
   /** When the repeat rate last exceeded the limit. */
@@ -37,26 +37,26 @@ interface Repeats {
 }
 
 /** The breaker of one topic. Segments are compared by identity. */
-export class RepeatWatch<Segment extends object> {
+export class OneWayLoopBreaker<Segment extends object> {
   readonly #repeats = new WeakMap<Segment, Repeats>();
 
   /**
    * Records a payload from this segment.
    * @returns True if the repeat rate has just exceeded the limit, which starts a pause.
    */
-  isSuspect({ timesInRow }: Sighting<Segment>, from: Segment, nowMs: number): boolean {
+  isSuspect({ timesInRow }: PayloadHistory<Segment>, from: Segment, nowMs: number): boolean {
     if (timesInRow <= timesMin) return false;
     let repeats = this.#repeats.get(from);
     if (repeats === undefined) {
       const never = Number.NEGATIVE_INFINITY;
-      repeats = { tally: new Tally(), sinceMs: never, lastMs: never };
+      repeats = { rate: new RateCounter(), sinceMs: never, lastMs: never };
       this.#repeats.set(from, repeats);
     }
-    repeats.tally.add(nowMs);
+    repeats.rate.add(nowMs);
     const isRealSender = repeats.lastMs - repeats.sinceMs > pauseMsMax;
     const isOngoing = nowMs - repeats.lastMs <= (isRealSender ? gapMsMax : pauseMsMin);
     // Hysteresis: the lower limit keeps a sender near the limit from being paused again and again.
-    if (repeats.tally.at(nowMs) <= (isOngoing ? repeatsMax / 2 : repeatsMax)) return false;
+    if (repeats.rate.at(nowMs) <= (isOngoing ? repeatsMax / 2 : repeatsMax)) return false;
     repeats.lastMs = nowMs;
     if (isOngoing) return false;
     repeats.sinceMs = nowMs;

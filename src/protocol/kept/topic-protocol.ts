@@ -1,0 +1,434 @@
+/**
+ * The kept-value protocol for one topic, in three roles: sender, subscriber and bridge. A bridge
+ * stores no values, only the route to each plexus.
+ */
+
+import { TopicSubscriber, type TopicSubscriberOwner } from "./following.ts";
+import { Heartbeats, type HeartbeatsOwner } from "./heartbeats.ts";
+import { type InitialSyncResult, retryMs } from "./initial-sync.ts";
+import type { Line, Way } from "./line.ts";
+import {
+  type Follow,
+  type FollowAck,
+  type Heartbeat,
+  type KeptMessage,
+  type KeptValue,
+  keptHopsMax,
+  type PlexusId,
+  type Resync,
+  type Told,
+  type Unicast,
+} from "./message.ts";
+import type { Peer } from "./peer.ts";
+import { leaseMs, PeerTable, renewalMs } from "./peer-table.ts";
+import { ReplyScheduler } from "./reply-scheduler.ts";
+import type { Shelf } from "./shelf.ts";
+import type { View } from "./view.ts";
+
+/** What a `TopicProtocol` needs from its plexus. */
+export interface TopicProtocolOwner extends HeartbeatsOwner {
+  /** A kept value has arrived, and must be decoded and passed to `TopicSubscriber.put`. */
+  valueReceived(topic: string, sender: PlexusId, value: KeptValue): void;
+  /** A `Unicast` for this plexus has arrived. */
+  unicastReceived(topic: string, sender: PlexusId, content: Uint8Array): void;
+  ready(topic: string, result: Extract<InitialSyncResult, { isOver: true }>): void;
+}
+
+export class TopicProtocol<T> {
+  readonly topic: string;
+  readonly #owner: TopicProtocolOwner;
+  readonly #peerTable = new PeerTable();
+  readonly #heartbeats: Heartbeats;
+  readonly #replies: ReplyScheduler;
+  #subscriber: TopicSubscriber<T> | undefined;
+  #followAtMs: number = Number.POSITIVE_INFINITY;
+  /** The number of the last `follow` of this plexus. */
+  #followNumber = 0;
+  /** The number of the first `follow` of the current subscription. */
+  #firstFollowNumber = 0;
+  /** When to repeat an unacknowledged `follow`, in case a message was lost. */
+  #retryAtMs: number = Number.POSITIVE_INFINITY;
+
+  constructor(topic: string, owner: TopicProtocolOwner) {
+    this.topic = topic;
+    this.#owner = owner;
+    this.#heartbeats = new Heartbeats(topic, owner, this.#peerTable);
+    this.#replies = new ReplyScheduler(topic, owner, {
+      peerTable: this.#peerTable,
+      heartbeats: this.#heartbeats,
+      forwardChannels: (follow, from) => this.#forwardChannels(follow, from),
+      announceSubscribers: ({ line: channel, peer }, unacknowledged, nowMs) =>
+        this.#announceSubscribers(channel, [peer], unacknowledged, nowMs),
+    });
+  }
+
+  get cache(): Shelf | undefined {
+    return this.#heartbeats.cache;
+  }
+
+  get subscriber(): TopicSubscriber<T> | undefined {
+    return this.#subscriber;
+  }
+
+  /** True if this object holds no state and can be discarded. */
+  get isIdle(): boolean {
+    return !this.#heartbeats.cache && !this.#subscriber && this.#peerTable.size === 0;
+  }
+
+  // The sender.
+
+  /** Starts serving the kept values of the topic. */
+  serve(cache: Shelf, hasMessages: boolean, nowMs: number): void {
+    this.#heartbeats.begin(cache, hasMessages, nowMs);
+    // Existing subscribers may not be known here.
+    for (const channel of this.#channels)
+      if (channel.isShared) this.#heartbeats.findSubscribers(channel);
+    this.#heartbeats.schedule(nowMs);
+  }
+
+  /** Announces that a message was withdrawn. */
+  withdrew(sequence: number, nowMs: number): void {
+    this.#subscriber?.view.withdraw(this.#owner.id, sequence);
+    if (this.#peerTable.hasSubscribers(nowMs))
+      this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), sequence);
+  }
+
+  /** Immediately sends all changes after a message, for a topic that has no ordinary messages. */
+  pushChanges(after: number, nowMs: number): void {
+    for (const part of this.#heartbeats.cache?.since(after) ?? []) {
+      if (this.#subscriber !== undefined) {
+        for (const value of part.values)
+          this.#owner.valueReceived(this.topic, this.#owner.id, value);
+        if (part.alive !== undefined) {
+          this.#subscriber.view.prune(this.#owner.id, part.alive, part.latest);
+        }
+      }
+      for (const [to, remote] of this.#peerTable) {
+        if (!remote.isSubscribed(nowMs)) continue;
+        this.#owner.send(remote.routeToSubscriber, {
+          kind: "told",
+          ...this.#header(),
+          to: [to],
+          ...part,
+        });
+      }
+    }
+  }
+
+  /** Whether the topic has a subscriber, local or remote. */
+  hasSubscribers(nowMs: number): boolean {
+    return this.#subscriber !== undefined || this.#peerTable.hasSubscribers(nowMs);
+  }
+
+  /** Whether the given plexus subscribes. */
+  hasSubscriber(id: PlexusId, nowMs: number): boolean {
+    return this.#peerTable.get(id)?.isSubscribed(nowMs) === true;
+  }
+
+  /** Announces that this sender closes. */
+  sendCloseNotice(nowMs: number): void {
+    if (this.#subscriber !== undefined) this.unsubscribe();
+    this.#heartbeats.end(nowMs);
+  }
+
+  /** True while the close notice must be broadcast. */
+  isNewSender(nowMs: number): boolean {
+    return this.#heartbeats.isNew(nowMs);
+  }
+
+  // The subscriber.
+
+  subscribe(view: View<T>, nowMs: number): void {
+    const { topic } = this;
+    const owner = this.#owner;
+    const subscriberOwner: TopicSubscriberOwner = {
+      id: owner.id,
+      get channels() {
+        return owner.channels.filter((channel) => channel.takes(topic));
+      },
+      requestResync: (sender, since) => this.#requestResync(sender, since),
+      valueReceived: (sender, value) => owner.valueReceived(topic, sender, value),
+      isPaused: (sender) => {
+        // A new sender may have sent only ordinary messages so far, on any channel.
+        const channel = this.#peerTable.get(sender)?.routeToSender.line;
+        return channel?.isHeld ?? owner.channels.some(({ isHeld }) => isHeld);
+      },
+      ready: (result) => owner.ready(topic, result),
+    };
+    this.#subscriber = new TopicSubscriber(view, subscriberOwner, nowMs);
+    for (const value of this.#heartbeats.cache?.values ?? [])
+      owner.valueReceived(topic, owner.id, value);
+    this.#sendFollow();
+    this.#firstFollowNumber = this.#followNumber;
+    this.#followAtMs = nowMs + renewalMs;
+    this.#retryAtMs = nowMs + retryMs;
+  }
+
+  /** Renews the lease early, so that a bridge that has just started learns of this subscriber. */
+  renew(): void {
+    if (this.#subscriber !== undefined) this.#sendFollow();
+  }
+
+  unsubscribe(): void {
+    this.#subscriber = undefined;
+    this.#followAtMs = Number.POSITIVE_INFINITY;
+    this.#broadcast({ kind: "follow", ...this.#floodedHeader(), leaseMs: 0, isNew: false });
+  }
+
+  /**
+   * Sends a `Unicast` to a plexus.
+   * @returns False if the plexus is not known.
+   */
+  sendUnicast(to: PlexusId, content: Uint8Array): boolean {
+    const route = this.#peerTable.get(to)?.routeToSender;
+    if (route === undefined) return false;
+    this.#owner.send(route, { kind: "letter", ...this.#header(), to: [to], content });
+    return true;
+  }
+
+  /** The route to a known plexus. */
+  routeTo(id: PlexusId): Way | undefined {
+    return this.#peerTable.get(id)?.routeToSender;
+  }
+
+  // All roles.
+
+  /**
+   * Announces the known subscribers to plexuses that have joined a channel.
+   * @param peers `undefined` stands for all peers of a channel that has just opened and cannot list
+   *   them.
+   */
+  peersJoined(channel: Line, peers: readonly (string | undefined)[], nowMs: number): void {
+    if (!channel.takes(this.topic)) return;
+    // A broadcast costs no more than a unicast here, and peers ignore what they already know.
+    const recipients = channel.isShared ? [undefined] : peers;
+    if (channel.isOverheard) this.#replies.scheduleAnnouncement({ line: channel, peer: undefined });
+    else this.#announceSubscribers(channel, recipients, this.#replies.unacknowledged, nowMs);
+    this.#subscriber?.peersJoined(nowMs);
+    if (this.#heartbeats.cache !== undefined && peers.includes(undefined))
+      this.#heartbeats.findSubscribers(channel);
+  }
+
+  /** Announces the local subscriber, and those behind other channels. */
+  #announceSubscribers(
+    channel: Line,
+    recipients: readonly (string | undefined)[],
+    unacknowledged: ReadonlySet<PlexusId>,
+    nowMs: number,
+  ): void {
+    const send = (message: Follow): void => {
+      for (const peer of recipients) this.#owner.send({ line: channel, peer }, message);
+    };
+    for (const [from, remote] of this.#peerTable) {
+      const leftMs = Math.ceil(remote.subscribedUntilMs - nowMs);
+      // A plexus that has only requested a resync so far will send its own `follow`.
+      if (leftMs <= 0 || remote.follow === undefined || remote.follow.route.line === channel)
+        continue;
+      const { topic } = this;
+      const { number } = remote.follow;
+      const hops = remote.follow.hops + 1;
+      if (hops > keptHopsMax) continue;
+      const isNew = unacknowledged.has(from);
+      send({ kind: "follow", topic, from, hops, number, leaseMs: leftMs, isNew });
+    }
+    if (this.#subscriber === undefined) return;
+    const { isNew } = this.#subscriber;
+    // Reuse the number, or neighbours would reroute through the new peer.
+    const number = this.#followNumber;
+    send({ kind: "follow", ...this.#header(), number, leaseMs, isNew });
+  }
+
+  /**
+   * Handles plexuses leaving a channel. Senders behind them may still be alive, so a new `follow`
+   * gives them another route to this subscriber.
+   */
+  peersLeft(channel: Line, gone: ReadonlySet<string>): void {
+    if (this.#subscriber === undefined) return;
+    this.#subscriber.peersLeft();
+    const peerTable = [...this.#peerTable.values()];
+    if (peerTable.some((remote) => remote.isCutOff(channel, gone))) this.#sendFollow();
+  }
+
+  /** Called when peers have left a channel, or a channel has opened. */
+  peersChanged(nowMs: number): void {
+    this.#subscriber?.peersChanged(nowMs);
+    for (const [id, remote] of this.#peerTable) {
+      const { line: channel, peer } = remote.routeToSender;
+      const isLost = peer !== undefined && channel.peers?.has(peer) === false;
+      if (isLost) this.#subscriber?.routeLost(id, nowMs);
+    }
+  }
+
+  /**
+   * @returns False if the message needs no wake-up, like most duplicates from redundant bridges.
+   */
+  receive(message: KeptMessage, route: Way, nowMs: number): boolean {
+    if (message.from === this.#owner.id) return false;
+    const remote = this.#peerTable.getOrAdd(message.from, route, nowMs);
+    if (remote === undefined) return false;
+    remote.lastSeenMs = nowMs;
+    if (message.kind === "beat" || message.kind === "follow") {
+      const result = remote.recordFlooded(message, route, nowMs);
+      if (result === "old") return false;
+      if (message.kind === "beat") this.#handleHeartbeat(message, route, nowMs);
+      else this.#handleFollow(message, remote, route, result === "news", nowMs);
+    } else if (message.to.includes(this.#owner.id)) this.#handleAddressed(message, remote, nowMs);
+    else this.#forwardAddressed(message, route);
+    return message.kind !== "letter";
+  }
+
+  /** @returns When to call again. */
+  wake(nowMs: number): number {
+    const beatAtMs = this.#heartbeats.wake(nowMs);
+    if (nowMs >= this.#followAtMs) {
+      this.#followAtMs = nowMs + renewalMs;
+      this.#sendFollow();
+    }
+    if (nowMs >= this.#retryAtMs) {
+      this.#retryAtMs = Number.POSITIVE_INFINITY;
+      if (this.#subscriber?.isNew === true) this.#sendFollow();
+    }
+    let nextMs = Math.min(beatAtMs, this.#followAtMs, this.#retryAtMs);
+    if (this.#subscriber !== undefined) nextMs = Math.min(nextMs, this.#subscriber.wake(nowMs));
+    return Math.min(nextMs, this.#replies.wake(nowMs), this.#peerTable.wake(nowMs));
+  }
+
+  // Incoming messages.
+
+  #handleFollow(message: Follow, remote: Peer, from: Way, isUnseen: boolean, nowMs: number): void {
+    const wasSubscriber = remote.isSubscribed(nowMs);
+    const isKnown = remote.subscribedUntilMs !== Number.NEGATIVE_INFINITY;
+    const isSubscriber = message.leaseMs > 0;
+    remote.subscribedUntilMs = isSubscriber ? nowMs + message.leaseMs : Number.NEGATIVE_INFINITY;
+    this.#forwardFollow(message, from);
+    if (!isSubscriber) {
+      // Cancel the snapshot that is being sent to the peer.
+      remote.snapshotCount += 1;
+      this.#replies.forget(message.from);
+    }
+    if (!isSubscriber || !isUnseen) return;
+    if (message.isNew) this.#replies.schedule(message.from, { follow: message });
+    if (this.#heartbeats.cache === undefined) return;
+    // A long-standing subscriber that never got a snapshot from here has only just met this sender,
+    // or was away so long that its entry expired. It would request a resync, but sending a small
+    // cache right away is faster.
+    const needsSnapshot =
+      message.isNew || (!isKnown && remote.snapshotCount === 0 && this.#heartbeats.cache.isSmall);
+    if (!wasSubscriber && needsSnapshot) this.#replies.schedule(message.from, { since: -1 });
+    else if (!wasSubscriber || message.isNew)
+      this.#replies.schedule(message.from, { wantsBeat: true });
+    this.#heartbeats.schedule(nowMs);
+  }
+
+  #handleHeartbeat(message: Heartbeat, route: Way, nowMs: number): void {
+    const hops = message.hops + 1;
+    // Most plexuses have only one channel, and this is called for every heartbeat.
+    const isBridge = this.#owner.channels.some((channel) => channel !== route.line);
+    const routes =
+      isBridge && hops <= keptHopsMax ? this.#heartbeats.routesFor(message, nowMs, route.line) : [];
+    if (routes.length > 0) {
+      const forwarded = { ...message, hops };
+      for (const each of routes) this.#owner.send(each, forwarded);
+    }
+    this.#subscriber?.handleHeartbeat(message, nowMs);
+    if (!message.seeks) return;
+    if (route.line.isOverheard) this.#replies.scheduleAnnouncement(route);
+    else this.#announceSubscribers(route.line, [route.peer], this.#replies.unacknowledged, nowMs);
+  }
+
+  #handleAddressed(
+    message: FollowAck | Resync | Told | Unicast,
+    remote: Peer,
+    nowMs: number,
+  ): void {
+    switch (message.kind) {
+      case "here":
+        // Ignore the acknowledgement of an earlier subscription, because more may have been kept
+        // since.
+        if (this.#isForCurrentSubscription(message))
+          this.#subscriber?.handleFollowAck(message, nowMs);
+        break;
+      case "ask":
+        if (remote.hasLeft) break;
+        remote.subscribedUntilMs = Math.max(remote.subscribedUntilMs, nowMs + leaseMs);
+        // A correct subscriber does not request resyncs more often than this.
+        if (this.#heartbeats.cache === undefined || nowMs < remote.resyncedMs + retryMs) break;
+        remote.resyncedMs = nowMs;
+        this.#replies.schedule(message.from, { since: message.since });
+        this.#heartbeats.schedule(nowMs);
+        break;
+      case "told":
+        this.#subscriber?.handleSnapshot(message, nowMs);
+        break;
+      case "letter":
+        this.#owner.unicastReceived(this.topic, message.from, message.content);
+        break;
+      default:
+        message satisfies never;
+    }
+  }
+
+  #isForCurrentSubscription({ to, answers }: FollowAck): boolean {
+    return (answers[to.indexOf(this.#owner.id)] ?? -1) >= this.#firstFollowNumber;
+  }
+
+  // Forwarding.
+
+  #forwardFollow(message: Follow, from: Way): void {
+    const hops = message.hops + 1;
+    for (const channel of this.#forwardChannels(message, from)) {
+      this.#owner.send({ line: channel, peer: undefined }, { ...message, hops });
+    }
+  }
+
+  #forwardChannels({ hops }: Follow, from: Way): Line[] {
+    return hops >= keptHopsMax ? [] : this.#channels.filter((channel) => channel !== from.line);
+  }
+
+  #forwardAddressed(message: FollowAck | Resync | Told | Unicast, from: Way): void {
+    const [to, ...others] = message.to;
+    if (to === undefined || others.length > 0) return;
+    const remote = this.#peerTable.get(to);
+    const isForSender = message.kind === "ask" || message.kind === "letter";
+    const route = isForSender ? remote?.routeToSender : remote?.routeToSubscriber;
+    const hops = message.hops + 1;
+    if (route === undefined || hops > keptHopsMax) return;
+    // The message may return on the same channel to another peer, if it did not take the shortest
+    // route.
+    if (route.line === from.line && route.peer === from.peer) return;
+    this.#owner.send(route, { ...message, hops });
+  }
+
+  // Outgoing messages.
+
+  /** During the initial sync every `follow` sets `isNew`, because it may overtake earlier ones. */
+  #sendFollow(): void {
+    const head = this.#floodedHeader();
+    this.#followNumber = head.number;
+    const isNew = this.#subscriber?.isNew === true;
+    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew });
+  }
+
+  #requestResync(to: PlexusId, since: number): void {
+    const route = this.#peerTable.get(to)?.routeToSender;
+    if (route !== undefined)
+      this.#owner.send(route, { kind: "ask", ...this.#header(), to: [to], since });
+  }
+
+  #broadcast(message: Follow): void {
+    for (const channel of this.#channels)
+      this.#owner.send({ line: channel, peer: undefined }, message);
+  }
+
+  get #channels(): Line[] {
+    return this.#owner.channels.filter((channel) => channel.takes(this.topic));
+  }
+
+  #header(): { topic: string; from: PlexusId; hops: number } {
+    return { topic: this.topic, from: this.#owner.id, hops: 0 };
+  }
+
+  #floodedHeader(): { topic: string; from: PlexusId; hops: number; number: number } {
+    return { ...this.#header(), number: this.#owner.nextNumber() };
+  }
+}
