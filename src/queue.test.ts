@@ -301,7 +301,7 @@ describe("BoundedQueue with a limit of bytes", () => {
     void queue.offer(6);
     expect(queue.shift()).toBe(9);
     for (const item of [7, 3]) void queue.offer(item);
-    await expect(queue.offer(1)).rejects.toThrow(/ 2 senders with 10 bytes wait /);
+    await expect(queue.offer(1)).rejects.toThrow(/ 2 senders with 10 bytes are already waiting;/);
     expect(queue.clear()).toEqual([4, 6, 7, 3]);
     for (const item of [9, 7, 3]) void queue.offer(item);
     expect(drain(queue)).toEqual([9, 7, 3]);
@@ -311,7 +311,7 @@ describe("BoundedQueue with a limit of bytes", () => {
   test("block: a single sender may wait with an item of any length", async () => {
     const { queue, drops } = makeByteQueue("block");
     for (const item of [1, 1_000]) void queue.offer(item);
-    await expect(queue.offer(1)).rejects.toThrow(/ 1 senders with 1000 bytes wait /);
+    await expect(queue.offer(1)).rejects.toThrow(/ 1 senders with 1000 bytes are already waiting;/);
     expect(drops).toEqual([1]);
     expect(drain(queue)).toEqual([1, 1_000]);
   });

@@ -151,9 +151,9 @@ export class Receptor {
         waitingMax: Number.POSITIVE_INFINITY,
         countOf: ({ byteCount }) => byteCount,
       },
-      dropped: ({ recorder, impulse: { receipt } }, reason, cause) => {
-        recorder.queueDepth -= 1;
-        recorder.dropped(reason, 1, cause);
+      dropped: ({ recorder: queuedBy, impulse: { receipt } }, reason, cause) => {
+        queuedBy.queueDepth -= 1;
+        queuedBy.dropped(reason, 1, cause);
         // The subscriber chose a dropping policy, so the server need not redeliver the message.
         if (reason !== "queue-full") receipt?.failed(noPlaceError(reason));
         receipt?.release();

@@ -5,10 +5,10 @@ import { View } from "./view.ts";
 
 const owner = {
   id: "me",
-  lines: [],
-  ask: () => {},
-  took: () => {},
-  isHeld: () => false,
+  channels: [],
+  requestResync: () => {},
+  valueReceived: () => {},
+  isPaused: () => false,
   ready: () => {},
 };
 
@@ -32,12 +32,12 @@ test("a late message is no news after its sender was away and has lost a value h
 });
 
 test("what a sender told long ago is passed over after it was away and has lost a value here", () => {
-  const took = [];
+  const received = [];
   const asked = [];
   const reader = {
     ...owner,
-    ask: (sender, since) => asked.push(since),
-    took: (sender, { sequence }) => took.push(sequence),
+    requestResync: (sender, since) => asked.push(since),
+    valueReceived: (sender, { sequence }) => received.push(sequence),
   };
   const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
   const beat = { kind: "beat", from: "x", number: 1, latest: 2, intervalMs: 1_000 };
@@ -54,14 +54,14 @@ test("what a sender told long ago is passed over after it was away and has lost 
   following.handleHeartbeat(beat, 6_000);
   expect(asked).toEqual([-1]);
   following.handleSnapshot({ ...told, values: [value(0)], upTo: 0, latest: 0 }, 6_000);
-  expect(took).toEqual([]);
+  expect(received).toEqual([]);
   following.handleSnapshot({ ...told, values: [value(1), value(2)], upTo: 2, latest: 2 }, 6_000);
-  expect(took).toEqual([1, 2]);
+  expect(received).toEqual([1, 2]);
 });
 
 test("what was told earlier fills a gap in what was told later, unless it was withdrawn", () => {
-  const took = [];
-  const reader = { ...owner, took: (_, { sequence }) => took.push(sequence) };
+  const received = [];
+  const reader = { ...owner, valueReceived: (_, { sequence }) => received.push(sequence) };
   const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
   const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
   const told = { kind: "told", from: "x", to: ["me"], isLast: false };
@@ -70,9 +70,9 @@ test("what was told earlier fills a gap in what was told later, unless it was wi
   following.handleSnapshot({ ...later, values: [value(0)], after: -1, upTo: 0 }, 0);
   const earlier = { ...told, latest: 2, alive: undefined };
   following.handleSnapshot({ ...earlier, values: [value(1), value(2)], after: 0, upTo: 2 }, 10);
-  expect(took).toEqual([0, 2]);
+  expect(received).toEqual([0, 2]);
   following.handleSnapshot({ ...later, values: [value(2)], after: 0, upTo: 3 }, 20);
-  expect(took).toEqual([0, 2]);
+  expect(received).toEqual([0, 2]);
 });
 
 test("a message that comes after its sender has told what holds is no news", () => {
@@ -115,8 +115,8 @@ test("beyond its limit of senders, it takes others only in place of those that a
 });
 
 test("when a follower reads again, nobody is gone before all that has waited is read", () => {
-  let isHeld = false;
-  const reader = { ...owner, isHeld: () => isHeld };
+  let isPaused = false;
+  const reader = { ...owner, isPaused: () => isPaused };
   const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
   const hear = (sender, sequence, nowMs) => {
     following.handleMessage({ sender, sequence }, nowMs);
@@ -126,9 +126,9 @@ test("when a follower reads again, nobody is gone before all that has waited is 
   const isStale = (sender) => following.view.current(sender).isStale;
   hear("x", 0, 0);
   hear("y", 0, 0);
-  isHeld = true;
+  isPaused = true;
   following.wake(3_500);
-  isHeld = false;
+  isPaused = false;
   // What both have said meanwhile is read one after the other.
   hear("x", 1, 4_500);
   expect(isStale("y")).toBe(false);
@@ -140,10 +140,10 @@ test("when a follower reads again, nobody is gone before all that has waited is 
 });
 
 test("a sender that was late before the follower stood still gets its time again", () => {
-  let isHeld = false;
+  let isPaused = false;
   const following = new TopicSubscriber(
     new View(10, () => {}),
-    { ...owner, isPaused: () => isHeld },
+    { ...owner, isPaused: () => isPaused },
     0,
   );
   following.handleMessage({ sender: "x", sequence: 0 }, 0);
@@ -152,16 +152,16 @@ test("a sender that was late before the follower stood still gets its time again
   const silentMs = wakeUntil(following, 0, isStale);
   const other = new TopicSubscriber(
     new View(10, () => {}),
-    { ...owner, isPaused: () => isHeld },
+    { ...owner, isPaused: () => isPaused },
     0,
   );
   other.handleMessage({ sender: "x", sequence: 0 }, 0);
   other.put("x", 0, { sender: "x", sequence: 0 });
   const isOtherStale = () => other.view.current("x").isStale;
   for (let nowMs = 0; nowMs < silentMs; nowMs += 10) other.wake(nowMs);
-  isHeld = true;
+  isPaused = true;
   other.wake(silentMs);
-  isHeld = false;
+  isPaused = false;
   const releasedMs = silentMs + 3_000;
   other.wake(releasedMs);
   expect(isOtherStale()).toBe(false);
@@ -184,12 +184,12 @@ function newcomerOf(peers = ["x"]) {
     shelf.keep(key, { sequence: shelf.latest + 1, payload, fields });
   };
   for (const key of "abc") keep(key, 30_000);
-  const [took, asked, results] = [[], [], []];
+  const [received, asked, results] = [[], [], []];
   const reader = {
     ...owner,
-    lines: [{ name: "me", peers: new Set(peers) }],
-    ask: (_, since) => asked.push(since),
-    took: (_, { sequence }) => took.push(sequence),
+    channels: [{ name: "me", peers: new Set(peers) }],
+    requestResync: (_, since) => asked.push(since),
+    valueReceived: (_, { sequence }) => received.push(sequence),
     ready: (result) => results.push(result),
   };
   const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
@@ -207,16 +207,16 @@ function newcomerOf(peers = ["x"]) {
       following.wake(nowMs);
     }
   };
-  return { shelf, answer: [...shelf.since(-1)], tell, beBusy, took, asked, results };
+  return { shelf, answer: [...shelf.since(-1)], tell, beBusy, received, asked, results };
 }
 
 test("of an answer that a withdrawal has overtaken, the other values are taken", () => {
-  const { shelf, answer, tell, took, results } = newcomerOf();
+  const { shelf, answer, tell, received, results } = newcomerOf();
   tell(answer.slice(0, 1));
   shelf.withdraw("b", 3);
   tell(shelf.since(2));
   tell(answer.slice(1));
-  expect(took).toEqual([0, 2]);
+  expect(received).toEqual([0, 2]);
   expect(results).toEqual([{ isOver: true, isSure: true, missing: [] }]);
 });
 
@@ -235,8 +235,8 @@ test("the news of a busy sender do not prolong the wait for one that is silent",
 });
 
 test("an earlier answer stays late when its sender was away and has lost a value here", () => {
-  const took = [];
-  const reader = { ...owner, took: (_, { sequence }) => took.push(sequence) };
+  const received = [];
+  const reader = { ...owner, valueReceived: (_, { sequence }) => received.push(sequence) };
   const following = new TopicSubscriber(new View(10, () => {}), reader, 0);
   const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
   const told = { kind: "told", from: "x", to: ["me"], after: -1, isLast: true };
@@ -250,7 +250,7 @@ test("an earlier answer stays late when its sender was away and has lost a value
   following.put("b", 0, { sender: "y", sequence: 0 });
   following.handleHeartbeat({ ...beat, latest: 2 }, 6_000);
   following.handleSnapshot({ ...told, values: [value(0), value(1)], upTo: 1, latest: 1 }, 6_000);
-  expect(took).toEqual([1]);
+  expect(received).toEqual([1]);
 });
 
 test("all that a sender can repeat of its withdrawals may overtake the messages", () => {
