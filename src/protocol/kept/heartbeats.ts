@@ -75,7 +75,7 @@ export class Heartbeats {
     );
     return channels.flatMap((channel) => {
       const peers = channel.isShared ? [undefined] : (channel.neighbours ?? channel.peers ?? []);
-      return [...peers].map((peer) => ({ line: channel, peer }));
+      return [...peers].map((peer): Way => ({ line: channel, peer }));
     });
   }
 
