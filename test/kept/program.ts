@@ -13,7 +13,7 @@ const topic = "dev.home.Door.json";
 const nothing = new Uint8Array();
 
 /** All lines here are ports. */
-interface PortWay {
+interface PortWay extends Way {
   readonly line: Port;
   readonly peer: string | undefined;
 }
