@@ -151,7 +151,7 @@ describe("BoundedQueue", () => {
     const { queue, drops } = makeQueue(2, "block");
     const waits = [1, 2, 3, 4].map((item) => queue.offer(item));
     expect(waits.map((wait) => wait === undefined)).toEqual([true, true, false, false]);
-    await expect(queue.offer(5)).rejects.toThrow(/2 senders wait already/);
+    await expect(queue.offer(5)).rejects.toThrow(/2 senders are already waiting/);
     expect(drops).toEqual([{ item: 5, reason: "timed-out" }]);
     expect(drain(queue)).toEqual([1, 2, 3, 4]);
   });
@@ -294,14 +294,14 @@ describe("BoundedQueue with a limit of bytes", () => {
     const aborted = queue.offer(6, { signal: controller.signal });
     void queue.offer(4);
     const refusal = queue.offer(1);
-    await expect(refusal).rejects.toThrow(/ and 2 senders with 10 bytes wait already;/);
+    await expect(refusal).rejects.toThrow(/ and 2 senders with 10 bytes are already waiting;/);
     await expect(refusal).rejects.toMatchObject({ details: { limit: 4, bytesMax: 10 } });
     controller.abort();
     await expect(aborted).rejects.toThrow("aborted");
     void queue.offer(6);
     expect(queue.shift()).toBe(9);
     for (const item of [7, 3]) void queue.offer(item);
-    await expect(queue.offer(1)).rejects.toThrow(/ 2 senders with 10 bytes wait /);
+    await expect(queue.offer(1)).rejects.toThrow(/ 2 senders with 10 bytes are already waiting;/);
     expect(queue.clear()).toEqual([4, 6, 7, 3]);
     for (const item of [9, 7, 3]) void queue.offer(item);
     expect(drain(queue)).toEqual([9, 7, 3]);
@@ -311,7 +311,7 @@ describe("BoundedQueue with a limit of bytes", () => {
   test("block: a single sender may wait with an item of any length", async () => {
     const { queue, drops } = makeByteQueue("block");
     for (const item of [1, 1_000]) void queue.offer(item);
-    await expect(queue.offer(1)).rejects.toThrow(/ 1 senders with 1000 bytes wait /);
+    await expect(queue.offer(1)).rejects.toThrow(/ 1 senders with 1000 bytes are already waiting;/);
     expect(drops).toEqual([1]);
     expect(drain(queue)).toEqual([1, 1_000]);
   });
@@ -347,7 +347,7 @@ describe("BoundedQueue and time", () => {
     await vi.advanceTimersByTimeAsync(1);
     await expect(outcome).resolves.toMatchObject({
       code: "PLEXO_TRANSPORT",
-      message: expect.stringContaining("no place came free within 50 ms"),
+      message: expect.stringContaining("no room became free within 50 ms"),
     });
     expect(drops).toEqual([{ item: 2, reason: "timed-out" }]);
     expect(drain(queue)).toEqual([1]);

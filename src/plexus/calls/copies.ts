@@ -1,4 +1,7 @@
-/** Copies: passes a request or a reply to its subscribers, such as loggers, as an ordinary message. */
+/**
+ * Publishes a copy of each request and reply as an ordinary message, for subscribers such as
+ * loggers.
+ */
 import type { Impulse } from "../../impulse.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { Crossing } from "../crossing.ts";
@@ -9,71 +12,78 @@ import type { NextHop } from "./next-hop.ts";
 export { isCopy } from "../../protocol/questions/call-mark.ts";
 
 /**
- * No request and no reply waits for a copy: the queue that has no room for it counts the drop.
- * @param hops The peers that get the message as a call frame, and pass it on themselves.
- * @param from Where it arrived as a call frame; undefined if it was sent here.
- * @returns A promise while a subscriber in this plexus has no room. It never rejects.
+ * Requests and replies never wait for their copies. A queue without room for a copy counts the
+ * drop.
+ * @param hops The peers that get the message as a call frame, and publish their own copies.
+ * @param from The channel on which the call frame arrived; undefined if it was sent locally.
+ * @returns A promise while a local subscriber has no room. It never rejects.
  */
 export function publishCopies(
   host: CallHost,
-  crossing: Crossing,
+  synapse: Crossing,
   impulse: Impulse,
   hops: readonly NextHop[],
   from?: PlexusLine,
 ): Wait {
-  const { routes } = crossing;
+  const { routes } = synapse;
   const [only] = routes.joints;
   // Nearly always the plexus has one ganglion.
   if (
     routes.joints.length === 1 &&
     hops.length === 1 &&
-    hops[0]?.line.ganglion === only?.ganglion
+    hops[0]?.channel.ganglion === only?.ganglion
   ) {
     if (from === undefined) hops[0]?.carrier.publish?.(impulse, hops[0].peers);
   } else if (routes.joints.length > 1 || only?.ganglion !== from?.ganglion) {
-    publishOnJoints(host, crossing, impulse, hops, from);
+    publishOnGanglia(host, synapse, impulse, hops, from);
   }
   const junction = host.junction();
   if (junction !== undefined) {
-    const isAbove = (line: PlexusLine): boolean => line.ganglion === undefined;
+    const isToParent = (channel: PlexusLine): boolean => channel.ganglion === undefined;
     const isServed =
-      (from !== undefined && isAbove(from)) || hops.some(({ line }) => isAbove(line));
-    // Claimed, because nobody has to subscribe to a request or a reply.
+      (from !== undefined && isToParent(from)) || hops.some(({ channel }) => isToParent(channel));
+    // Claim it, so that a request or reply without subscribers does not count as dropped.
     impulse.claim();
     if (!isServed) junction.arrive(impulse, host.plexus, host.patience)?.catch(() => {});
   }
-  if (!crossing.hasReceptors) return undefined;
-  return crossing.transduce(impulse, from ? undefined : host.patience)?.catch(() => {});
+  if (!synapse.hasReceptors) return undefined;
+  return synapse.transduce(impulse, from ? undefined : host.patience)?.catch(() => {});
 }
 
-function publishOnJoints(
+function publishOnGanglia(
   host: CallHost,
-  crossing: Crossing,
+  synapse: Crossing,
   impulse: Impulse,
   hops: readonly NextHop[],
   from: PlexusLine | undefined,
 ): void {
-  const networkOf = ({ ganglion }: PlexusLine): unknown =>
-    host.joints().find((joint) => joint.ganglion === ganglion)?.network;
+  const segmentOf = ({ ganglion }: PlexusLine): unknown =>
+    host.joints().find((attached) => attached.ganglion === ganglion)?.network;
   // Ganglia of one segment reach the same peers.
-  const served = new Set([...hops.map(({ line }) => networkOf(line)), from && networkOf(from)]);
+  const served = new Set([
+    ...hops.map(({ channel }) => segmentOf(channel)),
+    from && segmentOf(from),
+  ]);
   impulse.claim();
-  for (const joint of crossing.routes.joints) {
-    const own = hops.filter(({ line }) => line.ganglion === joint.ganglion);
+  for (const attached of synapse.routes.joints) {
+    const own = hops.filter(({ channel }) => channel.ganglion === attached.ganglion);
     const [first] = own;
-    if (joint.ganglion === from?.ganglion) continue;
-    if (first !== undefined && (first.line.talk.calls !== undefined || !first.line.isShared)) {
+    if (attached.ganglion === from?.ganglion) continue;
+    if (
+      first !== undefined &&
+      (first.channel.talk.calls !== undefined || !first.channel.isShared)
+    ) {
       first.carrier.publish?.(
         impulse,
         own.map(({ peers }) => peers[0]),
       );
-    } else if (first !== undefined || !served.has(joint.network)) {
-      served.add(joint.network);
+    } else if (first !== undefined || !served.has(attached.network)) {
+      served.add(attached.network);
       // Without subscribers, pub/sub would count the copy as dropped.
-      const { calls } = joint.talk ?? {};
+      const { calls } = attached.talk ?? {};
       if (calls?.publish !== undefined) calls.publish(impulse, []);
-      else if (joint.receivers(crossing.topic) !== 0)
-        void joint.forward(impulse, host.patience, crossing);
+      else if (attached.receivers(synapse.topic) !== 0)
+        void attached.forward(impulse, host.patience, synapse);
     }
   }
 }

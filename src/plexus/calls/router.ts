@@ -1,6 +1,6 @@
 /**
- * CallRouter: passes call frames to the plexus that they are addressed to. A bridge stores no
- * sessions: it forwards each frame along the route by which it knows the addressee's offers.
+ * Routes call frames to the plexus that they are addressed to. A bridge stores no sessions: it
+ * forwards each frame along the route by which it received the addressee's offers.
  */
 import { PeerError } from "../../errors.ts";
 import { forgetOldest } from "../../forget-oldest.ts";
@@ -32,7 +32,7 @@ import { type Hop, NextHop, permissionTopicOf } from "./next-hop.ts";
 
 /** The requester and the responder of this plexus. */
 export interface CallEndpoint {
-  /** @param hop Leads back to the sender. */
+  /** @param hop The hop back to the sender. */
   receive(frame: CallFrame<Impulse>, hop: Hop): void;
   /** A hop has room for replies again. */
   unblocked(): void;
@@ -47,19 +47,19 @@ export interface CallRoutes {
 export const requestMarks: ArrivalNotes = { call: Uint8Array.of(callRoles.request) };
 export const replyMarks: ArrivalNotes = { call: Uint8Array.of(callRoles.reply) };
 
-/** What is derived from an address, once for all its frames. */
+/** Data derived from an address, cached for all its frames. */
 interface AddressInfo {
   readonly originHigh: number;
   readonly originLow: number;
-  /** The last line on which the filters let its topic pass. */
+  /** The last channel on which the address's topic passed the filters. */
   allowedOn: PlexusLine | undefined;
 }
 
-const hopsPerLineMax = 16_384;
+const hopsPerChannelMax = 16_384;
 const noHops: readonly NextHop[] = [];
 
 export class CallRouter {
-  /** Undefined until this plexus asks or answers. */
+  /** Undefined until this plexus uses `ask` or `answer`. */
   endpoint: CallEndpoint | undefined;
   readonly #host: CallHost;
   readonly #routes: CallRoutes;
@@ -68,11 +68,11 @@ export class CallRouter {
   readonly #reader = new FrameReader((address, message) => this.#impulseOf(address, message));
   readonly #addresses = new WeakMap<CallAddress, AddressInfo>();
   readonly #hops = new WeakMap<PlexusLine, Map<string, NextHop>>();
-  /** Of the frame that is being read. */
+  /** This and the next three fields describe the frame that is being read. */
   #source: Ganglion | undefined;
   #hopCount = 0;
-  #marks = requestMarks;
-  #crossing: Crossing | undefined;
+  #metadata = requestMarks;
+  #synapse: Crossing | undefined;
 
   /** For requests to this plexus itself. Each frame keeps the async context of its sender. */
   readonly #localHop: Hop = {
@@ -95,15 +95,15 @@ export class CallRouter {
     return plexus === this.#id ? this.#localHop : this.#nextHopTo(plexus);
   }
 
-  /** Passes a request or a reply that was sent to `hops` to its other subscribers. */
-  publish(crossing: Crossing, impulse: Impulse, hops: readonly (Hop | undefined)[]): void {
-    void publishCopies(this.#host, crossing, impulse, hops.filter(isNextHop));
+  /** Publishes a request or reply that was sent to `hops` for its other subscribers. */
+  publish(synapse: Crossing, impulse: Impulse, hops: readonly (Hop | undefined)[]): void {
+    void publishCopies(this.#host, synapse, impulse, hops.filter(isNextHop));
   }
 
   /**
-   * Takes a call frame from a ganglion, or from the plexus around this one.
-   * @param permitted The only topic that the sender may use, if the transport checks that.
-   * @returns A promise while a subscriber to its message has no room for more.
+   * Handles a call frame from a ganglion, or from the parent plexus.
+   * @param permitted The only topic that the sender may use, if the transport enforces permissions.
+   * @returns A promise while a subscriber to the frame's message has no room for more.
    */
   receive(
     bytes: Uint8Array,
@@ -111,12 +111,12 @@ export class CallRouter {
     peer: string | undefined,
     permitted: string | undefined,
   ): Wait {
-    const line = this.#routes.lineOf(from);
-    if (line === undefined || peer === undefined) return undefined;
-    const frame = this.#read(bytes, line);
-    if (frame === undefined || !this.#isAllowed(frame, line, permitted)) return undefined;
-    const [crossing, hopCount] = [this.#crossing, this.#hopCount];
-    const back = this.#hopOn(line, peer);
+    const channel = this.#routes.lineOf(from);
+    if (channel === undefined || peer === undefined) return undefined;
+    const frame = this.#read(bytes, channel);
+    if (frame === undefined || !this.#isAllowed(frame, channel, permitted)) return undefined;
+    const [synapse, hopCount] = [this.#synapse, this.#hopCount];
+    const back = this.#hopOn(channel, peer);
     const isOwn = frame.address.to === this.#id;
     const next = isOwn ? undefined : this.#forward(frame, back, hopCount);
     if (!isOwn && next === undefined) return undefined;
@@ -126,9 +126,10 @@ export class CallRouter {
     let wait: Wait;
     if ((frame.kind === "request" || frame.kind === "reply") && frame.message !== undefined) {
       wait = back.carrier.received(frame.message)?.catch(() => {});
-      if (crossing?.isNew(frame.message, this.#host.origin) === true) {
+      if (synapse?.isNew(frame.message, this.#host.origin) === true) {
         wait =
-          publishCopies(this.#host, crossing, frame.message, next ? [next] : noHops, line) ?? wait;
+          publishCopies(this.#host, synapse, frame.message, next ? [next] : noHops, channel) ??
+          wait;
       }
     }
     if (isOwn) this.endpoint?.receive(frame, back);
@@ -136,11 +137,11 @@ export class CallRouter {
   }
 
   #read(bytes: Uint8Array, { ganglion, talk }: PlexusLine): CallFrame<Impulse> | undefined {
-    // Between a plexus and one inside it, a frame crosses no transport.
+    // A frame between a plexus and a nested one crosses no transport.
     const isTransport = talk.calls !== undefined || talk.isShared;
     this.#source = isTransport ? ganglion : undefined;
     this.#hopCount = (bytes[1] ?? 0) + (isTransport ? 1 : 0);
-    this.#marks = bytes[0] === callKinds.reply ? replyMarks : requestMarks;
+    this.#metadata = bytes[0] === callKinds.reply ? replyMarks : requestMarks;
     try {
       return this.#hopCount > hopsMax ? undefined : this.#reader.read(bytes);
     } catch (cause) {
@@ -155,10 +156,10 @@ export class CallRouter {
   #impulseOf(address: CallAddress, { sequence, fields, bytes }: FrameMessage): Impulse {
     const { originHigh, originLow } = this.#infoOf(address);
     const label = { originHigh, originLow, sequence, hops: this.#hopCount };
-    const marks = fields ? { ...notesOf(fields), ...this.#marks } : this.#marks;
-    this.#crossing = this.#host.findCrossing(address.topic);
-    const neuron = this.#crossing?.neuron ?? address.topic;
-    return Impulse.ofBytes(neuron, bytes, this.#source, label, marks);
+    const metadata = fields ? { ...notesOf(fields), ...this.#metadata } : this.#metadata;
+    this.#synapse = this.#host.findCrossing(address.topic);
+    const neuron = this.#synapse?.neuron ?? address.topic;
+    return Impulse.ofBytes(neuron, bytes, this.#source, label, metadata);
   }
 
   #infoOf(address: CallAddress): AddressInfo {
@@ -171,16 +172,20 @@ export class CallRouter {
     return info;
   }
 
-  #isAllowed(frame: CallFrame<Impulse>, line: PlexusLine, permitted: string | undefined): boolean {
+  #isAllowed(
+    frame: CallFrame<Impulse>,
+    channel: PlexusLine,
+    permitted: string | undefined,
+  ): boolean {
     const { kind, address } = frame;
     const { topic } = address;
     if (permitted !== undefined && permitted !== permissionTopicOf(frame)) return false;
     // A bridge that rejects a request does not know the reply topic.
     if (kind === "fail" && topic === answersTopic) return true;
     const info = this.#infoOf(address);
-    if (info.allowedOn === line) return true;
-    const isAllowed = isTopic(topic) && line.takes(topic) && this.#host.plexus.capable(topic);
-    if (isAllowed) info.allowedOn = line;
+    if (info.allowedOn === channel) return true;
+    const isAllowed = isTopic(topic) && channel.takes(topic) && this.#host.plexus.capable(topic);
+    if (isAllowed) info.allowedOn = channel;
     return isAllowed;
   }
 
@@ -188,11 +193,11 @@ export class CallRouter {
   #forward(frame: CallFrame<Impulse>, back: NextHop, hopCount: number): NextHop | undefined {
     const { kind, address } = frame;
     const next = this.#nextHopTo(address.to);
-    if (next === undefined || next === back || !next.line.takes(address.topic)) return undefined;
-    // As for other messages, a bridge passes on only the types that it knows.
+    if (next === undefined || next === back || !next.channel.takes(address.topic)) return undefined;
+    // As with other messages, a bridge forwards only the types that it knows.
     const isRequest = kind === "request" || kind === "hello";
     const isKnown = (): boolean => this.#host.findCrossing(address.topic) !== undefined;
-    if (isRequest && hopCount > 0 && next.line.ganglion !== undefined && !isKnown())
+    if (isRequest && hopCount > 0 && next.channel.ganglion !== undefined && !isKnown())
       return undefined;
     const error = next.send(frame, hopCount);
     if (error === undefined) return next;
@@ -206,7 +211,7 @@ export class CallRouter {
     const { id, address } = frame;
     const isFull = error.name === "TransportError";
     this.#host.findCrossing(address.topic)?.dropped(isFull ? "queue-full" : "unsendable", 1, error);
-    // The session repairs a loss to a full queue.
+    // The session recovers a frame that was dropped because of a full queue.
     if (isFull) return;
     const message = because(`the bridge ${this.#host.plexus.name} cannot forward it`, error);
     toRequester.send(
@@ -222,18 +227,18 @@ export class CallRouter {
   }
 
   #nextHopTo(plexus: string): NextHop | undefined {
-    const { line, peer } = this.#routes.wayTo(plexus) ?? {};
-    // "as": in a plexus, all lines have this class.
-    return peer === undefined ? undefined : this.#hopOn(line as PlexusLine, peer);
+    const { line: channel, peer } = this.#routes.wayTo(plexus) ?? {};
+    // "as": in a plexus, all channels have this class.
+    return peer === undefined ? undefined : this.#hopOn(channel as PlexusLine, peer);
   }
 
-  #hopOn(line: PlexusLine, peer: string): NextHop {
-    let hops = this.#hops.get(line);
-    if (hops === undefined) this.#hops.set(line, (hops = new Map<string, NextHop>()));
+  #hopOn(channel: PlexusLine, peer: string): NextHop {
+    let hops = this.#hops.get(channel);
+    if (hops === undefined) this.#hops.set(channel, (hops = new Map<string, NextHop>()));
     let hop = hops.get(peer);
     if (hop === undefined) {
-      hop = new NextHop(line, peer, this.#writer, () => this.endpoint?.unblocked());
-      forgetOldest(hops.set(peer, hop), hopsPerLineMax);
+      hop = new NextHop(channel, peer, this.#writer, () => this.endpoint?.unblocked());
+      forgetOldest(hops.set(peer, hop), hopsPerChannelMax);
     }
     return hop;
   }

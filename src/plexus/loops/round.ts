@@ -1,4 +1,7 @@
-/** Round: the path of one message through a plexus that joins networks without ids. */
+/**
+ * The loop check for one message: to which segments it may be forwarded, and which loops it
+ * revealed.
+ */
 
 import type { Impulse } from "../../impulse.ts";
 import type { Incident } from "../../incident.ts";
@@ -6,25 +9,25 @@ import { systemClock } from "../../io/clock.ts";
 import type { Crossing } from "../crossing.ts";
 import type { Finding } from "./loop-breaker.ts";
 import type { Network } from "./network.ts";
-import { repeatsMax } from "./repeat-watch.ts";
+import { repeatsMax } from "./one-way-loop-breaker.ts";
 
 export class Round {
-  readonly #crossing: Crossing;
+  readonly #synapse: Crossing;
   readonly #from: Network;
   readonly #nowMs: number = systemClock.nowMs();
   readonly #finding: Finding<Network>;
 
-  constructor(crossing: Crossing, { bytes }: Impulse, from: Network) {
-    this.#crossing = crossing;
+  constructor(synapse: Crossing, { bytes }: Impulse, from: Network) {
+    this.#synapse = synapse;
     this.#from = from;
-    this.#finding = crossing.breaker.arrived(bytes, from, crossing.routes.networks, this.#nowMs);
+    this.#finding = synapse.breaker.arrived(bytes, from, synapse.routes.networks, this.#nowMs);
   }
 
-  mayGoTo(network: Network): boolean {
-    return this.#crossing.breaker.mayForward(this.#from, network, this.#nowMs);
+  mayGoTo(segment: Network): boolean {
+    return this.#synapse.breaker.mayForward(this.#from, segment, this.#nowMs);
   }
 
-  /** Reports the loops that the arrival of the message has revealed. */
+  /** The incidents for the loops that this message has revealed. */
   get incidents(): readonly Incident[] {
     const { loops, isSuspect } = this.#finding;
     const paused = loops.map((other) => pausedIncident(this.#from, other));
@@ -36,8 +39,8 @@ function pausedIncident(one: Network, other: Network): Incident {
   return {
     kind: "forwarding-paused",
     message:
-      `messages go round between ${one.name} and ${other.name}; forwarding between them ` +
-      "pauses. If a second bridge joins them, give both ganglia the same segment",
+      `messages loop between ${one.name} and ${other.name}; forwarding between them ` +
+      "is paused. If a second bridge joins them, give both ganglia the same segment",
   };
 }
 
@@ -45,8 +48,8 @@ function suspectIncident({ name }: Network): Incident {
   return {
     kind: "forwarding-paused",
     message:
-      `equal messages come from ${name} more than ${repeatsMax} times a second; forwarding them pauses, ` +
-      "to see whether they end. If they do, another bridge returns what is forwarded: give the " +
+      `identical messages arrive from ${name} more than ${repeatsMax} times a second; forwarding is paused ` +
+      "to see whether they stop. If they do, another bridge is returning the forwarded messages: give the " +
       "ganglia that it joins the same segment",
   };
 }

@@ -1,17 +1,17 @@
-/** NoteRequester: sends requests to responders that need notes; see `protocol/questions/notes/`. */
+/** Sends requests with the plexo 0.2 protocol; see `protocol/requests/legacy/`. */
 import type { Impulse } from "../../impulse.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Note } from "../../protocol/questions/notes/note.ts";
-import { NotedCalls } from "../../protocol/questions/notes/noted-calls.ts";
+import { LegacyReplyMatcher } from "../../protocol/questions/notes/reply-matcher.ts";
 import type { PendingRequest } from "../questions/pending-request.ts";
 import type { ResponderLeg } from "../questions/responder-leg.ts";
 import type { ResponderLink } from "../questions/responder-link.ts";
 
 export class NoteRequester {
-  readonly #calls: NotedCalls<Impulse>;
+  readonly #calls: LegacyReplyMatcher<Impulse>;
 
   constructor(sendNote: (to: string, note: Note) => void) {
-    this.#calls = new NotedCalls(sendNote);
+    this.#calls = new LegacyReplyMatcher(sendNote);
   }
 
   /** Sends the note for a request whose message is about to be transmitted. */
@@ -37,14 +37,14 @@ export class NoteRequester {
     this.#calls.receive(from, note);
   }
 
-  /** An ordinary message of a reply type has arrived. */
+  /** Handles an ordinary message of a reply type. */
   published(sender: string, reply: Impulse): void {
     const id = { sender, topic: reply.topic, number: reply.label?.sequence ?? 0 };
     this.#calls.message(id, reply, systemClock.nowMs());
   }
 
   sendAgain(nowMs: number): void {
-    this.#calls.sendAgain(nowMs);
+    this.#calls.resendNotes(nowMs);
   }
 
   tick(nowMs: number): void {

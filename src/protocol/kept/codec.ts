@@ -1,32 +1,32 @@
 /**
- * Messages about kept values as bytes:
+ * Encodes and decodes the control messages for kept values. The wire format:
  *
  * ```
  * kind     1 byte, see `kinds`
  * hops     1 byte
  * from     8 bytes
  * topic    varint: length; the topic in UTF-8
- * to       varint: count; 8 bytes each, if the message is for some plexuses; otherwise
- * number   varint
+ * to       varint: count; 8 bytes each (only in addressed messages)
+ * number   varint (only in flooded messages)
  * ...      the fields of this kind
  * ```
  *
- * Readers skip kinds that they do not know, and bytes after the fields that they know.
+ * Readers skip unknown kinds, and any bytes after the fields that they know.
  */
 import { PeerError } from "../../errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import type { KeptMessage, KeptValue, PlexusId, Told } from "./message.ts";
 
-// On a connection, 0 begins an introduction; see `src/ganglion/wire/introduction.ts`.
+// Kind 0 is reserved: on a connection it begins an introduction (see `src/ganglion/wire/`).
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6 } as const;
 
 const followFlags = { isNew: 1 } as const;
 const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4 } as const;
-const hereFlags = { isSure: 1 } as const;
-const toldFlags = { isLast: 1, alive: 2 } as const;
+const followAckFlags = { isSure: 1 } as const;
+const snapshotFlags = { isLast: 1, alive: 2 } as const;
 
-/** More than a plexus can have; names beyond that are not sent. */
+/** More names than a plexus can have. Further names are not sent. */
 const namesMax = 10_000;
 
 export function encodeKeptMessage(message: KeptMessage): Uint8Array {
@@ -56,7 +56,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       if (message.withdrawn !== undefined) writer.varint(message.withdrawn);
       break;
     case "here":
-      writer.byte(message.isSure ? hereFlags.isSure : 0);
+      writer.byte(message.isSure ? followAckFlags.isSure : 0);
       writer.varint(message.latest + 1);
       writeNames(writer, message.names);
       writeNames(writer, message.others);
@@ -66,7 +66,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       writer.varint(message.since + 1);
       break;
     case "told":
-      writeTold(writer, message);
+      writeSnapshot(writer, message);
       break;
     case "letter":
       writer.block(message.content);
@@ -78,7 +78,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
 }
 
 /**
- * Returns undefined for a kind that is not known. Payloads are views into `bytes`.
+ * Returns undefined for an unknown kind. Payloads are views into `bytes`.
  * @throws {PeerError} if the message is malformed.
  */
 export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
@@ -105,7 +105,7 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
     case kinds.here: {
       const to = readIds(reader);
       const flags = reader.byte();
-      const isSure = (flags & hereFlags.isSure) !== 0;
+      const isSure = (flags & followAckFlags.isSure) !== 0;
       const latest = reader.varint() - 1;
       const names = readNames(reader);
       const others = readNames(reader);
@@ -115,7 +115,7 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
     case kinds.ask:
       return { kind: "ask", ...head, to: readIds(reader), since: reader.varint() - 1 };
     case kinds.told:
-      return { kind: "told", ...head, to: readIds(reader), ...readTold(reader) };
+      return { kind: "told", ...head, to: readIds(reader), ...readSnapshot(reader) };
     case kinds.letter:
       return { kind: "letter", ...head, to: readIds(reader), content: reader.block() };
     default:
@@ -123,8 +123,11 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
   }
 }
 
-function writeTold(writer: ByteWriter, { values, after, upTo, latest, isLast, alive }: Told): void {
-  writer.byte((isLast ? toldFlags.isLast : 0) | (alive ? toldFlags.alive : 0));
+function writeSnapshot(
+  writer: ByteWriter,
+  { values, after, upTo, latest, isLast, alive }: Told,
+): void {
+  writer.byte((isLast ? snapshotFlags.isLast : 0) | (alive ? snapshotFlags.alive : 0));
   writer.varint(after + 1);
   writer.varint(upTo + 1);
   writer.varint(latest + 1);
@@ -143,7 +146,7 @@ function writeTold(writer: ByteWriter, { values, after, upTo, latest, isLast, al
   }
 }
 
-function readTold(reader: ByteReader): Omit<Told, "kind" | "from" | "topic" | "hops" | "to"> {
+function readSnapshot(reader: ByteReader): Omit<Told, "kind" | "from" | "topic" | "hops" | "to"> {
   const flags = reader.byte();
   const after = reader.varint() - 1;
   const upTo = reader.varint() - 1;
@@ -154,8 +157,8 @@ function readTold(reader: ByteReader): Omit<Told, "kind" | "from" | "topic" | "h
     const fields = reader.block();
     values.push({ sequence, fields, payload: reader.block() });
   }
-  const alive = (flags & toldFlags.alive) === 0 ? undefined : readAscending(reader);
-  return { values, after, upTo, latest, isLast: (flags & toldFlags.isLast) !== 0, alive };
+  const alive = (flags & snapshotFlags.alive) === 0 ? undefined : readAscending(reader);
+  return { values, after, upTo, latest, isLast: (flags & snapshotFlags.isLast) !== 0, alive };
 }
 
 function readAscending(reader: ByteReader): number[] {
@@ -171,9 +174,9 @@ function readAscending(reader: ByteReader): number[] {
 }
 
 function writeNames(writer: ByteWriter, names: readonly string[]): void {
-  const told = names.slice(0, namesMax);
-  writer.varint(told.length);
-  for (const name of told) writer.text(name);
+  const sent = names.slice(0, namesMax);
+  writer.varint(sent.length);
+  for (const name of sent) writer.text(name);
 }
 
 function readNames(reader: ByteReader): string[] {
@@ -198,7 +201,7 @@ export function bytesOfId(id: PlexusId): Uint8Array {
   return bytes;
 }
 
-/** @throws {PeerError} if it is 0, which stands for no id. */
+/** @throws {PeerError} if the id is 0, which means "no id". */
 export function idOf({ buffer, byteOffset }: Uint8Array): PlexusId {
   const view = new DataView(buffer, byteOffset, 8);
   const [high, low] = [view.getUint32(0), view.getUint32(4)];

@@ -1,117 +1,121 @@
-/** Following: what a plexus knows of the senders of a topic that it follows. */
-import { LateAnswers } from "./late-answers.ts";
+/**
+ * The subscriber's side of one kept topic: tracks each sender's liveness and gaps, and requests
+ * resyncs.
+ */
+
+import { InitialSync, type InitialSyncResult } from "./initial-sync.ts";
 import type { Line } from "./line.ts";
-import type { Beat, Here, KeptValue, PlexusId, Told } from "./message.ts";
-import { RollCall, type RollCallResult } from "./roll-call.ts";
-import { SequenceRun } from "./sequence-run.ts";
+import type { FollowAck, Heartbeat, KeptValue, PlexusId, Told } from "./message.ts";
+import { SequenceTracker } from "./sequence-tracker.ts";
 import { withdrawalsMax } from "./shelf.ts";
+import { StaleSnapshotFilter } from "./stale-snapshot-filter.ts";
 import type { PutResult, View } from "./view.ts";
 
-/** How often senders announce that they are alive, if few topics are followed. */
+/** The heartbeat interval while few topics have subscribers. */
 export const beatMsMin = 1_000;
-/** No sender has a reason to be silent for longer, whatever it announces. */
+/** The upper bound on the heartbeat interval that a sender may announce. */
 const beatMsMax = 90_000;
-/** A sender that has missed this many beats may be gone. */
+/** A sender that misses this many heartbeats is considered stale. */
 const beatsMissedMax = 3.5;
 /** How long a sender may be silent if it has not announced its interval. */
 export const silenceMsMax: number = beatsMissedMax * beatMsMin;
 /**
- * Beyond this many senders, some that are gone are forgotten, with their values. If none are gone,
- * no new ones are accepted.
+ * Beyond this many senders, some stale ones are evicted with their values. If none is stale, new
+ * senders are rejected.
  */
 export const sendersMax = 16_384;
-/** A sender whose connection has ended may be gone after this many beats. */
+/** A sender whose connection has closed is considered stale after this many heartbeat intervals. */
 const lostBeats = 1.5;
-/** How long messages of a sender that is gone may still be under way. */
+/** How long messages from a departed sender may still be in flight. */
 const rememberedMs = 300_000;
-/** Messages that waited while nothing was read are read within this time. */
-const readingMs = 100;
-/** A sender that hears of a new follower sends all values unasked. It has this long to begin. */
+/** The time allowed for reading the backlog after reading resumes. */
+const graceMs = 100;
+/** A sender sends a new subscriber a snapshot unrequested. It has this long to begin. */
 const headStartMs = 500;
 
-/** The id of a message, as far as it matters here. */
+/** The parts of a message id that this protocol uses. */
 export interface MessageId {
   readonly sender: PlexusId;
   readonly sequence: number;
 }
 
-/** What following needs from its plexus. */
-export interface FollowingOwner {
-  /** Also a sender, if it keeps values itself. */
+/** What a `TopicSubscriber` needs from its plexus. */
+export interface TopicSubscriberOwner {
+  /** The plexus's own id. It is also a sender if it keeps values itself. */
   readonly id: PlexusId;
-  readonly lines: readonly Line[];
-  ask(sender: PlexusId, since: number): void;
-  /** A kept value has arrived, to be given to `put`. */
-  took(sender: PlexusId, value: KeptValue): void;
-  /** True while messages of the sender may wait unread here. */
-  isHeld(sender: PlexusId): boolean;
-  /** The roll call is over. */
-  ready(result: Extract<RollCallResult, { isOver: true }>): void;
+  readonly channels: readonly Line[];
+  requestResync(sender: PlexusId, since: number): void;
+  /** A kept value has arrived, and must be passed to `put`. */
+  valueReceived(sender: PlexusId, value: KeptValue): void;
+  /** True while messages from the sender may be waiting here unread. */
+  isPaused(sender: PlexusId): boolean;
+  /** The initial sync has finished. */
+  ready(result: Extract<InitialSyncResult, { isOver: true }>): void;
 }
 
 class Sender {
-  run = new SequenceRun();
+  received = new SequenceTracker();
   /**
-   * A message up to this number is late, and no news: its value may have been withdrawn since. If
-   * it still holds, it comes in a `Told`.
+   * Messages up to this number are late and ignored, because their values may have been withdrawn
+   * since. A value that is still valid arrives in a `Snapshot`.
    */
   lateUpTo = -1;
-  readonly lateAnswers = new LateAnswers();
-  /** The number up to which its values have to arrive; infinite until that is known. */
-  toldUpTo: number = Number.POSITIVE_INFINITY;
+  readonly snapshotFilter = new StaleSnapshotFilter();
+  /** The sequence number at which the sender's snapshot is complete; infinite until known. */
+  snapshotUpTo: number = Number.POSITIVE_INFINITY;
   isStale = false;
   /**
-   * True if it is heard again after a silence. Its values stay stale until it is known that they
-   * have not changed since.
+   * True if the sender has reappeared after a silence. Its values stay stale until they are
+   * confirmed unchanged.
    */
   isBack = false;
-  /** True once it has sent a beat, so that it can be asked. */
-  beats = false;
-  /** True once it has closed. What still arrives from it is stale at once. */
+  /** True once the sender has sent a heartbeat, which shows that it supports resync requests. */
+  sendsHeartbeats = false;
+  /** True once the sender has closed. Values that still arrive from it are immediately stale. */
   isGone = false;
-  /** When it counts as silent. */
-  silentAtMs: number = Number.POSITIVE_INFINITY;
-  /** True once that time has passed, while messages that wait here are being read. */
-  isLate = false;
-  /** The longest time between its beats; the usual one, until it announces its own. */
+  /** When the sender times out. */
+  timeoutAtMs: number = Number.POSITIVE_INFINITY;
+  /** True during the grace period after the timeout, in which the local backlog is read. */
+  isInGracePeriod = false;
+  /** The sender's longest heartbeat interval; the default until it announces one. */
   intervalMs: number = beatMsMin;
-  /** Its last change, according to its last beat. */
+  /** The sender's last change, according to its previous heartbeat. */
   latestBefore = -1;
-  /** Messages that were withdrawn before they arrived, each with the number of that change. */
+  /** Messages that were withdrawn before they arrived, each with the number of the withdrawal. */
   withdrawn: Map<number, number> | undefined;
-  /** When it was last asked, or last sent what was missing. */
-  askedAtMs: number = Number.NEGATIVE_INFINITY;
+  /** When the last resync was requested, or a snapshot last filled a gap. */
+  resyncedAtMs: number = Number.NEGATIVE_INFINITY;
 
-  /** True once all values that it kept have arrived. */
-  get isTold(): boolean {
-    return this.run.upTo >= this.toldUpTo;
+  /** True once the sender's whole snapshot has arrived. */
+  get hasSnapshot(): boolean {
+    return this.received.upTo >= this.snapshotUpTo;
   }
 }
 
-export class Following<T> {
+export class TopicSubscriber<T> {
   readonly view: View<T>;
-  readonly #owner: FollowingOwner;
+  readonly #owner: TopicSubscriberOwner;
   readonly #senders = new Map<PlexusId, Sender>();
   readonly #startedMs: number;
-  #rollCall: RollCall | undefined;
-  /** When to look for senders that have fallen silent, or are to be forgotten. */
-  #lookAtMs: number;
+  #initialSync: InitialSync | undefined;
+  /** When to check for senders that have timed out or can be forgotten. */
+  #checkAtMs: number;
 
-  constructor(view: View<T>, owner: FollowingOwner, nowMs: number) {
+  constructor(view: View<T>, owner: TopicSubscriberOwner, nowMs: number) {
     this.view = view;
     this.#owner = owner;
     this.#startedMs = nowMs;
-    this.#lookAtMs = nowMs + rememberedMs;
-    this.#rollCall = new RollCall(nowMs);
+    this.#checkAtMs = nowMs + rememberedMs;
+    this.#initialSync = new InitialSync(nowMs);
     this.#senderOf(owner.id);
   }
 
-  /** True until everybody has been heard, or given up. */
+  /** True until the initial sync has finished or timed out. */
   get isNew(): boolean {
-    return this.#rollCall !== undefined;
+    return this.#initialSync !== undefined;
   }
 
-  /** Takes a value from a `Told`, or from a message that has just arrived. */
+  /** Stores a value from a `Snapshot`, or from a message that has just arrived. */
   put(key: string, value: T, id: MessageId | undefined): PutResult {
     if (id === undefined) {
       return this.view.put({ key, value, sender: undefined, sequence: undefined, isStale: false });
@@ -129,144 +133,150 @@ export class Following<T> {
   /** @param change The number of the withdrawal. */
   #withdraw(id: PlexusId, sender: Sender, sequence: number, change: number): void {
     if (this.view.withdraw(id, sequence)) {
-      sender.run.add(change);
+      sender.received.add(change);
       sender.withdrawn?.delete(sequence);
       return;
     }
-    // The message may take a longer way. If it never arrives, a gap stays, and the sender will be
-    // asked what it still keeps.
+    // The message may be on a longer route. If it never arrives, the gap remains and triggers a
+    // resync.
     sender.withdrawn ??= new Map();
     if (sender.withdrawn.size < withdrawalsMax) sender.withdrawn.set(sequence, change);
   }
 
   /**
-   * Takes note of an ordinary message.
-   * @returns True if it is news, to be given to `put`.
+   * Records the arrival of an ordinary message.
+   * @returns True if the message is new, and must be passed to `put`.
    */
-  heardMessage({ sender: id, sequence }: MessageId, nowMs: number): boolean {
+  handleMessage({ sender: id, sequence }: MessageId, nowMs: number): boolean {
     const sender = this.#senderOf(id);
     // `put` will return "full".
     if (sender === undefined) return true;
-    if (!sender.isGone) this.#heard(id, sender, nowMs);
-    const isNews = sequence > sender.lateUpTo && sender.run.add(sequence);
-    if (this.#rollCall?.reached(id, sender.run.upTo) === true) this.#look(nowMs);
-    return isNews;
+    if (!sender.isGone) this.#markAlive(id, sender, nowMs);
+    const isUnseen = sequence > sender.lateUpTo && sender.received.add(sequence);
+    if (this.#initialSync?.reached(id, sender.received.upTo) === true)
+      this.#checkInitialSync(nowMs);
+    return isUnseen;
   }
 
-  here(message: Here, nowMs: number): void {
-    const upTo = this.#senders.get(message.from)?.run.upTo ?? -1;
-    this.#rollCall?.here(message, upTo, nowMs);
-    this.#look(nowMs);
+  handleFollowAck(message: FollowAck, nowMs: number): void {
+    const upTo = this.#senders.get(message.from)?.received.upTo ?? -1;
+    this.#initialSync?.handleFollowAck(message, upTo, nowMs);
+    this.#checkInitialSync(nowMs);
   }
 
-  beat({ from, latest, intervalMs, withdrawn }: Beat, nowMs: number): void {
+  handleHeartbeat({ from, latest, intervalMs, withdrawn }: Heartbeat, nowMs: number): void {
     const sender = this.#senderOf(from);
     if (sender === undefined) return;
     if (intervalMs === 0) {
       sender.isGone = true;
-      sender.silentAtMs = nowMs;
-      this.#silence(from, sender);
+      sender.timeoutAtMs = nowMs;
+      this.#markStale(from, sender);
       return;
     }
     sender.intervalMs = Math.min(intervalMs, beatMsMax);
-    sender.beats = true;
-    this.#heard(from, sender, nowMs);
-    this.#lookForRobbed(from, sender);
+    sender.sendsHeartbeats = true;
+    this.#markAlive(from, sender, nowMs);
+    this.#resetIfEvicted(from, sender);
     if (withdrawn !== undefined) this.#withdraw(from, sender, withdrawn, latest);
-    if (sender.run.upTo >= latest) sender.withdrawn = undefined;
-    this.view.settled(from, sender.run.upTo);
-    sender.lateAnswers.reached(sender.run.upTo);
-    // All its messages were heard, from the first one on.
-    if (!sender.isTold && latest >= 0 && sender.run.upTo >= latest) {
-      sender.toldUpTo = latest;
+    if (sender.received.upTo >= latest) sender.withdrawn = undefined;
+    this.view.settled(from, sender.received.upTo);
+    sender.snapshotFilter.reached(sender.received.upTo);
+    // All of the sender's messages have arrived, from the first one on, so no snapshot is needed.
+    if (!sender.hasSnapshot && latest >= 0 && sender.received.upTo >= latest) {
+      sender.snapshotUpTo = latest;
     }
-    if (this.#rollCall?.reached(from, sender.run.upTo) === true) this.#look(nowMs);
-    if (sender.isTold && sender.run.upTo >= latest) this.#confirm(from, sender);
-    this.#askIfNeeded(from, sender, latest, nowMs);
+    if (this.#initialSync?.reached(from, sender.received.upTo) === true)
+      this.#checkInitialSync(nowMs);
+    if (sender.hasSnapshot && sender.received.upTo >= latest) this.#confirm(from, sender);
+    this.#resyncIfNeeded(from, sender, latest, nowMs);
     sender.latestBefore = latest;
   }
 
-  told(message: Told, nowMs: number): void {
+  handleSnapshot(message: Told, nowMs: number): void {
     const sender = this.#senderOf(message.from);
-    // News may have overtaken it, or it has waited in a bridge that stood still.
-    const admitted = sender?.lateAnswers.admit(message);
+    // Updates may have overtaken the snapshot, or it may have waited in a paused bridge.
+    const admitted = sender?.snapshotFilter.admit(message);
     if (sender === undefined || admitted === undefined) return;
     const { from, values, after, upTo, latest, isLast, alive } = admitted;
-    if (!sender.isGone) this.#heard(from, sender, nowMs);
-    const wasTold = sender.isTold;
-    const knownUpTo = sender.run.upTo;
-    // Values that earlier messages cover may have been withdrawn since.
-    const news = values.filter(({ sequence }) => sequence > knownUpTo);
-    for (const value of news) this.#owner.took(from, value);
-    sender.run.reach(after, upTo);
-    sender.lateAnswers.reached(sender.run.upTo);
+    if (!sender.isGone) this.#markAlive(from, sender, nowMs);
+    const hadSnapshot = sender.hasSnapshot;
+    const knownUpTo = sender.received.upTo;
+    // Skip values that earlier messages cover, because they may have been withdrawn since.
+    const unseen = values.filter(({ sequence }) => sequence > knownUpTo);
+    for (const value of unseen) this.#owner.valueReceived(from, value);
+    sender.received.addRange(after, upTo);
+    sender.snapshotFilter.reached(sender.received.upTo);
     sender.lateUpTo = Math.max(sender.lateUpTo, latest);
-    if (isLast) sender.toldUpTo = Math.min(sender.toldUpTo, upTo);
-    // There may be more to come. But news beyond a gap may never end, and must not delay the question.
-    if (sender.run.upTo > knownUpTo) sender.askedAtMs = nowMs;
+    if (isLast) sender.snapshotUpTo = Math.min(sender.snapshotUpTo, upTo);
+    // After progress, more parts may follow. Updates beyond a gap may never end, so they must not
+    // delay the resync.
+    if (sender.received.upTo > knownUpTo) sender.resyncedAtMs = nowMs;
     if (alive !== undefined) this.view.prune(from, alive, latest);
-    if (sender.isTold && !sender.isGone) this.#confirm(from, sender);
-    this.#rollCall?.told(from, { upTo: sender.run.upTo, wasTold }, nowMs);
-    this.#look(nowMs);
+    if (sender.hasSnapshot && !sender.isGone) this.#confirm(from, sender);
+    this.#initialSync?.handleSnapshot(from, { upTo: sender.received.upTo, hadSnapshot }, nowMs);
+    this.#checkInitialSync(nowMs);
   }
 
-  /** New neighbours are about to be asked. */
-  peersCame(nowMs: number): void {
-    this.#rollCall?.asked(nowMs);
+  /** New neighbours are about to receive the subscription. */
+  peersJoined(nowMs: number): void {
+    this.#initialSync?.restartTimeout(nowMs);
   }
 
   /** Neighbours have left. */
-  peersWent(): void {
-    this.#rollCall?.lineWent();
+  peersLeft(): void {
+    this.#initialSync?.channelClosed();
   }
 
   /** Neighbours have joined or left. */
   peersChanged(nowMs: number): void {
-    this.#look(nowMs);
+    this.#checkInitialSync(nowMs);
   }
 
-  /** The connection to a sender is gone. If it is alive, it is soon heard through another. */
-  lostWay(id: PlexusId, nowMs: number): void {
+  /**
+   * The connection to a sender has closed. A sender that is alive soon reappears on another route.
+   */
+  routeLost(id: PlexusId, nowMs: number): void {
     const sender = this.#senders.get(id);
     if (sender === undefined) return;
-    sender.silentAtMs = Math.min(sender.silentAtMs, nowMs + lostBeats * sender.intervalMs);
-    this.#lookAtMs = Math.min(this.#lookAtMs, sender.silentAtMs);
+    sender.timeoutAtMs = Math.min(sender.timeoutAtMs, nowMs + lostBeats * sender.intervalMs);
+    this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
   }
 
   /** @returns When to call again. */
   wake(nowMs: number): number {
-    const nextMs = this.#look(nowMs);
+    const nextMs = this.#checkInitialSync(nowMs);
     // This is called for every message, and there may be many senders.
-    if (nowMs >= this.#lookAtMs) this.#lookAtMs = this.#lookForSilent(nowMs);
-    return Math.min(nextMs, this.#lookAtMs);
+    if (nowMs >= this.#checkAtMs) this.#checkAtMs = this.#checkTimeouts(nowMs);
+    return Math.min(nextMs, this.#checkAtMs);
   }
 
-  /** @returns When to look again. */
-  #lookForSilent(nowMs: number): number {
+  /** @returns When to check again. */
+  #checkTimeouts(nowMs: number): number {
     let nextMs = nowMs + rememberedMs;
     for (const [id, sender] of this.#senders) {
       if (sender.isStale) {
-        const isForgotten = nowMs >= sender.silentAtMs + rememberedMs && !this.view.hasValuesOf(id);
+        const isForgotten =
+          nowMs >= sender.timeoutAtMs + rememberedMs && !this.view.hasValuesOf(id);
         if (isForgotten) this.#forget(id);
         continue;
       }
-      if (nowMs >= sender.silentAtMs) {
-        // Its messages may still wait to be read, even if reading has just resumed.
-        if (this.#owner.isHeld(id)) {
-          sender.isLate = false;
-          sender.silentAtMs = nowMs + sender.intervalMs;
-        } else if (sender.isLate) this.#silence(id, sender);
+      if (nowMs >= sender.timeoutAtMs) {
+        // The sender's messages may still be unread, even if reading has just resumed.
+        if (this.#owner.isPaused(id)) {
+          sender.isInGracePeriod = false;
+          sender.timeoutAtMs = nowMs + sender.intervalMs;
+        } else if (sender.isInGracePeriod) this.#markStale(id, sender);
         else {
-          sender.isLate = true;
-          sender.silentAtMs = nowMs + readingMs;
+          sender.isInGracePeriod = true;
+          sender.timeoutAtMs = nowMs + graceMs;
         }
       }
-      if (!sender.isStale) nextMs = Math.min(nextMs, sender.silentAtMs);
+      if (!sender.isStale) nextMs = Math.min(nextMs, sender.timeoutAtMs);
     }
     return nextMs;
   }
 
-  /** Undefined for a new one if there are too many. */
+  /** Returns undefined for a new sender if there are too many. */
   #senderOf(id: PlexusId): Sender | undefined {
     const known = this.#senders.get(id);
     if (known !== undefined || !this.#makeRoom()) return known;
@@ -277,74 +287,77 @@ export class Following<T> {
 
   #makeRoom(): boolean {
     if (this.#senders.size < sendersMax) return true;
-    // Many at once, because all have to be checked.
+    // Evict in batches, because each eviction scans all senders.
     const gone = [...this.#senders].filter(([, { isStale }]) => isStale).slice(0, sendersMax / 16);
     for (const [id] of gone) this.#forget(id);
     return gone.length > 0;
   }
 
-  /** If it comes back after all, it is asked for everything. */
+  /** If the sender does come back, it is asked for a full snapshot. */
   #forget(id: PlexusId): void {
     this.#senders.delete(id);
     this.view.forget(id);
   }
 
-  /** It is alive, and will be heard again. */
-  #heard(id: PlexusId, sender: Sender, nowMs: number): void {
+  /** Records that the sender is alive, and restarts its timeout. */
+  #markAlive(id: PlexusId, sender: Sender, nowMs: number): void {
     if (id !== this.#owner.id) {
-      sender.silentAtMs = nowMs + beatsMissedMax * sender.intervalMs;
-      sender.isLate = false;
-      this.#lookAtMs = Math.min(this.#lookAtMs, sender.silentAtMs);
+      sender.timeoutAtMs = nowMs + beatsMissedMax * sender.intervalMs;
+      sender.isInGracePeriod = false;
+      this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
     }
     if (!sender.isStale) return;
     sender.isStale = false;
     sender.isBack = true;
-    // Programs with plexo 0.1 cannot be asked.
-    if (!sender.beats) this.#confirm(id, sender);
+    // plexo 0.1 senders do not support resync requests.
+    if (!sender.sendsHeartbeats) this.#confirm(id, sender);
   }
 
   /**
-   * Values that gave way to those of others are still kept by their sender, so it is to be asked
-   * for everything.
+   * A sender still keeps the values that were evicted here in favour of others, so request a full
+   * snapshot from it.
    */
-  #lookForRobbed(id: PlexusId, sender: Sender): void {
-    if (!this.view.wasRobbed(id)) return;
-    sender.toldUpTo = Number.POSITIVE_INFINITY;
-    sender.lateUpTo = Math.max(sender.lateUpTo, sender.run.upTo);
-    sender.lateAnswers.refuse(sender.latestBefore);
-    sender.run = new SequenceRun();
+  #resetIfEvicted(id: PlexusId, sender: Sender): void {
+    if (!this.view.wasEvicted(id)) return;
+    sender.snapshotUpTo = Number.POSITIVE_INFINITY;
+    sender.lateUpTo = Math.max(sender.lateUpTo, sender.received.upTo);
+    sender.snapshotFilter.refuse(sender.latestBefore);
+    sender.received = new SequenceTracker();
   }
 
-  /** The values of the sender still hold. */
+  /** Marks the values of a sender that has come back as fresh. */
   #confirm(id: PlexusId, sender: Sender): void {
     if (!sender.isBack) return;
     sender.isBack = false;
     this.view.setStale(id, false);
   }
 
-  #silence(id: PlexusId, sender: Sender): void {
+  #markStale(id: PlexusId, sender: Sender): void {
     sender.isStale = true;
     sender.isBack = false;
-    sender.lateAnswers.refuse();
+    sender.snapshotFilter.refuse();
     this.view.setStale(id, true);
   }
 
-  /** Asks for what was missing at the previous beat already. Later changes may be under way. */
-  #askIfNeeded(id: PlexusId, sender: Sender, latest: number, nowMs: number): void {
-    const isMissing = sender.isTold
-      ? sender.run.upTo < (sender.isBack ? latest : Math.min(latest, sender.latestBefore))
+  /**
+   * Requests what was already missing at the previous heartbeat. Later changes may still be in
+   * flight.
+   */
+  #resyncIfNeeded(id: PlexusId, sender: Sender, latest: number, nowMs: number): void {
+    const isMissing = sender.hasSnapshot
+      ? sender.received.upTo < (sender.isBack ? latest : Math.min(latest, sender.latestBefore))
       : latest >= 0 && nowMs >= this.#startedMs + headStartMs;
-    if (!isMissing || nowMs < sender.askedAtMs + sender.intervalMs) return;
-    sender.askedAtMs = nowMs;
-    this.#owner.ask(id, sender.run.upTo);
+    if (!isMissing || nowMs < sender.resyncedAtMs + sender.intervalMs) return;
+    sender.resyncedAtMs = nowMs;
+    this.#owner.requestResync(id, sender.received.upTo);
   }
 
-  /** @returns When to look again whether all have been heard. */
-  #look(nowMs: number): number {
-    if (this.#rollCall === undefined) return Number.POSITIVE_INFINITY;
-    const result = this.#rollCall.result(() => this.#owner.lines, nowMs);
+  /** @returns When to check again whether the initial sync has finished. */
+  #checkInitialSync(nowMs: number): number {
+    if (this.#initialSync === undefined) return Number.POSITIVE_INFINITY;
+    const result = this.#initialSync.result(() => this.#owner.channels, nowMs);
     if (!result.isOver) return result.nextMs;
-    this.#rollCall = undefined;
+    this.#initialSync = undefined;
     this.#owner.ready(result);
     return Number.POSITIVE_INFINITY;
   }

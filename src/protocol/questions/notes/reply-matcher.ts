@@ -1,10 +1,13 @@
-/** NotedCalls: the requester's side of notes. It joins each reply with its note, in either order. */
+/**
+ * The requester's side of the plexo 0.2 protocol: matches each reply with its note, in either
+ * order.
+ */
 import type { PlexusId } from "../../kept/message.ts";
 import type { CallEnd, CallSink } from "../requester-session.ts";
-import type { AnswerNote, FailNote, Note, NoteRefusal, QuestionId } from "./note.ts";
-import { forgetExpired, keyOf } from "./note-joiner.ts";
+import type { AnswerNote, FailNote, Note, NoteRefusal, RequestId } from "./note.ts";
+import { evictExpired, keyOf } from "./request-matcher.ts";
 
-export interface NotedCall<M> extends QuestionId {
+export interface LegacyCall<M> extends RequestId {
   readonly responder: PlexusId;
   readonly replyTopic: string;
   readonly endsMs: number;
@@ -14,15 +17,15 @@ export interface NotedCall<M> extends QuestionId {
 }
 
 /** The id of a reply's message. */
-interface ReplyId extends QuestionId {
+interface ReplyId extends RequestId {
   readonly sender: PlexusId;
 }
 
 interface OpenCall<M> {
-  readonly call: NotedCall<M>;
+  readonly call: LegacyCall<M>;
   nextPart: number;
   readonly notes: Map<number, AnswerNote | FailNote>;
-  /** The key of the message that the next note names, while that has not arrived. */
+  /** The key of the message that the next note names, while that message is missing. */
   wanted: string | undefined;
 }
 
@@ -42,7 +45,7 @@ const ends: Readonly<Record<NoteRefusal, CallEnd | "unheard">> = {
   lost: "lost",
 };
 
-export class NotedCalls<M> {
+export class LegacyReplyMatcher<M> {
   readonly #send: (to: PlexusId, note: Note) => void;
   readonly #open = new Map<string, OpenCall<M>>();
   readonly #messages = new Map<string, { readonly message: M; readonly untilMs: number }>();
@@ -52,12 +55,12 @@ export class NotedCalls<M> {
     this.#send = send;
   }
 
-  start(call: NotedCall<M>, nowMs: number): void {
+  start(call: LegacyCall<M>, nowMs: number): void {
     this.#open.set(callKeyOf(call), { call, nextPart: 0, notes: new Map(), wanted: undefined });
-    this.#ask(call, nowMs, false);
+    this.#sendAskNote(call, nowMs, false);
   }
 
-  cancel(call: NotedCall<M>): void {
+  cancel(call: LegacyCall<M>): void {
     const { responder, topic, number } = call;
     if (this.#remove(call)) this.#send(responder, { kind: "drop", topic, number });
   }
@@ -70,7 +73,7 @@ export class NotedCalls<M> {
       open.call.sink.unanswered(ends[note.why]);
     } else if ((note.kind === "answer" || note.kind === "fail") && note.part >= open.nextPart) {
       open.notes.set(note.part, note);
-      this.#proceed(open);
+      this.#deliverParts(open);
       if (open.notes.size <= notesMax) return;
       this.cancel(open.call);
       open.call.sink.unanswered("lost");
@@ -82,29 +85,35 @@ export class NotedCalls<M> {
     const key = keyOf({ from, topic, number });
     this.#messages.set(key, { message, untilMs: nowMs + messageMs });
     const open = this.#wanted.get(key);
-    if (open !== undefined) this.#proceed(open);
-    if (this.#messages.size > messagesMax) forgetExpired(this.#messages, nowMs, messagesMax / 2);
+    if (open !== undefined) this.#deliverParts(open);
+    if (this.#messages.size > messagesMax) evictExpired(this.#messages, nowMs, messagesMax / 2);
   }
 
-  /** A connection was replaced: notes may have been lost with the old one. */
-  sendAgain(nowMs: number): void {
-    for (const { call } of this.#open.values()) this.#ask(call, nowMs, true);
+  /**
+   * Resends all notes after a reconnect, because they may have been lost with the old connection.
+   */
+  resendNotes(nowMs: number): void {
+    for (const { call } of this.#open.values()) this.#sendAskNote(call, nowMs, true);
   }
 
   tick(nowMs: number): void {
-    forgetExpired(this.#messages, nowMs, this.#open.size === 0 ? 0 : messagesMax);
+    evictExpired(this.#messages, nowMs, this.#open.size === 0 ? 0 : messagesMax);
     for (const { call } of [...this.#open.values()]) {
       if (call.isGone() && this.#remove(call)) call.sink.unanswered("gone");
     }
   }
 
-  #ask({ responder, topic, number, endsMs }: NotedCall<M>, nowMs: number, isAgain: boolean): void {
+  #sendAskNote(
+    { responder, topic, number, endsMs }: LegacyCall<M>,
+    nowMs: number,
+    isAgain: boolean,
+  ): void {
     const leftMs = Math.min(Math.max(0, Math.ceil(endsMs - nowMs)), leftMsMax);
     this.#send(responder, { kind: "ask", topic, number, leftMs, isAgain });
   }
 
-  /** Passes on the parts that are complete, in order. */
-  #proceed(open: OpenCall<M>): void {
+  /** Delivers the parts that are complete, in order. */
+  #deliverParts(open: OpenCall<M>): void {
     const { call, notes } = open;
     for (let note = notes.get(open.nextPart); note; note = notes.get(open.nextPart)) {
       if (open.wanted !== undefined) this.#wanted.delete(open.wanted);
@@ -125,7 +134,7 @@ export class NotedCalls<M> {
     }
   }
 
-  #remove(call: NotedCall<M>): boolean {
+  #remove(call: LegacyCall<M>): boolean {
     const open = this.#open.get(callKeyOf(call));
     if (open?.wanted !== undefined) this.#wanted.delete(open.wanted);
     open?.notes.clear();
@@ -133,6 +142,6 @@ export class NotedCalls<M> {
   }
 }
 
-function callKeyOf({ responder: from, topic, number }: NotedCall<unknown>): string {
+function callKeyOf({ responder: from, topic, number }: LegacyCall<unknown>): string {
   return keyOf({ from, topic, number });
 }

@@ -1,0 +1,124 @@
+/**
+ * Sends the heartbeats of one topic, which say that the sender is alive and what its last change
+ * was.
+ */
+
+import type { ControlSink } from "./control-sink.ts";
+import type { Line, Way } from "./line.ts";
+import type { Heartbeat } from "./message.ts";
+import { type PeerTable, renewalMs } from "./peer-table.ts";
+import type { Shelf } from "./shelf.ts";
+
+export interface HeartbeatsOwner extends ControlSink {
+  /** The heartbeat interval of each topic. */
+  readonly beatMs: number;
+  /** The topics that are sending heartbeats. Each adds and removes itself. */
+  readonly beating: Set<object>;
+}
+
+export class Heartbeats {
+  #cache: Shelf | undefined;
+  /** Until this time, subscribers that are not known here yet may be receiving messages. */
+  #newUntilMs: number = Number.NEGATIVE_INFINITY;
+  readonly #topic: string;
+  readonly #owner: HeartbeatsOwner;
+  readonly #peerTable: PeerTable;
+  #nextAtMs: number = Number.POSITIVE_INFINITY;
+
+  constructor(topic: string, owner: HeartbeatsOwner, peerTable: PeerTable) {
+    this.#topic = topic;
+    this.#owner = owner;
+    this.#peerTable = peerTable;
+  }
+
+  /** The sender's values; undefined if it keeps none for this topic. */
+  get cache(): Shelf | undefined {
+    return this.#cache;
+  }
+
+  /** @param hasMessages False if only known subscribers receive the values. */
+  begin(cache: Shelf, hasMessages: boolean, nowMs: number): void {
+    this.#cache = cache;
+    if (hasMessages) this.#newUntilMs = nowMs + renewalMs;
+  }
+
+  /** True while the close notice must be broadcast. */
+  isNew(nowMs: number): boolean {
+    return this.#cache !== undefined && nowMs < this.#newUntilMs;
+  }
+
+  /**
+   * Sends the close notice and clears the cache. A new sender broadcasts the notice, preceded by
+   * its withdrawals, because subscribers that missed them can no longer request a resync.
+   */
+  end(nowMs: number): void {
+    const cache = this.#cache;
+    if (cache === undefined) return;
+    const isForAll = this.isNew(nowMs);
+    const routes = this.routesFor({ isForAll }, nowMs);
+    for (const { withdrawn, change } of isForAll ? cache.withdrawals : []) {
+      this.#sendAll(routes, { ...this.#message(), latest: change, withdrawn, isForAll });
+    }
+    this.#sendAll(routes, { ...this.#message(), intervalMs: 0, isForAll });
+    cache.clear();
+    this.#cache = undefined;
+  }
+
+  /**
+   * The routes for a heartbeat, own or forwarded.
+   * @param except The channel on which it arrived.
+   */
+  routesFor({ isForAll }: Pick<Heartbeat, "isForAll">, nowMs: number, except?: Line): Way[] {
+    if (!isForAll) return this.#peerTable.subscriberRoutes(nowMs, except);
+    const channels = this.#owner.channels.filter(
+      (channel) => channel !== except && channel.takes(this.#topic),
+    );
+    return channels.flatMap((channel) => {
+      const peers = channel.isShared ? [undefined] : (channel.neighbours ?? channel.peers ?? []);
+      return [...peers].map((peer): Way => ({ line: channel, peer }));
+    });
+  }
+
+  /** Schedules heartbeats, which continue while there is a cache and a subscriber. */
+  schedule(nowMs: number): void {
+    const isPlanned = this.#nextAtMs !== Number.POSITIVE_INFINITY;
+    if (this.#cache === undefined || isPlanned || !this.#peerTable.hasSubscribers(nowMs)) return;
+    this.#owner.beating.add(this);
+    this.#nextAtMs = nowMs + this.#owner.beatMs;
+  }
+
+  /** @returns When to call again. */
+  wake(nowMs: number): number {
+    if (nowMs < this.#nextAtMs) return this.#nextAtMs;
+    this.#nextAtMs = Number.POSITIVE_INFINITY;
+    if (this.#cache === undefined || !this.#peerTable.hasSubscribers(nowMs)) {
+      this.#owner.beating.delete(this);
+      return this.#nextAtMs;
+    }
+    this.send(this.#peerTable.subscriberRoutes(nowMs));
+    this.schedule(nowMs);
+    return this.#nextAtMs;
+  }
+
+  /** @param withdrawn The sequence number of a message that was just withdrawn. */
+  send(routes: readonly Way[], withdrawn?: number): void {
+    this.#sendAll(routes, { ...this.#message(), withdrawn });
+  }
+
+  /** Asks all peers on a channel to announce their subscribers. */
+  findSubscribers(channel: Line): void {
+    this.#sendAll([{ line: channel, peer: undefined }], { ...this.#message(), seeks: true });
+  }
+
+  #sendAll(routes: readonly Way[], message: Heartbeat): void {
+    for (const route of routes) this.#owner.send(route, message);
+  }
+
+  #message(): Heartbeat {
+    const { id: from, beatMs: intervalMs } = this.#owner;
+    const number = this.#owner.nextNumber();
+    const latest = this.#cache?.latest ?? -1;
+    const head = { kind: "beat", topic: this.#topic, from, hops: 0, number } as const;
+    return { ...head, latest, intervalMs, withdrawn: undefined, seeks: false, isForAll: false };
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Detects when a new subscriber has received the snapshots of all plexuses. Each plexus that
+ * replies lists those to which it forwarded the subscription, so the subscriber eventually knows
+ * them all.
+ */
+import type { Line } from "./line.ts";
+import type { FollowAck, PlexusId } from "./message.ts";
+
+/** If a transport cannot list its peers, the sync ends after this long without progress. */
+const quietMs = 250;
+/** The subscription is repeated if a plexus has not replied within this time. */
+export const retryMs = 500;
+/** After this long without progress, the subscriber stops waiting for the remaining plexuses. */
+const syncTimeoutMs = 2_000;
+
+/** The progress of a sender whose snapshot part has just arrived. */
+interface SnapshotProgress {
+  /** The number up to which all its messages have now arrived. */
+  readonly upTo: number;
+  /** True if its snapshot was already complete before this part. */
+  readonly hadSnapshot: boolean;
+}
+
+export class InitialSync {
+  #lastProgressMs: number;
+  #isSure = true;
+  readonly #replied = new Set<string>();
+  readonly #others = new Set<string>();
+  /**
+   * The plexuses whose snapshots are incomplete, each with the number of its last change. A
+   * snapshot sent before the subscription arrived may end earlier.
+   */
+  readonly #incomplete = new Map<PlexusId, number>();
+  /**
+   * A plexus that was missing at the last check, and its channel. While it is missing, no scan is
+   * needed.
+   */
+  #laggard: { readonly name: string; readonly channel: Line | undefined } | undefined;
+
+  constructor(nowMs: number) {
+    this.#lastProgressMs = nowMs;
+  }
+
+  /** Restarts the timeout, because the subscription goes to a further peer. */
+  restartTimeout(nowMs: number): void {
+    this.#lastProgressMs = nowMs;
+  }
+
+  /** @param upTo The number up to which this plexus's messages have arrived. */
+  handleFollowAck(
+    { from, names, others, isSure, latest }: FollowAck,
+    upTo: number,
+    nowMs: number,
+  ): void {
+    this.#lastProgressMs = nowMs;
+    for (const name of names) this.#replied.add(name);
+    for (const name of others) this.#others.add(name);
+    if (!isSure) this.#isSure = false;
+    if (latest > upTo) this.#incomplete.set(from, latest);
+  }
+
+  /**
+   * Records a snapshot part. Parts after a complete snapshot are updates, which may never end, so
+   * they do not extend the timeout.
+   */
+  handleSnapshot(from: PlexusId, { upTo, hadSnapshot }: SnapshotProgress, nowMs: number): void {
+    if (!hadSnapshot || this.#incomplete.has(from)) this.#lastProgressMs = nowMs;
+    this.reached(from, upTo);
+  }
+
+  /**
+   * Records that a sender's messages have arrived up to this number.
+   * @returns True if that completes its snapshot.
+   */
+  reached(from: PlexusId, upTo: number): boolean {
+    const latest = this.#incomplete.get(from);
+    return latest !== undefined && upTo >= latest && this.#incomplete.delete(from);
+  }
+
+  /** The plexuses that have not replied or not completed their snapshot. Some may appear twice. */
+  *#missing(channels: readonly Line[]): Generator<string> {
+    // A bridge may have forwarded the subscription back to this plexus.
+    const own = new Set(channels.map(({ name }) => name));
+    const isExpected = (name: string): boolean => !this.#replied.has(name) && !own.has(name);
+    for (const { peers } of channels)
+      for (const name of peers ?? []) if (isExpected(name)) yield name;
+    for (const name of this.#others) if (isExpected(name)) yield name;
+    yield* this.#incomplete.keys();
+  }
+
+  /** A channel is gone, with its peers. */
+  channelClosed(): void {
+    this.#laggard = undefined;
+  }
+
+  /** Returns the outcome, or when to check again. This is called for every message. */
+  result(currentChannels: () => readonly Line[], nowMs: number): InitialSyncResult {
+    const endsMs = this.#lastProgressMs + syncTimeoutMs;
+    if (nowMs < endsMs && this.#isLagging) return { isOver: false, nextMs: endsMs };
+    const channels = currentChannels();
+    const isOpening = channels.some((channel) => channel.isOpening);
+    if (nowMs < endsMs && isOpening) return { isOver: false, nextMs: endsMs };
+    const missing = [...new Set(this.#missing(channels))];
+    const isMissing = missing.length > 0;
+    const isSure = this.#isSure && channels.every(({ peers }) => peers !== undefined);
+    const quietEndsMs = this.#lastProgressMs + quietMs;
+    if (!isOpening && !isMissing) {
+      if (isSure || nowMs >= quietEndsMs) return { isOver: true, isSure, missing: [] };
+      return { isOver: false, nextMs: quietEndsMs };
+    }
+    if (nowMs >= endsMs) return { isOver: true, isSure: false, missing };
+    // Pick the last one, because plexuses reply in roughly this order.
+    const name = missing.at(-1) ?? "";
+    this.#laggard = { name, channel: channels.find(({ peers }) => peers?.has(name)) };
+    return { isOver: false, nextMs: endsMs };
+  }
+
+  get #isLagging(): boolean {
+    if (this.#laggard === undefined) return false;
+    const { name, channel } = this.#laggard;
+    if (this.#incomplete.has(name)) return true;
+    if (this.#replied.has(name)) return false;
+    return this.#others.has(name) || channel?.peers?.has(name) === true;
+  }
+}
+
+export type InitialSyncResult =
+  | { readonly isOver: false; readonly nextMs: number }
+  | { readonly isOver: true; readonly isSure: boolean; readonly missing: readonly string[] };

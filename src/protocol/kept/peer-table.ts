@@ -1,0 +1,63 @@
+/** The table of other plexuses that have sent control messages about one topic. */
+import type { Line, Way } from "./line.ts";
+import type { PlexusId } from "./message.ts";
+import { Peer } from "./peer.ts";
+
+/** The duration of a subscription. A subscriber renews it three times per lease. */
+export const leaseMs = 30_000;
+/** Every subscriber renews its lease within this time. */
+export const renewalMs: number = leaseMs / 3;
+/** The size limit of the table. Further plexuses are ignored. */
+const peersMax = 16_384;
+
+export class PeerTable extends Map<PlexusId, Peer> {
+  /** When to check for expired entries. */
+  #forgetAtMs: number = Number.POSITIVE_INFINITY;
+
+  /** @param route The route by which the plexus's message arrived. */
+  getOrAdd(id: PlexusId, route: Way, nowMs: number): Peer | undefined {
+    const known = this.get(id);
+    if (known !== undefined || this.size >= peersMax) return known;
+    const remote = new Peer(route, nowMs);
+    this.set(id, remote);
+    this.#forgetAtMs = Math.min(this.#forgetAtMs, nowMs + leaseMs);
+    return remote;
+  }
+
+  /**
+   * Removes expired entries.
+   * @returns When to call again.
+   */
+  wake(nowMs: number): number {
+    // Scan only occasionally, because the table may be large.
+    if (nowMs < this.#forgetAtMs) return this.#forgetAtMs;
+    for (const [id, { subscribedUntilMs, lastSeenMs }] of this) {
+      if (Math.max(subscribedUntilMs, lastSeenMs + leaseMs) <= nowMs) this.delete(id);
+    }
+    this.#forgetAtMs = this.size > 0 ? nowMs + leaseMs / 3 : Number.POSITIVE_INFINITY;
+    return this.#forgetAtMs;
+  }
+
+  hasSubscribers(nowMs: number): boolean {
+    for (const remote of this.values()) if (remote.isSubscribed(nowMs)) return true;
+    return false;
+  }
+
+  /**
+   * The distinct routes to subscribers.
+   * @param except A channel whose subscribers already have the message.
+   */
+  subscriberRoutes(nowMs: number, except?: Line): Way[] {
+    const routes: Way[] = [];
+    for (const remote of this.values()) {
+      if (!remote.isSubscribed(nowMs)) continue;
+      const route = remote.routeToSubscriber;
+      const { line: channel } = route;
+      if (channel === except) continue;
+      const peer = channel.isShared ? undefined : route.peer;
+      if (!routes.some((each) => each.line === channel && each.peer === peer))
+        routes.push({ line: channel, peer });
+    }
+    return routes;
+  }
+}
