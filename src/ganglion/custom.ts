@@ -21,7 +21,7 @@ import { topicBytesMax } from "../topic.ts";
 import { Departures } from "../waiting/departures.ts";
 import { isThenable } from "../waiting/thenable.ts";
 import type { Wait } from "../waiting/wait.ts";
-import { CustomTalk, talkTopic } from "./custom/talk.ts";
+import { CustomTalk, talkTopic } from "./control/message-control.ts";
 import { closeWithin } from "./linger.ts";
 import { type GanglionOptions, ganglionOptionTable } from "./options.ts";
 import type { Talk } from "./talk.ts";

@@ -27,6 +27,8 @@ import { Span } from "../protocol/span.ts";
 import type { Patience } from "../queue.ts";
 import { rehearseSoon } from "../rehearsal/pair.ts";
 import type { Wait } from "../waiting/wait.ts";
+import type { SocketCallsOwner } from "./control/connection-calls.ts";
+import type { SocketTalkOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { FirstUse } from "./pair/first-use.ts";
 import { PairLink } from "./pair/link.ts";
@@ -39,9 +41,7 @@ import type { WireLink } from "./wire/link.ts";
 import { NumberedSynapses } from "./wire/numbered-synapses.ts";
 import { Outbox } from "./wire/outbox.ts";
 import { unlessSilent } from "./wire/silence.ts";
-import type { SocketCallsOwner } from "./wire/socket-calls.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
-import type { SocketTalkOwner } from "./wire/socket-talk.ts";
 
 export type { Curve } from "../curve/option.ts";
 export type { IpcAddress, StreamAddress, TcpAddress } from "../io/address.ts";

@@ -20,15 +20,15 @@ import type { Neuron } from "../neuron.ts";
 import { completeQueueOptions, type Patience } from "../queue.ts";
 import { type TopicPattern, topicBytesMax } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
+import type { SocketCallsOwner } from "./control/connection-calls.ts";
+import type { SocketTalkOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { type PubSubOptions, pubSubOptionTable } from "./pubsub/options.ts";
 import { Publisher } from "./pubsub/publisher.ts";
 import { Sources } from "./pubsub/sources.ts";
 import { PubSubSynapse, type Subscriber } from "./pubsub/synapse.ts";
 import type { WireLink } from "./wire/link.ts";
-import type { SocketCallsOwner } from "./wire/socket-calls.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
-import type { SocketTalkOwner } from "./wire/socket-talk.ts";
 
 export type { Curve } from "../curve/option.ts";
 export type { IpcAddress, StreamAddress, TcpAddress } from "../io/address.ts";

@@ -8,13 +8,13 @@
  */
 
 import { bytesCodec } from "../codec/bytes.ts";
+import type { SocketCallsOwner } from "../ganglion/control/connection-calls.ts";
+import type { SocketTalkOwner } from "../ganglion/control/connection-control.ts";
 import { PairLink } from "../ganglion/pair/link.ts";
 import { PairSynapse } from "../ganglion/pair/synapse.ts";
 import { NumberedSynapses } from "../ganglion/wire/numbered-synapses.ts";
 import { Outbox } from "../ganglion/wire/outbox.ts";
-import type { SocketCallsOwner } from "../ganglion/wire/socket-calls.ts";
 import { SocketGanglion } from "../ganglion/wire/socket-ganglion.ts";
-import type { SocketTalkOwner } from "../ganglion/wire/socket-talk.ts";
 import type { Impulse } from "../impulse.ts";
 import type { Connection } from "../io/connection.ts";
 import { SendBuffer } from "../io/send-buffer.ts";

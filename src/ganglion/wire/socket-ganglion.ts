@@ -22,6 +22,8 @@ import { because } from "../../text/cause.ts";
 import { isTopic, topicBytesMax } from "../../topic.ts";
 import { version } from "../../version.ts";
 import type { Wait } from "../../waiting/wait.ts";
+import { SocketCalls, type SocketCallsOwner } from "../control/connection-calls.ts";
+import { SocketTalk, type SocketTalkOwner } from "../control/connection-control.ts";
 import type { Talk } from "../talk.ts";
 import { TopicIndex } from "../topic-index.ts";
 import { TransportGanglion, type WireSynapse } from "../transport.ts";
@@ -29,8 +31,6 @@ import { formatInstanceId } from "./instance-id.ts";
 import type { WireLink } from "./link.ts";
 import type { NumberedSynapses } from "./numbered-synapses.ts";
 import type { StreamOptions } from "./options.ts";
-import { SocketCalls, type SocketCallsOwner } from "./socket-calls.ts";
-import { SocketTalk, type SocketTalkOwner } from "./socket-talk.ts";
 
 const messageBytesMaxDefault = 64 * 1024 * 1024;
 const heartbeatDefault = { intervalMs: 2_000, timeoutMs: 10_000 };

@@ -4,7 +4,7 @@ import { UsageError } from "../../errors.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { CallCarrier } from "../call-carrier.ts";
 import type { Talk } from "../talk.ts";
-import type { WireLink } from "./link.ts";
+import type { WireLink } from "../wire/link.ts";
 
 /** What talk needs of its ganglion. */
 export interface SocketTalkOwner {

@@ -9,8 +9,8 @@ import {
   type OutgoingFrame,
 } from "../call-carrier.ts";
 import type { WireSynapse } from "../transport.ts";
-import type { WireLink } from "./link.ts";
-import type { Outbox } from "./outbox.ts";
+import type { WireLink } from "../wire/link.ts";
+import type { Outbox } from "../wire/outbox.ts";
 
 /** The connection to a peer. */
 export interface CallLink {

@@ -5,7 +5,7 @@ import { Neuron } from "../../neuron.ts";
 import { Plexus } from "../../plexus.ts";
 import { turn } from "../../testing/until.ts";
 import { CustomGanglion } from "../custom.ts";
-import { talkTopic } from "./talk.ts";
+import { talkTopic } from "./message-control.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });

@@ -11,7 +11,7 @@ import type { Talk } from "../talk.ts";
 import { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
 import { Outbox } from "../wire/outbox.ts";
 import { type HeardTalk, SharedTalk } from "../wire/shared-talk.ts";
-import { CustomCalls, type CustomCallsParts } from "./calls.ts";
+import { CustomCalls, type CustomCallsParts } from "./message-calls.ts";
 
 export const talkTopic = "$plexo.talk";
 
