@@ -5,6 +5,7 @@
  */
 import { ClosedError, UsageError } from "../../src/errors.ts";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
+import type { Talk } from "../../src/ganglion/talk.ts";
 import { TransportGanglion, WireSynapse } from "../../src/ganglion/transport.ts";
 import type { Label } from "../../src/identity.ts";
 import type { ArrivalNotes, Impulse } from "../../src/impulse.ts";
@@ -93,6 +94,11 @@ export class MemoryGanglion extends TransportGanglion {
    */
   inject(topic: string, payload: Uint8Array, label?: Label, notes?: ArrivalNotes): Promise<void> {
     return this.#receive(encodeFrame(topic, payload, label), notes);
+  }
+
+  protected override get plexusTalk(): Talk {
+    // @ts-expect-error -- it carries no control messages, so that tests count only their own frames
+    return undefined;
   }
 
   protected override get sends(): boolean {
