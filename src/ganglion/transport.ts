@@ -13,6 +13,7 @@ import { both, type Wait } from "../waiting/wait.ts";
 import { GanglionBase } from "./base.ts";
 import type { CarrierHost } from "./call-carrier.ts";
 import { Opening } from "./opening.ts";
+import type { Talk } from "./talk.ts";
 
 /** A synapse of a transport, with the topic's bytes and whether the plexus wants it. */
 export class WireSynapse extends Synapse {
@@ -57,6 +58,13 @@ export abstract class TransportGanglion<
   get opened(): Promise<void> {
     return this.opening.watched;
   }
+
+  /**
+   * Carries control messages, which kept values, request/reply and `plexo why` depend on. Use a
+   * carrier from `control/`: `ConnectionControl` if the transport has one connection per peer,
+   * `MessageControl` if it delivers whole messages to all peers. Return the same object each time.
+   */
+  protected abstract override get plexusTalk(): Talk;
 
   /** Puts an impulse into the queue of the transport; a promise while there is no place. */
   protected abstract offer(synapse: S, impulse: Impulse, patience: Patience | undefined): Wait;
@@ -143,7 +151,7 @@ export abstract class TransportGanglion<
    */
   protected framesIn(mark: Uint8Array): readonly Uint8Array[] {
     try {
-      return headsFor(mark, this.plexusTalk?.name ?? "");
+      return headsFor(mark, this.plexusTalk.name);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       return [];

@@ -1,4 +1,5 @@
 /** SocketCalls: carries call frames on the connections of a pair or a pub/sub node. */
+import type { UsageError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import { isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
 import type { Wait } from "../../waiting/wait.ts";
@@ -9,18 +10,30 @@ import {
   type OutgoingFrame,
 } from "../call-carrier.ts";
 import type { WireSynapse } from "../transport.ts";
-import type { WireLink } from "../wire/link.ts";
 import type { Outbox } from "../wire/outbox.ts";
+import type { ControlLink } from "./connection-control.ts";
 
-/** The connection to a peer. */
-export interface CallLink {
-  readonly link: WireLink;
+/** One connection to a peer, as far as call frames need it. */
+export interface CallLink extends Pick<ControlLink, "talks" | "talkBytesMax"> {
+  /** True if the peer's version supports call frames. */
+  readonly hasCalls: boolean;
+  /** True if the peer supports call frames and the connection is open. */
+  readonly carriesCalls: boolean;
+  /** The error for a payload that is too large for the peer; undefined if the payload fits. */
+  objectionTo(synapse: WireSynapse, payloadByteCount: number): UsageError | undefined;
+  /** Sends both parts as one control message. @returns A promise while the send buffer is full. */
+  sendCall(head: Uint8Array, payload: Uint8Array | undefined): Wait;
+}
+
+/** The connection and the send queue for one peer. */
+export interface CallRoute {
+  readonly link: CallLink;
   /** The queue of ordinary messages for the peer; undefined if none are sent on this connection. */
   readonly outbox: Pick<Outbox<WireSynapse>, "after"> | undefined;
 }
 
 export interface SocketCallsOwner {
-  linkTo(peer: string): CallLink | undefined;
+  linkTo(peer: string): CallRoute | undefined;
   readonly publish?: CallCarrier["publish"];
 }
 
@@ -28,7 +41,7 @@ export class SocketCalls implements CallCarrier {
   readonly publish?: NonNullable<CallCarrier["publish"]>;
   readonly #host: CarrierHost<WireSynapse>;
   readonly #owner: SocketCallsOwner;
-  readonly #links = new Map<string, CallLink>();
+  readonly #links = new Map<string, CallRoute>();
 
   constructor(host: CarrierHost<WireSynapse>, owner: SocketCallsOwner) {
     this.#host = host;
@@ -76,7 +89,7 @@ export class SocketCalls implements CallCarrier {
     return this.#host.received(impulse);
   }
 
-  #linkTo(peer: string): CallLink | undefined {
+  #linkTo(peer: string): CallRoute | undefined {
     let found = this.#links.get(peer);
     if (found === undefined) {
       found = this.#owner.linkTo(peer);

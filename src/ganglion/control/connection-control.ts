@@ -1,19 +1,46 @@
-/** SocketTalk: carries talk on the connections of a pair or a pub/sub node. */
+/**
+ * Carries control messages for a transport that has one connection per peer, such as pair and
+ * pub/sub.
+ *
+ * The transport implements `ControlLink` for each connection. It passes incoming control messages
+ * to `Junction.heard`, and calls `Junction.talkersChanged` when peers connect or disconnect.
+ */
 
 import { UsageError } from "../../errors.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { CallCarrier } from "../call-carrier.ts";
 import type { Talk } from "../talk.ts";
-import type { WireLink } from "../wire/link.ts";
 
-/** What talk needs of its ganglion. */
+/** One connection to a peer, as far as control messages need it. */
+export interface ControlLink {
+  /** The peer's address, for error messages. */
+  readonly remote: string;
+  /** The id of the peer's ganglion (its `Talk.name`); undefined for a non-plexo peer. */
+  readonly peerId: string | undefined;
+  /** The id of the plexus that contains the peer's ganglion, if any. */
+  readonly nodeId: string | undefined;
+  /** True if the connection is open and the peer supports control messages. */
+  readonly talks: boolean;
+  /** Describes the peer if it does not support control messages; see `Talk.strangers`. */
+  readonly incompatiblePeer: string | undefined;
+  /** True while reading is paused because a local reactant is slow. */
+  readonly isHeld: boolean;
+  /** The size limit that the peer has announced, for error messages. */
+  readonly messageBytesMax: number;
+  /** The size limit for one control message. */
+  readonly talkBytesMax: number;
+  /** Sends one control message. @returns A promise while the send buffer is full. */
+  say(message: Uint8Array): Wait;
+}
+
+/** The transport's connections. */
 export interface SocketTalkOwner {
   /** The connections on which messages arrive. */
-  sources(): Iterable<WireLink>;
+  sources(): Iterable<ControlLink>;
   /** All connections; absent if these are the same. */
-  links?(): Iterable<WireLink>;
+  links?(): Iterable<ControlLink>;
   /** The connection to a ganglion by its id, in whichever direction messages go. */
-  linkTo(peerId: string): WireLink | undefined;
+  linkTo(peerId: string): ControlLink | undefined;
   isOpening(): boolean;
 }
 
@@ -47,11 +74,7 @@ export class SocketTalk implements Talk {
 
   get strangers(): string[] {
     const links = [...(this.#owner.links?.() ?? this.#owner.sources())];
-    return links.flatMap(({ peer, remote, isCompact }) => {
-      if (peer === undefined || isCompact) return [];
-      const what = peer.plexo === undefined ? "a foreign program" : `plexo ${peer.plexo.version}`;
-      return `${what} at ${remote}`;
-    });
+    return links.flatMap(({ incompatiblePeer }) => incompatiblePeer ?? []);
   }
 
   get isOpening(): boolean {
@@ -82,13 +105,13 @@ export class SocketTalk implements Talk {
     return peer === undefined ? undefined : wait;
   }
 
-  #linksTo(peer: string | undefined): WireLink[] {
+  #linksTo(peer: string | undefined): ControlLink[] {
     const links = peer === undefined ? [...this.#owner.sources()] : [this.#owner.linkTo(peer)];
     return links.flatMap((link) => (link?.talks ? link : []));
   }
 }
 
-function idsOf(links: Iterable<WireLink>): Set<string> {
+function idsOf(links: Iterable<ControlLink>): Set<string> {
   const ids = new Set<string>();
   for (const { talks, nodeId, peerId } of links) {
     if (talks && nodeId !== undefined && peerId !== undefined) ids.add(peerId);
@@ -96,7 +119,7 @@ function idsOf(links: Iterable<WireLink>): Set<string> {
   return ids;
 }
 
-function tooLongError(topic: string, { length }: Uint8Array, link: WireLink): UsageError {
+function tooLongError(topic: string, { length }: Uint8Array, link: ControlLink): UsageError {
   const { remote, messageBytesMax: bytesMax } = link;
   return new UsageError(
     `a kept value of ${topic}: with its header it has ${length} bytes, and the peer at ${remote} accepts ` +

@@ -1,5 +1,5 @@
 /** WireLink: one connection to a peer, and the state of the messages sent and received on it. */
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, type UsageError } from "../../errors.ts";
 import type { StreamAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection, ConnectionSink } from "../../io/connection.ts";
@@ -13,10 +13,13 @@ import type { Peer } from "../../protocol/zmtp/handshake.ts";
 import type { Watching } from "../../protocol/zmtp/metadata.ts";
 import { makeGate } from "../../waiting/gate.ts";
 import type { Wait } from "../../waiting/wait.ts";
+import type { CallLink } from "../control/connection-calls.ts";
+import type { ControlLink } from "../control/connection-control.ts";
 import type { WireSynapse } from "../transport.ts";
 import { DeliveryCount } from "./delivery-count.ts";
 import { type InstanceIds, parseInstanceId } from "./instance-id.ts";
 import { encodeIntroduction, type Introduction, readIntroduction } from "./introduction.ts";
+import { tooLargeError, tooManyMalformedError } from "./link-errors.ts";
 import type { LinkOwner } from "./link-owner.ts";
 import { Probes } from "./probes.ts";
 import type { Watched } from "./silence.ts";
@@ -34,7 +37,7 @@ const headBytesMax = 512;
 export const idleBodyBytesMax: number = 16 * 1024;
 
 /** Subclasses know the frames of their messages. */
-export abstract class WireLink implements ConnectionSink, Watched {
+export abstract class WireLink implements ConnectionSink, Watched, ControlLink, CallLink {
   /** True if the peer's version has call frames. Set by the handshake. */
   hasCalls = false;
   readonly #connection: Connection;
@@ -156,11 +159,7 @@ export abstract class WireLink implements ConnectionSink, Watched {
     if (payloadByteCount <= this.#sureBytesMax) return undefined;
     const bytesMax = this.messageBytesMax;
     if (this.bodyByteCountOf(synapse, payloadByteCount) <= bytesMax) return undefined;
-    return new UsageError(
-      `a message of ${payloadByteCount} bytes of ${synapse.topic}: the peer at ${this.remote} accepts ` +
-        `no more than ${bytesMax}; raise messageBytesMax there, or send it in parts`,
-      { details: { topic: synapse.topic, byteCount: payloadByteCount, bytesMax } },
-    );
+    return tooLargeError(synapse.topic, payloadByteCount, this.remote, bytesMax);
   }
 
   /** True while a slow receiver here keeps this end from reading. */
@@ -225,6 +224,12 @@ export abstract class WireLink implements ConnectionSink, Watched {
   /** True if the peer supports talk, by which plexuses exchange kept values. */
   get talks(): boolean {
     return this.#isCompact && this.isWanted && !this.#isEnding;
+  }
+
+  get incompatiblePeer(): string | undefined {
+    if (this.#peer === undefined || this.#isCompact) return undefined;
+    const { plexo } = this.#peer;
+    return `${plexo ? `plexo ${plexo.version}` : "a foreign program"} at ${this.remote}`;
   }
 
   /**
@@ -396,11 +401,7 @@ export abstract class WireLink implements ConnectionSink, Watched {
     const surplus = 2 * this.#malformedCount - received;
     const isBreach = this.isOurs || this.#peer?.socketType === "PAIR";
     if (surplus <= malformedSurplusMax || !isBreach) return;
-    throw new PeerError(
-      `of ${received} messages ${this.#malformedCount} were malformed; ` +
-        `at most ${malformedSurplusMax} more than valid ones are accepted`,
-      { details: { received, malformedCount: this.#malformedCount, malformedSurplusMax } },
-    );
+    throw tooManyMalformedError(received, this.#malformedCount, malformedSurplusMax);
   }
 
   /** Stops taking frames until `wait` is settled. With several calls, until all are. */
