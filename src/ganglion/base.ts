@@ -1,4 +1,6 @@
-/** What all ganglia offer an application: the calls, over a table of synapses. */
+/**
+ * The public methods that all ganglia share: `react`, `transmit`, `ready`, `close` and the others.
+ */
 
 import { checkOptions } from "../checks/options.ts";
 import { checkCount } from "../checks/ranges.ts";
@@ -44,10 +46,10 @@ import { checkReachable } from "./readiness.ts";
 import { RefusalWatch } from "./refusal-watch.ts";
 import { Subscriptions } from "./subscriptions.ts";
 
-// Shared by nearly all messages: a promise costs more than the rest of an in-process message.
+// Returned for nearly all messages: creating a promise costs more than an in-process delivery.
 const done: Promise<void> = Promise.resolve();
 
-/** How long `ready` waits before an incident says why. */
+/** How long `ready` waits before it reports the reason as an incident. */
 const silenceMsMax = 3_000;
 
 export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> implements Ganglion {
@@ -65,7 +67,7 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     });
   }
 
-  /** The topics and patterns that reactants here react to. */
+  /** The topics and patterns that local reactants subscribe to. */
   protected get interests(): Iterable<TopicPattern> {
     return this.#subscriptions.targets;
   }
@@ -90,14 +92,14 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     return this.#subscriptions.add(this.obtainSynapse(neuron.name, neuron), receptor, signal);
   }
 
-  /** `react` with the option `kept`. */
+  /** Implements `react` with the option `kept`. */
   protected reactKept<T>(
     neuron: Neuron<T>,
     _reactant: Reactant<T>,
     _options: ReactOptions,
   ): Subscription {
     throw new UsageError(
-      `${this.name} alone has no kept values of ${neuron.name}; join it to a Plexus, and react there`,
+      `${this.name} cannot deliver kept values of ${neuron.name} without a plexus; join it to a Plexus, and react there`,
       { details: { ganglion: this.name, topic: neuron.name } },
     );
   }
@@ -133,7 +135,7 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
   }
 
   // `private` instead of `#` for speed; CONTRIBUTING.md says why.
-  // A method of its own, so that the engine can inline the usual path.
+  // A separate method, so that the engine can inline the fast path.
   private transmitAnew(first: object, second: unknown, third?: TransmitOptions): Promise<void> {
     if (this.isClosing) return this.failed(undefined, this.closedError());
     const isNeuron = first instanceof Neuron;
@@ -217,7 +219,7 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     } finally {
       notice.cancel();
     }
-    // A program that also reacts to the topic expects to get what others send from now on.
+    // A program that also subscribes to the topic expects to receive peers' messages from now on.
     if (this.synapses.receptorCount(topic) === 0) return;
     await unlessAborted(this.inEffect(topic), signal);
     this.checkOpen();
@@ -236,7 +238,7 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     return totalOf(Object.fromEntries(topics), this.otherCounters.snapshot());
   }
 
-  /** The counts of one topic, which take the same time however many there are. */
+  /** The counts of one topic. The cost does not depend on the number of topics. */
   statsOf(target: Neuron | string): Counts {
     const topic = topicOf(target, "the target given to statsOf");
     checkTopic(topic);
@@ -268,15 +270,18 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     return wait === undefined ? done : this.waited(wait, synapse);
   }
 
-  // A method of its own, so that the engine can inline the usual path.
+  // A separate method, so that the engine can inline the fast path.
   private waited(wait: Promise<void>, synapse: S): Promise<void> {
-    // The queue that drops the message reports it; here only the unhandled rejection is silenced.
+    // The queue that drops the message reports the drop; this only suppresses the unhandled
+    // rejection.
     if (wait instanceof Refusal) this.#refusals.watch(wait, synapse);
     else wait.catch(() => {});
     return wait;
   }
 
-  /** A rejected promise. If nobody awaits it, an incident reports the failure. */
+  /**
+   * Returns a rejected promise. If the caller ignores it, the failure is reported as an incident.
+   */
   private failed(synapse: S | undefined, cause: unknown): Promise<void> {
     const refusal = new Refusal(cause);
     this.#refusals.watch(refusal, synapse);
@@ -298,8 +303,7 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     if (draining !== undefined) await draining;
     this.isClosing = true;
     this.synapses.forgetNeurons();
-    // The rest may call `close` again, which can find the promise of this call only after it has
-    // returned.
+    // The code below may call `close` again. Yield first, so that `#closing` is set by then.
     await Promise.resolve();
     this.readinessChanged();
     try {

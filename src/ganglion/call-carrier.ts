@@ -1,4 +1,6 @@
-/** CallCarrier: the part of a transport that carries requests and replies to one peer. */
+/**
+ * The interface through which a transport carries call frames (requests and replies) to one peer.
+ */
 import { UsageError } from "../errors.ts";
 import { Impulse } from "../impulse.ts";
 import type { Wait } from "../waiting/wait.ts";
@@ -8,40 +10,43 @@ export interface OutgoingFrame {
   readonly peer: string;
   /** The topic whose permissions apply to the frame. */
   readonly topic: string;
-  /** The frame up to the payload of its message. */
+  /** The frame's header: everything before the payload. */
   readonly head: Uint8Array;
   /** The request or the reply; undefined for other frames. */
   readonly impulse: Impulse | undefined;
 }
 
-/** The receiving transport passes head and payload, joined, to `Junction.heard`. */
+/** The receiving transport passes header and payload, concatenated, to `Junction.heard`. */
 export interface CallCarrier {
   /** False while a frame for the peer would be dropped, because there is no connection. */
   reaches(peer: string): boolean;
-  /** True if the peer is connected, but too old for call frames. Absent if the transport cannot tell. */
+  /** True if the peer is connected, but too old for call frames. Absent if that cannot be known. */
   predatesCalls?(peer: string): boolean;
   /** @throws {UsageError} if the frame is too long. */
   check(frame: OutgoingFrame): void;
   /**
-   * Sends a frame that `check` has accepted. No queue policy applies to it. A request does not
-   * overtake the ordinary messages that wait for the same peer.
+   * Sends a frame that `check` has accepted. No queue policy applies. A request does not overtake
+   * the ordinary messages queued for the same peer.
    * @returns A promise while the caller should send no further frame of this kind. It never rejects.
    */
   send(frame: OutgoingFrame): Wait;
   /**
-   * Sends a copy of a request or a reply to its subscribers, except to the peers that get the frame.
-   * Absent if the frame reaches all of them.
+   * Sends a copy of a request or a reply to its subscribers, except `peers`, which get the frame.
+   * Absent if the frame itself reaches all subscribers.
    */
   publish?(impulse: Impulse, peers: readonly string[]): void;
-  /** Counts the message of a frame that has arrived. */
+  /** Counts the message of an incoming frame, and delivers it to the ganglion's own reactants. */
   received(impulse: Impulse): Wait;
-  /** Lets a topic's requests (own or to be forwarded) or replies arrive. Absent if they always do. */
+  /**
+   * Subscribes to a topic's requests (to handle or to forward) or replies. Absent if they always
+   * arrive.
+   */
   attend?(topic: string, kind: "requests" | "forwarded" | "replies"): void;
 }
 
 /**
  * What a carrier needs from its transport.
- * @typeParam S What the transport keeps for each topic.
+ * @typeParam S The transport's per-topic state.
  */
 export interface CarrierHost<S> {
   synapseOf(impulse: Impulse): S;
@@ -50,11 +55,11 @@ export interface CarrierHost<S> {
   /** Counts a message that is sent as a frame. */
   sent(impulse: Impulse): void;
   readonly received: CallCarrier["received"];
-  /** Sends an ordinary message without waiting. If it is dropped, that is counted. */
+  /** Sends an ordinary message without waiting. A dropped message is counted. */
   offer(impulse: Impulse): void;
 }
 
-/** The same message with another call mark. */
+/** A copy of the impulse with another call mark. */
 export function remarked(impulse: Impulse, call: Uint8Array): Impulse {
   const { neuron, topic, bytes, source, label, trace, sentAtMs } = impulse;
   return Impulse.ofBytes(neuron ?? topic, bytes, source, label, { trace, sentAtMs, call });

@@ -1,4 +1,4 @@
-/** Calls: checks the arguments of a ganglion's methods, for programs that no compiler has checked. */
+/** Runtime checks for the arguments of a ganglion's methods, for callers without type checking. */
 
 import { checkFunction, wrongArgument } from "../checks/given.ts";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
@@ -56,8 +56,9 @@ export function checkTarget(call: "reactRaw" | "adapt", target: string): void {
 }
 
 /**
- * How long a call waits for a place in a queue: `usual`, unless its options say otherwise.
- * @throws {UsageError} if an option is wrong. @throws the reason of a signal that is aborted.
+ * How long a call waits for room in a queue: `defaults`, unless its options override that.
+ * @throws {UsageError} if an option is invalid.
+ * @throws the signal's reason if the signal is already aborted.
  */
 export function patienceOf(
   call: "transmit" | "transmitRaw",
@@ -91,7 +92,7 @@ export function checkListener(event: string, listener: unknown): void {
 }
 
 /**
- * Checks whether `undefined` is a value of the codec. For most it is not: the value was forgotten.
+ * Checks that the codec accepts `undefined`. Most do not, and then the caller forgot the value.
  * @throws {UsageError}
  */
 export function checkUndefined({ name, codec }: Neuron): void {

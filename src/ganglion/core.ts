@@ -1,4 +1,6 @@
-/** What all ganglia have inside: their topics, their place in a plexus, and what each kind adds. */
+/**
+ * The internals of every ganglion: its topics, its attachment to a plexus, and the subclass hooks.
+ */
 
 import { ClosedError, type PlexoError, UsageError } from "../errors.ts";
 import { RepeatWindowPool } from "../identity.ts";
@@ -25,7 +27,7 @@ import type { Requests } from "./requests.ts";
 import { SynapseTable } from "./synapse-table.ts";
 import type { Talk } from "./talk.ts";
 
-/** @typeParam S What the ganglion keeps for each topic. */
+/** @typeParam S The ganglion's per-topic state. */
 export abstract class GanglionCore<S extends Synapse> {
   readonly echoGuardMs: number | undefined;
   abstract readonly external: boolean;
@@ -37,7 +39,7 @@ export abstract class GanglionCore<S extends Synapse> {
   readonly #segment: string | undefined;
   readonly #givenName: string | undefined;
   #name: string;
-  /** @internal Limits the ids that all its synapses together remember. */
+  /** @internal Limits the total number of message ids that the synapses remember. */
   readonly repeatWindows: RepeatWindowPool = new RepeatWindowPool();
   readonly #filter: Filter;
   readonly #passing: PassingTopics<S>;
@@ -46,7 +48,7 @@ export abstract class GanglionCore<S extends Synapse> {
     () => [...this.synapses.wanted(), ...this.wantedByPeers()],
   );
   readonly #readiness = new Readiness();
-  /** The plexus that it is joined to. */
+  /** The plexus that contains this ganglion. */
   protected junction: Junction | undefined;
   /** True from the first call of `close`, or from the end of `drain`. */
   protected isClosing = false;
@@ -80,34 +82,32 @@ export abstract class GanglionCore<S extends Synapse> {
   }
 
   /**
-   * For a transport that learns its full address only once it is open. A name from the options stays.
+   * For a transport that learns its full address only when it opens. A name in the options takes
+   * precedence.
    */
   protected rename(name: string): void {
     this.#name = name;
   }
 
-  // What a kind of ganglion adds.
+  // Hooks for subclasses.
 
   protected abstract makeSynapse(topic: string, neuron: Neuron | undefined): S;
-  /** Called with each neuron that is met here for the first time. */
+  /** Called the first time this ganglion sees a neuron. */
   protected neuronNamed(_neuron: Neuron, _synapse: S): void {}
-  /** Passes on an impulse that was transmitted here. */
+  /** Sends an impulse that was transmitted on this ganglion. */
   protected abstract conduct(synapse: S, impulse: Impulse, patience: Patience): Wait;
   abstract transduce(impulse: Impulse, patience?: Patience): Wait;
-  /** False if it can only receive: a plexus gives it nothing to send, and waits for no receiver. */
+  /** False if receive-only: a plexus then gives it nothing to send, and waits for no receiver. */
   protected get sends(): boolean {
     return true;
   }
-  /**
-   * True if `segment` is not a label from the options, but identifies the one plexus that it connects
-   * to.
-   */
+  /** True if `segment` identifies the single remote plexus, and is not a label from the options. */
   protected get leadsToOnePlexus(): boolean {
     return false;
   }
   /** How many receivers a topic has now; undefined if the transport cannot know. */
   protected abstract receivers(topic: string): number | undefined;
-  /** How many of the receivers only watch, so that nobody need wait for them. */
+  /** How many of the receivers are passive subscribers, which `ready` ignores by default. */
   protected watchers(_topic: string): number {
     return 0;
   }
@@ -115,65 +115,71 @@ export abstract class GanglionCore<S extends Synapse> {
   protected receiversMax(_topic: string): number {
     return Number.POSITIVE_INFINITY;
   }
-  /** The topics and patterns that others react to, as far as the transport knows them. */
+  /** The topics and patterns that peers subscribe to, as far as the transport knows. */
   protected wantedByPeers(): Iterable<TopicPattern> {
     return [];
   }
   /**
-   * True if a message sent now would reach `receivers`, or without a number as many as make it
-   * usable, not counting watchers.
+   * True if a message sent now would reach `receivers` receivers. Default: as many as the ganglion
+   * needs to be usable, not counting passive subscribers.
    */
   protected abstract isReady(topic: string, receivers: number | undefined): boolean;
   /**
-   * Resolves when everything that was transmitted before has left this process.
-   * @param signal Ends the wait, which would otherwise stay in memory until a peer comes.
+   * Resolves when all messages transmitted so far have left this process.
+   * @param signal Aborts the wait, which would otherwise stay in memory until a peer connects.
    */
   protected abstract flushed(signal: AbortSignal | undefined): Promise<void>;
   /**
    * @internal Called at the start of `close`.
-   * @returns A promise while work that has begun still needs the ganglion to be open.
+   * @returns A promise while work in progress still needs the ganglion to be open.
    */
   protected drain(_endsMs: number): Wait {
     return undefined;
   }
-  /** Sends what is queued until `endsMs` on the system clock at most, and closes the transport. */
+  /**
+   * Sends queued messages until `endsMs` (system clock) at the latest, then closes the transport.
+   */
   protected abstract shut(endsMs: number, options: CloseOptions): Promise<void>;
   /**
-   * Resolves when senders know that `target` is wanted here, as far as that can be found out now.
-   * @param _from The plexus around it, if that asks.
+   * Resolves when senders know of the subscription to `target`, as far as that can be determined
+   * now.
+   * @param _from The enclosing plexus, if it is the caller.
    */
   protected inEffect(_target: TopicPattern, _from?: Junction): Promise<void> {
     return Promise.resolve();
   }
-  /** Called when a topic or pattern gets its first reactant here, or loses its last. */
+  /** Called when a topic or pattern gets its first local reactant, or loses its last. */
   protected interestChanged(_target: TopicPattern, _wanted: boolean): void {}
-  /** Makes all topics that match known, future ones included. */
+  /** Registers all matching topics, including future ones. */
   protected adaptPattern(_pattern: TopicPattern): void {}
-  /** Called when it was joined to a plexus, or let go by one. */
+  /** Called when this ganglion has joined or left a plexus. */
   protected junctionChanged(): void {}
-  /** Called when the plexus around it was itself joined to another one, or let go by it. */
+  /** Called when the enclosing plexus has itself joined or left another plexus. */
   protected identityChanged(): void {}
-  /** Called when the plexus starts or stops wanting a topic, or all topics that match a pattern. */
+  /** Called when the plexus subscribes to, or unsubscribes from, a topic or pattern. */
   protected abstract junctionWants(target: TopicPattern, wanted: boolean): void;
-  /** True if a pattern wants this topic, which is not known here yet. */
+  /** True if a subscription matches this topic, which has no synapse yet. */
   protected wantsUnknown(topic: string): boolean {
     return this.synapses.hasPatternFor(topic);
   }
-  /** Called when these were forgotten; a further message of their topics gets a new synapse. */
+  /**
+   * Called after these synapses were evicted. The next message of such a topic gets a new synapse.
+   */
   protected topicsForgotten(_synapses: readonly S[]): void {}
-  /** Called when results of `Junction.entryOf` may be out of date. */
+  /** Called when cached results of `Junction.entryOf` may be stale. */
   protected entriesForgotten(): void {}
-  /** True if a plexus around it, or anybody inside it, wants exactly this topic or pattern. */
+  /**
+   * True if an enclosing plexus, or any part of it, subscribes to exactly this topic or pattern.
+   */
   protected isNamedAround(_target: TopicPattern): boolean {
     return false;
   }
-  /** Carries what plexuses say to each other, if the transport can. */
+  /** Carries control messages between plexuses, if the ganglion supports them. */
   protected get plexusTalk(): Talk | undefined {
     return undefined;
   }
   /**
-   * Questions and answers of programs without plexo, if the transport has them. Read once for a
-   * plexus.
+   * The transport's native request/reply with non-plexo clients, if any. Read once per `attach`.
    */
   protected get requests(): Requests | undefined {
     return undefined;
@@ -181,12 +187,12 @@ export abstract class GanglionCore<S extends Synapse> {
   abstract ref(): void;
   abstract unref(): void;
 
-  // For a plexus.
+  // Called by a plexus.
 
   attach(junction: Junction): Attachment {
     this.checkOpen();
     if (this.junction !== undefined) {
-      throw new UsageError(`${this.name} is joined to a plexus already; open another one`);
+      throw new UsageError(`${this.name} already belongs to a plexus; open another ganglion`);
     }
     this.junction = junction;
     this.junctionChanged();
@@ -199,7 +205,7 @@ export abstract class GanglionCore<S extends Synapse> {
       },
       inEffect: (target) => this.inEffect(target, junction),
       sends: () => this.sends,
-      // Nobody needs to wait for a ganglion that is closing.
+      // `ready` need not wait for a ganglion that is closing.
       isReady: (topic, receivers) => this.isClosing || this.isReady(topic, receivers),
       receivers: (topic) => this.receivers(topic),
       watchers: (topic) => this.watchers(topic),
@@ -219,17 +225,17 @@ export abstract class GanglionCore<S extends Synapse> {
     this.incidents.report(incident);
   }
 
-  /** @internal Something that `untilReady` waits for has changed, for one topic or for all. */
+  /** @internal Makes `untilReady` check its conditions again, for one topic or for all. */
   readinessChanged(topic?: string): void {
     this.#readiness.changed(topic);
     this.junction?.readinessChanged(topic);
   }
 
-  // For the kinds of ganglia.
+  // Helpers for subclasses.
 
   /**
-   * Reports that nobody reacts to the topic, which somebody here sends or is about to send. Call it some
-   * seconds after that has begun, since others may still be starting.
+   * Reports that a topic that this program sends, or is about to send, has no subscriber. Wait a
+   * few seconds before calling this, because peers may still be starting.
    */
   protected tellNobodyListens(topic: string): void {
     if (this.isClosing) return;
@@ -238,7 +244,7 @@ export abstract class GanglionCore<S extends Synapse> {
   }
 
   /**
-   * Resolves when `condition` holds, which is checked again at each `readinessChanged`.
+   * Resolves when `condition` holds. Each `readinessChanged` checks it again.
    * @param topic The only topic whose changes matter to `condition`; undefined if all do.
    */
   protected untilReady(
@@ -249,15 +255,17 @@ export abstract class GanglionCore<S extends Synapse> {
     return this.#readiness.wait(condition, signal, topic);
   }
 
-  /** The synapse of a neuron, if the neuron remembers it; see `Neuron.synapseIn`. */
+  /** The synapse of a neuron, if the neuron has cached it; see `Neuron.synapseIn`. */
   protected synapseOf(neuron: object): S | undefined {
-    // "as": all synapses here come from `makeSynapse`. `instanceof` would take as long as the rest.
+    // "as": `makeSynapse` creates all synapses here. `instanceof` would double the cost of this
+    // call.
     return (neuron as Partial<Neuron> | undefined)?.synapseIn?.(this) as S | undefined;
   }
 
   /**
-   * The synapse of a topic, made at first use.
-   * @throws {UsageError} if the topic is malformed or the filters refuse it. @throws {ClosedError}
+   * Returns the synapse of a topic, and creates it on first use.
+   * @throws {UsageError} if the topic is malformed or the filters exclude it.
+   * @throws {ClosedError}
    */
   protected obtainSynapse(topic: string, neuron: Neuron | undefined): S {
     if (this.isClosing) throw this.closedError();
@@ -268,7 +276,7 @@ export abstract class GanglionCore<S extends Synapse> {
     return this.synapses.obtain(topic, neuron);
   }
 
-  /** The synapse for a topic that has arrived, or the reason to drop the message. */
+  /** The synapse for an incoming message's topic, or the reason to drop the message. */
   protected synapseForArrival(topic: string): S | DropReason {
     const known = this.synapses.find(topic);
     if (known !== undefined) return known;
@@ -278,19 +286,23 @@ export abstract class GanglionCore<S extends Synapse> {
     return this.obtainPassing(topic, undefined);
   }
 
-  /** The synapse of a topic that is known here only by its messages, so that it may be forgotten again. */
+  /**
+   * Returns the synapse of a transient topic: one that only messages name, so it can be evicted.
+   */
   protected obtainPassing(topic: string, neuron: Neuron | undefined): S {
     const synapse = this.synapses.obtain(topic, neuron);
     if (synapse.neuron === undefined && this.#makeRoom()) this.#passing.add(synapse);
     return synapse;
   }
 
-  /** The application has named the topic: it is not forgotten. */
+  /** Exempts a topic from eviction, because the application has named it. */
   protected keepTopic(synapse: S): void {
     this.#passing.keep(synapse);
   }
 
-  /** Forgets the quietest topics if there are too many. False if none can be forgotten. */
+  /**
+   * Evicts the least active topics if there are too many. Returns false if there is still no room.
+   */
   #makeRoom(): boolean {
     if (!this.#passing.isFull) return true;
     const quietest = this.#passing.takeQuietest((synapse) => this.synapses.isNamed(synapse));

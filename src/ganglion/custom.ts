@@ -1,5 +1,6 @@
 /**
- * "plexo/custom": CustomGanglion, a transport of your own over anything that carries bytes.
+ * "plexo/custom": CustomGanglion, which builds a transport on any channel that carries byte
+ * messages.
  *
  * Each message is an envelope, as on a pair: topic, payload, id and optional fields.
  */
@@ -29,28 +30,32 @@ import { TransportGanglion } from "./transport.ts";
 import { EnvelopeSynapse } from "./wire/envelope-synapse.ts";
 import { type Carrier, Outbox } from "./wire/outbox.ts";
 
-/** Carries the messages of a `CustomGanglion` to its peers. */
+/** The channel that carries the messages of a `CustomGanglion` to its peers. */
 export interface Medium {
   /**
-   * Sends one message; the bytes are yours. If it returns a promise, the next message waits for it.
-   * If it throws or rejects, the message is dropped and counted as `unsendable`.
+   * Sends one message. You may keep or modify the bytes. If `send` returns a promise, the next
+   * message waits for it. If it throws or rejects, the message is dropped and counted as
+   * `unsendable`.
    */
-  // `void` lets a function return whatever the call in it returns.
+  // With `void`, an arrow function may return the result of any call.
   send(message: Uint8Array): Promise<void> | void;
   /**
-   * Called once, when everything is sent or `lingerMs` is over. `close` of the ganglion waits for the
-   * promise that it returns, but no longer than `lingerMs` in all.
+   * Called once, when all messages are sent or `lingerMs` has elapsed. The ganglion's `close`
+   * awaits the returned promise, but takes at most `lingerMs` in total.
    */
   close?(): Promise<void> | void;
-  /** Keeps the process alive, as in Node. */
+  /** Keeps the process alive, like `ref` in Node. */
   ref?(): void;
-  /** Lets the process end. */
+  /** Lets the process exit. */
   unref?(): void;
 }
 
 /** Options of a `CustomGanglion`. */
 export interface CustomOptions extends GanglionOptions {
-  /** Holds messages while `send` is busy, 64 MiB at most. Default: 1000 messages, policy `block`. */
+  /**
+   * The send queue, used while `send` is busy. It holds at most 64 MiB. Default: 1000 messages,
+   * policy `block`.
+   */
   readonly queue?: QueueOptions | undefined;
 }
 
@@ -62,7 +67,8 @@ const customOptionTable: OptionTable<CustomOptions> = {
 const queueBytesMax = 64 * 1024 * 1024;
 
 /**
- * A transport of your own. Give it something that sends bytes, and give `receive` what arrives.
+ * A transport over your own channel. Provide a `send` function, and pass incoming messages to
+ * `receive`.
  *
  * ```ts
  * const channel = new BroadcastChannel("brewery");
@@ -78,17 +84,17 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   readonly #outbox: Outbox<EnvelopeSynapse>;
   readonly #talk: CustomTalk;
   readonly #envelope = new EnvelopeReader();
-  /** True from the call of `send` until it is done. What `send` itself transmits waits, too. */
+  /** True until `send` has finished. Messages that `send` itself transmits are queued too. */
   #isBusy = false;
-  /** The synapse of a message for which `send` has returned a promise, until that is settled. */
+  /** The synapse of the message whose `send` promise is pending. */
   #sending: EnvelopeSynapse | undefined;
   readonly #sent = new Departures();
-  /** The contexts in which waiting messages were transmitted. */
+  /** The async contexts in which the queued messages were transmitted. */
   readonly #contexts = new WeakMap<Impulse, AsyncContext>();
   #isFlushing = false;
   #isShut = false;
 
-  /** @throws {UsageError} if the medium has no function `send`, or an option is invalid. */
+  /** @throws {UsageError} if the medium has no `send` function, or an option is invalid. */
   constructor(medium: Medium, options: CustomOptions = {}) {
     if (!hasFunctions(medium, ["send"])) {
       throw wrongArgument(
@@ -107,22 +113,23 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   }
 
   /**
-   * Takes one message, as `send` of a peer got it. Do not change the bytes afterwards. Anything else,
-   * even a value that is not a `Uint8Array`, is dropped and counted as `malformed`.
-   * @returns A promise while a slow reactant has no room for it. If you can, pass on nothing more
-   *   until it is settled. Otherwise as many messages wait as the queue of the reactant holds; the
-   *   rest is dropped and counted.
+   * Delivers one incoming message: the bytes that a peer's `send` was given. Do not modify them
+   * afterwards. Any other input, even a value that is not a `Uint8Array`, is dropped and counted as
+   * `malformed`.
+   * @returns A promise while the queue of a slow reactant (handler) is full. If you can, deliver
+   *   nothing more until it settles. Otherwise as many further messages wait as the reactant's
+   *   queue holds, and the rest are dropped and counted.
    */
   receive(message: Uint8Array): Promise<void> | undefined {
     if (this.#isShut) return undefined;
-    // Nothing is thrown: the value may come from a stranger, and the caller is a listener of the carrier.
+    // Never throw here: the input is untrusted, and the caller is an event listener of the channel.
     if (!(message instanceof Uint8Array)) {
       this.#refuse(wrongArgument("the message given to receive", message, "a Uint8Array"));
       return undefined;
     }
-    // An array whose memory was transferred to another thread is empty, too.
+    // An array whose buffer was transferred to another thread is also empty.
     if (message.length === 0) {
-      this.#refuse(new PeerError("a message without bytes"));
+      this.#refuse(new PeerError("the message is empty"));
       return undefined;
     }
     let topic: string;
@@ -148,7 +155,9 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     return wait;
   }
 
-  /** @returns False if the request or reply is for subscribers here, and not for this peer. */
+  /**
+   * @returns False if the request or reply is addressed to another peer, but has local subscribers.
+   */
   #takeCall(topic: string, payload: Uint8Array, mark: Uint8Array): boolean {
     const heads = this.framesIn(mark);
     for (const head of heads) {
@@ -159,7 +168,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     return !this.wantsUnknown(topic) && this.synapses.find(topic)?.hasReceptors !== true;
   }
 
-  /** Another plexus has said something. */
+  /** Passes a peer's control message to the plexus. */
   #hear(frame: Uint8Array): void {
     try {
       const heard = this.#talk.read(frame);
@@ -179,7 +188,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     this.droppedElsewhere("malformed", undefined, cause);
   }
 
-  /** @returns The topic; the rest is in `#envelope`. @throws {PeerError} */
+  /** @returns The topic. The other parts are in `#envelope`. @throws {PeerError} */
   #read(message: Uint8Array): string {
     this.#envelope.read(Span.of(message));
     const { topic } = this.#envelope;
@@ -235,7 +244,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     try {
       await sent;
     } catch (cause) {
-      // After the end the message is counted already.
+      // After `shut`, the message is already counted.
       if (!this.#isShut) synapse.dropped("unsendable", 1, cause);
     }
     this.#sending = undefined;
@@ -243,17 +252,17 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     this.#goOn();
   }
 
-  /** Called when `send` is done with a message. */
+  /** Continues with the queued messages after `send` has finished. */
   #goOn(): void {
     this.#isBusy = false;
-    // The loop in `flush` takes the next message. A call for each would use up the stack.
+    // The running loop in `flush` sends the next message. Recursing would overflow the stack.
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     try {
       do {
         this.#talk.outbox.flush();
         this.#outbox.flush();
-        // `send` itself may have caused talk.
+        // `send` itself may have queued control messages.
       } while (!this.#isBusy && (!this.#talk.outbox.isEmpty || this.#talk.outbox.hasFrames));
     } finally {
       this.#isFlushing = false;
@@ -265,14 +274,14 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     if (this.#sending !== undefined) await this.#sent.wait(1, signal);
   }
 
-  /** Only the medium may know its peers. */
+  /** The ganglion cannot know which peers the medium reaches. */
   protected override receivers(): undefined {
     return undefined;
   }
 
   protected override isReady(topic: string, receivers: number | undefined): boolean {
     if (receivers === undefined) return true;
-    throw new UsageError(`${this.name} cannot know how many receive ${topic}`, {
+    throw new UsageError(`${this.name} cannot count the receivers of ${topic}`, {
       details: { topic, receivers },
     });
   }
@@ -296,7 +305,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     await this.#outbox.empty();
     await this.#talk.outbox.empty();
     await this.flushed(undefined);
-    // Call frames wait only while `send` is busy.
+    // Call frames are queued only while `send` is busy.
     while (this.#sending !== undefined) await this.#sent.wait(1);
   }
 

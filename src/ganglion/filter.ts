@@ -6,11 +6,11 @@ import type { Codec } from "../codec/codec.ts";
 import { type Neuron, topicOf } from "../neuron.ts";
 import { checkPattern, checkTopicPart, codecNameOf, matches, type TopicPattern } from "../topic.ts";
 
-/** Selects the neurons that a ganglion accepts. */
+/** Selects the neurons (message types) that a ganglion accepts. */
 export interface FilterOptions {
-  /** Accepts only these. Default: all. */
+  /** Accepts only these neurons and topic patterns. Default: all. */
   readonly relevant?: readonly (Neuron | TopicPattern)[] | undefined;
-  /** Never accepts these, even if they are `relevant`. */
+  /** Never accepts these neurons and topic patterns, even if they are `relevant`. */
   readonly ignored?: readonly (Neuron | TopicPattern)[] | undefined;
   /** Accepts only neurons with these codecs, given as codecs or by name. Default: all. */
   readonly codecs?: readonly (Pick<Codec<unknown>, "name"> | string)[] | undefined;
@@ -35,7 +35,7 @@ export class Filter {
     this.#codecs = codecs && new Set(codecs.map(nameOfCodec));
   }
 
-  /** True if it lets everything pass. */
+  /** True if the filter accepts every topic. */
   get isOpen(): boolean {
     return this.#codecs === undefined && this.#relevant === undefined && this.#ignored.length === 0;
   }
@@ -54,7 +54,7 @@ function patternOf(target: Neuron | TopicPattern, option: string): TopicPattern 
 }
 
 function nameOfCodec(codec: Pick<Codec<unknown>, "name"> | string): string {
-  // `codec` may be anything if no compiler has checked it.
+  // Callers without type checking can pass any value as `codec`.
   const name: unknown = typeof codec === "string" ? codec : codec?.name;
   if (typeof name !== "string") {
     throw wrongArgument(elementOf("codecs"), codec, "a codec, or the name of one");

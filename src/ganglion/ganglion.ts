@@ -1,4 +1,4 @@
-/** Ganglion (plain term: transport): the interface that every transport implements. */
+/** The `Ganglion` interface, which every transport implements, and its interfaces to a plexus. */
 
 import { hasFunctions, wrongArgument } from "../checks/given.ts";
 import type { Impulse } from "../impulse.ts";
@@ -16,19 +16,19 @@ import type { Talk } from "./talk.ts";
 
 /** Options of `transmit`. */
 export interface TransmitOptions {
-  /** Stops waiting for a place in a queue. The message is then dropped and counted. */
+  /** Aborts the wait for room in a full queue. The message is then dropped and counted. */
   readonly signal?: AbortSignal | undefined;
-  /** How long to wait for a place in a full queue, in milliseconds. Default: `sendTimeoutMs`. */
+  /** How long to wait for room in a full queue, in milliseconds. Default: `sendTimeoutMs`. */
   readonly timeoutMs?: number | undefined;
 }
 
 /**
- * The arguments after the first one of `transmit`: a value after a neuron, only options after a
- * class instance. This is one signature instead of two overloads, because for a call that fits no
- * overload the compiler does not say which field is missing.
+ * The remaining arguments of `transmit`: a value and options after a neuron, only options after a
+ * class instance. `transmit` has one signature instead of two overloads, because the compiler does
+ * not name the missing field when a call matches no overload.
  */
 export type TransmitArguments<First> = [First] extends [Neuron]
-  ? // A neuron that may be one of several takes what all of them take.
+  ? // For a union of neurons, the value must be valid for every member.
     TakerOf<First> extends (value: infer Value) => void
     ? [value: Value, options?: TransmitOptions]
     : never
@@ -48,8 +48,8 @@ export interface AdaptOptions {
 /** Options of `close`. */
 export interface CloseOptions {
   /**
-   * How long it continues to send messages and call reactants, instead of its own `lingerMs`. A
-   * plexus passes it on to its ganglia.
+   * How long to keep sending queued messages and calling reactants. Overrides the ganglion's own
+   * `lingerMs`. A plexus passes the value on to its ganglia.
    */
   readonly lingerMs?: number | undefined;
 }
@@ -61,40 +61,44 @@ export interface FlushOptions {
 
 /** Options of `ready`. */
 export interface ReadyOptions {
-  /** The number of receivers to wait for. Default: as many as make the transport usable. */
+  /** The number of receivers to wait for. Default: as many as the transport needs to be usable. */
   readonly receivers?: number | undefined;
-  /** True to count programs that only watch, such as `plexo echo`, among these `receivers`. */
+  /** Whether passive subscribers, such as `plexo echo`, count towards `receivers`. */
   readonly watchers?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A transport. A plexus is one too. To write your own, use `CustomGanglion`. */
+/** A transport. A plexus implements this interface too. To write your own, use `CustomGanglion`. */
 export interface Ganglion extends AsyncDisposable {
-  /** For people and incidents: the URL, if there is one. */
+  /** The name shown in errors and incidents: the URL, if the ganglion has one. */
   readonly name: string;
   /** True if messages leave the process. */
   readonly external: boolean;
-  /** The address of the peer that sent the last message, if the transport knows it. For incidents. */
+  /** The address of the peer that sent the last message, if known. Incidents include it. */
   readonly remote?: string | undefined;
   /**
-   * Ganglia with the same label reach the same network. A plexus never forwards a message between
-   * them, and sends it only through the first one that is ready. Two that connect to the same remote
-   * plexus get the same label automatically, unless they were given one.
+   * A label for the network that the ganglion reaches. A plexus never forwards a message between
+   * ganglia with the same label, and sends it only through the first of them that is ready.
+   * Unlabelled ganglia that connect to the same remote plexus get the same label automatically.
    */
   readonly segment: string | undefined;
-  /** How long echoes without an id may follow a sent message; undefined if there are none. */
+  /**
+   * How long after a send the network may echo the message without an id; undefined if the network
+   * does not echo.
+   */
   readonly echoGuardMs: number | undefined;
 
   /**
-   * Calls `reactant` with every value of `neuron` that arrives from now on.
-   * @throws {UsageError} if this ganglion does not take the neuron.
+   * Subscribes to a message type: calls the handler `reactant` with every value of `neuron` that
+   * arrives from now on.
+   * @throws {UsageError} if this ganglion's filters exclude the neuron.
    * @throws {ClosedError} after `close()`.
    */
   react<T>(neuron: Neuron<T>, reactant: Reactant<NoInfer<T>>, options?: ReactOptions): Subscription;
 
   /**
-   * Calls `reactant` with the payload of every message of a neuron, or of every topic that matches
-   * a pattern. Nothing is decoded.
+   * Subscribes without decoding: calls the handler `reactant` with the payload of every message of
+   * a neuron, or of every topic that matches a pattern.
    */
   reactRaw(
     target: Neuron | TopicPattern,
@@ -103,20 +107,20 @@ export interface Ganglion extends AsyncDisposable {
   ): Subscription;
 
   /**
-   * `transmit(neuron, value)` sends a value to everyone who reacts to the neuron. It resolves when
-   * synchronous reactants in this process have run, asynchronous ones have started or have the
-   * message in their queue, and every external ganglion that takes the neuron has it in its queue.
-   * You need not await it: a failure is then only reported as an incident.
+   * `transmit(neuron, value)` publishes a value to all subscribers of the neuron. It resolves when
+   * synchronous reactants (handlers) in this process have run, asynchronous ones have started or
+   * queued the message, and every external ganglion that carries the neuron has queued it. Awaiting
+   * is optional: if you do not await, a failure is reported as an incident.
    *
-   * `transmit(instance)` does the same for an instance of a class, if a neuron created from this
-   * class has been adapted, reacted to or transmitted here.
+   * `transmit(instance)` publishes an instance of a class. A neuron created from that class must
+   * already have been passed to `adapt`, `react` or `transmit` on this ganglion.
    *
-   * In a generic function, give a neuron from a table its type first, as in
+   * In a generic function, annotate a neuron that you look up in a table, as in
    * `const neuron: Neuron<Events[Type]> = neurons[type]`.
    * @throws {CodecError} (rejects) if the value does not fit the codec.
-   * @throws {TransportError} (rejects) if a full queue refused the message, or the wait for a place
-   *   took too long.
-   * @throws {UsageError | ClosedError} (rejects) if no ganglion takes the neuron, or after
+   * @throws {TransportError} (rejects) if a full queue refused the message, or the wait for room
+   *   timed out.
+   * @throws {UsageError | ClosedError} (rejects) if no ganglion carries the neuron, or after
    *   `close()`.
    */
   transmit<First extends object>(
@@ -124,76 +128,86 @@ export interface Ganglion extends AsyncDisposable {
     ...rest: TransmitArguments<First>
   ): Promise<void>;
 
-  /** Sends an encoded payload. Do not change the bytes afterwards. */
+  /** Publishes an already encoded payload. Do not modify the bytes afterwards. */
   transmitRaw(target: Neuron | string, bytes: Uint8Array, options?: TransmitOptions): Promise<void>;
 
   /**
-   * Makes a neuron known, so that a plexus with two or more external ganglia forwards it between
-   * them. You do not need it before `react` or `transmit`. A pattern stands for all topics that
-   * match.
-   * @throws {UsageError} (rejects) if there are external ganglia and none takes the neuron.
+   * Registers a neuron, so that a plexus with two or more external ganglia forwards its messages
+   * between them. A pattern registers all matching topics. You do not need to call this before
+   * `react` or `transmit`.
+   * @throws {UsageError} (rejects) if there are external ganglia and none carries the neuron.
    */
   adapt(target: Neuron | TopicPattern, options?: AdaptOptions): Promise<void>;
 
   /**
-   * Resolves when a message sent now would reach `receivers` receivers. Without that number, a plexus
-   * waits for one on each external ganglion that takes the neuron and can send. If there is none, it
-   * is ready at once, even if nobody reacts.
+   * Resolves when a message sent now would reach the number of receivers in `options.receivers`.
+   * Without that option, a plexus waits for one receiver on each external ganglion that carries the
+   * neuron and can send. A plexus without such a ganglion is ready at once, even without
+   * subscribers.
    *
-   * Inside a plexus, ask the outermost one: a ganglion does not know whom the plexus around it reaches.
-   * @throws {UsageError} (rejects) if the transport cannot know, or can never have that many.
+   * If this ganglion is inside a plexus, call `ready` on the outermost plexus: a ganglion does not
+   * know which receivers the enclosing plexus reaches.
+   * @throws {UsageError} (rejects) if the transport cannot count receivers, or can never have that
+   *   many.
    * @throws {TransportError} (rejects) if the transport could not be opened.
    */
   ready(target: Neuron | string, options?: ReadyOptions): Promise<void>;
 
   /**
-   * Resolves when everything that was transmitted before has left this process: the peer of a pair
-   * and all subscribers have read it, a NATS server has it, or it is on the multicast network. If
-   * messages wait for a peer, it waits too. Messages transmitted meanwhile do not delay it.
+   * Resolves when all messages transmitted so far have left this process: the peer of a pair and
+   * all subscribers have read them, a NATS server has them, or they are on the multicast network.
+   * If messages are queued for a peer, `flush` waits for that peer. Messages transmitted after the
+   * call do not delay it.
    *
-   * Inside a plexus, flush the outermost one: a ganglion does not know what the plexus around it still
-   * has queued for it.
-   * @throws {TransportError} (rejects) if the transport fails, or a peer reads nothing.
-   * @throws {ClosedError} (rejects) if `close` drops what it waits for.
+   * If this ganglion is inside a plexus, flush the outermost plexus: a ganglion does not know what
+   * the enclosing plexus still has queued for it.
+   * @throws {TransportError} (rejects) if the transport fails, or a peer stops reading.
+   * @throws {ClosedError} (rejects) if `close` drops the pending messages.
    */
   flush(options?: FlushOptions): Promise<void>;
 
-  /** What was sent, received, delivered and dropped so far, in total and for each topic. */
+  /**
+   * Counts of the messages sent, received, delivered and dropped so far, in total and per topic.
+   */
   stats(): Stats;
-  /** The same for one topic. All ganglia of plexo have it; your own need not. */
+  /**
+   * The counts of one topic. All built-in ganglia have this method; it is optional for your own.
+   */
   statsOf?(target: Neuron | string): Counts;
-  /** Calls `listener` with each failure that no caller could catch. */
+  /** Calls `listener` with each incident: a failure that no caller could catch. */
   on(event: "incident", listener: IncidentListener): Subscription;
 
   /**
-   * Closes the ganglion. It accepts nothing new and sends what is queued, for at most `lingerMs`.
-   * The rest is dropped and counted. You can call it again; the options of the first call apply.
+   * Closes the ganglion. It accepts no new messages and sends the queued ones for at most
+   * `lingerMs`, then drops and counts the rest. You can call `close` repeatedly; the options of the
+   * first call apply.
    */
   close(options?: CloseOptions): Promise<void>;
   /**
-   * Keeps the process alive while the ganglion is open, as in Node. The default of external
-   * ganglia.
+   * Keeps the process alive while the ganglion is open, like `ref` in Node. External ganglia do
+   * this by default.
    */
   ref(): void;
-  /** Lets the process end while the ganglion is open. */
+  /** Lets the process exit while the ganglion is open. */
   unref(): void;
 
-  /** True if the filters admit the neuron or topic. */
+  /** True if the ganglion's filters accept the neuron or topic. */
   capable(target: Neuron | string): boolean;
   /**
-   * For a plexus: sends an impulse as it is, using its bytes if it has some.
-   * @returns A promise if it has to wait for a place in a queue.
+   * Called by a plexus: sends an impulse (a message) unchanged, and reuses its bytes if it is
+   * already encoded.
+   * @returns A promise if the impulse has to wait for room in a queue.
    */
   transduce(impulse: Impulse, patience?: Patience): Wait;
   /**
-   * For a plexus: passes everything that arrives to `junction` as well.
-   * @throws {UsageError} if it belongs to a plexus already.
+   * Called by a plexus: from now on the ganglion also passes incoming messages to `junction`.
+   * @throws {UsageError} if the ganglion already belongs to a plexus.
    */
   attach(junction: Junction): Attachment;
 }
 
 /**
- * Checks the shape, not the class, because a ganglion may be written elsewhere.
+ * Checks the shape, not the class, because users can implement `Ganglion` themselves.
  * @throws {UsageError} if the argument of `call` is not a ganglion.
  */
 export function checkGanglion(ganglion: Ganglion, call: string): void {
@@ -202,97 +216,115 @@ export function checkGanglion(ganglion: Ganglion, call: string): void {
   throw wrongArgument(`the ganglion given to ${call}`, ganglion, expected);
 }
 
-/** A plexus, as seen by a ganglion inside it. */
+/** The interface through which a ganglion calls the plexus that contains it. */
 export interface Junction {
-  /** The id of the outermost plexus. Two links to one id reach the same network. */
+  /** The id of the outermost plexus. Two connections to the same id reach the same network. */
   readonly nodeId: string;
-  /** What the outermost plexus watches, if it does nothing else, so that others need not wait for it. */
+  /**
+   * Set if the outermost plexus is a passive observer, which senders need not wait for. The value
+   * is what it observes.
+   */
   readonly watches?: Watching | undefined;
   /**
-   * Takes a message that arrived through `from`. Returns a promise if it has to wait for a place in a
-   * queue.
-   * @param entry The result of `entryOf` for the impulse's topic, which saves a look-up.
+   * Delivers a message that arrived through `from`. Returns a promise if the message has to wait
+   * for room in a queue.
+   * @param entry The result of `entryOf` for the impulse's topic, which saves a lookup.
    */
   arrive(impulse: Impulse, from: Ganglion, patience?: Patience, entry?: object): Wait;
   /**
-   * The plexus's own entry for a topic, for `arrive`; undefined while the topic is unknown. Valid until
-   * `Attachment.forgetEntries`.
+   * The plexus's entry for a topic, to cache and pass to `arrive`; undefined while the topic is
+   * unknown. Valid until `Attachment.forgetEntries` is called.
    */
   entryOf(topic: string): object | undefined;
   /** The neuron for a topic, if the plexus knows one. */
   neuronOf(topic: string): Neuron | undefined;
-  /** Takes an incident from a ganglion inside. `isHeard` is true if a listener already has it. */
+  /**
+   * Forwards an incident from the ganglion. `isHeard` is true if a listener has already received
+   * it.
+   */
   passOn(incident: Incident, isHeard: boolean): void;
-  /** Something that `ready` may wait for has changed, for one topic or for all. */
+  /** Signals that the result of `ready` may have changed, for one topic or for all. */
   readinessChanged(topic?: string): void;
-  /** Whether anybody in the plexus or behind one of its ganglia reacts to the topic, or may do so. */
+  /**
+   * Whether the topic has, or may have, a subscriber in the plexus or behind one of its ganglia.
+   */
   isHeard(topic: string): boolean;
   /**
-   * Somebody inside an in-process ganglion starts or stops wanting a topic, or all topics that match
-   * a pattern.
+   * Signals that an in-process ganglion has subscribed to, or unsubscribed from, a topic or
+   * pattern.
    */
   wantedBelow(ganglion: Ganglion, target: TopicPattern, wanted: boolean): void;
   /**
-   * Resolves when senders outside of `from`, an in-process ganglion, know that somebody inside it wants
-   * this, as far as that can be found out now.
+   * Resolves when senders outside the in-process ganglion `from` know of its subscription to
+   * `target`, as far as that can be determined now.
    */
   inEffect(target: TopicPattern, from: Ganglion): Promise<void>;
-  /** The ganglion has become external or ceased to be so, or takes other topics. */
+  /**
+   * Signals that the ganglion's `external` flag or the set of topics that it carries has changed.
+   */
   changed(ganglion: Ganglion): void;
-  /** The ganglion has closed. No messages go to it or come from it any more. */
+  /** Signals that the ganglion has closed. It no longer sends or receives messages. */
   left(ganglion: Ganglion): void;
   /**
-   * Another plexus has sent a message of its own; see `Talk`.
+   * Delivers a control message from another plexus; see `Talk`.
    * @param peer The sender, if the ganglion knows it.
-   * @param topic The only topic that it may be about; undefined for any.
-   * @returns A promise if it was a request or a reply, and a subscriber to it has no room for more.
+   * @param topic The only topic that the message may refer to; undefined for any.
+   * @returns A promise if the message was a request or a reply, and the queue of one of its
+   *   subscribers is full.
    */
   heard?(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): unknown;
-  /** `peers` or `isOpening` of the ganglion's `Talk` has changed. */
+  /** Signals that `peers` or `isOpening` of the ganglion's `Talk` has changed. */
   talkersChanged?(from: Ganglion): void;
 }
 
-/** A ganglion, as seen by the plexus that contains it. */
+/** The interface through which a plexus calls a ganglion that it contains. */
 export interface Attachment {
-  /** From now on the plexus wants this topic, or all topics that match the pattern. */
+  /** Subscribes the plexus to a topic, or to all topics that match a pattern. */
   want(target: TopicPattern): void;
   unwant(target: TopicPattern): void;
-  /** Undoes `attach`. The ganglion may then be joined to another plexus. */
+  /** Undoes `attach`. The ganglion can then join another plexus. */
   detach(): void;
-  /** Resolves when senders know that the plexus wants this, as far as that can be found out now. */
+  /**
+   * Resolves when senders know of the plexus's subscription to `target`, as far as that can be
+   * determined now.
+   */
   inEffect(target: TopicPattern): Promise<void>;
-  /** False if the ganglion can only receive, so that it gets nothing to send. */
+  /** False if the ganglion is receive-only. The plexus then gives it no messages to send. */
   sends(): boolean;
   /**
-   * True if `segment` is not a label from the options, but identifies the one plexus that it connects
-   * to. That plexus drops copies, so several ganglia may send it the same message.
+   * True if `segment` identifies the single remote plexus that the ganglion connects to, and is not
+   * a label from the options. That plexus drops duplicates, so several ganglia may send it the same
+   * message.
    */
   leadsToOnePlexus(): boolean;
   /**
-   * True if a message sent now would be on its way to `receivers`, or without a number to as many as
-   * make the ganglion usable.
-   * @throws the reason why the ganglion could not be opened, so that it never will be.
+   * True if a message sent now would be on its way to `receivers` receivers. Default: as many as
+   * the ganglion needs to be usable.
+   * @throws the error with which the ganglion failed to open; it will never be ready then.
    */
   isReady(topic: string, receivers?: number): boolean;
   /** How many receivers a topic has now; undefined if the transport cannot know. */
   receivers(topic: string): number | undefined;
-  /** How many of these only watch, as far as is known. */
+  /** How many of the receivers are known to be passive subscribers. */
   watchers?(topic: string): number;
   /** The largest number of receivers that a topic can ever have; infinite if there is no limit. */
   receiversMax(topic: string): number;
-  /** The topics and patterns that others react to, as far as the transport knows them. */
+  /** The topics and patterns that peers subscribe to, as far as the transport knows. */
   wantedByPeers?(): Iterable<TopicPattern>;
-  /** True if its filters exclude some topics. */
+  /** True if the ganglion's filters exclude some topics. */
   readonly isFiltered?: boolean;
-  /** The plexus has forgotten topics: results of `Junction.entryOf` may be out of date. */
+  /**
+   * Signals that the plexus has evicted topics, so cached results of `Junction.entryOf` may be
+   * stale.
+   */
   forgetEntries?(): void;
-  /** `nodeId` or `watches` of the junction has changed. */
+  /** Signals that `nodeId` or `watches` of the junction has changed. */
   identityChanged?(): void;
   /**
-   * Carries what plexuses say to each other. Without it, kept values cannot be followed through this
-   * ganglion.
+   * Carries control messages between plexuses. Without it, `state` receives no kept values through
+   * this ganglion.
    */
   readonly talk?: Talk | undefined;
-  /** Questions and answers of programs without plexo, if the transport has them. */
+  /** The transport's native request/reply with non-plexo clients, if it has one. */
   readonly requests?: Requests | undefined;
 }

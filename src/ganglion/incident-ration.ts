@@ -1,12 +1,13 @@
 /**
- * IncidentRation: reports repeated incidents one by one at first, then together.
+ * Rate-limits incidents: reports repeats individually at first, then in summaries.
  *
- * Anybody who can reach a ganglion can cause failures there, even a million times. Reporting each
- * would do more harm than the failures. So the first twenty incidents of one series are reported as
- * they come. A series is of one kind, and about one topic, or one cause and host; if reactants fail,
- * also about one place in the program. Further ones are reported together, as one with their count,
- * at the end of a period: ten seconds at first, and twice as long each time while they go on, up to
- * an hour. After a whole period without any, the next one is reported at once.
+ * Any client that can reach a ganglion can cause millions of failures there, and reporting each
+ * would do more harm than the failures. So only the first twenty incidents of a series are reported
+ * immediately. The incidents of a series have the same kind, and either the same topic or the same
+ * cause and host; reactant failures also have the same source location. Further incidents are
+ * summarized in one incident with a count at the end of each period. The first period lasts ten
+ * seconds; it doubles while incidents continue, up to an hour. After a whole period without
+ * incidents, the next one is reported immediately.
  */
 import { PlexoError } from "../errors.ts";
 import type { Incident } from "../incident.ts";
@@ -15,30 +16,32 @@ import { Alarm } from "../io/alarm.ts";
 import { type Clock, systemClock } from "../io/clock.ts";
 import { placeOf } from "../text/place.ts";
 
-/** How many incidents of one series are reported singly, unless the caller says otherwise. */
+/** How many incidents of one series are reported individually by default. */
 const singlyMaxDefault = 20;
 const periodMsMin = 10_000;
 const periodMsMax = 3_600_000;
-/** How many topics and hosts of one kind have a series of their own: a peer can make up any number. */
+/**
+ * How many topics and hosts per kind get their own series. A peer can invent any number of them.
+ */
 const seriesMax = 16;
-/** The same for reactants that fail: these are places in the program. */
+/** The same limit for reactant failures, whose subjects are source locations. */
 const placesMax = 1_000;
-/** The subject of the series that all others share. */
+/** The subject of the overflow series, which all subjects beyond the limit share. */
 const mixed = "";
 
-/** Incidents that repeat each other. */
+/** A run of similar incidents. */
 interface Series {
-  /** True for the series that all subjects beyond the maximum share. */
+  /** True for the overflow series. */
   readonly isMixed: boolean;
-  /** How many incidents were reported singly, and how many others are still to be reported. */
+  /** How many incidents were reported individually, and how many wait for the next summary. */
   toldCount: number;
   untoldCount: number;
   /** True if an incident has occurred in this period. */
   isGoingOn: boolean;
-  /** The last incident that is still to be reported. */
+  /** The latest incident that waits for the summary. */
   last: Incident | undefined;
   periodMs: number;
-  /** When the period is over. */
+  /** When the period ends. */
   endsMs: number;
 }
 
@@ -54,14 +57,14 @@ export class IncidentRation {
     this.#tell = tell;
     this.#clock = clock;
     this.#alarm = new Alarm(clock, () => this.#ring());
-    // The connections decide whether the process stays alive.
+    // Only connections keep the process alive.
     this.#alarm.unref();
   }
 
   /**
-   * Reports the incident, or adds it to those that are reported together.
-   * @param address The address this end connected to, if the incident is about such a connection.
-   * @param singlyMax How many incidents of its series are reported singly.
+   * Reports the incident, or adds it to the next summary.
+   * @param address The remote address, if the incident is about an outgoing connection.
+   * @param individualMax How many incidents of its series are reported individually.
    */
   take(incident: Incident, address?: StreamAddress, singlyMax: number = singlyMaxDefault): void {
     if (this.#isOver) {
@@ -79,7 +82,7 @@ export class IncidentRation {
     }
   }
 
-  /** Reports everything held back. From now on every incident is reported as it occurs. */
+  /** Reports all pending summaries. From now on every incident is reported immediately. */
   end(): void {
     this.#isOver = true;
     this.#alarm.set(undefined);
@@ -127,7 +130,7 @@ export class IncidentRation {
           bySubject.delete(subject);
           continue;
         }
-        // Before the report: a listener may cause the next incident.
+        // Reset before reporting, because a listener may cause the next incident.
         series.isGoingOn = false;
         this.#tellRest(series);
         series.periodMs = Math.min(2 * series.periodMs, periodMsMax);
@@ -159,21 +162,21 @@ export class IncidentRation {
 /** Incidents of one kind with the same subject belong to one series. */
 function subjectOf(incident: Incident, address: StreamAddress | undefined): string {
   const { kind, topic, remote, cause } = incident;
-  // One reactant that fails again and again must not hide the first failure of another.
+  // A reactant that fails repeatedly must not hide the first failure of another reactant.
   if (topic !== undefined && kind === "reactant-failed") {
     return `${topic} ${placeOf(cause)[0] ?? ""}`;
   }
   if (topic !== undefined) return topic;
   const details = cause instanceof PlexoError ? cause.details : {};
-  // The cause has the address if no connection was made.
+  // If no connection was established, the address is in the cause.
   const given = address ?? details["address"];
   const isHostOnly = address === undefined && remote !== undefined;
   const where = isHostOnly ? hostOf(remote) : JSON.stringify(given);
-  // The names of its details tell one error from another. Their values are often chosen by the peer.
+  // Distinguish errors by the keys of their details. The peer often controls the values.
   return `${where} ${Object.keys(details).join()}`;
 }
 
-/** The host without the port, which differs for each connection of a peer. A path has none. */
+/** The host without the port, which differs for each connection. A socket path has no port. */
 function hostOf(remote: string): string {
   return remote.replace(/:\d+$/, "");
 }

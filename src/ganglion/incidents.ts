@@ -1,4 +1,4 @@
-/** Incidents: what goes wrong in one ganglion, and who gets the reports. */
+/** Delivers the incidents of one ganglion to its listeners, its plexus, or the process. */
 import {
   failureIncident,
   type Incident,
@@ -12,17 +12,17 @@ import type { Junction } from "./ganglion.ts";
 import { IncidentRation } from "./incident-ration.ts";
 
 export class Incidents {
-  /** Combines incidents that a peer or a reactant repeats. */
+  /** Summarizes incidents that a peer or a reactant causes repeatedly. */
   readonly ration: IncidentRation = new IncidentRation((incident) => this.passOn(incident, false));
   readonly #reporter = new IncidentReporter();
   readonly #junction: () => Junction | undefined;
   readonly #wanted: () => Iterable<string>;
-  /** Gets all incidents, and does not count as a listener. */
+  /** Receives all incidents, but does not count as a listener. */
   noted: ((incident: Incident) => void) | undefined;
 
   /**
-   * @param junction Returns the plexus around the ganglion, if there is one.
-   * @param wanted Returns the topics that have reactants here.
+   * @param junction Returns the enclosing plexus, if any.
+   * @param wanted Returns the topics that have local reactants.
    */
   constructor(junction: () => Junction | undefined, wanted: () => Iterable<string>) {
     this.#junction = junction;
@@ -34,8 +34,8 @@ export class Incidents {
   }
 
   /**
-   * Reports an incident of this ganglion. Each failed `transmit` is reported, because each has its
-   * own caller.
+   * Reports an incident of this ganglion. Failures of `transmit` are not rate-limited, because each
+   * has its own caller.
    */
   report(incident: Incident): void {
     if (incident.kind === "transmit-failed") this.passOn(incident, false);
@@ -43,11 +43,11 @@ export class Incidents {
   }
 
   /**
-   * Notifies the listeners here and in the plexus; without any, reports to the process.
-   * @param isHeard True if a listener already has the incident.
+   * Notifies the listeners of this ganglion and of its plexus. Without any, reports to the process.
+   * @param isHandled True if a listener has already received the incident.
    */
   passOn(reported: Incident, isHeard: boolean): void {
-    // The outermost plexus knows best who wants what.
+    // The outermost plexus knows the most subscriptions.
     const isOutermost = this.#junction() === undefined;
     const incident = isOutermost ? withSimilarTopic(reported, this.#wanted) : reported;
     this.noted?.(incident);
@@ -57,24 +57,24 @@ export class Incidents {
     else if (!isHeardHere) reportUnheard(incident);
   }
 
-  /** Reports what was held back, and ends all subscriptions. */
+  /** Reports the pending summaries, and removes all listeners. */
   end(): void {
     this.ration.end();
     this.#reporter.end();
   }
 }
 
-// A listener that transmits may cause the next incident by it, and so on without end.
+// A listener that transmits can cause another incident, and so recurse without end.
 const nestingMax = 8;
 
-/** Those who listen to the incidents of one ganglion. */
+/** The incident listeners of one ganglion. */
 export class IncidentReporter {
-  // Replaced, never changed in place: a listener may come or go while it is called.
+  // Copy on write: listeners may be added or removed while they are being called.
   #listeners: readonly IncidentListener[] = [];
   readonly #open = new Set<Registration>();
   #nesting = 0;
 
-  /** A listener that is given twice is called twice, until one of the two subscriptions ends. */
+  /** A listener that is added twice is called twice, until one of its subscriptions ends. */
   subscribe(listener: IncidentListener): Subscription {
     this.#listeners = [...this.#listeners, listener];
     const registration: Registration = new Registration(() => {
@@ -86,9 +86,9 @@ export class IncidentReporter {
   }
 
   /**
-   * Calls every listener. A listener that throws stops no other.
-   * @returns False if none was called: there is no listener, or the listeners keep causing this
-   *   incident themselves.
+   * Calls every listener, even if an earlier one throws.
+   * @returns False if no listener was called: there is none, or the listeners cause incidents
+   *   recursively.
    */
   tell(incident: Incident): boolean {
     if (this.#listeners.length === 0 || this.#nesting >= nestingMax) return false;
@@ -96,7 +96,7 @@ export class IncidentReporter {
     try {
       for (const listener of this.#listeners) tellSafely(listener, incident);
     } finally {
-      // In `finally`, because `callSafely` itself throws when the stack is used up.
+      // In `finally`, because `callSafely` itself throws on stack overflow.
       this.#nesting -= 1;
     }
     return true;

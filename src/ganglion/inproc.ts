@@ -1,7 +1,4 @@
-/**
- * InprocGanglion: delivery inside the process. Receivers get the transmitted value itself, never
- * encoded.
- */
+/** The in-process transport. Subscribers receive the transmitted value itself, without encoding. */
 
 import { checkOptions } from "../checks/options.ts";
 import type { Impulse } from "../impulse.ts";
@@ -15,8 +12,8 @@ import type { Junction } from "./ganglion.ts";
 import { type GanglionOptions, ganglionOptionTable } from "./options.ts";
 
 /**
- * Delivers messages inside the process by function calls. Every plexus does the same, so you need
- * this class only on its own.
+ * A transport that delivers messages inside the process by function calls. Every plexus already
+ * does this, so you need this class only without a plexus.
  */
 export class InprocGanglion extends GanglionBase<Synapse> {
   readonly external = false;
@@ -33,7 +30,7 @@ export class InprocGanglion extends GanglionBase<Synapse> {
   protected override conduct(synapse: Synapse, impulse: Impulse, patience: Patience): Wait {
     if (synapse.hasReceptors) impulse.claim();
     else if (this.junction === undefined) synapse.dropped("unclaimed");
-    // Before the reactants here get it, for the same reason as in `Plexus`.
+    // Forward first, so that messages transmitted by local reactants cannot overtake this one.
     const around = this.junction?.arrive(impulse, this, patience);
     return both(synapse.transduce(impulse, patience), around);
   }
@@ -53,7 +50,7 @@ export class InprocGanglion extends GanglionBase<Synapse> {
   }
 
   protected override junctionWants(): void {
-    // Nothing to do: a plexus gets everything that is transmitted here anyway, at the cost of one call.
+    // Nothing to do: the plexus receives every message transmitted here, which costs only one call.
   }
 
   protected override async inEffect(target: TopicPattern, from?: Junction): Promise<void> {

@@ -1,9 +1,9 @@
-/** Linger: limits how long a closing ganglion continues. */
+/** Limits how long a ganglion may take to close. */
 
 import { systemClock } from "../io/clock.ts";
 import { makeGate } from "../waiting/gate.ts";
 
-/** Runs `close` with a promise that resolves when the clock is at `endsMs`. */
+/** Calls `close` with a promise that resolves when the clock reaches `endsMs`. */
 export async function closeWithin(
   endsMs: number,
   close: (lingerOver: Promise<void>) => Promise<void>,

@@ -1,4 +1,4 @@
-/** openGanglion: opens a transport by its URL, and loads only what its scheme needs. */
+/** Opens a transport by its URL, and loads only the code for that scheme. */
 import { wrongArgument } from "../checks/given.ts";
 import { checkSockets } from "../io/sockets.ts";
 import type { Ganglion } from "./ganglion.ts";
@@ -8,27 +8,27 @@ import { type GanglionUrls, schemeOf, urlError } from "./url.ts";
 type Kind = (typeof openable)[number];
 
 /**
- * Options of the ganglion that a URL opens, without the addresses, which are in the URL: one of the types
- * `OpenPairOptions`, `OpenPubSubOptions` and so on.
+ * The options of `openGanglion`: one of `OpenPairOptions`, `OpenPubSubOptions` and so on. They omit
+ * the addresses, which are in the URL.
  */
 export type OpenOptions = Parameters<Kind["make"]>[1];
 
-/** What a URL of each scheme opens. */
+/** Maps each URL scheme to its transport. */
 type Schemes = { readonly [Each in Kind as Each["schemes"][number]]: Each };
 
-/** What a URL opens, and what may be given with it. */
+/** The ganglion that a URL opens, and the options that it accepts. */
 interface Openable<Opened extends Ganglion, Options extends OpenOptions> {
   readonly ganglion: Opened;
   readonly options: Options;
 }
 
-/** The scheme decides, if the compiler knows it: `pair://127.0.0.1:${port}` will do. */
+/** Selects by scheme, if the compiler knows it: `pair://127.0.0.1:${port}` is enough. */
 type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof Schemes}:${string}`
   ? Openable<Awaited<ReturnType<Schemes[Scheme]["make"]>>, Parameters<Schemes[Scheme]["make"]>[1]>
   : Openable<Ganglion, OpenOptions>;
 
 /**
- * Opens the ganglion that `url` names:
+ * Opens a ganglion (a transport) by its URL:
  *
  * - `pair://HOST:PORT`: connects to one peer over TCP. `pair://HOST:PORT?bind` listens for it. The
  *   default port is 5580. `*` as host listens on all interfaces.
@@ -41,23 +41,24 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  * - `pubsub+ipc:///PATH?peers=/PATH,/PATH`: the same over Unix-domain sockets. A comma separates peers,
  *   so the path of a peer cannot contain one.
  * - `multicast://`: reaches all programs on the network that open the same URL; see
- *   `MulticastGanglion`. Optional parts: `multicast://239.255.0.0/16:PORT?interface=ADDRESS&key=FILE`.
- *   The default port is 5560. The interface is a name or an address. The file contains the group key in
- *   hexadecimal, and only its user may read it.
- * - `nats://HOST:PORT,HOST:PORT`: a NATS server, or any one of several; see `NatsGanglion`. The
- *   default port is 4222. Parameters: `prefix=SUBJECT` precedes all topics. Ganglia with the same
- *   `group=NAME` share messages. `credentials=FILE` and `nkey=FILE` log in. `ca=FILE` names the
- *   authority of the server's certificate, and `tls` requires TLS.
+ *   `MulticastGanglion`. Optional parts:
+ *   `multicast://239.255.0.0/16:PORT?interface=ADDRESS&key=FILE`. The default port is 5560. The
+ *   interface is a name or an address. The file contains the group key in hexadecimal, and must be
+ *   readable only by its owner.
+ * - `nats://HOST:PORT,HOST:PORT`: connects to one of these NATS servers; see `NatsGanglion`. The
+ *   default port is 4222. Parameters: `prefix=SUBJECT` is prepended to all topics. Ganglia with the
+ *   same `group=NAME` form a queue group and share the messages. `credentials=FILE` and `nkey=FILE`
+ *   authenticate. `ca=FILE` names the certificate authority of the server, and `tls` requires TLS.
  *   `stream=NAME&service=NAME&from=all` sends and receives through a stream, which stores messages.
  *
- * `curve=FILE` encrypts pairs and pub/sub nodes with the keys in that file, which `npx plexo keygen`
- * creates and only its user may read; see `plexo/curve`.
+ * `curve=FILE` encrypts pairs and pub/sub nodes with the keys in that file. `npx plexo keygen`
+ * creates the file, which must be readable only by its owner; see `plexo/curve`.
  *
- * `segment=LABEL` is possible everywhere; see `Ganglion.segment`.
+ * Every scheme accepts `segment=LABEL`; see `Ganglion.segment`.
  *
- * @throws {UsageError} if the URL is malformed, or its scheme, a parameter or an option is unknown; in a
- *   browser for every URL, since all of them need sockets.
- * @throws {TransportError} if the system refuses, for example because the port is taken.
+ * @throws {UsageError} if the URL is malformed, or its scheme, a parameter or an option is unknown.
+ *   In a browser it always throws, because every scheme needs sockets.
+ * @throws {TransportError} if the operating system refuses, for example because the port is in use.
  */
 export async function openGanglion<Url extends string>(
   url: Url,
@@ -74,7 +75,7 @@ export async function openGanglion(given: string, options: OpenOptions = {}): Pr
   try {
     await ganglion.opened;
   } catch (cause) {
-    // It may have begun to connect to its peers.
+    // The ganglion may already be connecting to its peers.
     await ganglion.close();
     throw cause;
   }

@@ -1,7 +1,7 @@
-/** Opening: the outcome of binding or connecting, for a ganglion that has to do so first. */
+/** Tracks whether a ganglion has opened (bound or connected), or why it failed to. */
 import { failureIncident, type Incident } from "../incident.ts";
 
-/** The ganglion, as far as its opening needs it. */
+/** What `Opening` needs from its ganglion. */
 export interface OpeningOwner {
   readonly name: string;
   report(incident: Incident): void;
@@ -19,8 +19,8 @@ export class Opening {
   }
 
   /**
-   * @param opening Settles when the ganglion is open, or cannot be. Its failure is handled here: if
-   *   nobody reads `watched`, an incident reports it.
+   * @param opening Settles when the ganglion has opened or failed to. A rejection is handled here:
+   *   it is reported as an incident unless `watched` was read.
    */
   begin(opening: Promise<void>): void {
     this.#opened = opening;
@@ -28,34 +28,34 @@ export class Opening {
   }
 
   /**
-   * The outcome of the opening. Once somebody has read this, a failure is reported by it, and not by
-   * an incident.
+   * Settles when the ganglion has opened or failed to. Once this getter was read, a failure only
+   * rejects this promise, and causes no incident.
    */
   get watched(): Promise<void> {
     this.#isWatched = true;
     return this.#opened;
   }
 
-  /** Resolves when the ganglion is open, or cannot be. */
+  /** Resolves when the ganglion has opened or failed to. Never rejects. */
   async over(): Promise<void> {
     await this.#opened.catch(() => {});
   }
 
   /**
-   * Settles as `sent`, which waits for peers.
-   * @throws (rejects) why the ganglion could not be opened, in which case `sent` would never settle.
+   * Settles like `sent`, a promise that waits for peers.
+   * @throws (rejects) the error with which opening failed, because `sent` would then never settle.
    */
   async unlessFailed(sent: Promise<unknown>): Promise<void> {
     const opened = this.over().then(() => this.check());
     await Promise.race([sent, opened.then(() => sent)]);
   }
 
-  /** @throws why the ganglion could not be opened. */
+  /** @throws the error with which opening failed. */
   check(): void {
     if (this.#error !== undefined) throw this.#error;
   }
 
-  /** There will never be a peer, so those who wait for one have to learn that. */
+  /** No peer will ever connect, so callers that wait for one must fail. */
   #fail(cause: Error): void {
     this.#error = cause;
     this.#owner.readinessChanged();

@@ -10,29 +10,29 @@ export interface GanglionOptions extends FilterOptions {
   /** Appears in incidents. Default: the kind of ganglion and its address. */
   readonly name?: string | undefined;
   /**
-   * How long `transmit` waits for a place in a queue with policy `block`. If you transmit on a
-   * plexus, its own value applies to all its ganglia. Default: 10,000 ms.
+   * How long `transmit` waits for room in a queue with policy `block`. If you transmit on a plexus,
+   * the plexus's value applies to all its ganglia. Default: 10,000 ms.
    */
   readonly sendTimeoutMs?: number | undefined;
   /**
-   * How long `close()` continues to send messages and call reactants. If you give it to a plexus, it
-   * also applies when that closes its ganglia. Default: 2,000 ms.
+   * How long `close()` keeps sending queued messages and calling reactants. A value given to a
+   * plexus also applies when the plexus closes its ganglia. Default: 2,000 ms.
    */
   readonly lingerMs?: number | undefined;
   /**
-   * Maximum number of topics that are known only from passing messages: nobody here reacts to them by
-   * name. Beyond it the quietest are forgotten until their next message, and `stats()` includes them
-   * only in its totals. Default: 65,536.
+   * Maximum number of transient topics: topics seen in messages, but without a local subscription
+   * by exact name. Beyond this limit the least active are evicted until their next message, and
+   * `stats()` includes them only in its totals. Default: 65,536.
    */
   readonly topicsMax?: number | undefined;
   /**
-   * Names the network behind the ganglion; see `Ganglion.segment`. Default: a network of its own.
+   * Labels the network that the ganglion reaches; see `Ganglion.segment`. Default: a separate
+   * network.
    */
   readonly segment?: string | undefined;
   /**
-   * For networks that return what they receive, without ids. For this long after each message sent
-   * there, one equal message that arrives is dropped as its echo. Default: nothing is treated as an
-   * echo.
+   * For networks that echo messages back without ids. For this long after each send, one equal
+   * incoming message is dropped as its echo. Default: no message is treated as an echo.
    */
   readonly echoGuardMs?: number | undefined;
 }
@@ -47,7 +47,7 @@ export const ganglionOptionTable: OptionTable<GanglionOptions> = {
   echoGuardMs: "a number",
 };
 
-/** The options other than filters, checked and completed with defaults. */
+/** The options other than filters, validated and with defaults applied. */
 interface CompleteGanglionOptions {
   readonly segment: string | undefined;
   readonly echoGuardMs: number | undefined;
@@ -60,7 +60,7 @@ const sendTimeoutMsDefault = 10_000;
 const lingerMsDefault = 2_000;
 const topicsMaxDefault = 65_536;
 
-/** @throws {UsageError} if one is not in its range. */
+/** @throws {UsageError} if an option is out of range. */
 export function completeOptions(options: GanglionOptions): CompleteGanglionOptions {
   const { segment, echoGuardMs, sendTimeoutMs, lingerMs, topicsMax } = options;
   if (segment === "") {

@@ -1,9 +1,10 @@
 /**
  * "plexo/pair": PairGanglion, which connects two processes over TCP or a Unix-domain socket.
  *
- * On the wire it is a ZeroMQ PAIR. Each message is one frame, an envelope with topic and payload. The
- * peer can be pyplexo or any other program that speaks this. Ids, heartbeats, confirmations and the
- * compact form go only to plexo peers, which recognise each other by properties in their READY.
+ * On the wire it is a ZeroMQ PAIR socket. Each message is one frame: an envelope with topic and
+ * payload. The peer can be pyplexo or any other program that implements this format. Ids,
+ * heartbeats, confirmations and the compact form are used only between plexo peers, which recognise
+ * each other by properties in the READY command.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -53,33 +54,39 @@ export type {
 } from "./pair/options.ts";
 export type { StreamOptions } from "./wire/options.ts";
 
-/** One end of a connection between two processes. It opens by itself; see `opened`. */
+/**
+ * A transport between exactly two processes: one binds, the other connects. The constructor starts
+ * opening it; see `opened`.
+ */
 export class PairGanglion extends SocketGanglion<PairSynapse> {
   readonly #outbox: Outbox<PairSynapse>;
   readonly #links = new Set<PairLink>();
-  /** Links of peers that only look at the network: they need no seat. */
+  /** Links to peers that only inspect the network. They do not occupy the peer slot. */
   readonly #lookers = new Set<PairLink>();
   readonly #seat: Seat;
   readonly #connectionOptions: ConnectorOptions & ListenerOptions;
   readonly #leftovers = new Leftovers<WireLink>((link, count) => this.countUntaken(link, count));
   readonly #failures = new FailureNews((cause, remote) => this.connectionFailed(cause, remote));
-  /** The numbers of the topics that are sent here, in the compact form. */
+  /** Numbers the outgoing topics for the compact form. */
   readonly #numbering = new TopicNumbering();
   #listener: Listener | undefined;
   #connector: Connector | undefined;
   #address: StreamAddress;
-  /** The plexus that contained the last peer. It is expected back until another peer comes. */
+  /**
+   * The id of the last peer's plexus. That peer is expected to reconnect until another one
+   * connects.
+   */
   #peerNodeId: string | undefined;
   #referenced = true;
-  /** True from the start of a connecting end until its first attempt has succeeded or failed. */
+  /** On the connecting side: true until the first attempt has succeeded or failed. */
   #isConnecting = false;
-  /** Begins when this end reacts to something, sends something, or closes. */
+  /** Begins when the application first subscribes, sends or closes. */
   readonly #firstUse = new FirstUse();
-  // A closing pair still accepts a peer for its waiting messages; after that no more.
+  // A closing pair accepts a peer until its queued messages are sent or dropped. Then this is set.
   #isShut = false;
 
   /**
-   * @throws {UsageError} if there is not exactly one of `bind` and `connect`, or an option is
+   * @throws {UsageError} unless exactly one of `bind` and `connect` is given, or if an option is
    *   invalid.
    */
   constructor(options: PairOptions) {
@@ -88,7 +95,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     super(options, nameOf(address, connects));
     this.#address = address;
     const more: Partial<ConnectorOptions> = {
-      // A connecting end has one connection at a time, and need not choose among peers.
+      // The connecting side has one connection at a time, so it need not choose among peers.
       admission: connects ? "at once" : "by owner",
       absenceHint: "One end of a pair has to listen: add ?bind to its URL, or give it `bind`",
     };
@@ -106,14 +113,14 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   /**
-   * Where it listens, with the port the system chose once `opened`; or where it connects to. A path
-   * is absolute.
+   * The address that the pair listens on or connects to. After `opened`, it includes the port that
+   * the operating system chose. A path is absolute.
    */
   get address(): StreamAddress {
     return this.#address;
   }
 
-  /** The address of its peer; undefined while there is none. */
+  /** The peer's address; undefined while no peer is connected. */
   get remote(): string | undefined {
     return this.#seat.sitter?.remote;
   }
@@ -135,8 +142,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   /**
-   * Two links to one plexus reach the same network, also while one of them is broken. Otherwise
-   * everything sent on the other one would wait here as well.
+   * Two links to one plexus reach the same network, even while one of them is down. Otherwise every
+   * message sent over the other link would also be queued here.
    */
   override get segment(): string | undefined {
     const nodeId = this.#peerNodeId;
@@ -168,7 +175,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     if (!this.#firstUse.hasBegun) this.#firstUse.begin();
     const isForLater = synapse.neuron?.isKept === true && this.#reader === undefined;
     if (!isForLater) return this.#outbox.offer(synapse, impulse, patience);
-    // No sender waits for a place, because a later peer gets the kept values anyway.
+    // Do not block the sender: a peer that connects later gets the kept values anyway.
     this.#outbox.offer(synapse, impulse, impatience)?.catch(() => {});
     return undefined;
   }
@@ -182,9 +189,9 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
         { details: { topic: synapse.topic, byteCount, bytesMax } },
       );
     }
-    // Not for short ones: only foreign peers need the envelopes.
+    // Skip this for short messages, because only non-plexo peers need envelopes.
     if (byteCount >= byReferenceBytesMin) synapse.envelopes.checkPayload(byteCount);
-    // The peer may accept less.
+    // The peer may have a lower limit.
     const objection = this.#seat.sitter?.objectionTo(synapse, byteCount);
     if (objection !== undefined) throw objection;
   }
@@ -215,7 +222,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     return link;
   }
 
-  /** A peer that only looks at the network need not wait for the seat. */
+  /** Handles a request for admission. A peer that only inspects the network bypasses the slot. */
   #knocked(link: PairLink): void {
     if (link.isKnown && !link.takesMessages) {
       this.#seat.leave(link);
@@ -229,7 +236,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       return;
     }
     this.#lookers.add(link);
-    // It was admitted before it had identified itself.
+    // The link was admitted to the slot before it had identified itself.
     this.#seat.leave(link);
     this.peersChanged();
   }
@@ -252,7 +259,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.peersChanged();
   }
 
-  /** The peer, unless it only looks at the network: messages wait for a peer that reads them. */
+  /** The peer, unless it only inspects the network: messages stay queued for a real consumer. */
   get #reader(): PairLink | undefined {
     const { sitter } = this.#seat;
     return sitter?.takesMessages === true ? sitter : undefined;
@@ -288,7 +295,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     };
   }
 
-  /** The first attempt to connect is over, so nothing needs to wait for the peer any longer. */
+  /** The first connection attempt has ended, so callers can stop waiting for the peer. */
   #triedToConnect(): void {
     this.#isConnecting = false;
     this.peersChanged();
@@ -307,7 +314,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   #replaced(link: PairLink): void {
     this.report({
       kind: "connection-lost",
-      message: `the peer at ${link.remote} was replaced by a newcomer`,
+      message: `the peer at ${link.remote} was replaced by a new connection`,
       ganglion: this.name,
       remote: link.remote,
     });
@@ -321,14 +328,14 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#seat.leave(link);
   }
 
-  /** A listener has many peers, so each failure is reported. For a connector, repeated ones count once. */
+  /** A listener has many peers, so it reports each failure. A connector suppresses repeats. */
   #failed(cause: NonNullable<CloseReason>, place?: Place): void {
     if (this.#isConnecting) this.#triedToConnect();
     if (this.#connector === undefined) this.listenerFailed(cause, place);
     else this.#failures.happened(cause, place);
   }
 
-  // Arrival.
+  // Receiving.
 
   #arrived(envelope: EnvelopeReader, link: PairLink): Wait {
     if (!this.#firstUse.hasBegun) return this.#arrivedEarly(envelope, link);
@@ -337,9 +344,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   /**
-   * Holds the first message, and all after it, while the program may still be starting: the peer may
-   * send as soon as there is a connection. The wait ends with the link, so that nothing stays in
-   * memory.
+   * Delays the first message, and all later ones, while the application may still be starting: the
+   * peer can send as soon as it is connected. The wait ends when the link closes, to avoid a leak.
    */
   async #arrivedEarly(
     message: EnvelopeReader | CompactReader,
@@ -364,19 +370,20 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#firstUse.beginSoon();
   }
 
-  // Readiness and life.
+  // Readiness and lifecycle.
 
-  /** 1 while there is a peer, else 0. */
+  /** 1 while a peer is connected, otherwise 0. */
   get peerCount(): number {
     return this.#seat.sitter === undefined ? 0 : 1;
   }
 
   /**
-   * Resolves when the peer has read everything that was transmitted before. If messages wait to be
-   * sent, it waits for a peer.
-   * @throws {TransportError} (rejects) if the connection breaks before the peer has confirmed them, if
-   *   messages wait and the pair could not be opened, or if for `heartbeat.timeoutMs` a foreign peer has
-   *   neither answered nor read anything, or a slow reactant has kept this end from reading.
+   * Resolves when the peer has read all messages transmitted so far. If messages are queued, waits
+   * for a peer to connect.
+   * @throws {TransportError} (rejects) if the connection breaks before the peer has confirmed them,
+   *   or if messages are queued and the pair failed to open. Also if, for `heartbeat.timeoutMs`, a
+   *   non-plexo peer has neither answered nor read anything, or a slow local reactant has paused
+   *   reading.
    */
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     const sent = this.opening.unlessFailed(this.#outbox.passed(signal));
@@ -387,7 +394,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   async #confirmed(signal: AbortSignal | undefined): Promise<void> {
     const link = this.#seat.sitter;
     await link?.caughtUp(signal);
-    // While the peer has its seat, it has answered.
+    // If the link still occupies the slot, the peer has confirmed.
     if (link === undefined || link === this.#seat.sitter || link.unconfirmed === 0) return;
     const { remote, unconfirmed } = link;
     const what = `before the peer at ${remote} had confirmed ${unconfirmed} messages`;
@@ -446,10 +453,10 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
 const queueBytesMaxDefault = 64 * 1024 * 1024;
 const impatience: Patience = { timeoutMs: 0 };
-/** An upper limit for what an envelope adds to topic and payload, padding included. */
+/** An upper bound for the bytes that an envelope adds to topic and payload, including padding. */
 const envelopeBytesMax = 128;
 
-/** @param options Undefined if the program gave none and no compiler has checked it. */
+/** @param options Undefined if a caller without type checking passed none. */
 function addressOf(options: PairOptions | undefined): {
   readonly address: StreamAddress;
   readonly connects: boolean;

@@ -1,17 +1,17 @@
 /**
- * PassingTopics: the topics that a ganglion knows only from passing messages. A program may meet a
- * new one for each order or session, so those that were quiet the longest make way.
+ * Limits the topics that a ganglion knows only from messages. A program may see a new topic for
+ * each order or session, so the least active topics are evicted.
  */
 import type { Synapse } from "../synapse.ts";
 
-/** @typeParam S What the ganglion keeps for each topic. */
+/** @typeParam S The ganglion's per-topic state. */
 export class PassingTopics<S extends Synapse> {
   readonly #max: number;
-  /** How many are forgotten at a time: finding the quietest takes as long for one as for many. */
+  /** Topics are evicted in batches, because finding one takes as long as finding many. */
   readonly #countAtOnce: number;
-  /** Each topic with its activity when room was last needed. */
+  /** Each topic's activity count at the last eviction. */
   readonly #before = new Map<S, number>();
-  /** After a search without result, this many calls pass before the next one. */
+  /** After a search that made no room, this many calls are skipped. */
   #callsToPass = 0;
 
   constructor(max: number) {
@@ -27,14 +27,14 @@ export class PassingTopics<S extends Synapse> {
     this.#before.set(synapse, synapse.activity);
   }
 
-  /** The application has named the topic, so it stays. */
+  /** Exempts a topic from eviction, because the application has named it. */
   keep(synapse: S): void {
     this.#before.delete(synapse);
   }
 
   /**
-   * Removes and returns those that had the fewest messages since the last call, the oldest first.
-   * @param isNamed Whether the application has named the topic meanwhile, so that it stays.
+   * Removes and returns the topics with the fewest messages since the last call, oldest first.
+   * @param isNamed Whether the application has named the topic meanwhile, which exempts it.
    */
   takeQuietest(isNamed: (synapse: S) => boolean): S[] {
     if (this.#callsToPass > 0) {

@@ -2,11 +2,12 @@
  * "plexo/pubsub": PubSubGanglion, which connects any number of processes over TCP or Unix-domain
  * sockets.
  *
- * Each node publishes at one address, if it has one, and subscribes to any number of others, its
- * peers. On the wire it is a ZeroMQ PUB, and a SUB for each peer. Each message has two frames: topic
- * and payload. The peer can be pyplexo or any other program that speaks this. A node subscribes only
- * to topics that somebody in it wants. Ids, heartbeats, confirmations and the compact form go only to
- * plexo peers, which recognise each other by properties in their READY.
+ * Each node publishes on at most one address, and subscribes to any number of other nodes, its
+ * peers. On the wire it is a ZeroMQ PUB socket, plus a SUB socket for each peer. Each message has
+ * two frames: topic and payload. A peer can be pyplexo or any other program that implements this
+ * format. A node subscribes only to the topics that it needs locally. Ids, heartbeats,
+ * confirmations and the compact form are used only between plexo peers, which recognise each other
+ * by properties in the READY command.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -39,7 +40,10 @@ const queueBytesMaxDefault = 16 * 1024 * 1024;
 const queueBytesTotalMaxDefault = 256 * 1024 * 1024;
 const subscribersMaxDefault = 1_024;
 
-/** A node of a pub/sub network. It opens by itself; see `opened`. */
+/**
+ * A brokerless publish/subscribe transport: it publishes on its own address and subscribes to its
+ * peers. The constructor starts opening it; see `opened`.
+ */
 export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   readonly #publisher: Publisher;
   readonly #sources: Sources;
@@ -48,7 +52,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   #speaker: WireLink | undefined;
   #address: StreamAddress | undefined;
 
-  /** @throws {UsageError} if an address or an option is invalid, or a peer is named twice. */
+  /** @throws {UsageError} if an address or an option is invalid, or a peer is listed twice. */
   constructor(options: PubSubOptions = {}) {
     checkOptions("PubSubGanglion", options, pubSubOptionTable);
     const bind = options.bind && checkAddress(options.bind);
@@ -66,7 +70,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
           queueBytesTotalMax ?? Math.max(queueBytesTotalMaxDefault, 16 * queueBytesMax),
         limits: { subscriptionsMax, prefixBytesMax },
         listener: this.connectionOptions("PUB", options, {
-          // A subscriber sends only subscriptions, whose length the session limits.
+          // Subscribers send only subscriptions, and the session limits their length.
           bodyBytesMax: undefined,
           connectionsMax: this.#subscribersMax,
         }),
@@ -74,7 +78,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       {
         subscribersChanged: () => this.readinessChanged(),
         linksChanged: () => this.peersChanged(),
-        // A new node may publish, too, and its last attempt to reach it may be seconds away.
+        // The new node may also be one of our publishers, and the next retry may be seconds away.
         nodeConnected: () => this.#sources.retryNow(),
         malformed: (cause, link) => this.malformed(cause, link),
         failed: (cause, place) => this.listenerFailed(cause, place),
@@ -83,7 +87,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       },
     );
     const sourceOptions = this.connectionOptions("SUB", options, {
-      // The limit is for each frame, so a topic has to fit, too.
+      // The limit applies to each frame, so it must also allow the longest topic.
       bodyBytesMax: Math.max(this.messageBytesMax, topicBytesMax),
     });
     this.#sources = new Sources(sourceOptions, {
@@ -112,14 +116,17 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     return this.#speaker?.remote;
   }
 
-  /** Where it publishes, with the port the system chose once `opened`; undefined if it does not. */
+  /**
+   * The address that the node publishes on; undefined if it only subscribes. After `opened`, it
+   * includes the port that the operating system chose.
+   */
   get address(): StreamAddress | undefined {
     return this.#address;
   }
 
   /**
    * Subscribes to another publisher.
-   * @throws {UsageError} if it is subscribed already.
+   * @throws {UsageError} if the publisher is already a peer.
    * @throws {ClosedError} after `close()`.
    */
   addPeer(address: StreamAddress): void {
@@ -128,10 +135,10 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   /**
-   * Unsubscribes from a publisher. Resolves when the connection is closed. If an earlier one broke
-   * while slow reactants had not taken all its messages, it waits for them, too, for `lingerMs` at
-   * most; the rest is dropped and counted as `closed`.
-   * @throws {UsageError} (rejects) if it was not subscribed.
+   * Unsubscribes from a publisher. Resolves when the connection is closed. If an earlier connection
+   * broke before slow reactants had received all its messages, this also waits for those, for at
+   * most `lingerMs`; the rest are dropped and counted as `closed`.
+   * @throws {UsageError} (rejects) if the publisher is not a peer.
    * @throws {ClosedError} (rejects) after `close()`.
    */
   async removePeer(address: StreamAddress): Promise<void> {
@@ -140,15 +147,15 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     await closeWithin(endsMs, (over) => this.#sources.remove(address, endsMs, over));
   }
 
-  /** The number of peers that are connected now. */
+  /** The number of currently connected peers. */
   get peerCount(): number {
     return this.#sources.connectedCount;
   }
 
   /**
-   * Resolves when all subscribers have read everything that was published before. Subscribers that
-   * disconnect meanwhile are not waited for.
-   * @throws {TransportError} (rejects) if a foreign subscriber has neither answered nor read
+   * Resolves when all subscribers have read all messages published so far. It does not wait for
+   * subscribers that disconnect meanwhile.
+   * @throws {TransportError} (rejects) if a non-plexo subscriber has neither answered nor read
    *   anything for `heartbeat.timeoutMs`.
    */
   protected override flushed(signal: AbortSignal | undefined): Promise<void> {
@@ -183,12 +190,12 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   ): Wait {
     const recipients = this.#publisher.recipientsOf(synapse);
     if (recipients.length === 0) {
-      // A program that starts later gets a kept message.
+      // A kept message is not lost: late subscribers still get it.
       if (synapse.neuron?.isKept !== true) synapse.unheard();
       return undefined;
     }
     synapse.heard();
-    // Each recipient counts as one message sent, because each may get or lose it.
+    // Count one sent message per recipient, because each copy can arrive or be lost.
     synapse.sent += recipients.length - 1;
     synapse.bytesSent += (recipients.length - 1) * impulse.bytes.length;
     return this.#publisher.offer(recipients, synapse, impulse, patience);
@@ -208,7 +215,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     );
   }
 
-  // Who wants what.
+  // Subscriptions and control messages.
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {
     if (wanted) this.#sources.want(target);
@@ -219,7 +226,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     return [...this.#publisher.links(), ...this.#sources.allLinks()];
   }
 
-  /** Publishers are asked for what they keep, and tell it to their subscribers. */
+  /** Subscribers request snapshots of kept values from their publishers, which send them back. */
   protected override talkOwner(): SocketTalkOwner {
     const links = (): WireLink[] => [...this.#publisher.links(), ...this.#sources.links()];
     const linkTo = (peerId: string): WireLink | undefined => {
@@ -260,7 +267,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     return this.#sources.inEffect();
   }
 
-  // Readiness and life.
+  // Readiness and lifecycle.
 
   protected override wantedByPeers(): Iterable<TopicPattern> {
     return this.#publisher.wantedTopics();

@@ -1,14 +1,14 @@
-/** Readiness: the callers of `ready()` that wait for one ganglion. */
+/** Tracks the pending `ready()` calls of one ganglion. */
 import { UsageError } from "../errors.ts";
 import { onAbort } from "../waiting/abort.ts";
 
 export class Readiness {
-  /** The waiting callers by topic. Those for whom every change matters are under `undefined`. */
+  /** The pending checks by topic. Checks that depend on all topics are under `undefined`. */
   readonly #waiters = new Map<string | undefined, Set<() => void>>();
 
   /**
-   * Resolves when `isReady` returns true; it is called again at each change.
-   * Rejects with what `isReady` throws, or with the signal's reason.
+   * Resolves when `isReady` returns true. Each change calls it again. Rejects with the error that
+   * `isReady` throws, or with the signal's reason.
    * @param topic The only topic whose changes matter; undefined if all do.
    */
   async wait(
@@ -39,7 +39,7 @@ export class Readiness {
     });
   }
 
-  /** Something has changed, for one topic or for all: callers for whom it matters check again. */
+  /** Reruns the checks that depend on `topic`, or all checks if it is undefined. */
   changed(topic?: string): void {
     if (topic === undefined) {
       for (const waiters of this.#waiters.values()) for (const look of waiters) look();
@@ -64,16 +64,13 @@ export class Readiness {
 interface Reachable {
   readonly topic: string;
   readonly receivers: number;
-  /** The largest number of receivers that there can ever be. */
+  /** The largest possible number of receivers. */
   readonly receiversMax: number;
   /** The name of the ganglion. */
   readonly ganglion: string;
 }
 
-/**
- * @throws {UsageError} if there can never be that many receivers, so that the caller would wait for
- *   ever.
- */
+/** @throws {UsageError} if that many receivers are impossible, so the caller would wait forever. */
 export function checkReachable({ topic, receivers, receiversMax, ganglion }: Reachable): void {
   if (receivers <= receiversMax) return;
   throw new UsageError(

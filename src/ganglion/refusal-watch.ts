@@ -1,8 +1,8 @@
-/** RefusalWatch: reports failed sends that nobody has awaited. */
+/** Reports failed sends whose promise the caller has ignored. */
 import { Turn } from "../io/turn.ts";
 import type { Refusal } from "../waiting/refusal.ts";
 
-/** Reports refusals that nobody has handled by the end of a turn of the event loop. */
+/** Reports rejections that are still unhandled at the end of the event-loop tick. */
 export class RefusalWatch<Place> {
   readonly #tell: (cause: unknown, place: Place) => void;
   readonly #turn = new Turn(() => this.look());
@@ -17,7 +17,7 @@ export class RefusalWatch<Place> {
     this.#turn.ask();
   }
 
-  /** Reports at once those that nobody has handled so far. */
+  /** Immediately reports the rejections that are still unhandled. */
   look(): void {
     this.#turn.cancel();
     const watched = this.#watched;

@@ -1,8 +1,10 @@
-/** Requests: request/reply with clients without plexo, on a transport that has its own, such as NATS. */
+/**
+ * The interface to a transport's native request/reply (as in NATS), used with non-plexo clients.
+ */
 import type { ArrivalNotes } from "../impulse.ts";
 import type { Label } from "../protocol/label.ts";
 
-/** A request that the transport has passed to this responder. */
+/** A request that the transport has delivered to this responder. */
 export interface Request {
   readonly payload: Uint8Array;
   /** Undefined unless the requester is a plexus. */
@@ -12,30 +14,30 @@ export interface Request {
   fail(failure: RequestFailure): void;
 }
 
-/** An error in place of a reply. */
+/** An error reply. */
 export interface RequestFailure {
-  /** As in HTTP; undefined if the service gave none. */
+  /** An HTTP-style status code; undefined if the service sent none. */
   readonly status: number | undefined;
   readonly message: string;
   readonly data: Uint8Array;
-  /** Set by a plexus that has not started the handler, so that the request can be repeated. */
+  /** Set by a plexus that has not started the handler, so the request is safe to retry. */
   readonly refusal?: "busy" | "handed-back" | undefined;
 }
 
-/** Takes the replies to one request. */
+/** Receives the replies to one request. */
 export interface ReplyTaker {
   replied(reply: Uint8Array): void;
   failed(failure: RequestFailure): void;
-  /** The server reports that nobody has received the request. */
+  /** The server reports that the request had no responders. */
   foundNobody(): void;
 }
 
-/** A request type that is handled here. */
+/** A request type with a local handler. */
 export interface ServiceEndpoint {
   /** The name of the plexus, if it was given one. */
   readonly plexusName: string | undefined;
   take(request: Request): void;
-  /** The counts of all its requests, including those of other plexuses. */
+  /** The counts of all the endpoint's requests, including those from other plexuses. */
   stats(): EndpointStats;
 }
 
@@ -47,25 +49,27 @@ export interface EndpointStats {
 }
 
 export interface Requests {
-  /** False if a stream stores all messages: its acknowledgement takes the place of a reply. */
+  /**
+   * False if a stream stores all messages: the stream's acknowledgement then replaces the reply.
+   */
   readonly repliesToMessages: boolean;
   /**
-   * All messages of a topic arrive here, even if only one member of a group would get each.
-   * @returns A function that ends this.
+   * Receives all messages of a topic, even if a queue group would deliver each to only one member.
+   * @returns A function that unsubscribes.
    */
   hearAll(topic: string): () => void;
   /**
-   * Accepts requests of a topic. Each goes to one of the programs that accept them. All other
-   * messages of the topic arrive here as well, as with `hearAll`.
-   * @returns A function that ends this, and resolves when the requests under way have arrived.
+   * Serves the requests of a topic. Each request goes to one of the programs that serve it. All
+   * other messages of the topic arrive as well, as with `hearAll`.
+   * @returns A function that unsubscribes, and resolves when the requests in flight have arrived.
    */
   take(topic: string, endpoint: ServiceEndpoint): () => Promise<void>;
-  /** Prepares for replies. Resolves with the reason if they cannot arrive now. */
+  /** Subscribes to replies. Resolves with the reason if replies cannot arrive now. */
   openInbox(): Promise<"disconnected" | "denied" | undefined>;
   /**
-   * Expects replies to a message that is about to be transmitted here.
-   * @param number The number in the message's id.
-   * @returns A function that ends this.
+   * Registers a handler for the replies to a message that is about to be transmitted.
+   * @param number The sequence number in the message's id.
+   * @returns A function that removes the handler.
    */
   expect(topic: string, number: number, taker: ReplyTaker): () => void;
   /**

@@ -1,4 +1,4 @@
-/** Subscriptions: the reactants of one ganglion, from `react` to `unsubscribe` or `close`. */
+/** Tracks the reactants of one ganglion, from `react` until `unsubscribe` or `close`. */
 import { ClosedError } from "../errors.ts";
 import type { Receptor } from "../receptor.ts";
 import { Registration, type Subscription } from "../subscription.ts";
@@ -7,23 +7,23 @@ import type { TopicPattern } from "../topic.ts";
 import { closeWithin } from "./linger.ts";
 import type { SynapseTable } from "./synapse-table.ts";
 
-/** What subscriptions need of their ganglion. */
+/** What `Subscriptions` needs from its ganglion. */
 export interface SubscriptionsOwner {
-  /** A topic or pattern has got its first reactant, or lost its last. */
+  /** Called when a topic or pattern gets its first reactant, or loses its last. */
   interestChanged(target: TopicPattern, wanted: boolean): void;
-  /** Resolves when senders know that this is wanted; see `Subscription.ready`. */
+  /** Resolves when senders know of the subscription; see `Subscription.ready`. */
   inEffect(target: TopicPattern): Promise<void>;
-  /** A reactant to this topic or pattern has come or gone. */
+  /** Called when a reactant for this topic or pattern was added or removed. */
   changed(target: TopicPattern): void;
 }
 
-/** @typeParam S What the ganglion keeps for each topic. */
+/** @typeParam S The ganglion's per-topic state. */
 export class Subscriptions<S extends Synapse> {
   readonly #synapses: SynapseTable<S>;
   readonly #owner: SubscriptionsOwner;
   readonly #open = new Map<Registration, Receptor>();
   readonly #countByTarget = new Map<TopicPattern, number>();
-  /** Set when the ganglion closes, for senders that still wait. */
+  /** The error for senders that are still blocked when the ganglion closes. */
   #end: ClosedError | undefined;
 
   constructor(synapses: SynapseTable<S>, owner: SubscriptionsOwner) {
@@ -37,7 +37,7 @@ export class Subscriptions<S extends Synapse> {
     return this.#register(synapse.topic, receptor, signal, () => synapse.disconnect(receptor));
   }
 
-  /** The same for all topics that match `pattern`, future ones included. */
+  /** Connects `receptor` to all topics that match `pattern`, including future ones. */
   addPattern(
     pattern: TopicPattern,
     receptor: Receptor,
@@ -53,7 +53,7 @@ export class Subscriptions<S extends Synapse> {
     return this.#countByTarget.keys();
   }
 
-  /** Resolves when all reactants are done with the messages they have, or the clock is at `endsMs`. */
+  /** Resolves when all reactants have finished their pending messages, or at `endsMs`. */
   async settle(endsMs: number): Promise<void> {
     const idle = Promise.all([...this.#open.values()].map((receptor) => receptor.idle()));
     await closeWithin(endsMs, async (lingerOver) => {

@@ -1,4 +1,6 @@
-/** The synapses of one ganglion, and the patterns that connect reactants to topics yet unknown. */
+/**
+ * The synapses of one ganglion by topic, and the pattern subscriptions that apply to new topics.
+ */
 
 import { wrongArgument } from "../checks/given.ts";
 import { UsageError } from "../errors.ts";
@@ -13,16 +15,16 @@ export class SynapseTable<S extends Synapse> {
   readonly #byTopic = new Map<string, S>();
   #last: S | undefined;
   #joinsNeurons = true;
-  // The neurons made from a class; more than one is an error when an instance is sent.
+  // The neurons created from each class. Transmitting an instance fails if there are several.
   readonly #byClass = new Map<unknown, Neuron[]>();
   readonly #patternReceptors = new Map<Receptor, TopicPattern>();
   /**
-   * The first number of new topics. If a topic comes back after it was forgotten, its next messages must
-   * not have the ids of earlier ones.
+   * The first sequence number for new topics. A topic that returns after eviction must not reuse
+   * the ids of its earlier messages.
    */
   #sequenceMin = 0;
 
-  /** @param named Called with each neuron that is met for the first time. */
+  /** @param named Called the first time the table sees a neuron. */
   constructor(
     make: (topic: string, neuron: Neuron | undefined) => S,
     named: (neuron: Neuron, synapse: S) => void,
@@ -36,14 +38,14 @@ export class SynapseTable<S extends Synapse> {
   }
 
   find(topic: string): S | undefined {
-    // Mostly the same as before: comparing two strings takes a fifth of a look-up.
+    // Usually the topic repeats, and a string comparison takes a fifth of the time of a lookup.
     if (this.#last?.topic === topic) return this.#last;
     const found = this.#byTopic.get(topic);
     if (found !== undefined) this.#last = found;
     return found;
   }
 
-  /** From now on `Neuron.synapseIn` finds no synapse of this table. */
+  /** Stops neurons from caching this table's synapses; see `Neuron.synapseIn`. */
   forgetNeurons(): void {
     this.#joinsNeurons = false;
     for (const synapse of this.values()) synapse.neuron?.leave(synapse);
@@ -57,8 +59,8 @@ export class SynapseTable<S extends Synapse> {
   }
 
   /**
-   * The synapse of a topic, made at first use and then connected to the patterns that match it. The
-   * topic must be valid.
+   * Returns the synapse of a topic. On first use, creates it and connects the matching pattern
+   * subscriptions. The topic must be valid.
    */
   obtain(topic: string, neuron: Neuron | undefined): S {
     let synapse = this.#byTopic.get(topic);
@@ -78,14 +80,14 @@ export class SynapseTable<S extends Synapse> {
     return synapse;
   }
 
-  /** Forgets a topic without a neuron until its next message. */
+  /** Evicts a topic that has no neuron. Its next message creates a new synapse. */
   forget(synapse: S): void {
     this.#byTopic.delete(synapse.topic);
     if (this.#last === synapse) this.#last = undefined;
     this.#sequenceMin = Math.max(this.#sequenceMin, synapse.sequence);
   }
 
-  /** True if there is a neuron for its topic, or a reactant to exactly this topic. */
+  /** True if the synapse has a neuron, or a reactant for exactly its topic. */
   isNamed({ neuron, receptorCount, topic }: S): boolean {
     return neuron !== undefined || receptorCount > this.#countPatternsFor(topic);
   }
@@ -107,13 +109,13 @@ export class SynapseTable<S extends Synapse> {
     return count;
   }
 
-  /** True if a reactant to a pattern takes the topic. */
+  /** True if a pattern subscription matches the topic. */
   hasPatternFor(topic: string): boolean {
     for (const pattern of this.#patternReceptors.values()) if (matches(pattern, topic)) return true;
     return false;
   }
 
-  /** Connects a receptor to all topics that match, future ones included. */
+  /** Connects a receptor to all matching topics, including future ones. */
   addPattern(pattern: TopicPattern, receptor: Receptor): void {
     this.#patternReceptors.set(receptor, pattern);
     for (const synapse of this.matching(pattern)) synapse.connect(receptor);
@@ -125,7 +127,7 @@ export class SynapseTable<S extends Synapse> {
   }
 
   /**
-   * The neuron for an instance: that of its class, else of the nearest class it extends.
+   * The neuron of an instance's class, or else of its nearest base class that has one.
    * @throws {UsageError} if there is none, or more than one.
    */
   neuronOfInstance(instance: object): Neuron {
@@ -167,7 +169,7 @@ export class SynapseTable<S extends Synapse> {
   }
 }
 
-/** A program that creates a codec for each message does not create different ones. */
+/** A program that creates a new codec for each message creates equal ones, so a few are enough. */
 const otherCodecsMax = 16;
 
 function noteCodec(synapse: Synapse, codec: Neuron["codec"]): void {

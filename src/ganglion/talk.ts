@@ -1,4 +1,7 @@
-/** Talk: what plexuses say to each other besides messages. A ganglion carries it, and does not read it. */
+/**
+ * The interface for control messages between plexuses. A ganglion carries them without parsing
+ * them.
+ */
 
 import type { Impulse } from "../impulse.ts";
 import type { TopicPattern } from "../topic.ts";
@@ -6,59 +9,65 @@ import type { Wait } from "../waiting/wait.ts";
 import type { CallCarrier } from "./call-carrier.ts";
 
 /**
- * The part of a ganglion that carries talk to remote plexuses. Incoming talk goes to
- * `Junction.heard`. Peers with plexo 0.1 and foreign ones get none.
+ * The part of a ganglion that carries control messages to remote plexuses: snapshots of kept
+ * values, network descriptions and the like. The ganglion passes incoming control messages to
+ * `Junction.heard`. Non-plexo peers and peers with plexo 0.1 receive none.
  */
 export interface Talk {
-  /** The name by which others know this plexus. */
+  /** The name by which peers address this plexus. */
   readonly name: string;
   /**
-   * The plexuses whose messages can arrive through this ganglion; undefined if it cannot know them.
+   * The plexuses whose messages can arrive through this ganglion; undefined if the ganglion cannot
+   * know its peers.
    */
   readonly peers: ReadonlySet<string> | undefined;
   /**
-   * The plexuses at all connections, including those that only receive from this one. Absent if
-   * `peers` has them all.
+   * The plexuses on all connections, including those that only receive from this plexus. Absent if
+   * the set equals `peers`.
    */
   readonly neighbours?: ReadonlySet<string>;
   /**
-   * What separates programs with the same address: only those with the same realm hear each other.
+   * Separates programs that use the same address: only programs in the same realm can communicate.
    * Contains no secret.
    */
   readonly realm?: string;
-  /** Peers that do not support talk, described for people. */
+  /** Human-readable descriptions of the peers that do not support control messages. */
   readonly strangers?: Iterable<string>;
-  /** True until the ganglion has tried to reach everybody: `peers` may still lack some. */
+  /**
+   * True until the ganglion has tried to reach every peer. Until then `peers` may be incomplete.
+   */
   readonly isOpening: boolean;
-  /** True if a message to all costs no more than one to a single peer. */
+  /** True if a broadcast costs no more than a unicast. */
   readonly isShared: boolean;
-  /** True if all receive what is said to one of them. */
+  /** True if unicasts reach all peers. */
   readonly isOverheard: boolean;
-  /** True while nothing is read from the others, because a reactant here is slow. */
+  /** True while reading from peers is paused because a local reactant is slow. */
   readonly isHeld: boolean;
-  /** The plexus starts or stops wanting what is said about these topics. */
+  /** Subscribes to, or unsubscribes from, the control messages about these topics. */
   attend(target: TopicPattern, wanted: boolean): void;
   /**
-   * From now on the plexus answers when others say something about a topic, but does not speak first.
-   * So a transport need do nothing until others use `call`. Absent if everything is heard anyway.
+   * Makes the plexus a passive peer for a topic: it responds to control messages, but never sends
+   * the first one. So the transport can stay idle until another peer uses `call`. Absent if all
+   * control messages arrive anyway.
    */
   expect?(topic: string): void;
-  /** Something will be said about a topic that others only `expect`. */
+  /** Asks passive peers (see `expect`) to join, because a control message for them will follow. */
   call?(): void;
   /**
-   * The longest message to a peer, or to all. Absent if there is no limit. A longer one is dropped
-   * and reported.
+   * The size limit for a control message to one peer, or to all. A larger message is dropped and
+   * reported. Absent if there is no limit.
    */
   messageBytesMax?(peer: string | undefined): number;
   /**
-   * Says something about a topic. It is dropped if it cannot be sent now, because nobody is there.
+   * Sends a control message about a topic. The message is dropped if no recipient is connected.
    * @param peer The only recipient; undefined for all `peers`.
-   * @returns A promise while there is no room for more.
+   * @returns A promise while the transport has no room for more.
    */
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait;
   /**
-   * The last message of a topic that a server has stored; its sender may be gone. Undefined if there
-   * is none, or the server does not answer now. Absent if the transport has no such server.
+   * Fetches the last message of a topic that the server has stored; its sender may be offline.
+   * Resolves to undefined if there is none, or the server does not respond. Absent if the transport
+   * has no such server.
    */
   stored?(topic: string): Promise<Impulse | undefined>;
   /** @internal Carries requests and replies. Without it they are sent with `say`. */

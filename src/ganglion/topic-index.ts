@@ -1,4 +1,4 @@
-/** TopicIndex: finds the synapse for the bytes of a topic, mostly without making a string of them. */
+/** Finds the synapse for a topic's bytes, usually without decoding them to a string. */
 import type { Span } from "../protocol/span.ts";
 import { TopicNumbers } from "../protocol/topic-numbers.ts";
 import { decodeTopic } from "../protocol/topic-text.ts";
@@ -11,7 +11,7 @@ export class TopicIndex<S> {
   readonly #numbers = new TopicNumbers();
   /** The synapses, indexed by the numbers of their topics. */
   readonly #synapses: S[] = [];
-  /** The synapse of the topic that `#numbers` found last: a sender mostly continues with the same. */
+  /** The synapse of the topic that `#numbers` found last. Senders usually repeat the same topic. */
   #last: S | undefined;
 
   constructor(find: FindByTopic<S>) {
@@ -19,8 +19,8 @@ export class TopicIndex<S> {
   }
 
   /**
-   * The synapse of the topic that these bytes are.
-   * @throws {PeerError} if the bytes had to be made a string, and are not UTF-8.
+   * The synapse of the topic with these bytes.
+   * @throws {PeerError} if the bytes had to be decoded, and are not UTF-8.
    */
   find(topic: Span): S | undefined {
     return this.#numbers.isLast(topic) ? this.#last : this.#findAnother(topic);

@@ -1,4 +1,4 @@
-/** TransportGanglion: what all ganglia that reach other processes have in common. */
+/** The base class of all ganglia that reach other processes. */
 
 import { ClosedError, PeerError } from "../errors.ts";
 import { type Label, Origin } from "../identity.ts";
@@ -15,32 +15,31 @@ import type { CarrierHost } from "./call-carrier.ts";
 import { Opening } from "./opening.ts";
 import type { Talk } from "./talk.ts";
 
-/** A synapse of a transport, with the topic's bytes and whether the plexus wants it. */
+/** A transport's per-topic state, including the topic's bytes and whether the plexus subscribes. */
 export class WireSynapse extends Synapse {
-  /** True while the plexus wants the topic. */
+  /** True while the enclosing plexus subscribes to the topic. */
   wantedAbove = false;
   /**
-   * The plexus's own entry for the topic, which saves a look-up; see `Junction.entryOf`. Undefined
-   * until asked for.
+   * The cached result of `Junction.entryOf`, which saves a lookup. Undefined until first needed.
    */
   entry: object | undefined;
   #topicBytes: Uint8Array | undefined;
 
-  /** The topic in UTF-8, made at first use: receiving does not need it. */
+  /** The topic in UTF-8, encoded on first use because receiving does not need it. */
   get topicBytes(): Uint8Array {
     this.#topicBytes ??= utf8.write(this.topic);
     return this.#topicBytes;
   }
 }
 
-// One writer for all topics: with separate memory for each, thousands in use cost one more cache miss a
-// message.
+// All topics share one buffer. With thousands of topics, separate allocations cost an extra cache
+// miss per message.
 const utf8 = new Utf8Writer();
 
 /**
- * Subclasses begin their `opening`, send what `offer` gives them and call `arrived` with incoming
- * messages.
- * @typeParam S What the transport keeps for each topic.
+ * A subclass calls `opening.begin`, sends the messages passed to `offer`, calls `arrived` with
+ * incoming messages, and chooses a carrier for control messages in `plexusTalk`.
+ * @typeParam S The transport's per-topic state.
  */
 export abstract class TransportGanglion<
   S extends WireSynapse = WireSynapse,
@@ -51,9 +50,9 @@ export abstract class TransportGanglion<
   readonly #wantedAbove = new TopicSet();
 
   /**
-   * Resolves when it is open: it listens or has begun to connect, is connected to its server, or has
-   * joined its network. Rejects if it cannot be opened. If you do not await it, an incident reports
-   * the failure.
+   * Resolves when the ganglion is open: it is listening or has started to connect, is connected to
+   * its server, or has joined its network. Rejects if it cannot be opened. If you do not await this
+   * promise, a failure is reported as an incident.
    */
   get opened(): Promise<void> {
     return this.opening.watched;
@@ -66,15 +65,15 @@ export abstract class TransportGanglion<
    */
   protected abstract override get plexusTalk(): Talk;
 
-  /** Puts an impulse into the queue of the transport; a promise while there is no place. */
+  /** Puts an impulse into the send queue. Returns a promise while the queue is full. */
   protected abstract offer(synapse: S, impulse: Impulse, patience: Patience | undefined): Wait;
 
-  /** @throws the reason why nothing can be sent now, if there is one. */
+  /** @throws the error that prevents sending now, if any. */
   protected checkSends(): void {
     this.opening.check();
   }
 
-  /** @throws {UsageError} if the transport cannot carry a payload of so many bytes. */
+  /** @throws {UsageError} if a payload of this size is too large for the transport. */
   protected checkSize(_synapse: S, _byteCount: number): void {}
 
   protected override conduct(synapse: S, impulse: Impulse, patience: Patience): Wait {
@@ -85,7 +84,7 @@ export abstract class TransportGanglion<
   override transduce(impulse: Impulse, patience?: Patience): Wait {
     if (impulse.staysInProcess) return undefined;
     const { neuron } = impulse;
-    // By the neuron: with thousands of topics in use, comparing their texts would be a cache miss.
+    // Look up by neuron: with thousands of topics, comparing topic strings causes a cache miss.
     const known = neuron && this.synapseOf(neuron);
     const synapse = known ?? this.obtainSynapse(impulse.topic, neuron);
     return this.#send(synapse, impulse, patience);
@@ -107,8 +106,8 @@ export abstract class TransportGanglion<
   }
 
   /**
-   * Passes on a message that has arrived.
-   * @returns A promise if a receiver's queue is full: pass on nothing more until it is settled.
+   * Delivers an incoming message.
+   * @returns A promise if a receiver's queue is full. Deliver nothing more until it settles.
    */
   protected arrived(
     topic: string,
@@ -126,7 +125,7 @@ export abstract class TransportGanglion<
     return this.arrivedAt(synapse, bytes, label, notes);
   }
 
-  /** The same for a known synapse. */
+  /** Like `arrived`, for a known synapse. */
   protected arrivedAt(
     synapse: S,
     bytes: Uint8Array,
@@ -141,13 +140,15 @@ export abstract class TransportGanglion<
     synapse.bytesReceived += bytes.length;
     const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, bytes, this, label, notes);
     const wait = this.#handOn(synapse, impulse);
-    // The queue that refused the message has counted it, and there is no sender here to notify.
+    // The queue that refused the message has counted the drop, and there is no local sender to
+    // notify.
     return wait?.catch(() => {});
   }
 
   /**
-   * The heads of the call frames for this ganglion in a call mark. If there are any, the plexus gets
-   * the message as a frame, and passes it to its subscribers then.
+   * Extracts the headers of the call frames that a call mark addresses to this ganglion. If there
+   * are any, the plexus receives the message as a call frame, and delivers it to subscribers from
+   * there.
    */
   protected framesIn(mark: Uint8Array): readonly Uint8Array[] {
     try {
@@ -158,7 +159,7 @@ export abstract class TransportGanglion<
     }
   }
 
-  /** For the carrier of its call frames. */
+  /** What this transport's `CallCarrier` needs from it. */
   protected get carrierHost(): CarrierHost<S> {
     const synapseOf = ({ neuron, topic }: Impulse): S =>
       (neuron && this.synapseOf(neuron)) ??
@@ -216,8 +217,9 @@ export abstract class TransportGanglion<
   }
 
   /**
-   * The synapse of a topic that has arrived. Made if the plexus has asked for the topic by name, which
-   * saves the check of a valid one. Undefined for others that are unknown: give them to `arrived`.
+   * The synapse for an incoming topic. Creates it if the plexus subscribes to exactly this topic,
+   * which then needs no validation. Returns undefined for other unknown topics: pass those to
+   * `arrived`.
    */
   protected synapseAskedFor(topic: string): S | undefined {
     const known = this.synapses.find(topic);
@@ -226,7 +228,7 @@ export abstract class TransportGanglion<
   }
 
   protected override makeSynapse(topic: string, neuron: Neuron | undefined): S {
-    // The neuron travels with an incoming message, so that other transports find their synapse by it.
+    // Incoming messages carry the neuron, so that other transports can find their synapse by it.
     const synapse = this.makeWireSynapse(topic, neuron ?? this.junction?.neuronOf(topic));
     synapse.wantedAbove = this.#wantedAbove.has(topic);
     return synapse;

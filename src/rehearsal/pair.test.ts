@@ -2,7 +2,7 @@ import process from "node:process";
 import { expect, test, vi } from "vitest";
 import { rehearse } from "./pair.ts";
 
-test("a rehearsed message arrives, and leaves nothing behind", async () => {
+test("the warm-up message arrives, and leaves nothing behind", async () => {
   const warn = vi.spyOn(process, "emitWarning");
   // What other files have left may end meanwhile.
   const before = new Set(process.getActiveResourcesInfo());

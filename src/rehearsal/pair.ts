@@ -1,10 +1,10 @@
 /**
- * The rehearsal of a pair: while it waits for its peer, a message goes from one plexus to another, and both
- * are thrown away.
+ * Warms up the JavaScript engine while a pair waits for its peer: sends one message between two
+ * throwaway plexuses.
  *
- * The engine compiles a function at its first call. For the 180 that send and take a message, this took
- * most of the time from the first message to its answer. A program that only sends one message and ends
- * pays some milliseconds for what it does not need.
+ * The engine compiles a function on its first call. Compiling the 180 functions that send and
+ * receive a message took most of the first round trip. The cost: a program that sends one message
+ * and exits spends a few milliseconds on a warm-up that it does not need.
  */
 
 import { bytesCodec } from "../codec/bytes.ts";
@@ -29,22 +29,22 @@ import { shortHeadByteCount } from "../protocol/zmtp/frame.ts";
 import type { Peer } from "../protocol/zmtp/handshake.ts";
 import type { Wait } from "../waiting/wait.ts";
 
-/** One for the process, because all its ganglia share the compiled code. */
+/** One warm-up per process is enough, because all ganglia share the compiled code. */
 let isOver = false;
 
-/** Rehearses at the end of this turn of the event loop, unless this process has done so. */
+/** Warms up at the end of this event-loop tick, unless this process has already done so. */
 export function rehearseSoon(): void {
   if (isOver) return;
   isOver = true;
   new Turn(rehearse).ask();
 }
 
-/** @returns The bytes that have arrived. */
+/** @returns The bytes that were received. */
 export function rehearse(): Uint8Array | undefined {
   const receiver = new Actor(() => {});
   const sender = new Actor((frame) => receiver.take(frame));
   const [from, to] = [new Plexus({ ganglia: [sender] }), new Plexus({ ganglia: [receiver] })];
-  const line = new Neuron("Line", new Namespace("rehearsal"), bytesCodec);
+  const line = new Neuron("Line", new Namespace("warmup"), bytesCodec);
   let heard: Uint8Array | undefined;
   to.react(line, (bytes) => {
     heard = bytes;
@@ -64,16 +64,16 @@ const peer: Peer = {
 
 /** A pair without a connection. */
 class Actor extends SocketGanglion<PairSynapse> {
-  readonly #outbox = new Outbox<PairSynapse>("rehearsal", undefined, bytesMax);
+  readonly #outbox = new Outbox<PairSynapse>("warmup", undefined, bytesMax);
   readonly #numbering = new TopicNumbering();
   readonly #synapses = new NumberedSynapses<PairSynapse>();
   readonly #link: PairLink;
   readonly #output: SendBuffer;
 
-  /** @param send Gets each frame. */
+  /** @param send Called with each outgoing frame. */
   constructor(send: (frame: Uint8Array) => void) {
-    super({}, "rehearsal");
-    // "as": messages need nothing of the connection.
+    super({}, "warmup");
+    // "as": sending and receiving messages does not use the connection.
     this.#link = new PairLink({} as Connection, {
       ready: () => {},
       writable: () => {},

@@ -1,4 +1,4 @@
-/** SocketCalls: carries call frames on the connections of a pair or a pub/sub node. */
+/** Carries call frames (requests and replies) for a transport that has one connection per peer. */
 import type { UsageError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import { isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
@@ -49,7 +49,7 @@ export class SocketCalls implements CallCarrier {
     if (owner.publish !== undefined) this.publish = owner.publish;
   }
 
-  /** Connections have opened or closed. */
+  /** Call when a connection has opened or closed. */
   linksChanged(): void {
     this.#links.clear();
   }
@@ -78,7 +78,7 @@ export class SocketCalls implements CallCarrier {
     const { link, outbox } = this.#linkTo(peer) ?? {};
     const payload = impulse?.bytes;
     const byteCount = head.length + (payload?.length ?? 0);
-    // The peer may have reconnected with a lower limit while the frame waited.
+    // The peer may have reconnected with a lower limit since `check` accepted the frame.
     if (link === undefined || byteCount > link.talkBytesMax) return undefined;
     if (impulse !== undefined) this.#host.sent(impulse);
     if (outbox === undefined || !isOrderedFrame(head)) return link.sendCall(head, payload);

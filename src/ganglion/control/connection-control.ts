@@ -37,18 +37,18 @@ export interface ControlLink {
 export interface SocketTalkOwner {
   /** The connections on which messages arrive. */
   sources(): Iterable<ControlLink>;
-  /** All connections; absent if these are the same. */
+  /** All connections, including send-only ones. Absent if they equal `sources`. */
   links?(): Iterable<ControlLink>;
-  /** The connection to a ganglion by its id, in whichever direction messages go. */
+  /** The connection to the ganglion with this id, regardless of its direction. */
   linkTo(peerId: string): ControlLink | undefined;
   isOpening(): boolean;
 }
 
-/** Reports that something is too long for a peer. */
+/** Reports a control message that is too large for a peer. */
 type Refuse = (topic: string, cause: UsageError) => void;
 
 export class SocketTalk implements Talk {
-  /** The id of the ganglion, which others know from its READY. */
+  /** The ganglion's id, which peers learn in the handshake. */
   readonly name: string;
   readonly isShared = false;
   readonly isOverheard = false;
@@ -63,7 +63,7 @@ export class SocketTalk implements Talk {
     this.#refuse = refuse;
   }
 
-  /** The peers that belong to a plexus: others would not answer. */
+  /** Only the peers that belong to a plexus, because the others would not respond. */
   get peers(): ReadonlySet<string> {
     return idsOf(this.#owner.sources());
   }
@@ -86,7 +86,7 @@ export class SocketTalk implements Talk {
     return false;
   }
 
-  /** Everything is heard anyway. */
+  /** Nothing to do: all control messages arrive anyway. */
   attend(): void {}
 
   messageBytesMax(peer: string | undefined): number {
@@ -96,12 +96,12 @@ export class SocketTalk implements Talk {
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
     let wait: Wait;
     for (const link of this.#linksTo(peer)) {
-      // It would end the connection.
+      // The peer would close the connection on an oversized message.
       if (message.length > link.talkBytesMax)
         this.#refuse(topic, tooLongError(topic, message, link));
       else wait = link.say(message);
     }
-    // Only a single recipient can get so much that this waits.
+    // Only unicasts are large enough to need backpressure.
     return peer === undefined ? undefined : wait;
   }
 
@@ -122,7 +122,7 @@ function idsOf(links: Iterable<ControlLink>): Set<string> {
 function tooLongError(topic: string, { length }: Uint8Array, link: ControlLink): UsageError {
   const { remote, messageBytesMax: bytesMax } = link;
   return new UsageError(
-    `a kept value of ${topic}: with its header it has ${length} bytes, and the peer at ${remote} accepts ` +
+    `a kept value of ${topic} has ${length} bytes with its header, but the peer at ${remote} accepts ` +
       `no more than ${bytesMax}; raise messageBytesMax there, or keep shorter values`,
     { details: { topic, byteCount: length, bytesMax } },
   );

@@ -1,6 +1,6 @@
 /**
- * CustomCalls: carries call frames on a medium where all receive everything. A request or a reply is
- * one ordinary envelope, with the head of its frame in the call mark.
+ * Carries call frames for a transport that delivers whole messages to all peers. A request or a
+ * reply is one ordinary envelope, with the frame's header in the call mark.
  */
 import type { Label } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
@@ -20,10 +20,10 @@ import type { Carrier, Outbox } from "../wire/outbox.ts";
 export interface CustomCallsParts {
   readonly host: CarrierHost<EnvelopeSynapse>;
   readonly carrier: Carrier<EnvelopeSynapse>;
-  /** The queues of ordinary messages, and of control messages. */
+  /** The send queues for ordinary messages and for control messages. */
   readonly messages: Outbox<EnvelopeSynapse>;
   readonly control: Outbox<EnvelopeSynapse>;
-  /** The name of this ganglion for its peers. */
+  /** The name by which peers address this ganglion. */
   readonly name: string;
   /** Wraps a control message for one peer. */
   wrap(frame: Uint8Array, peer: string): readonly [EnvelopeSynapse, Impulse];
@@ -31,7 +31,10 @@ export interface CustomCallsParts {
 
 export class CustomCalls implements CallCarrier {
   readonly #parts: CustomCallsParts;
-  /** The id of the message that subscribers got last. Its frames to further peers are not for them. */
+  /**
+   * The id of the last published message. Its further frames are sent as control messages, so that
+   * subscribers get it only once.
+   */
   #published: Label | undefined;
 
   constructor(parts: CustomCallsParts) {

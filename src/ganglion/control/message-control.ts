@@ -1,6 +1,7 @@
 /**
- * CustomTalk: carries talk in messages of one topic. A peer that does not know it treats them like
- * any messages that nobody reacts to.
+ * Carries control messages for a transport that delivers whole messages to all peers, such as
+ * `CustomGanglion`. They travel as ordinary messages of one reserved topic, so a peer without
+ * support for them sees only messages that have no subscriber.
  */
 import { Origin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
@@ -15,12 +16,12 @@ import { CustomCalls, type CustomCallsParts } from "./message-calls.ts";
 
 export const talkTopic = "$plexo.talk";
 
-/** How many messages may wait while `send` is busy. */
+/** How many control messages may be queued while `send` is busy. */
 const queue = { limit: 100, policy: "block" } as const;
 const queueBytesMax = 256 * 1024;
 
 class TalkSynapse extends EnvelopeSynapse {
-  /** Peers ask again for what they miss, but never get what the medium refuses. */
+  /** Reports only what the medium refuses. Peers recover from other drops by asking again. */
   override dropped(reason: DropReason, count?: number, cause?: unknown): void {
     if (reason === "unsendable") super.dropped(reason, count, cause);
   }
@@ -31,11 +32,14 @@ export class CustomTalk implements Talk {
   readonly isOpening = false;
   readonly isShared = true;
   readonly isOverheard = true;
-  /** A separate one, so that talk takes no place from messages. */
+  /** A separate queue, so that control messages take no room from ordinary messages. */
   readonly outbox: Outbox<EnvelopeSynapse>;
   readonly calls: CustomCalls;
   readonly #frames = new SharedTalk(new Origin().text);
-  /** By their ids, bridges that take these for messages drop copies. */
+  /**
+   * Gives control messages ids, so that bridges that treat them as ordinary messages drop
+   * duplicates.
+   */
   readonly #origin = new Origin();
   readonly #synapse: TalkSynapse;
   #heldCount = 0;
@@ -60,7 +64,7 @@ export class CustomTalk implements Talk {
     return this.#heldCount > 0;
   }
 
-  /** Everything is heard anyway. */
+  /** Nothing to do: all control messages arrive anyway. */
   attend(): void {}
 
   say(_topic: string, message: Uint8Array, peer: string | undefined): Wait {
@@ -73,12 +77,14 @@ export class CustomTalk implements Talk {
     return Impulse.ofBytes(talkTopic, this.#frames.frame(message, peer), undefined, label);
   }
 
-  /** Returns undefined for what is not for this end. @throws {PeerError} if it is malformed. */
+  /**
+   * Returns undefined for own frames and those for other peers. @throws {PeerError} if malformed.
+   */
   read(frame: Uint8Array): HeardTalk | undefined {
     return this.#frames.read(frame);
   }
 
-  /** The medium may deliver nothing until a reactant has room. @param wait Does not reject. */
+  /** Marks reading as paused until a slow reactant has room. @param wait Must not reject. */
   async hold(wait: Promise<void>): Promise<void> {
     this.#heldCount += 1;
     await wait;

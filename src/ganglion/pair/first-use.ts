@@ -1,4 +1,4 @@
-/** FirstUse: whether the program has begun to use a pair. Earlier messages wait, but not for long. */
+/** Delays a pair's incoming messages briefly, until the application has begun to use the pair. */
 
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { Turn } from "../../io/turn.ts";
@@ -18,8 +18,8 @@ export class FirstUse {
   }
 
   /**
-   * Begins at the end of this turn of the event loop. A program that reacts to one neuron and awaits
-   * `ready` reacts to the next one only then.
+   * Begins at the end of this event-loop tick. A program that subscribes to one neuron and awaits
+   * `ready` subscribes to the next neuron only after that.
    */
   beginSoon(): void {
     if (!this.#hasBegun) this.#turn.ask();
@@ -32,11 +32,11 @@ export class FirstUse {
     this.#begun.open();
   }
 
-  /** Resolves when the use has begun, or `waitMsMax` after the first call. */
+  /** Resolves when use has begun, or `waitMsMax` after the first call. */
   wait(): Promise<void> {
     if (this.#timer === undefined) {
       this.#timer = systemClock.startTimer(waitMsMax, () => this.begin());
-      // The connection decides whether the process stays alive.
+      // Only the connection keeps the process alive.
       this.#timer.unref();
     }
     return this.#begun.opened;

@@ -1,4 +1,6 @@
-/** PairLink: the connection of a pair to its peer: messages in frames, by the compact form or in envelopes. */
+/**
+ * A pair's connection to its peer. Writes and reads messages in the compact form or as envelopes.
+ */
 import { PeerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import type { Connection } from "../../io/connection.ts";
@@ -14,16 +16,16 @@ import { idleBodyBytesMax, WireLink, type WireLinkOwner } from "../wire/link.ts"
 import type { Carrier } from "../wire/outbox.ts";
 import type { PairSynapse } from "./synapse.ts";
 
-/** What a link needs of its pair. */
+/** What a link needs from its pair. */
 export interface PairLinkOwner extends WireLinkOwner {
   /**
-   * A message has arrived; the next one overwrites `envelope`.
-   * @throws {PeerError} if it is malformed after all.
+   * Delivers a message. The next message overwrites `envelope`.
+   * @throws {PeerError} if the message turns out to be malformed.
    */
   arrived(envelope: EnvelopeReader): Wait;
-  /** The same for a message in the compact form. */
+  /** Like `arrived`, for a message in the compact form. */
   arrivedCompact(message: CompactReader): Wait;
-  /** Makes the writer of a topic's first message in the compact form. */
+  /** Numbers a topic and creates its compact-form writer. Called for the topic's first message. */
   number(synapse: PairSynapse, impulse: Impulse): CompactTopic;
 }
 
@@ -38,7 +40,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
     this.#owner = owner;
   }
 
-  /** Sends one message; only after `ready`. */
+  /** Sends one message. Call only after `ready`. */
   carry(synapse: PairSynapse, impulse: Impulse): void {
     if (!this.isCompact) {
       this.#carryEnvelope(synapse, impulse);
@@ -50,7 +52,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
 
   #carryEnvelope({ envelopes }: PairSynapse, impulse: Impulse): void {
     const { bytes: payload, label } = impulse;
-    // Read once: the length of a byte array takes 2 ns each time (Node 20).
+    // Read once: each read of a byte array's length takes 2 ns (Node 20).
     const payloadByteCount = payload.length;
     const output = this.output;
     const id = this.isOurs ? label : undefined;
@@ -66,7 +68,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
     const payloadAt = envelopes.writeHead(chunk, bodyAt, payloadByteCount, id);
     if (isCopied) {
       chunk.put(payload, payloadAt);
-      // A loop, because `fill` takes longer for so few bytes.
+      // A loop is faster than `fill` for so few bytes.
       for (let index = payloadAt + payloadByteCount; index < at + byteCount; index++) {
         chunk.bytes[index] = 0;
       }
@@ -78,7 +80,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
   }
 
   protected override bodyByteCountOf(synapse: PairSynapse, payloadByteCount: number): number {
-    // The same for the compact form, so that a limit means the same for every peer.
+    // Use the envelope size for the compact form too, so that a limit is the same for every peer.
     return synapse.envelopes.byteCount(payloadByteCount, this.isOurs);
   }
 

@@ -1,4 +1,4 @@
-/** The options of a pair. They are in a file of their own because `pair.ts` loads sockets. */
+/** The options of a pair. They have their own file because `pair.ts` loads sockets. */
 
 import type { OptionTable } from "../../checks/options.ts";
 import type { StreamAddress } from "../../io/address.ts";
@@ -8,7 +8,7 @@ import { type StreamOptions, streamAddressTable, streamOptionTable } from "../wi
 /** Options of a pair, without its address. */
 export interface PairLimits extends StreamOptions {
   /**
-   * Holds messages while there is no peer, or a slow one. Default: 1000 messages, policy `block`.
+   * The send queue, used while the peer is absent or slow. Default: 1000 messages, policy `block`.
    */
   readonly queue?: QueueOptions | undefined;
 }
@@ -16,8 +16,8 @@ export interface PairLimits extends StreamOptions {
 /** Options of a pair that listens. */
 export interface ListeningPairOptions extends PairLimits {
   /**
-   * Where to listen. Port 0 selects any free port. The file of a Unix-domain socket is created, and
-   * removed on close; a stale one is replaced.
+   * The address to listen on. Port 0 selects any free port. For a Unix-domain socket, the pair
+   * creates the file, replaces a stale one, and removes it on close.
    */
   readonly bind: StreamAddress;
   readonly connect?: undefined;
@@ -39,7 +39,7 @@ export const pairLimitTable: OptionTable<PairLimits> = {
   queue: queueOptionTable,
 };
 
-/** What a program may give if no compiler has checked it: both addresses, or none. */
+/** What a caller without type checking may pass: both addresses, or none. */
 export interface AnyPairOptions extends PairLimits {
   readonly bind?: StreamAddress | undefined;
   readonly connect?: StreamAddress | undefined;

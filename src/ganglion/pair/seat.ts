@@ -1,21 +1,21 @@
 /**
- * Seat: the one place that a bound pair has for a peer.
+ * Decides which connection occupies the single peer slot of a bound pair.
  *
- * libzmq completes the handshake with a second connection, and then leaves it open without answering.
- * Here the seat is given before this end sends its READY, so a peer without it never becomes ready, and
- * keeps its messages.
+ * libzmq completes the handshake with a second connection, and then leaves it open without
+ * responding. plexo assigns the slot before it sends its READY, so a peer without the slot never
+ * becomes ready, and keeps its messages.
  *
- * A peer that comes while the seat is free is admitted at once: RFC 37 gives no order for the two
- * READYs, and the peer may wait for ours. It holds the seat during the handshake, and sits after it.
- * Later peers wait for a decision:
+ * A peer that connects while the slot is free is admitted immediately: RFC 37 does not order the
+ * two READYs, and the peer may be waiting for ours. It holds the slot during the handshake, and
+ * becomes the active peer afterwards. Later connections wait as candidates:
  *
- * - A plexo peer that has reconnected is recognised by its instance id, and gets its seat back.
- * - A sitting peer is sent a PING. Once it is heard, the newcomer is refused. If it stays silent for
- *   `silenceMsMax`, the newcomer gets the seat.
- * - A sitting peer that need not answer soon (see `WireLink.answersSoon`) keeps the seat as long as its
- *   connection lasts. It may be busy, and would lose what it has not read.
- * - A peer in its handshake has a second from when it was admitted. Then it gives way to a newcomer
- *   whose READY has arrived, so nobody can keep the seat by being slow.
+ * - A plexo peer that has reconnected is recognised by its instance id, and gets its slot back.
+ * - The active peer is sent a PING. If it responds, the candidate is refused. If it stays silent
+ *   for `silenceMsMax`, the candidate gets the slot.
+ * - An active peer that need not respond promptly (see `WireLink.respondsPromptly`) keeps the slot
+ *   as long as its connection lasts. It may be busy, and would lose its unread messages.
+ * - An admitted peer has one second for its handshake. Then it loses the slot to a candidate whose
+ *   READY has arrived, so a slow handshake cannot block the slot.
  */
 
 import { pairTakenReason } from "../../incident.ts";
@@ -23,19 +23,19 @@ import { type Clock, systemClock } from "../../io/clock.ts";
 import { FairAlarm } from "../../io/fair-alarm.ts";
 import type { PairLink } from "./link.ts";
 
-/** How long a newcomer may take to identify itself, and the holder for its handshake. */
+/** How long a candidate may take to identify itself, and the holder to finish its handshake. */
 const readyMsMax = 1_000;
 const silenceMsMaxDefault = 10_000;
 const slowText = `its handshake was not over after ${readyMsMax} ms, while another peer waited`;
 
 export interface SeatOwner {
-  /** The handshake with this link is over: it is the peer now. */
+  /** The link has finished its handshake, and is now the active peer. */
   seated(link: PairLink): void;
-  /** The pair has no peer any more. */
+  /** The pair no longer has a peer. */
   vacated(): void;
-  /** The peer has lost the seat to a newcomer. */
+  /** The active peer has lost the slot to a candidate. */
   replaced(link: PairLink): void;
-  /** A connection did not get the seat. */
+  /** A connection did not get the slot. */
   refused(link: PairLink, why: string): void;
 }
 
@@ -46,10 +46,10 @@ interface Newcomer {
   readonly alarm: FairAlarm;
 }
 
-/** A PING to the sitting peer. */
+/** A PING to the active peer. */
 interface Question {
   readonly askedMs: number;
-  /** The peer's `traffic` at that time. Any change is an answer. */
+  /** The peer's `traffic` when the PING was sent. Any change counts as a response. */
   readonly traffic: string;
 }
 
@@ -57,16 +57,16 @@ export class Seat {
   readonly #owner: SeatOwner;
   readonly #silenceMsMax: number;
   readonly #clock: Clock;
-  /** The link that was admitted. It is in its handshake, or sits. */
+  /** The admitted link. It is either in its handshake or active. */
   #holder: PairLink | undefined;
   #heldSinceMs = 0;
   #sitter: PairLink | undefined;
-  /** The last question to the sitting peer, answered or not; undefined if it was never asked. */
+  /** The last PING to the active peer, answered or not; undefined if none was sent. */
   #question: Question | undefined;
-  /** Waiting links, oldest first. Empty while the seat is free. */
+  /** Waiting links, oldest first. Empty while the slot is free. */
   readonly #newcomers = new Map<PairLink, Newcomer>();
 
-  /** @param silenceMsMax How long a sitting peer may leave a PING unanswered while others wait. */
+  /** @param silenceMsMax How long the active peer may ignore a PING while candidates wait. */
   constructor(
     owner: SeatOwner,
     silenceMsMax: number = silenceMsMaxDefault,
@@ -77,12 +77,12 @@ export class Seat {
     this.#clock = clock;
   }
 
-  /** The link whose handshake is over. */
+  /** The admitted link, once its handshake is complete. */
   get sitter(): PairLink | undefined {
     return this.#sitter;
   }
 
-  /** A link wants to be admitted. Called again when its READY has identified it. */
+  /** Requests the slot for a link. Called again when the link's READY has identified it. */
   knock(link: PairLink): void {
     if (this.#holder === undefined) {
       this.#admit(link);
@@ -93,7 +93,7 @@ export class Seat {
     else this.#judge(newcomer);
   }
 
-  /** The handshake with a link is over. */
+  /** Makes a link the active peer, after its handshake. */
   take(link: PairLink): void {
     this.#holder = link;
     this.#sitter = link;
@@ -102,7 +102,7 @@ export class Seat {
     this.#judgeAll();
   }
 
-  /** A link is gone. */
+  /** Removes a link, and passes the slot on if the link held it. */
   leave(link: PairLink): void {
     this.#forget(link);
     if (link !== this.#holder) return;
@@ -116,7 +116,7 @@ export class Seat {
       sinceMs: this.#clock.nowMs(),
       alarm: new FairAlarm(this.#clock, () => this.#judge(newcomer)),
     };
-    // The connections decide whether the process stays alive.
+    // Only connections keep the process alive.
     newcomer.alarm.unref();
     this.#newcomers.set(link, newcomer);
     if (this.#sitter?.answersSoon) void this.#ask(this.#sitter);
@@ -124,8 +124,9 @@ export class Seat {
   }
 
   /**
-   * Sends the sitting peer a PING, and judges all newcomers after the answer. While it owes an answer it
-   * is not asked again, so that its silence counts from the first PING on, whoever waits.
+   * Sends the active peer a PING, and evaluates all candidates after the response. No second PING
+   * is sent while one is unanswered, so the silence is timed from the first PING for all
+   * candidates.
    */
   async #ask(sitter: PairLink): Promise<void> {
     if (this.#isSilent(sitter)) return;
@@ -134,7 +135,7 @@ export class Seat {
     this.#judgeAll();
   }
 
-  /** While this end does not read from the peer, its silence means nothing. */
+  /** While reading from the peer is paused, its silence means nothing. */
   #isSilent(sitter: PairLink): boolean {
     return sitter.answersSoon && !sitter.isHeld && sitter.traffic === this.#question?.traffic;
   }
@@ -156,7 +157,7 @@ export class Seat {
       this.#passTo(link);
     } else if (this.#isSilent(sitter)) {
       const endsMs = (this.#question?.askedMs ?? nowMs) + this.#silenceMsMax;
-      // Anything but the PONG is noticed only by looking again.
+      // Poll, because only a PONG triggers an evaluation; other traffic does not.
       if (nowMs < endsMs) alarm.set(Math.min(endsMs, nowMs + readyMsMax));
       else this.#passOn();
     } else if (link.isKnown || nowMs >= sinceMs + readyMsMax) {
@@ -166,7 +167,7 @@ export class Seat {
     }
   }
 
-  /** Gives the seat to the oldest newcomer whose READY has arrived, or else to the oldest. */
+  /** Gives the slot to the oldest candidate whose READY has arrived, or else to the oldest. */
   #passOn(): void {
     const links = [...this.#newcomers.keys()];
     const next = links.find((link) => link.isKnown) ?? links[0];
@@ -195,7 +196,7 @@ export class Seat {
     this.#holder = link;
     this.#heldSinceMs = this.#clock.nowMs();
     link.admit();
-    // If the link sits by now, `take` has done this.
+    // If the link is already active, `activate` has evaluated the candidates.
     if (this.#sitter === undefined) this.#judgeAll();
   }
 

@@ -1,6 +1,4 @@
-/**
- * The options of a pub/sub node. They are in a file of their own because `pubsub.ts` loads sockets.
- */
+/** The options of a pub/sub node. They have their own file because `pubsub.ts` loads sockets. */
 import type { OptionTable } from "../../checks/options.ts";
 import type { StreamAddress } from "../../io/address.ts";
 import { type QueueOptions, queueOptionTable } from "../../queue.ts";
@@ -9,27 +7,27 @@ import { type StreamOptions, streamAddressTable, streamOptionTable } from "../wi
 /** Options of a pub/sub node. */
 export interface PubSubOptions extends StreamOptions {
   /**
-   * Where to publish. Port 0 selects any free port. Without an address the node only subscribes.
+   * The address to publish on. Port 0 selects any free port. Without it the node only subscribes.
    */
   readonly bind?: StreamAddress | undefined;
   /** The publishers to subscribe to, which may start later. */
   readonly peers?: readonly StreamAddress[] | undefined;
   /**
-   * Holds the messages for each slow subscriber. Default: 1000 messages, policy `drop-newest`, so
-   * that a slow subscriber delays nobody.
+   * The send queue of each subscriber. Default: 1000 messages, policy `drop-newest`, so that a slow
+   * subscriber delays neither the publisher nor other subscribers.
    */
   readonly queue?: QueueOptions | undefined;
   /**
-   * Maximum number of bytes queued for all subscribers together; a message that waits for several
-   * counts once. Beyond it the slowest are disconnected. Default: 256 MiB, or 16 times
-   * `queueBytesMax` if that is more.
+   * Maximum number of bytes queued for all subscribers together; a message queued for several
+   * counts once. Beyond this limit the slowest subscribers are disconnected. Default: 256 MiB, or
+   * 16 times `queueBytesMax` if that is more.
    */
   readonly queueBytesTotalMax?: number | undefined;
-  /** Maximum number of subscribers, including connections that may become one. Default: 1,024. */
+  /** Maximum number of subscribers, including connections in their handshake. Default: 1,024. */
   readonly subscribersMax?: number | undefined;
   /** Maximum number of topics and prefixes per subscriber. Default: 65,536. */
   readonly subscriptionsMax?: number | undefined;
-  /** Maximum number of bytes in these topics and prefixes together. Default: 4 MiB. */
+  /** Maximum total size in bytes of one subscriber's topics and prefixes. Default: 4 MiB. */
   readonly prefixBytesMax?: number | undefined;
 }
 

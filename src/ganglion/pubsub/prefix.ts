@@ -1,9 +1,9 @@
-/** Finds the prefix by which a subscriber asks its publishers for a topic or pattern. */
+/** Converts a topic or pattern to the prefix that a ZeroMQ subscription needs. */
 import { isPattern, type TopicPattern } from "../../topic.ts";
 
 /**
- * The longest prefix that all topics of `target` share. Publishers know only prefixes; other topics
- * with this prefix are sorted out on arrival.
+ * The longest prefix that all topics matching `target` share. Publishers filter only by prefix; the
+ * subscriber discards other topics with this prefix on arrival.
  */
 export function prefixOf(target: TopicPattern): string {
   if (!isPattern(target)) return target;

@@ -1,4 +1,4 @@
-/** PublisherLink: the connection of a subscriber to one publisher. */
+/** A subscriber's connection to one publisher. */
 import { PeerError } from "../../errors.ts";
 import type { Label } from "../../identity.ts";
 import type { Connection } from "../../io/connection.ts";
@@ -19,20 +19,20 @@ import type { PubSubSynapse } from "./synapse.ts";
 
 export interface PublisherLinkOwner extends WireLinkOwner {
   /**
-   * A message has arrived on `link`. The next call changes the objects `topic` and `id`.
+   * Delivers a message from `link`. The next call overwrites the objects `topic` and `id`.
    * @throws {PeerError} if the message turns out to be malformed.
    */
   arrived(link: WireLink, topic: Span, payload: Uint8Array, id: Label | undefined): Wait;
-  /** The same for a message in the compact form. */
+  /** Like `arrived`, for a message in the compact form. */
   arrivedCompact(link: PublisherLink, message: CompactReader): Wait;
 }
 
-/** Maximum bytes of waiting subscriptions, beyond the initial ones. */
+/** Maximum bytes of unsent subscriptions, not counting the initial ones. */
 const unreadBytesMax = 8 * 1024 * 1024;
 
 export class PublisherLink extends WireLink implements TopicMessageSink {
   readonly #owner: PublisherLinkOwner;
-  /** The synapses of the topics that the publisher has given numbers. */
+  /** The synapses of the topics that the publisher has numbered. */
   readonly synapses: NumberedSynapses<PubSubSynapse> = new NumberedSynapses();
   #reader: TopicMessageReader | undefined;
   readonly #message = new CompactReader();
@@ -55,7 +55,7 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
     this.#pendingBytesMax = output.pendingBytes + unreadBytesMax;
   }
 
-  /** Subscribes to all topics with this prefix. Only after `begin`. */
+  /** Subscribes to all topics with this prefix. Call only after `begin`. */
   subscribe(prefix: Uint8Array): void {
     this.#send(encodeSubscribe(prefix, this.#revision));
   }
@@ -92,8 +92,8 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
   }
 
   /**
-   * Disconnects from a publisher that does not read. After a reconnect, the current subscriptions are
-   * enough.
+   * Sends a subscription, and disconnects if the publisher has stopped reading. After a reconnect
+   * only the current subscriptions need to be sent.
    */
   #send(subscription: Uint8Array): void {
     const { output } = this;
@@ -128,7 +128,7 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
   }
 
   get #revision(): ZmtpRevision {
-    // "as": the peer is known from `ready` on.
+    // "as": `ready` has set the peer.
     return (this.peer as Peer).revision;
   }
 }

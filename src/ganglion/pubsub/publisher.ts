@@ -1,4 +1,4 @@
-/** Publisher: the listening end of a pub/sub ganglion, with its subscribers. */
+/** The publishing side of a pub/sub ganglion: listens for subscribers and sends them messages. */
 import { ClosedError, PeerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import type { Place, StreamAddress } from "../../io/address.ts";
@@ -24,20 +24,20 @@ import type { PubSubSynapse, Subscriber } from "./synapse.ts";
 
 const utf8 = new TextDecoder();
 
-/** What a publisher needs of its ganglion. */
+/** What a publisher needs from its ganglion. */
 export interface PublisherOwner {
-  /** Called after changes of the subscriptions. */
+  /** Called after subscriptions have changed. */
   subscribersChanged(): void;
-  /** A subscriber has come or gone. */
+  /** A subscriber has connected or disconnected. */
   linksChanged(): void;
   /** A plexo peer has connected. */
   nodeConnected(): void;
   malformed(cause: PeerError, link: WireLink): void;
-  /** @param place Where the connection came from; undefined if none was made. */
+  /** @param place The connection's remote address; undefined if no connection was established. */
   failed(cause: NonNullable<CloseReason>, place?: Place): void;
-  /** A subscriber has said something. */
+  /** A subscriber has sent a control message. */
   talked(message: Uint8Array, link: WireLink): Wait;
-  /** A link is gone. `link.unconfirmed` messages may be lost with it. */
+  /** A link has closed. Up to `link.unconfirmed` messages may be lost. */
   lost(link: WireLink): void;
 }
 
@@ -58,7 +58,7 @@ export class Publisher {
   readonly #subscribers = new Set<Subscriber>();
   readonly #queueTotal: QueueTotal;
   readonly #shared = new SharedMessage();
-  /** The numbers of the topics in the compact form, the same for all subscribers. */
+  /** Numbers the topics for the compact form. All subscribers share the numbers. */
   readonly #numbering = new TopicNumbering();
   /** The synapses whose `recipients` are cached. */
   #found: PubSubSynapse[] = [];
@@ -66,10 +66,10 @@ export class Publisher {
   #listener: Listener | undefined;
   #referenced = true;
   #isShut = false;
-  /** True while `subscribersChanged` is about to be called. */
+  /** True while a call of `subscribersChanged` is scheduled. */
   #changeWaits = false;
 
-  /** @throws {UsageError} if a limit is not in its range. */
+  /** @throws {UsageError} if a limit is out of range. */
   constructor(options: PublisherOptions, owner: PublisherOwner) {
     this.#options = options;
     this.#owner = owner;
@@ -78,9 +78,9 @@ export class Publisher {
   }
 
   /**
-   * Begins to listen.
-   * @returns The address, with the port that the system chose if none was given.
-   * @throws {TransportError} (rejects) if the system refuses the address.
+   * Starts listening.
+   * @returns The address, with the port that the operating system chose if none was given.
+   * @throws {TransportError} (rejects) if the address cannot be bound.
    */
   async open(address: StreamAddress): Promise<StreamAddress> {
     const listener = await listen(address, this.#options.listener, {
@@ -102,12 +102,12 @@ export class Publisher {
     return [...this.#subscribers].findLast(({ link }) => link.peerId === peerId && link.talks);
   }
 
-  /** The subscribers that want a topic now, by its bytes. */
+  /** The current subscribers of the topic with these bytes. */
   recipientsOfBytes(topic: Uint8Array): readonly Subscriber[] {
     return this.#index.match(topic);
   }
 
-  /** The complete topics that subscribers have asked for. Their other prefixes come from patterns. */
+  /** The exact topics that are subscribed to. Omits the prefixes that come from patterns. */
   *wantedTopics(): Generator<string> {
     for (const prefix of this.#index.prefixes()) {
       const text = utf8.decode(prefix);
@@ -115,12 +115,12 @@ export class Publisher {
     }
   }
 
-  /** The subscribers that want the synapse's topic. Cached until a subscription changes. */
+  /** The subscribers of the synapse's topic. Cached until a subscription changes. */
   recipientsOf(synapse: PubSubSynapse): readonly Subscriber[] {
     if (this.#foundVersion !== this.#index.version) this.forgetRecipients();
     if (synapse.recipients === undefined) {
       const recipients = this.#index.match(synapse.topicBytes);
-      // Thousands of topics often have equal recipients. They then share one list, which stays in the
+      // Thousands of topics often have the same recipients. Sharing one list keeps it in the CPU
       // cache.
       const known = this.#found.at(-1)?.recipients ?? [];
       synapse.recipients = isSameList(recipients, known) ? known : recipients;
@@ -129,14 +129,14 @@ export class Publisher {
     return synapse.recipients;
   }
 
-  /** Clears the cache of all synapses at once, so that unused topics keep no subscribers that are gone. */
+  /** Clears all cached recipients, so that idle topics do not retain disconnected subscribers. */
   forgetRecipients(): void {
     for (const synapse of this.#found) synapse.recipients = undefined;
     this.#found = [];
     this.#foundVersion = this.#index.version;
   }
 
-  /** Sends the message to each recipient, or puts it into the queue of one that is slow. */
+  /** Sends the message to each recipient, or queues it for a slow one. */
   offer(
     recipients: readonly Subscriber[],
     synapse: PubSubSynapse,
@@ -168,8 +168,8 @@ export class Publisher {
       const subscriber = ofOutbox.get(outbox) as Subscriber;
       const { queueBytesTotalMax } = this.#options;
       const cause = new PeerError(
-        `it reads too slowly: ${outbox.bytes} bytes wait for it, and for all subscribers together, no ` +
-          `more than ${queueBytesTotalMax} may; raise queueBytesTotalMax, or lower queueBytesMax`,
+        `it reads too slowly: ${outbox.bytes} bytes wait for it, and the queues of all subscribers ` +
+          `are limited to ${queueBytesTotalMax} in total; raise queueBytesTotalMax, or lower queueBytesMax`,
         { details: { queuedBytes: outbox.bytes, queueBytesTotalMax } },
       );
       if (this.#index.removeAll(subscriber)) this.#changed();
@@ -179,8 +179,8 @@ export class Publisher {
   }
 
   /**
-   * Resolves when each present subscriber has read what was sent to it, or is gone.
-   * @throws {TransportError} (rejects) as `unlessSilent` does.
+   * Resolves when each current subscriber has read all its messages, or has disconnected.
+   * @throws {TransportError} (rejects) as `withIdleTimeout` does.
    */
   async flush(silenceMsMax: number, signal: AbortSignal | undefined): Promise<void> {
     const flushed = ({ link, outbox }: Subscriber): Promise<void> => {
@@ -190,7 +190,7 @@ export class Publisher {
     await Promise.all([...this.#subscribers].map(flushed));
   }
 
-  /** Sends what waits, until `lingerOver` at most, and closes everything. */
+  /** Sends the queued messages until `lingerOver` at the latest, then closes all sockets. */
   async close(endsMs: number, lingerOver: Promise<void>): Promise<void> {
     const empty = Promise.all([...this.#subscribers].map(({ outbox }) => outbox.empty()));
     await Promise.race([empty, lingerOver]);
@@ -265,7 +265,7 @@ export class Publisher {
     if (wantedSomething) this.#changed();
   }
 
-  /** Reports the changes of one turn together, because many subscriptions arrive at once. */
+  /** Batches change notifications in a microtask, because many subscriptions arrive at once. */
   #changed(): void {
     if (this.#changeWaits) return;
     this.#changeWaits = true;

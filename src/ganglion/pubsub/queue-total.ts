@@ -1,16 +1,16 @@
 /**
- * QueueTotal: limits the memory for the queues of all subscribers of a publisher.
+ * Limits the total memory of a publisher's subscriber queues.
  *
- * A message that waits for several subscribers is in memory once. So equally slow subscribers cost as
- * much as one, and only many that stopped at different times reach the limit.
+ * A message queued for several subscribers is in memory only once. So equally slow subscribers cost
+ * as much as one, and only many that stalled at different times reach the limit.
  */
 export interface Waiting {
-  /** Bytes of the payloads that wait for one subscriber. */
+  /** The payload bytes queued for one subscriber. */
   readonly bytes: number;
   payloads(): Iterable<Uint8Array>;
 }
 
-/** How far the limit may be exceeded, because finding the surplus takes time. */
+/** The fraction by which the limit may be exceeded, because `surplus` is expensive. */
 const toleratedPart = 1 / 16;
 
 export class QueueTotal {
@@ -31,8 +31,8 @@ export class QueueTotal {
   }
 
   /**
-   * The subscribers that have to give way so that the others are within the limit: those with the
-   * longest queues, and of equal ones the first.
+   * The subscribers to disconnect so that the rest fit within the limit: longest queues first, and
+   * the earliest subscriber among equals.
    */
   surplus<W extends Waiting>(all: readonly W[]): W[] {
     const sum = all.reduce((bytes, each) => bytes + each.bytes, 0);
@@ -48,7 +48,7 @@ export class QueueTotal {
     for (const each of [...all].reverse().sort((one, other) => one.bytes - other.bytes)) {
       const more = [...each.payloads()].filter((payload) => !payloads.has(payload));
       const moreBytes = more.reduce((sum, payload) => sum + payload.length, 0);
-      // A single subscriber has its own limit.
+      // Never evict the only queue: its own limit applies.
       if (bytes > 0 && bytes + moreBytes > this.#max) {
         surplus.push(each);
         continue;

@@ -1,4 +1,4 @@
-/** SharedMessage: the frames of a message for several subscribers, written once and copied for each. */
+/** Frames a message once, so that it can be copied to several subscribers. */
 import type { Label } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
 import { fieldsOf } from "../../impulse-fields.ts";
@@ -8,16 +8,16 @@ import { frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts
 import { topicMessageByteCount, writeTopicMessage } from "../../protocol/zmtp/topic-message.ts";
 import type { PubSubSynapse } from "./synapse.ts";
 
-/** A publisher has one for all its messages. */
+/** A publisher reuses one instance for all its messages. */
 export class SharedMessage {
   readonly #labelled = new WrittenMessage();
   readonly #plain = new WrittenMessage();
   readonly #numbered = new WrittenMessage();
 
   /**
-   * All frames of the message, which are written only if the last call was for another one. Copy them
-   * at once: the next message overwrites them.
-   * @param id The impulse's id, or undefined for a subscriber that gets none.
+   * All frames of the message. They are rewritten only if the last call was for another message.
+   * Copy them immediately: the next message overwrites them.
+   * @param id The impulse's id, or undefined for a subscriber that gets no ids.
    */
   bytesOf(synapse: PubSubSynapse, impulse: Impulse, id: Label | undefined): Uint8Array {
     const written = id === undefined ? this.#plain : this.#labelled;
@@ -25,7 +25,7 @@ export class SharedMessage {
     return written.bytes;
   }
 
-  /** The same in the compact form, for subscribers that know the topic's number. */
+  /** Like `bytesOf`, in the compact form, for subscribers that know the topic's number. */
   numberedBytesOf(topic: CompactTopic, impulse: Impulse): Uint8Array {
     if (this.#numbered.impulse !== impulse) this.#numbered.writeNumbered(topic, impulse);
     return this.#numbered.bytes;
@@ -64,7 +64,7 @@ class WrittenMessage {
   }
 
   #makeRoom(byteCount: number): void {
-    // Making a view costs more than a copy, and messages are often as long as the one before.
+    // Creating a view costs more than a copy, and consecutive messages often have the same length.
     if (byteCount === this.bytes.length) return;
     if (byteCount > this.#memory.bytes.length) this.#memory = new Chunk(new Uint8Array(byteCount));
     this.bytes = this.#memory.bytes.subarray(0, byteCount);

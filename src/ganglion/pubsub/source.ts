@@ -1,4 +1,4 @@
-/** Source: one publisher that a pub/sub ganglion listens to. */
+/** One publisher that a pub/sub ganglion subscribes to, across reconnects. */
 
 import { PeerError } from "../../errors.ts";
 import type { Place, StreamAddress } from "../../io/address.ts";
@@ -12,32 +12,32 @@ import { Leftovers } from "../wire/leftovers.ts";
 import type { WireLink } from "../wire/link.ts";
 import { PublisherLink, type PublisherLinkOwner } from "./publisher-link.ts";
 
-/** What a source needs of its ganglion. */
+/** What a `RemotePublisher` needs from its ganglion. */
 export interface SourceOwner {
-  /** True if the publisher is this ganglion itself, to which it does not subscribe. */
+  /** True if the publisher is this ganglion, which does not subscribe to itself. */
   isItself(link: WireLink): boolean;
   /** A function, not a method, because links call it directly. */
   readonly arrived: PublisherLinkOwner["arrived"];
   readonly arrivedCompact: PublisherLinkOwner["arrivedCompact"];
   malformed(cause: PeerError, link: WireLink): void;
   /**
-   * A connection failed, or could not be made. Equal failures in a row are reported once.
+   * A connection broke, or could not be established. Consecutive equal failures are reported once.
    * @param place The address of the publisher, if the cause does not name it.
    */
   failed(cause: NonNullable<CloseReason>, place?: Place): void;
-  /** The publisher has said something besides its messages. */
+  /** The publisher has sent a control message. */
   talked(message: Uint8Array, link: WireLink): Wait;
   /** The publisher has connected or disconnected, or could not be reached. */
   changed(): void;
-  /** A link is gone. */
+  /** A link has closed. */
   lost(link: WireLink): void;
-  /** Messages had arrived on a link that is gone, and were dropped. */
+  /** Messages that had arrived on a closed link were dropped. */
   untaken(link: WireLink, count: number): void;
 }
 
 /**
- * How long anybody waits for an attempt to connect, except for the first one. A machine that is
- * switched off does not even refuse it.
+ * How long callers wait for any connection attempt after the first. A host that is switched off
+ * does not even refuse the connection.
  */
 const retryPatienceMs = 1_000;
 
@@ -49,13 +49,17 @@ export class Source {
   readonly #leftovers: Leftovers<WireLink>;
   #link: PublisherLink | undefined;
   #isReady = false;
-  /** The link for subscriptions; undefined until ready, or if the publisher is this node. */
+  /**
+   * The link that carries subscriptions; undefined until ready, or if the publisher is this node.
+   */
   #asked: PublisherLink | undefined;
   #isClosing = false;
-  /** True from a refusal or a protocol violation to the next attempt, which nothing hastens. */
+  /**
+   * True after a refusal or a protocol violation, until the next attempt. Disables early retries.
+   */
   #isRefused = false;
   #referenced = true;
-  /** Opens when the current attempt to connect has succeeded or failed, or has taken too long. */
+  /** Opens when the current connection attempt has succeeded, failed or timed out. */
   #tried = makeGate();
   #patienceMs = Number.POSITIVE_INFINITY;
 
@@ -89,12 +93,12 @@ export class Source {
     return this.#asked;
   }
 
-  /** The same while its handshake is not over. */
+  /** The connection, even during its handshake. */
   get anyLink(): PublisherLink | undefined {
     return this.#link;
   }
 
-  /** True until the first attempt to connect has succeeded or failed. */
+  /** True until the first connection attempt has succeeded or failed. */
   get isOpening(): boolean {
     return this.#patienceMs === Number.POSITIVE_INFINITY;
   }
@@ -107,22 +111,22 @@ export class Source {
     this.#asked?.cancel(prefix);
   }
 
-  /** Skips the rest of the delay before the next attempt to connect. */
+  /** Skips the remaining delay before the next connection attempt. */
   retryNow(): void {
     if (!this.#isRefused) this.#connector.tryNow();
   }
 
-  /** Resolves when the publisher knows all subscriptions, or has turned out to be unreachable. */
+  /** Resolves when the publisher has all subscriptions, or has proved unreachable. */
   async inEffect(): Promise<void> {
     if (this.#isRefused) return;
     const isNew = this.#connector.tryNow();
     if ((await this.#isTold()) || isNew || this.#isRefused) return;
-    // The publisher may have been started after that attempt began, or after that connection broke.
+    // The publisher may have started after that attempt began, or after that connection broke.
     this.#connector.tryNow();
     await this.#isTold();
   }
 
-  /** True once the publisher knows all subscriptions; false if there is no connection, or it ends. */
+  /** Resolves to true once the publisher has all subscriptions; to false without a connection. */
   async #isTold(): Promise<boolean> {
     if (!this.#isReady) await this.#untilTried();
     const link = this.#isReady ? this.#link : undefined;
@@ -130,11 +134,11 @@ export class Source {
     return link !== undefined && link === this.#link;
   }
 
-  /** If this takes too long, later callers do not wait for the same attempt. */
+  /** Waits for the current attempt. After a timeout, later callers do not wait for that attempt. */
   #untilTried(): Promise<void> {
     const { opened, open } = this.#tried;
     const timer = systemClock.startTimer(this.#patienceMs, open);
-    // The connections decide whether the process stays alive.
+    // Only connections keep the process alive.
     timer.unref();
     void opened.then(() => timer.cancel());
     return opened;

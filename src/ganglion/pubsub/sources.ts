@@ -1,4 +1,7 @@
-/** Sources: the publishers that a pub/sub ganglion listens to, and its subscriptions. */
+/**
+ * All publishers that a pub/sub ganglion subscribes to, and the prefixes that it requests from
+ * them.
+ */
 
 import { checkOptions } from "../../checks/options.ts";
 import { UsageError } from "../../errors.ts";
@@ -20,11 +23,11 @@ export class Sources {
   /** A publisher that is silent for this long counts as unreachable. */
   readonly #muteMs: number;
   readonly #byAddress = new Map<string, Source>();
-  /** Removed sources that have not closed yet. */
+  /** Removed publishers whose connections have not closed yet. */
   readonly #leaving = new Set<Source>();
   /** The prefixes to subscribe to, each with the number of topics and patterns that need it. */
   readonly #wanted = new Map<string, number>();
-  /** The prefixes that each source subscribes to when it connects. */
+  /** The prefixes to subscribe to on each new connection. */
   readonly #prefixes = (): Uint8Array[] =>
     [...this.#wanted.keys()].map((prefix) => utf8.encode(prefix));
   #inEffect: Promise<void> | undefined;
@@ -41,12 +44,12 @@ export class Sources {
     for (const { link } of this.#byAddress.values()) if (link !== undefined) yield link;
   }
 
-  /** All connections, also those whose handshake is not over. */
+  /** All connections, including those in their handshake. */
   *allLinks(): Generator<WireLink> {
     for (const { anyLink } of this.#byAddress.values()) if (anyLink !== undefined) yield anyLink;
   }
 
-  /** True while the first attempt to reach a publisher is under way. */
+  /** True while the first connection attempt to any publisher is in progress. */
   get isOpening(): boolean {
     for (const { isOpening } of this.#byAddress.values()) if (isOpening) return true;
     return false;
@@ -57,8 +60,8 @@ export class Sources {
   }
 
   /**
-   * Adds publishers: all, or none if this throws.
-   * @throws {UsageError} if an address is invalid, or is there already.
+   * Adds all these publishers, or none if it throws.
+   * @throws {UsageError} if an address is invalid, or is already a peer.
    */
   add(given: readonly StreamAddress[]): void {
     const addresses = new Map<string, StreamAddress>();
@@ -79,7 +82,7 @@ export class Sources {
     }
   }
 
-  /** @throws {UsageError} if the address is not there. */
+  /** @throws {UsageError} if the address is not a peer. */
   async remove(address: StreamAddress, endsMs: number, lingerOver: Promise<void>): Promise<void> {
     const key = formatAddress(checkAddress(checkPeer(address)));
     const source = this.#byAddress.get(key);
@@ -100,7 +103,7 @@ export class Sources {
     for (const source of this.#byAddress.values()) source.retryNow();
   }
 
-  /** Subscribes to a topic, or to all topics that match a pattern. Calls add up. */
+  /** Subscribes to a topic or pattern. Calls are reference-counted. */
   want(target: TopicPattern): void {
     const prefix = prefixOf(target);
     const count = this.#wanted.get(prefix) ?? 0;
@@ -119,9 +122,9 @@ export class Sources {
     for (const source of this.#byAddress.values()) source.cancel(utf8.encode(prefix));
   }
 
-  /** Resolves when all reachable publishers know all subscriptions. */
+  /** Resolves when all reachable publishers have all subscriptions. */
   inEffect(): Promise<void> {
-    // One PING serves all callers of the same turn.
+    // Callers in the same tick share one PING.
     this.#inEffect ??= Promise.resolve().then(() => {
       this.#inEffect = undefined;
       return this.#allInEffect();
@@ -133,7 +136,7 @@ export class Sources {
     const inEffect = [...this.#byAddress.values()].map((source) => source.inEffect());
     return new Promise((resolve) => {
       const timer = systemClock.startTimer(this.#muteMs, resolve);
-      // The connections decide whether the process stays alive.
+      // Only connections keep the process alive.
       timer.unref();
       void Promise.all(inEffect).then(() => {
         timer.cancel();
@@ -164,7 +167,7 @@ export class Sources {
 }
 
 /**
- * Checks the names and types in an address. Whatever is not an object is left to `checkAddress`.
+ * Checks the keys and value types of an address. `checkAddress` rejects non-objects.
  * @throws {UsageError}
  */
 function checkPeer(given: StreamAddress): StreamAddress {

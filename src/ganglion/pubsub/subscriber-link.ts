@@ -1,4 +1,4 @@
-/** SubscriberLink: the connection of a publisher to one subscriber. */
+/** A publisher's connection to one subscriber. */
 import type { Impulse } from "../../impulse.ts";
 import type { Connection } from "../../io/connection.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
@@ -21,7 +21,7 @@ export interface SubscriberLinkOwner extends WireLinkOwner {
   /** @throws {PeerError} if the subscriber exceeds a limit. */
   subscribed(prefix: Uint8Array): void;
   cancelled(prefix: Uint8Array): void;
-  /** The writer of the topic's messages in the compact form, made with the first one. */
+  /** The topic's compact-form writer, created for its first message. */
   numbered(synapse: PubSubSynapse, impulse: Impulse): CompactTopic;
 }
 
@@ -34,7 +34,7 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
     this.#owner = owner;
   }
 
-  /** Sends one message; only after `ready`. */
+  /** Sends one message. Call only after `ready`. */
   carry(synapse: PubSubSynapse, impulse: Impulse): void {
     if (!this.isCompact) {
       this.#carryFrames(synapse, impulse);
@@ -64,7 +64,9 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
     this.countSent(byteCount, id === undefined ? 2 : 3);
   }
 
-  /** The same with a copy of the frames in `shared`. For payloads that are copied anyway. */
+  /**
+   * Like `carry`, but copies the frames from `shared`. For short payloads, which are copied anyway.
+   */
   carryShared(synapse: PubSubSynapse, impulse: Impulse, shared: SharedMessage): void {
     if (this.isCompact) {
       this.#carryNumbered(this.#owner.numbered(synapse, impulse), impulse, shared);
@@ -78,7 +80,9 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
     this.countSent(message.length, id === undefined ? 2 : 3);
   }
 
-  /** The first message of a topic has its name, so others cannot share it. */
+  /**
+   * The first message of a topic on a connection includes the topic's name, so it cannot be shared.
+   */
   #carryNumbered(topic: CompactTopic, impulse: Impulse, shared: SharedMessage): void {
     if (!this.#sender.knows(topic)) {
       this.countSent(this.#sender.send(this.output, topic, impulse), 1);
@@ -90,7 +94,7 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
     this.countSent(message.length, 1);
   }
 
-  // For the connection.
+  // Called by the connection.
 
   subscribe(prefix: Uint8Array): void {
     this.#owner.subscribed(prefix);

@@ -1,4 +1,4 @@
-/** PubSubSynapse: a neuron on pub/sub, with the subscribers that want it. */
+/** The per-topic state of a pub/sub node, including the topic's subscribers. */
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { WireSynapse } from "../transport.ts";
 import type { Outbox } from "../wire/outbox.ts";
@@ -7,26 +7,26 @@ import type { SubscriberLink } from "./subscriber-link.ts";
 /** One subscriber of a publisher. */
 export interface Subscriber {
   readonly link: SubscriberLink;
-  /** Holds its messages while it is slow. */
+  /** Queues messages while the subscriber is slow. */
   readonly outbox: Outbox<PubSubSynapse>;
 }
 
 export class PubSubSynapse extends WireSynapse {
   /** Cached by `Publisher.recipientsOf`; undefined when stale. */
   recipients: readonly Subscriber[] | undefined;
-  /** Made with the first message in the compact form. */
+  /** Created for the first message in the compact form. */
   compact: CompactTopic | undefined = undefined;
   /**
-   * Messages without a subscriber since the last one that had any, and how many of them were
-   * reported.
+   * The number of consecutive messages without a subscriber, and how many of them were reported.
    */
   #unheard = 0;
   #told = 0;
 
   /**
-   * Counts a message without a subscriber. Publishing before anybody listens is normal, so incidents
-   * are few: one for the first message, and then one whenever the number has doubled. An
-   * `IncidentRation` would report the first twenty singly, and cost each message an incident.
+   * Counts a message without a subscriber. Publishing before any subscriber connects is normal, so
+   * only the first message causes an incident, and then each doubling of the count. An
+   * `IncidentRateLimiter` would report the first twenty individually, and need an incident object
+   * for every message.
    */
   unheard(): void {
     this.countDropped("unclaimed", 1);
@@ -34,7 +34,7 @@ export class PubSubSynapse extends WireSynapse {
     if (this.#unheard >= 2 * this.#told) this.#tell();
   }
 
-  /** Reports the rest, because a message found a subscriber, or there will be no more messages. */
+  /** Reports the unreported rest. Call it when a message has a subscriber, or on close. */
   heard(): void {
     if (this.#unheard > this.#told) this.#tell();
     this.#unheard = 0;

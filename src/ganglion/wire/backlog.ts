@@ -1,6 +1,6 @@
 /**
- * Backlog: incoming messages of one topic that wait while a reactant's queue is full. For transports
- * that cannot make their senders wait.
+ * Buffers the incoming messages of one topic while a reactant's queue is full. For transports that
+ * have no backpressure.
  */
 import { BoundedQueue } from "../../queue.ts";
 import type { Wait } from "../../waiting/wait.ts";
@@ -9,12 +9,12 @@ const limitDefault = 1_000;
 
 export interface BacklogOptions<Message> {
   readonly deliver: (message: Message) => Wait;
-  /** There was no place for a message. */
+  /** Called with a message that did not fit. */
   readonly overflowed: (message: Message) => void;
-  /** Maximum number of waiting messages. Default: 1,000. */
+  /** Maximum number of buffered messages. Default: 1,000. */
   readonly limit?: number;
   /**
-   * Maximum number of waiting bytes. A single message is accepted whatever its length. Default: no
+   * Maximum number of buffered bytes. A single message of any length is accepted. Default: no
    * limit.
    */
   readonly bytes?: { readonly max: number; readonly countOf: (message: Message) => number };
@@ -38,29 +38,29 @@ export class Backlog<Message> {
     });
   }
 
-  /** The number of waiting messages. */
+  /** The number of buffered messages. */
   get depth(): number {
     return this.#waiting.depth;
   }
 
-  /** Delivers a message when its turn comes. */
+  /** Delivers a message now, or buffers it behind earlier ones. */
   take(message: Message): void {
     if (this.#isBlocked) void this.#waiting.offer(message);
     else this.#hand(message);
   }
 
-  /** Delivers nothing until `over` is settled, unless a reactant holds up the messages already. */
+  /** Pauses delivery until `until` settles. Does nothing if delivery is already blocked. */
   holdUp(over: Promise<void>): void {
     if (!this.#isBlocked) this.#block(over);
   }
 
-  /** Resolves when no message waits and nothing holds up the next one. */
+  /** Resolves when the backlog is empty and delivery is not blocked. */
   empty(): Promise<void> {
     if (!this.#isBlocked) return Promise.resolve();
     return new Promise((resolve) => this.#tellEmpty.push(resolve));
   }
 
-  /** Drops all waiting messages. @returns These, oldest first. */
+  /** Drops all buffered messages. @returns The dropped messages, oldest first. */
   close(): Message[] {
     this.#isBlocked = true;
     this.#isClosed = true;

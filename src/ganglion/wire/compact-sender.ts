@@ -1,4 +1,4 @@
-/** CompactSender: sends messages in the compact form on one connection. */
+/** Sends messages in the compact form on one connection. */
 import type { Impulse } from "../../impulse.ts";
 import { fieldsOf } from "../../impulse-fields.ts";
 import { byReferenceBytesMin, type SendBuffer } from "../../io/send-buffer.ts";
@@ -14,10 +14,10 @@ export class CompactSender {
     return this.#told.has(number);
   }
 
-  /** Sends one message. @returns Its length with the head of its frame. */
+  /** Sends one message. @returns Its length including the frame header. */
   send(output: SendBuffer, topic: CompactTopic, impulse: Impulse): number {
     const { bytes: payload, label } = impulse;
-    // Read once: the length of a byte array takes 2 ns each time (Node 20).
+    // Read once: each read of a byte array's length takes 2 ns (Node 20).
     const payloadByteCount = payload.length;
     const isNamed = !this.knows(topic);
     const fields = fieldsOf(impulse);

@@ -1,14 +1,15 @@
 /**
- * DeliveryCount: how many messages of one connection the peer has confirmed.
+ * Counts how many messages on one connection the peer has confirmed.
  *
- * The context of every PING between plexo peers has two counts: messages received from the peer, and
- * messages sent to it. The first confirms directly. The second comes back with the PONG, which the
- * peer writes after it has read everything sent before the PING. So heartbeats confirm at no cost,
- * and the messages left when a connection breaks are counted as `unconfirmed`.
+ * Between plexo peers, the context of every PING holds two counts: messages received from the peer,
+ * and messages sent to it. The first count is a direct confirmation. The second returns in the
+ * PONG, which the peer writes after it has read everything sent before the PING. So heartbeats
+ * confirm messages at no extra cost, and the remainder counts as `unconfirmed` when a connection
+ * breaks.
  *
- * A count is less than 2^53, so the first octet is free. It says whether this end still accepts
- * messages: a closing end reads on, to get its PONG, and without this the peer would send it
- * everything queued, in vain.
+ * A count is less than 2^53, so the first octet is free. It signals whether the sender of the PING
+ * still accepts messages. A closing side keeps reading to get its PONG; without this flag the peer
+ * would send it the whole queue, only to be dropped.
  */
 
 /** RFC 37 (ZMTP 3.1), "Connection Heartbeating": a context has at most 16 octets. */
@@ -20,9 +21,9 @@ export class DeliveryCount {
   /** Messages written to the connection, and read from it. */
   sent = 0;
   received = 0;
-  /** True once this end accepts no more messages. */
+  /** True once this side accepts no more messages. */
   isOver = false;
-  /** True once the peer accepts no more. */
+  /** True once the peer accepts no more messages. */
   isPeerOver = false;
   #confirmed = 0;
 
@@ -40,14 +41,14 @@ export class DeliveryCount {
     return context;
   }
 
-  /** Takes the context of the peer's PING. Foreign peers send no counts. */
+  /** Reads the context of the peer's PING. Non-plexo peers send no counts. */
   pinged(context: Uint8Array): void {
     if (context.length !== contextByteCount) return;
     this.#confirm(readCount(viewOf(context), 0));
     this.isPeerOver = context[0] === 1;
   }
 
-  /** Takes our own context, which a PONG has brought back. */
+  /** Reads our own context, which a PONG has echoed. */
   ponged(context: Uint8Array): void {
     if (context.length === contextByteCount) this.#confirm(readCount(viewOf(context), 8));
   }

@@ -1,4 +1,4 @@
-/** FailureNews: reports equal failures in a row to connect to one address only once. */
+/** Reports consecutive equal connection failures for one address only once. */
 import type { Place } from "../../io/address.ts";
 import type { CloseReason } from "../../io/connection.ts";
 
@@ -13,7 +13,7 @@ export class FailureNews {
   }
 
   /**
-   * A connection failed, or could not be made.
+   * Reports that a connection broke or could not be established, unless the failure is a repeat.
    * @param place The address of the peer, if the cause does not name it.
    */
   happened(cause: NonNullable<CloseReason>, place?: Place): void {
@@ -24,7 +24,7 @@ export class FailureNews {
     this.#report(cause, place);
   }
 
-  /** The connection works now, so the next failure is reported, whatever it is. */
+  /** Call when a connection succeeds, so that the next failure is always reported. */
   over(): void {
     this.#reported = undefined;
   }

@@ -1,4 +1,4 @@
-/** The instance id that a ganglion tells plexo peers in the handshake: `<plexus>.<ganglion>`. */
+/** The instance id that a ganglion sends to plexo peers in the handshake: `<plexus>.<ganglion>`. */
 
 export interface InstanceIds {
   /** The outermost plexus that contains the ganglion; undefined if there is none. */

@@ -1,6 +1,6 @@
 /**
- * Introduction: tells a peer to which plexus this end belongs, if it joined that after the handshake,
- * which would have said so. It is the only talk between plexuses that begins with 0.
+ * The control message that tells a peer which plexus a ganglion belongs to, if that changed after
+ * the handshake. It is the only control message whose first byte is 0.
  */
 import type { Watching } from "../../protocol/zmtp/metadata.ts";
 
@@ -8,9 +8,9 @@ const kind = 0;
 const flagOf = { messages: 1, network: 2 } as const;
 
 export interface Introduction {
-  /** The outermost plexus that contains the ganglion; undefined if there is none any more. */
+  /** The outermost plexus that contains the ganglion; undefined if the ganglion has left it. */
   readonly nodeId: string | undefined;
-  /** What it watches, if it does nothing else. */
+  /** What the plexus observes, if it is a passive observer. */
   readonly watches: Watching | undefined;
 }
 
@@ -19,7 +19,7 @@ export function encodeIntroduction({ nodeId, watches }: Introduction): Uint8Arra
   return Uint8Array.of(kind, flags, ...new TextEncoder().encode(nodeId ?? ""));
 }
 
-/** Undefined for anything else that plexuses say. */
+/** Returns undefined for any other control message. */
 export function readIntroduction(message: Uint8Array): Introduction | undefined {
   const [first, flags] = message;
   if (first !== kind || flags === undefined) return undefined;

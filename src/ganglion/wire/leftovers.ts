@@ -1,22 +1,22 @@
 /**
- * Leftovers: frames that this end had read before their peer left, and could not take because a
- * reactant was slow. They are taken as room comes, before anything from the next peer.
+ * Buffers frames that were read before their peer disconnected, but not delivered because a
+ * reactant was slow. They are delivered as room frees up, before any frame from the next peer.
  */
 import type { Span } from "../../protocol/span.ts";
 import { countBy } from "../../stats.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import { Backlog } from "./backlog.ts";
 
-/** A link that is gone, or about to be. */
+/** A link that has closed, or is about to. */
 export interface LeftLink {
   /**
-   * Takes a frame of a message.
-   * @returns A promise if nothing more may be taken until it is settled.
+   * Delivers one frame of a message.
+   * @returns A promise if further frames must wait until it settles.
    */
   takeLeft(body: Span, more: boolean): Wait;
 }
 
-/** A frame that was read and not taken. */
+/** A frame that was read but not delivered. */
 export interface Leftover<Link> {
   readonly link: Link;
   readonly body: Span;
@@ -24,7 +24,7 @@ export interface Leftover<Link> {
   readonly more: boolean;
 }
 
-/** Enough for one read of a socket, 64 KiB, even if all its frames have only two bytes. */
+/** Enough for one socket read of 64 KiB, even if every frame has only two bytes. */
 const bytesMax = 16 * 1024 * 1024;
 /** An estimate of the memory a frame takes besides its body. */
 const frameByteCount = 256;
@@ -32,7 +32,7 @@ const frameByteCount = 256;
 export class Leftovers<Link extends LeftLink> {
   readonly #backlog: Backlog<Leftover<Link>>;
   readonly #dropped: (link: Link, messageCount: number) => void;
-  /** A link with a frame that had no room, so its further frames are refused, too. */
+  /** A link that has overflowed the buffer. Its further frames are dropped too. */
   #refused: Link | undefined;
 
   /** @param dropped Called when messages of a link are dropped. */
@@ -46,7 +46,7 @@ export class Leftovers<Link extends LeftLink> {
     });
   }
 
-  /** @param hold The promise that the link waits for. */
+  /** @param pause The promise that the link is paused on. */
   add(leftover: Leftover<Link>, hold: Promise<void>): void {
     if (leftover.link === this.#refused) {
       this.#refuse(leftover);
@@ -56,12 +56,12 @@ export class Leftovers<Link extends LeftLink> {
     this.#backlog.take(leftover);
   }
 
-  /** What the next peer must wait for. */
+  /** The next peer must wait for this, until the buffered frames are delivered. */
   get over(): Wait {
     return this.#backlog.depth === 0 ? undefined : this.#backlog.empty();
   }
 
-  /** Continues until `lingerOver` at most, and drops the rest. Add nothing afterwards. */
+  /** Delivers until `lingerOver` at the latest, then drops the rest. Add no frames afterwards. */
   async close(lingerOver: Promise<void>): Promise<void> {
     await Promise.race([this.#backlog.empty(), lingerOver]);
     const ends = this.#backlog.close().filter(({ more }) => !more);

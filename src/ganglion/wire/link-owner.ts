@@ -1,4 +1,4 @@
-/** LinkOwner: the events that a link reports to its ganglion. */
+/** The events that a link reports to its ganglion. */
 import type { PeerError } from "../../errors.ts";
 import type { CloseReason } from "../../io/connection.ts";
 import type { Wait } from "../../waiting/wait.ts";
@@ -6,22 +6,22 @@ import type { LeftLink, Leftovers } from "./leftovers.ts";
 
 /** @typeParam Link The class of the links. */
 export interface LinkOwner<Link extends LeftLink> {
-  /** Frames of earlier links, to be taken first; undefined if links are never held. */
+  /** Frames of earlier links, which are delivered first; undefined if links never pause. */
   readonly leftovers?: Leftovers<Link>;
   /**
-   * The peer waits to be admitted. Called after its greeting, and again after its READY, which
+   * The peer waits for admission. Called after its greeting, and again after its READY, which
    * identifies it.
    */
   knocks?(): void;
-  /** The handshake is over. */
+  /** The handshake is complete. */
   ready(): void;
   /** The link has room for messages again. */
   writable(): void;
-  /** Something that is not a message has arrived, and was dropped. */
+  /** A malformed message has arrived, and was dropped. */
   malformed(cause: PeerError): void;
-  /** A plexo peer has said something besides its messages. The bytes are a view. */
+  /** A plexo peer has sent a control message. The bytes are a view, not a copy. */
   talked(message: Uint8Array): Wait;
-  /** The peer was joined to a plexus after the handshake, or let go. */
+  /** The peer has joined or left a plexus after the handshake. */
   introduced(): void;
   /** The connection has ended. This is the last call. */
   closed(reason: CloseReason): void;

@@ -1,4 +1,4 @@
-/** WireLink: one connection to a peer, and the state of the messages sent and received on it. */
+/** One ZMTP connection to a peer, and the state of the messages sent and received on it. */
 import { PeerError, type UsageError } from "../../errors.ts";
 import type { StreamAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -28,15 +28,15 @@ import { UnsentCount } from "./unsent-count.ts";
 
 export type WireLinkOwner = LinkOwner<WireLink>;
 
-/** How many more malformed than valid messages a peer may send; each costs an error. */
+/** By how many a peer's malformed messages may outnumber its valid ones. Each costs an error. */
 const malformedSurplusMax = 100;
-/** More than topic and envelope add to a payload. */
+/** An upper bound for the bytes that topic and envelope add to a payload. */
 const headBytesMax = 512;
 
-/** A reader refers to the last body until the next one comes. A longer one is released at once. */
+/** A reader retains the last body until the next arrives. Longer bodies are released at once. */
 export const idleBodyBytesMax: number = 16 * 1024;
 
-/** Subclasses know the frames of their messages. */
+/** Subclasses implement the framing of messages. */
 export abstract class WireLink implements ConnectionSink, Watched, ControlLink, CallLink {
   /** True if the peer's version has call frames. Set by the handshake. */
   hasCalls = false;
@@ -47,21 +47,21 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   readonly #probes: Probes;
   #output: SendBuffer | undefined;
   #peer: Peer | undefined;
-  /** Of a plexo peer. */
+  /** Only plexo peers have these ids. */
   #instanceIds: InstanceIds | undefined;
   #isCompact = false;
-  /** What the peer has said about itself after the handshake. */
+  /** The identity that the peer has sent after the handshake. */
   #introduction: Introduction | undefined;
-  /** What this end says about itself as soon as the handshake is over. */
+  /** The identity to send as soon as the handshake is complete. */
   #ownIntroduction: Introduction | undefined;
-  /** The peer certainly accepts payloads of this length, whatever their topic. */
+  /** The peer accepts payloads up to this length for any topic. */
   #sureBytesMax = -1;
   #isEnding = false;
   #readsAhead = false;
-  /** True while the peer has asked this end to hold back its messages. */
+  /** True while the peer has asked this side to stop sending messages. */
   #isPeerFull = false;
   #holdCount = 0;
-  /** The promise of the last `holdUntil`; frames that come while held wait for it. */
+  /** The promise of the last `pauseUntil`. Frames that arrive during the pause wait for it. */
   #lastHold: Promise<void> | undefined;
   #inMultipart = false;
   #malformedCount = 0;
@@ -79,12 +79,12 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     return this.#gone.opened;
   }
 
-  /** The address of the peer, for people. */
+  /** The peer's address, for errors and incidents. */
   get remote(): string {
     return this.#connection.remote;
   }
 
-  /** The address this end connected to; undefined if the peer connected. */
+  /** The address of an outgoing connection; undefined for an incoming one. */
   get address(): StreamAddress | undefined {
     return this.#connection.address;
   }
@@ -99,12 +99,12 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     return this.#peer !== undefined;
   }
 
-  /** The ganglion of the peer; undefined for a foreign one. */
+  /** The id of the peer's ganglion; undefined for a non-plexo peer. */
   get peerId(): string | undefined {
     return this.#instanceIds?.ganglionId;
   }
 
-  /** The plexus that contains that ganglion, if any; undefined for a foreign peer. */
+  /** The id of the peer's plexus, if any; undefined for a non-plexo peer. */
   get nodeId(): string | undefined {
     const introduction = this.#introduction;
     return introduction === undefined ? this.#instanceIds?.nodeId : introduction.nodeId;
@@ -114,12 +114,12 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     return this.#peer?.plexo !== undefined;
   }
 
-  /** True if the peer only watches, so that nobody needs to wait for it. */
+  /** True if the peer is a passive observer, which `ready` ignores by default. */
   get isWatcher(): boolean {
     return this.#watches !== undefined;
   }
 
-  /** False if the peer looks only at the network, so that messages for others would be lost on it. */
+  /** False if the peer only inspects the network, so messages sent to it would be lost. */
   get takesMessages(): boolean {
     return this.#watches !== "network";
   }
@@ -128,7 +128,7 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     return (this.#introduction ?? this.#peer?.plexo)?.watches;
   }
 
-  /** False once a plexo peer closes: it accepts no more messages. */
+  /** False once a plexo peer is closing, and accepts no more messages. */
   get isWanted(): boolean {
     return !this.#count.isPeerOver;
   }
@@ -140,75 +140,75 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     );
   }
 
-  /** True if all messages of this connection have the compact form, in both directions. */
+  /** True if all messages on this connection use the compact form, in both directions. */
   get isCompact(): boolean {
     return this.#isCompact;
   }
 
-  /** The longest message that the peer accepts, as far as it has said so. */
+  /** The message size limit that the peer has announced, if any. */
   get messageBytesMax(): number {
     return this.#peer?.plexo?.messageBytesMax ?? Number.POSITIVE_INFINITY;
   }
 
   /**
-   * Why the peer would refuse a payload of this length; undefined if it accepts it. It would end the
-   * connection, and other messages would be lost with it.
+   * The error for a payload that is too large for the peer; undefined if it fits. The peer would
+   * close the connection on such a payload, and other messages would be lost too.
    */
   objectionTo(synapse: WireSynapse, payloadByteCount: number): UsageError | undefined {
-    // Most are so short that their exact length does not matter.
+    // Most payloads are so short that the exact frame length does not matter.
     if (payloadByteCount <= this.#sureBytesMax) return undefined;
     const bytesMax = this.messageBytesMax;
     if (this.bodyByteCountOf(synapse, payloadByteCount) <= bytesMax) return undefined;
     return tooLargeError(synapse.topic, payloadByteCount, this.remote, bytesMax);
   }
 
-  /** True while a slow receiver here keeps this end from reading. */
+  /** True while reading is paused because a local receiver is slow. */
   get isHeld(): boolean {
     return this.#holdCount > 0;
   }
 
   /**
-   * True if the peer answers a PING soon, so that its silence means it is gone. A foreign peer answers
-   * only after it has read the messages before the PING, which takes any time while its program is busy;
-   * so this is false once it was sent one.
+   * True if the peer answers a PING promptly, so silence means that it is gone. A non-plexo peer
+   * answers only after it has read all earlier messages, which can take arbitrarily long. So for
+   * such a peer this is false once a message was sent to it.
    */
   get answersSoon(): boolean {
     return this.isOurs || (this.#knowsPing && this.#count.sent === 0);
   }
 
-  /** RFC 23 (ZMTP 3.0) has no PING. Old peers may take it for a message, or close the connection. */
+  /** RFC 23 (ZMTP 3.0) has no PING. Old peers may mistake it for a message, or disconnect. */
   get #knowsPing(): boolean {
     return this.isOurs || this.#peer?.revision === "3.1";
   }
 
   /**
-   * The number of messages sent and not confirmed. Foreign peers confirm nothing: for them it is the
-   * number of messages that had not left this process when the connection ended.
+   * The number of messages sent but not confirmed. Non-plexo peers confirm nothing: for them it is
+   * the number of messages that had not left this process when the connection ended.
    */
   get unconfirmed(): number {
     return this.isOurs ? this.#count.unconfirmed : this.#unsent.after(this.#connection.unsentBytes);
   }
 
   /**
-   * The number of messages from a foreign peer that arrived after this end had stopped taking any.
-   * Plexo peers learn how many were taken, and count the others themselves.
+   * The number of messages that a non-plexo peer sent after this side had stopped accepting. Plexo
+   * peers learn how many messages were accepted, and count the rest themselves.
    */
   get untaken(): number {
     return this.#untaken;
   }
 
   /**
-   * Resolves when the peer has answered a PING sent after everything else, or the link is gone.
-   * Resolves at once before `ready`, when nothing was sent.
+   * Resolves when the peer has answered a PING sent after all earlier data, or the link has closed.
+   * Resolves immediately before `ready`, because nothing was sent yet.
    */
   probe(signal?: AbortSignal): Promise<void> {
     return this.#output === undefined ? Promise.resolve() : this.#probes.ask(signal);
   }
 
   /**
-   * Resolves when the peer has read everything sent before, or the link is gone; a plexo peer that
-   * closes has read it, but not taken it, so there it is the latter. For a peer that does not know
-   * PING this resolves when the system has taken everything.
+   * Resolves when the peer has read everything sent so far, or the link has closed. A closing plexo
+   * peer reads but discards messages, so then this waits for the link to close. If the peer does
+   * not support PING, this resolves when the operating system has accepted all data.
    */
   async caughtUp(signal?: AbortSignal): Promise<void> {
     if (this.#knowsPing) await this.probe(signal);
@@ -216,12 +216,12 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     if (this.#count.isPeerOver) await this.gone;
   }
 
-  /** For `unlessSilent`. */
+  /** Changes with any activity on the link; see `withIdleTimeout`. */
   get traffic(): string {
     return `${this.#connection.receivedBytes} ${this.#count.received} ${this.#connection.roomCount}`;
   }
 
-  /** True if the peer supports talk, by which plexuses exchange kept values. */
+  /** True if the peer supports control messages and neither side is closing. */
   get talks(): boolean {
     return this.#isCompact && this.isWanted && !this.#isEnding;
   }
@@ -233,30 +233,30 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   }
 
   /**
-   * The longest message that `say` may send: as long as the longest payload that the peer accepts.
+   * The size limit for a control message: as large as the largest payload that the peer accepts.
    */
   get talkBytesMax(): number {
     return this.messageBytesMax + compactHeadBytesMax - talkHeadByteCount;
   }
 
-  /** Tells a plexo peer what the handshake may have missed. */
+  /** Sends a plexo peer the current identity, which the handshake may have missed. */
   introduce(introduction: Introduction): void {
     if (this.#output === undefined) this.#ownIntroduction = introduction;
     else if (this.talks) void this.say(encodeIntroduction(introduction));
   }
 
-  /** Says something to a peer that `talks`. @returns A promise while there is no room for more. */
+  /** Requires `supportsControl`. @returns A promise while the send buffer is full. */
   say(message: Uint8Array): Wait {
     if (this.hasCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
     return writeTalk(this.output, message);
   }
 
-  /** True if the peer takes call frames. */
+  /** True if the peer supports call frames and the connection is open. */
   get carriesCalls(): boolean {
     return this.hasCalls && this.talks && !this.output.closed;
   }
 
-  /** Sends a call frame to a peer that `carriesCalls`. @returns As `say`. */
+  /** Sends a call frame. Requires `carriesCalls`. @returns Like `sendControl`. */
   sendCall(head: Uint8Array, payload: Uint8Array | undefined): Wait {
     if (!this.#readsAhead) this.#readAhead();
     return writeTalk(this.output, head, payload);
@@ -265,26 +265,27 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   /** Only connections that carry requests read ahead. */
   #readAhead(): void {
     this.#readsAhead = true;
-    // If frames wait, they would be passed on while the caller is still sending.
+    // Defer while paused: buffered frames would be delivered while the caller is still sending.
     if (this.isHeld) queueMicrotask(() => this.#connection.readAhead());
     else this.#connection.readAhead();
   }
 
-  /** For `Leftovers`: takes a frame that arrived while the link was held. */
+  /** For `UndeliveredFrames`: delivers a frame that arrived while the link was paused. */
   takeLeft(body: Span, more: boolean): Wait {
     this.#lastHold = undefined;
     try {
       this.receive(body, more);
     } catch (cause) {
-      // The error would end the connection, which has ended already.
+      // The error would close the connection, which is already closed.
       if (!(cause instanceof PeerError)) throw cause;
     }
     return this.#lastHold;
   }
 
   /**
-   * Accepts nothing more, tells a plexo peer how much was taken, waits until the peer has confirmed
-   * everything sent, and closes. Before `ready` it closes at once. Resolves when the link is gone.
+   * Stops accepting messages, reports the accepted count to a plexo peer, waits until that peer has
+   * confirmed all sent messages, and closes. Closes immediately before `ready`. Resolves once
+   * closed.
    */
   async finish(endsMs: number, lingerOver: Promise<void>): Promise<void> {
     if (this.#output === undefined) {
@@ -303,18 +304,18 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     await this.gone;
   }
 
-  /** Admits the waiting peer; see `WireLinkOwner.knocks`. */
+  /** Admits the waiting peer; see `LinkOwner.admissionRequested`. */
   admit(): void {
     if (!this.#isEnding) this.#connection.admit();
   }
 
-  /** Closes the connection, and tells a plexo peer why. */
+  /** Closes the connection, and sends the reason to a plexo peer. */
   refuse(reason: string): void {
     this.#isEnding = true;
     this.#connection.refuse(reason);
   }
 
-  /** Does the same because of something that the peer did, which is passed to `closed`. */
+  /** Like `refuse`, for an error that the peer caused. `closed` receives the cause. */
   giveUp(cause: PeerError): void {
     this.#isEnding = true;
     this.#connection.giveUp(cause);
@@ -340,27 +341,27 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     return payloadByteCount;
   }
 
-  /** True once this end has decided to close: incoming messages are no longer taken. */
+  /** True once this side has decided to close, and drops incoming messages. */
   protected get isEnding(): boolean {
     return this.#isEnding;
   }
 
-  /** False while frames that arrive are dropped, or kept until a slow reactant has room. */
+  /** False while incoming frames are dropped, or buffered until a slow reactant has room. */
   protected get isTaking(): boolean {
     return !this.#isEnding && this.#holdCount === 0;
   }
 
-  /** Takes a frame of a message. Not called after `finish`. */
+  /** Handles one frame of a message. Not called after `finish`. */
   protected abstract receive(body: Span, more: boolean): void;
 
-  /** The buffer for outgoing messages; only after `ready`. */
+  /** The buffer for outgoing messages. Use only after `ready`. */
   protected get output(): SendBuffer {
     return this.#output as SendBuffer;
   }
 
   /**
    * Counts a message written to `output`.
-   * @param byteCount Its length, with the heads of its frames.
+   * @param byteCount Its length, including frame headers.
    */
   protected countSent(byteCount: number, frameCount: number): void {
     this.#count.sent += 1;
@@ -375,9 +376,9 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   }
 
   /**
-   * For messages of one frame: drops those of several.
+   * Drops multipart messages, for formats that have one frame per message.
    * @param more Whether further frames follow the current one.
-   * @returns True if the current frame belongs to such a message.
+   * @returns True if the current frame belongs to a multipart message.
    */
   protected dropsPart(more: boolean): boolean {
     if (!more && !this.#inMultipart) return false;
@@ -390,9 +391,10 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   }
 
   /**
-   * Drops something that was counted as received and is not a message.
-   * @throws {PeerError} if such messages outnumber the others by too many. A foreign publisher may
-   *   send as many as it likes: they are for its other subscribers, and begin like one of our topics.
+   * Drops a malformed message that was already counted as received.
+   * @throws {PeerError} if malformed messages outnumber valid ones by too many. A non-plexo
+   *   publisher is exempt: its messages may be for other subscribers, and only share a prefix with
+   *   our topics.
    */
   protected dropMalformed(cause: PeerError): void {
     this.#malformedCount += 1;
@@ -404,18 +406,18 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     throw tooManyMalformedError(received, this.#malformedCount, malformedSurplusMax);
   }
 
-  /** Stops taking frames until `wait` is settled. With several calls, until all are. */
+  /** Pauses reading until `wait` settles. After several calls, until all their promises settle. */
   protected holdUntil(wait: Promise<void>): void {
     this.#lastHold = wait;
     if (this.#holdCount++ === 0) this.#connection.pause();
     const release = (): void => {
-      // `finish` has ended all holds.
+      // `finish` has already ended all pauses.
       if (!this.#isEnding && --this.#holdCount === 0) this.#connection.resume();
     };
     wait.then(release, release);
   }
 
-  // For the connection.
+  // Called by the connection.
 
   knocks(peer: Peer | undefined): void {
     this.#meet(peer);
@@ -447,7 +449,8 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     if (this.#isEnding) {
       if (!more && !this.isOurs) this.#untaken += 1;
     } else if (this.#holdCount > 0 && this.#lastHold !== undefined) {
-      // Frames arrive while held only if the peer has ended. A copy keeps no whole chunk in memory.
+      // Frames arrive during a pause only if the peer has closed. Copy, to avoid retaining the
+      // chunk.
       const copy = Span.of(body.bytes.slice());
       this.#owner.leftovers?.add({ link: this, body: copy, more }, this.#lastHold);
     } else {
@@ -466,7 +469,8 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
 
   pong(context: Uint8Array): void {
     this.#count.ponged(context);
-    // A plexo peer that closes echoes no context; its own PING may still wait for an earlier answer.
+    // A closing plexo peer echoes no context. Its own PING may still be waiting for an earlier
+    // PONG.
     if (this.isOurs && context.length === 0) this.#count.isPeerOver = true;
     this.#probes.answered();
   }
@@ -474,7 +478,7 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   talk(message: Uint8Array): void {
     const introduction = isCallFrame(message) ? undefined : readIntroduction(message);
     if (introduction === undefined) {
-      // A slow subscriber to requests or replies slows the sender down, as for other messages.
+      // A slow subscriber to requests or replies applies backpressure, as for other messages.
       const wait = this.#owner.talked(message);
       if (wait !== undefined && this.#readsAhead && this.isTaking) this.holdUntil(wait);
       return;

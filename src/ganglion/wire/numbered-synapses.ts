@@ -1,20 +1,21 @@
-/** NumberedSynapses: the synapses of the topics that one peer has given numbers. */
+/** Caches the synapses of the topics that one peer has numbered for the compact form. */
 
-/** @typeParam S What the transport keeps for each topic. */
+/** @typeParam S The transport's per-topic state. */
 export class NumberedSynapses<S> {
   #synapses: (S | undefined)[] = [];
   #era: object | undefined;
 
   /**
    * The synapse of a topic; undefined until it was set.
-   * @param place That of the topic in its `CompactReader`.
-   * @param era An object that is replaced when synapses are forgotten.
+   * @param place The topic's index in its `CompactReader`.
+   * @param generation An object that is replaced when synapses are evicted, which invalidates the
+   *   cache.
    */
   get(place: number, era: object): S | undefined {
     return this.#era === era ? this.#synapses[place] : undefined;
   }
 
-  /** Does nothing for place 0, that of all topics without a number. */
+  /** Does nothing for index 0, which all topics without a number share. */
   set(place: number, era: object, synapse: S): void {
     if (this.#era !== era) this.#synapses = [];
     this.#era = era;

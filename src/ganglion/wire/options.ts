@@ -1,4 +1,4 @@
-/** The options of every ganglion over stream sockets. Loads no socket itself. */
+/** The options of every ganglion over stream sockets. This file loads no socket code. */
 import type { OptionTable } from "../../checks/options.ts";
 import type { Curve } from "../../curve/option.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
@@ -6,28 +6,30 @@ import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
 /** Options of every ganglion over TCP or Unix-domain sockets. */
 export interface StreamOptions extends GanglionOptions {
   /**
-   * Maximum size of a message in both directions, including what the transport adds. Its decoded
-   * value can take 20 to 160 times as much memory. Plexo peers learn it, and send nothing longer.
-   * Default: 64 MiB.
+   * Maximum size of a message in both directions, including the transport's overhead. The decoded
+   * value can take 20 to 160 times as much memory. Plexo peers learn this limit, and send no larger
+   * messages. Default: 64 MiB.
    */
   readonly messageBytesMax?: number | undefined;
-  /** Bytes in the socket beyond which messages are queued. Default: 1 MiB. */
+  /** The socket's high-water mark in bytes. Beyond it, messages are queued. Default: 1 MiB. */
   readonly sendHighWaterBytes?: number | undefined;
   /**
-   * Maximum number of bytes queued for one peer, and with policy `block` also of waiting senders. A
-   * single message is accepted whatever its length. Default: 64 MiB for a pair, 16 MiB per subscriber.
+   * Maximum number of bytes queued for one peer. With policy `block`, it also limits the bytes of
+   * blocked senders. A single message of any length is accepted. Default: 64 MiB for a pair, 16 MiB
+   * per subscriber.
    */
   readonly queueBytesMax?: number | undefined;
-  /** Time for the handshake after connecting. Default: 30,000. */
+  /** Timeout for the handshake after connecting. Default: 30,000 ms. */
   readonly handshakeTimeoutMs?: number | undefined;
   /**
-   * Heartbeats to plexo peers. Default: every 2,000 ms; a peer is given up after 10,000 ms of
-   * silence. While a slow receiver keeps this end from reading, it sends one at least every 500 ms.
-   * Foreign peers get none, but `flush()` waits no longer than `timeoutMs` for one that does
-   * nothing. With `foreignPeers` they get heartbeats while nothing comes from them, and are given up
-   * likewise. They must answer PING, as libzmq does from 4.2 on (earlier ones hand it to their
-   * application as a message), and keep reading: libzmq answers nothing while its application is slow
-   * to receive.
+   * Heartbeats to plexo peers. Default: every 2,000 ms; a peer is disconnected after 10,000 ms of
+   * silence. While a slow local receiver pauses reading, a heartbeat is sent at least every 500 ms.
+   *
+   * Non-plexo peers get no heartbeats by default, but `flush()` waits at most `timeoutMs` for an
+   * idle one. With `foreignPeers`, they get heartbeats while they send nothing, and time out in the
+   * same way. They must then answer PING, as libzmq does since 4.2 (earlier versions pass it to the
+   * application as a message). They must also keep reading: libzmq does not answer while its
+   * application is slow to receive.
    */
   readonly heartbeat?:
     | {
@@ -36,19 +38,19 @@ export interface StreamOptions extends GanglionOptions {
         readonly foreignPeers?: boolean | undefined;
       }
     | undefined;
-  /** Time for connecting, without the handshake. Default: 10,000. */
+  /** Timeout for connecting, not including the handshake. Default: 10,000 ms. */
   readonly connectTimeoutMs?: number | undefined;
-  /** First and longest wait before reconnecting. Default: 100 and 5,000 ms. */
+  /** Initial and maximum delay before reconnecting. Default: 100 and 5,000 ms. */
   readonly retryMinMs?: number | undefined;
   readonly retryMaxMs?: number | undefined;
   /**
-   * Permissions of the file of a Unix-domain socket that this end binds. Anyone who may write to it
-   * may connect. Default: 0o600, which admits only the user who runs the process.
+   * File permissions of a Unix-domain socket that this ganglion binds. Any user with write
+   * permission can connect. Default: 0o600, which admits only the user who runs the process.
    */
   readonly socketMode?: number | undefined;
   /**
-   * Keys that encrypt all connections and admit only trusted peers, from `curve` of `plexo/curve`.
-   * Default: none, so that anyone who reaches this end can connect.
+   * Keys that encrypt all connections and admit only trusted peers; create them with `curve` from
+   * `plexo/curve`. Default: none, so any client that reaches the address can connect.
    */
   readonly curve?: Curve | undefined;
 }

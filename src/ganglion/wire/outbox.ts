@@ -1,4 +1,4 @@
-/** Outbox: messages that wait because there is no peer, or a slow one. */
+/** The bounded send queue for one peer, used while the peer is absent or slow. */
 
 import type { UsageError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
@@ -17,9 +17,9 @@ import type { WireSynapse } from "../transport.ts";
 /** Sends messages to the peer. */
 export interface Carrier<S> {
   readonly isWritable: boolean;
-  /** The longest message that the peer accepts. Default: any. */
+  /** The peer's message size limit. Default: no limit. */
   readonly messageBytesMax?: number;
-  /** Why the peer would refuse a payload of this length; undefined if it accepts it. */
+  /** The error for a payload that is too large for the peer; undefined if the payload fits. */
   objectionTo?(synapse: S, payloadByteCount: number): UsageError | undefined;
   carry(synapse: S, impulse: Impulse): void;
 }
@@ -30,11 +30,11 @@ interface Letter<S> {
   readonly number: number;
 }
 
-/** A call frame that waits for the messages before it. */
+/** A call frame that waits for the messages queued before it. */
 interface WaitingFrame {
   readonly send: () => void;
   readonly byteCount: number;
-  /** The number of the last message before it. */
+  /** The number of the last message queued before this frame. */
   readonly after: number;
 }
 
@@ -42,20 +42,20 @@ interface WaitingFrame {
 const framesMax = 1_000;
 const frameBytesMax = 1024 * 1024;
 
-/** @typeParam S What the transport keeps for each topic. */
+/** @typeParam S The transport's per-topic state. */
 export class Outbox<S extends WireSynapse> {
   readonly #queue: BoundedQueue<Letter<S>>;
   #carrier: Carrier<S> | undefined;
   #letterCount = 0;
   readonly #frames: WaitingFrame[] = [];
   #frameBytes = 0;
-  /** Opens when no call frame waits any more. */
+  /** Opens when no call frame is queued any more. */
   #framesSent: Gate | undefined;
 
   /**
    * @param what Names the queue in errors.
-   * @param bytesMax Limits the bytes of the waiting payloads. A single one is accepted whatever its
-   *   length.
+   * @param bytesMax Limits the bytes of the queued payloads. A single payload of any length is
+   *   accepted.
    */
   constructor(what: string, options: QueueOptions | undefined, bytesMax: number) {
     this.#queue = new BoundedQueue<Letter<S>>({
@@ -69,7 +69,9 @@ export class Outbox<S extends WireSynapse> {
     });
   }
 
-  /** Sends the waiting messages, and then all others, by `carrier`. Undefined if there is none now. */
+  /**
+   * Sends the queued messages, and all later ones, through `carrier`. Pass undefined to disconnect.
+   */
   connect(carrier: Carrier<S> | undefined): void {
     this.#carrier = carrier;
     if (carrier === undefined) this.#dropFrames();
@@ -86,10 +88,10 @@ export class Outbox<S extends WireSynapse> {
   }
 
   /**
-   * Sends a call frame after the messages that wait now. The policy of the queue does not apply to
-   * it. It is dropped if there is no peer, because its session detects and repairs that.
-   * @param send Called while the carrier has room.
-   * @returns A promise while the caller should pass no further frame.
+   * Sends a call frame after the messages that are queued now. The queue policy does not apply.
+   * Without a peer the frame is dropped; its session detects the loss and recovers.
+   * @param send Called when the carrier has room.
+   * @returns A promise while the caller should send no further frame.
    */
   after(send: () => void, byteCount: number): Wait {
     if (this.#carrier === undefined) return undefined;
@@ -104,12 +106,12 @@ export class Outbox<S extends WireSynapse> {
     return this.#framesSent.opened;
   }
 
-  /** True while call frames wait. */
+  /** True while call frames are queued. */
   get hasFrames(): boolean {
     return this.#frames.length > 0;
   }
 
-  /** @returns False if a message is before the next call frame. */
+  /** @returns False if no call frame is queued, or a message must be sent first. */
   #sendFrame(): boolean {
     const [frame] = this.#frames;
     const nextNumber = this.#queue.peek()?.number ?? Number.POSITIVE_INFINITY;
@@ -128,7 +130,7 @@ export class Outbox<S extends WireSynapse> {
     this.#framesSent = undefined;
   }
 
-  /** Sends waiting messages while the carrier has room. */
+  /** Sends queued messages while the carrier has room. */
   flush(): void {
     while (this.#carrier?.isWritable) {
       if (this.#frames.length > 0 && this.#sendFrame()) continue;
@@ -139,7 +141,9 @@ export class Outbox<S extends WireSynapse> {
     }
   }
 
-  /** Drops a message that is too long for the peer, which would end the connection. */
+  /**
+   * Drops a message that is too large for the peer, because the peer would close the connection.
+   */
   #send(carrier: Carrier<S>, synapse: S, impulse: Impulse): void {
     const objection = carrier.objectionTo?.(synapse, impulse.bytes.length);
     if (objection === undefined) carrier.carry(synapse, impulse);
@@ -147,8 +151,8 @@ export class Outbox<S extends WireSynapse> {
   }
 
   /**
-   * True if the next message of less than `byReferenceBytesMin` may be given to the carrier itself,
-   * because nothing waits and the peer accepts messages of that length.
+   * True if the next message shorter than `byReferenceBytesMin` can go straight to the carrier: the
+   * queue is empty, and the peer accepts messages of that length.
    */
   get isPassable(): boolean {
     const carrier = this.#carrier;
@@ -160,7 +164,7 @@ export class Outbox<S extends WireSynapse> {
     return this.#queue.depth === 0;
   }
 
-  /** The number of bytes in the waiting payloads. */
+  /** The number of bytes in the queued payloads. */
   get bytes(): number {
     return this.#queue.bytes;
   }
@@ -170,19 +174,19 @@ export class Outbox<S extends WireSynapse> {
   }
 
   /**
-   * Resolves when all messages that wait now have been sent or dropped.
-   * Rejects with the error given to `close`, if that drops them, or when `signal` is aborted.
+   * Resolves when all currently queued messages have been sent or dropped. Rejects with the error
+   * given to `close` if that drops them, or when `signal` is aborted.
    */
   passed(signal?: AbortSignal): Promise<void> {
     return this.#queue.passed(signal);
   }
 
-  /** Resolves when no message waits, for whatever reason. */
+  /** Resolves when the queue is empty, for whatever reason. */
   async empty(): Promise<void> {
     while (!this.isEmpty) await this.passed().catch(() => {});
   }
 
-  /** Lets waiting senders keep the process alive until their patience is over; the default. */
+  /** Lets blocked senders keep the process alive until their timeout. This is the default. */
   ref(): void {
     this.#queue.ref();
   }
@@ -192,8 +196,8 @@ export class Outbox<S extends WireSynapse> {
   }
 
   /**
-   * Drops the waiting messages, and counts them as `closed`.
-   * @param why Rejects the promises of waiting senders. Without it they resolve.
+   * Drops the queued messages, and counts them as `closed`.
+   * @param why Rejects the promises of blocked senders. Without it they resolve.
    */
   close(why?: Error): void {
     this.#carrier = undefined;

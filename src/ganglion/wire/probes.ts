@@ -1,12 +1,12 @@
-/** Probes: callers that wait until the peer has read everything sent before. */
+/** Uses PING and PONG to let callers wait until the peer has read everything sent so far. */
 import { Milestones } from "../../waiting/milestones.ts";
 
 /**
- * A peer answers PINGs in their order (RFC 37, "Connection Heartbeating"). So a caller waits for as
- * many PONGs as PINGs were sent up to its own, heartbeats included.
+ * A peer answers PINGs in order (RFC 37, "Connection Heartbeating"). So a caller waits until the
+ * PONG count reaches the number of its own PING, counting heartbeats too.
  *
- * Only one PING of a caller is under way at a time, and later callers share the next: libzmq 4.3.5
- * keeps one PONG, and so answers several PINGs with one while it cannot write.
+ * Only one such PING (a probe) is in flight at a time, and later callers share the next one: libzmq
+ * 4.3.5 stores only one PONG, so it answers several PINGs with one while it cannot write.
  */
 export class Probes {
   readonly #ping: () => void;
@@ -15,17 +15,17 @@ export class Probes {
   /** The callers, by the number of the probe that they share. */
   readonly #callers = new Milestones();
   #probeCount = 0;
-  /** True while the last probe is under way, and the number of PINGs up to it. */
+  /** Whether a probe is in flight, and the number of PINGs up to and including that probe. */
   #isAsking = false;
   #awaitedCount = 0;
   #isOver = false;
 
-  /** @param ping Sends a PING after everything else, at once or later, and then calls `sent`. */
+  /** @param ping Sends a PING after all earlier data, now or later, and then calls `sent`. */
   constructor(ping: () => void) {
     this.#ping = ping;
   }
 
-  /** Resolves when the peer has answered a PING sent after this call, or is gone. */
+  /** Resolves when the peer has answered a PING sent after this call, or has disconnected. */
   ask(signal?: AbortSignal): Promise<void> {
     if (this.#isOver) return Promise.resolve();
     const answered = this.#callers.wait(this.#probeCount + 1, signal);
@@ -33,14 +33,14 @@ export class Probes {
     return answered;
   }
 
-  /** Counts a PING, also one of the heartbeat. */
+  /** Counts a PING, including heartbeats. */
   sent(): void {
     this.#sentCount += 1;
   }
 
   /** Counts a PONG. */
   answered(): void {
-    // PONGs without a PING count for nothing.
+    // Ignore unsolicited PONGs.
     if (this.#answeredCount < this.#sentCount) this.#answeredCount += 1;
     if (!this.#isAsking || this.#answeredCount < this.#awaitedCount) return;
     this.#isAsking = false;
@@ -48,7 +48,7 @@ export class Probes {
     if (this.#callers.isAwaited) this.#askNext();
   }
 
-  /** No more answers will come, because the connection has ended. */
+  /** Releases all callers, because the connection has ended. */
   end(): void {
     this.#isOver = true;
     this.#callers.reached(Number.POSITIVE_INFINITY);

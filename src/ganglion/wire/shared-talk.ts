@@ -1,8 +1,9 @@
 /**
- * SharedTalk: frames of talk where all hear everything, as in a multicast group:
+ * Adds sender and recipient to control messages on a medium where every node receives every frame,
+ * such as a multicast group:
  *
  * ```
- * from     8 bytes: the name of the speaker
+ * from     8 bytes: the name of the sender
  * to       8 bytes: the name of the only recipient, or 0 for all
  * ...      the message
  * ```
@@ -12,7 +13,7 @@ import { originOfText, textOfOrigin } from "../../identity.ts";
 
 const headByteCount = 16;
 
-/** What another node has said to this one, or to all. */
+/** An incoming control message for this node, or for all nodes. */
 export interface HeardTalk {
   readonly from: string;
   /** True if this node is the only recipient. */
@@ -21,7 +22,9 @@ export interface HeardTalk {
   readonly message: Uint8Array;
 }
 
-/** Writes and reads frames for one node. Names are 64 bits in 16 hexadecimal digits, and not 0. */
+/**
+ * Writes and reads frames for one node. A name is a nonzero 64-bit number as 16 hexadecimal digits.
+ */
 export class SharedTalk {
   readonly name: string;
   readonly #high: number;
@@ -48,13 +51,13 @@ export class SharedTalk {
   }
 
   /**
-   * Returns undefined for frames that this node has sent, and for those to another one.
+   * Returns undefined for this node's own frames, and for frames addressed to another node.
    * @throws {PeerError} if the frame is too short.
    */
   read(frame: Uint8Array): HeardTalk | undefined {
     if (frame.length < headByteCount) {
       throw new PeerError(
-        `a frame of talk has ${frame.length} bytes, but needs at least ${headByteCount}`,
+        `a control frame has ${frame.length} bytes, but needs at least ${headByteCount}`,
         { details: { byteCount: frame.length, bytesMin: headByteCount } },
       );
     }

@@ -43,7 +43,7 @@ test("rejects if a foreign peer neither answers nor reads", async () => {
 test("rejects if a slow receiver here prevents reading the answer", async () => {
   const link = new Link({ isOurs: true, isHeld: true });
   await expect(unlessSilent(never, () => link, 1)).rejects.toThrow(
-    /^a slow reactant has kept this end from reading for 1 ms/,
+    /^a slow reactant has paused reading for 1 ms/,
   );
 });
 

@@ -1,24 +1,24 @@
-/** Silence: limits the wait for a peer that does nothing. */
+/** Limits how long a caller waits for an idle peer. */
 import { TransportError } from "../../errors.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 
-/** What `unlessSilent` reads to see whether a link is alive. */
+/** What `withIdleTimeout` reads to see whether a link is alive. */
 export interface Watched {
   readonly remote: string;
   readonly isOurs: boolean;
   readonly isHeld: boolean;
   /**
-   * Changes whenever the peer sends something or makes room for more, or a receiver here takes a
+   * Changes whenever the peer sends data or frees buffer space, or a local receiver accepts a
    * message.
    */
   readonly traffic: string;
 }
 
 /**
- * Settles as `done`, which waits for a peer, unless the peer does nothing for too long.
+ * Settles like `done`, a promise that waits for a peer, unless the peer is idle for too long.
  * @param linkNow Returns the link that `done` depends on; undefined while there is none.
- * @throws {TransportError} (rejects) after `silenceMsMax` without any traffic, if the peer need not
- *   answer, or if this end does not read.
+ * @throws {TransportError} (rejects) after `silenceMsMax` without traffic, if the peer is a
+ *   non-plexo peer or reading is paused.
  */
 export function unlessSilent(
   done: Promise<void>,
@@ -30,7 +30,7 @@ export function unlessSilent(
     let traffic = link?.traffic;
     const startTimer = (): ClockTimer => {
       const started = systemClock.startTimer(silenceMsMax, look);
-      // The connection decides whether the process stays alive.
+      // Only the connection keeps the process alive.
       started.unref();
       return started;
     };
@@ -48,8 +48,8 @@ export function unlessSilent(
 }
 
 /**
- * True if the link cannot stay silent: a plexo peer answers, or the heartbeat closes the link, unless
- * this end is held.
+ * True if the link needs no idle timeout: a plexo peer responds, or else the heartbeat closes the
+ * link. That does not hold while reading is paused.
  */
 function isSure({ isOurs, isHeld }: Watched): boolean {
   return isOurs && !isHeld;
@@ -57,9 +57,9 @@ function isSure({ isOurs, isHeld }: Watched): boolean {
 
 function silenceError({ remote, isHeld }: Watched, silenceMsMax: number): TransportError {
   const why = isHeld
-    ? `a slow reactant has kept this end from reading for ${silenceMsMax} ms, and with it the ` +
-      `answer of the peer at ${remote}; do not await flush() in a reactant`
+    ? `a slow reactant has paused reading for ${silenceMsMax} ms, which blocks the confirmation ` +
+      `from the peer at ${remote}; do not await flush() in a reactant`
     : `the peer at ${remote} has neither answered nor read anything for ${silenceMsMax} ms, ` +
-      "so that nobody knows what has arrived";
+      "so it is unknown which messages have arrived";
   return new TransportError(why, { details: { remote, silenceMsMax, isHeld } });
 }

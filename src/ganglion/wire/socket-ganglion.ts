@@ -1,4 +1,4 @@
-/** SocketGanglion: the common parts of ganglia over stream sockets: options, losses and arrival. */
+/** The base class of pair and pub/sub: connection options, loss counting and incoming messages. */
 
 import { checkCount, checkMilliseconds } from "../../checks/ranges.ts";
 import { checkCurve } from "../../curve/option.ts";
@@ -35,12 +35,12 @@ import type { StreamOptions } from "./options.ts";
 const messageBytesMaxDefault = 64 * 1024 * 1024;
 const heartbeatDefault = { intervalMs: 2_000, timeoutMs: 10_000 };
 
-/** @typeParam S What the transport keeps for each topic. */
+/** @typeParam S The transport's per-topic state. */
 export abstract class SocketGanglion<S extends WireSynapse> extends TransportGanglion<S> {
   protected readonly messageBytesMax: number;
-  /** How long a peer may do nothing while somebody waits for it. */
+  /** How long a peer may be idle while a caller waits for it. */
   protected readonly silenceMsMax: number;
-  /** Distinguishes this ganglion from all others for plexo peers. */
+  /** The unique id by which plexo peers know this ganglion. */
   readonly #id: string = new Origin().text;
   #talk: SocketTalk | undefined;
   #calls: SocketCalls | undefined;
@@ -58,7 +58,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   }
 
   /**
-   * @param more Options that only one kind of ganglion has.
+   * @param more Options that are specific to the subclass.
    * @throws {UsageError} if an option is invalid.
    */
   protected connectionOptions(
@@ -71,7 +71,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     const identity = (): PlexoIdentity => this.#identity;
     const connectionOptions: ConnectorOptions & ListenerOptions = {
       socketType,
-      // Read for each connection, because the ganglion may have been joined to a plexus meanwhile.
+      // Read for each connection, because the ganglion may have joined a plexus meanwhile.
       get plexo() {
         return identity();
       },
@@ -85,7 +85,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
       heartbeatWith: heartbeat?.foreignPeers ? "all" : "ours",
       sendHighWaterBytes,
       connectTimeoutMs: options.connectTimeoutMs,
-      // Only connectors retry; checked here so that a listener reports a wrong value too.
+      // Only connectors retry. Validate here so that a listener also reports an invalid value.
       ...completeBackOff(options),
       socketMode,
       mechanismAt: curve && ((address) => curve.mechanismAt(address)),
@@ -95,10 +95,10 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     return connectionOptions;
   }
 
-  /** Its connections, also those whose handshake is not over. */
+  /** All connections, including those in their handshake. */
   protected abstract links(): Iterable<WireLink>;
 
-  /** Notifies connected peers, too. */
+  /** Also notifies connected peers. */
   protected override junctionChanged(): void {
     super.junctionChanged();
     this.identityChanged();
@@ -117,13 +117,13 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     return { version, instanceId: formatInstanceId(ids), messageBytesMax, compactVersion, watches };
   }
 
-  // Talk.
+  // Control messages.
 
   protected abstract talkOwner(): SocketTalkOwner;
 
   protected abstract callsOwner(): SocketCallsOwner;
 
-  /** A peer has connected or disconnected, or has introduced itself. */
+  /** Call when a peer has connected, disconnected or updated its identity. */
   protected peersChanged(): void {
     this.#calls?.linksChanged();
     this.junction?.talkersChanged?.(this);
@@ -137,7 +137,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     return this.#talk;
   }
 
-  /** The peer has said something to the plexus here. */
+  /** Passes a peer's control message to the plexus. */
   protected talked(message: Uint8Array, { peerId }: WireLink): Wait {
     const wait = this.junction?.heard?.(message, this, peerId);
     return wait instanceof Promise ? wait : undefined;
@@ -175,7 +175,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     }
   }
 
-  /** Counts the messages that may be lost with a link: unconfirmed ones, and the last ones that arrived. */
+  /** Counts the messages that a closed link may have lost: unconfirmed ones and late arrivals. */
   protected countLost(link: WireLink): void {
     const { unconfirmed, untaken, remote } = link;
     const message = `the connection to ${remote} ended; messages sent on it may not have arrived`;
@@ -183,11 +183,11 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     this.countUntaken(link, untaken);
   }
 
-  /** Counts messages that had arrived on a link that is gone, and were dropped. */
+  /** Counts messages that had arrived on a closed link, and were dropped. */
   protected countUntaken(link: WireLink, count: number): void {
     this.otherCounters.received += count;
     const ended = `the connection to ${link.remote} ended`;
-    const message = `${ended}; messages that arrived while it was closed were dropped`;
+    const message = `${ended}; messages that arrived while it was closing were dropped`;
     this.#dropped("closed", count, message, link);
   }
 
@@ -210,7 +210,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     this.incidents.ration.take(incident, address);
   }
 
-  /** What arrived was not a message. */
+  /** Counts and reports a malformed message. */
   protected malformed(cause: PeerError, { remote, address }: WireLink): void {
     this.otherCounters.received += 1;
     this.otherCounters.countDropped("malformed", 1);
@@ -234,7 +234,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   }
 
   /**
-   * Takes a message as it arrived.
+   * Handles an incoming message whose topic is still in bytes.
    * @throws {PeerError} if its topic is invalid. The message is not counted then.
    */
   protected arrivedBytes(
@@ -251,8 +251,8 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   }
 
   /**
-   * Takes a message in the compact form.
-   * @param synapses Those of its connection.
+   * Handles an incoming message in the compact form.
+   * @param synapses The synapse cache of the message's connection.
    * @throws {PeerError} like `arrivedBytes`.
    */
   protected arrivedNumbered(message: CompactReader, synapses: NumberedSynapses<S>): Wait {
@@ -267,7 +267,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
 
   #findNumbered({ place, topic }: CompactReader, synapses: NumberedSynapses<S>): S | undefined {
     checkTopicLength(topic.byteCount);
-    // By its text: with a number it needs no place in the index.
+    // Look a numbered topic up by its text, because it needs no entry in the index.
     const synapse =
       place === 0 ? this.#topics.find(topic) : this.synapseAskedFor(decodeTopic(topic));
     if (synapse !== undefined) synapses.set(place, this.#topics, synapse);
@@ -275,7 +275,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   }
 }
 
-/** Checks the length before a string is made. @throws {PeerError} */
+/** Checks the length before the topic is decoded. @throws {PeerError} */
 function checkTopicLength(byteCount: number): void {
   if (byteCount <= topicBytesMax) return;
   throw new PeerError(`topic of ${byteCount} bytes, at most ${topicBytesMax} accepted`, {

@@ -1,4 +1,4 @@
-/** Writes a control message into a send buffer, as a TALK command. */
+/** Writes a control message into a send buffer, as a ZMTP command named TALK. */
 import type { SendBuffer } from "../../io/send-buffer.ts";
 import { talkHead, talkHeadByteCount } from "../../protocol/zmtp/command.ts";
 import { frameFlags, frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";

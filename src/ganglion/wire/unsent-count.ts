@@ -1,18 +1,18 @@
 /**
- * UnsentCount: how many messages written to a connection the system has not taken yet. About peers
- * that confirm nothing, no more can be known.
+ * Counts the messages written to a connection that the operating system has not accepted yet. For
+ * peers that send no confirmations, this is the best available loss count.
  */
 export class UnsentCount {
-  // The stream positions where messages end, oldest first. Those the system has taken are removed.
+  // The stream offsets at which messages end, oldest first. Offsets of sent messages are pruned.
   #ends: number[] = [];
   #written = 0;
 
-  /** Notes a message of `byteCount` bytes. `pendingBytes` now wait for the system. */
+  /** Records a message of `byteCount` bytes. `pendingBytes` is the number of bytes now unsent. */
   wrote(byteCount: number, pendingBytes: number): void {
     this.#written += byteCount;
     this.#ends.push(this.#written);
     const first = this.#ends[0];
-    // Removes half of the positions at once, so that each is moved only about once.
+    // Prune half of the offsets at once, so that each is copied only about once.
     if (first !== undefined && this.#written - first > 2 * pendingBytes + byteCount) {
       this.#ends = this.#ends.filter((end) => end > this.#written - pendingBytes);
     }
