@@ -30,7 +30,7 @@ import {
   flushOptionTable,
   patienceOf,
   readyOptionTable,
-} from "./calls.ts";
+} from "./argument-checks.ts";
 import { GanglionCore } from "./core.ts";
 import type {
   AdaptOptions,
@@ -43,19 +43,21 @@ import type {
 } from "./ganglion.ts";
 import type { GanglionOptions } from "./options.ts";
 import { checkReachable } from "./readiness.ts";
-import { RefusalWatch } from "./refusal-watch.ts";
+import { RejectionWatcher } from "./rejection-watcher.ts";
 import { Subscriptions } from "./subscriptions.ts";
 
 // Returned for nearly all messages: creating a promise costs more than an in-process delivery.
 const done: Promise<void> = Promise.resolve();
 
 /** How long `ready` waits before it reports the reason as an incident. */
-const silenceMsMax = 3_000;
+const readyWarningMs = 3_000;
 
 export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> implements Ganglion {
   readonly #patience: Patience = { timeoutMs: this.sendTimeoutMs };
   readonly #subscriptions: Subscriptions<S>;
-  readonly #refusals = new RefusalWatch<S | undefined>((...failed) => this.#tellFailed(...failed));
+  readonly #refusals = new RejectionWatcher<S | undefined>((...failed) =>
+    this.#tellFailed(...failed),
+  );
   #closing: Promise<void> | undefined;
 
   constructor(options: GanglionOptions, name: string) {
@@ -131,12 +133,12 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     if (known !== undefined && second !== undefined && third === undefined) {
       return this.launch(known, Impulse.ofValue(first as Neuron, second), this.#patience);
     }
-    return this.transmitAnew(first, second, third);
+    return this.transmitSlowPath(first, second, third);
   }
 
   // `private` instead of `#` for speed; CONTRIBUTING.md says why.
   // A separate method, so that the engine can inline the fast path.
-  private transmitAnew(first: object, second: unknown, third?: TransmitOptions): Promise<void> {
+  private transmitSlowPath(first: object, second: unknown, third?: TransmitOptions): Promise<void> {
     if (this.isClosing) return this.failed(undefined, this.closedError());
     const isNeuron = first instanceof Neuron;
     // With an instance, the options are the second argument.
@@ -212,12 +214,12 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
       if (receivers === undefined || countsWatchers) return this.isReady(topic, receivers);
       return this.isReady(topic, receivers + this.watchers(topic));
     };
-    const notice = systemClock.startTimer(silenceMsMax, () => this.tellNobodyListens(topic));
-    notice.unref();
+    const warning = systemClock.startTimer(readyWarningMs, () => this.tellNobodyListens(topic));
+    warning.unref();
     try {
       await this.untilReady(isReady, signal, topic);
     } finally {
-      notice.cancel();
+      warning.cancel();
     }
     // A program that also subscribes to the topic expects to receive peers' messages from now on.
     if (this.synapses.receptorCount(topic) === 0) return;
@@ -283,9 +285,9 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
    * Returns a rejected promise. If the caller ignores it, the failure is reported as an incident.
    */
   private failed(synapse: S | undefined, cause: unknown): Promise<void> {
-    const refusal = new Refusal(cause);
-    this.#refusals.watch(refusal, synapse);
-    return refusal;
+    const rejection = new Refusal(cause);
+    this.#refusals.watch(rejection, synapse);
+    return rejection;
   }
 
   #tellFailed(cause: unknown, synapse: S | undefined): void {
@@ -311,7 +313,7 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     } finally {
       await this.#subscriptions.settle(endsMs);
       this.#subscriptions.end();
-      this.#refusals.look();
+      this.#refusals.check();
       this.incidents.end();
       this.junction?.left(this);
       this.junction = undefined;

@@ -21,11 +21,11 @@ import { Filter } from "./filter.ts";
 import type { Attachment, CloseOptions, Junction } from "./ganglion.ts";
 import { Incidents } from "./incidents.ts";
 import { completeOptions, type GanglionOptions } from "./options.ts";
-import { PassingTopics } from "./passing-topics.ts";
 import { Readiness } from "./readiness.ts";
 import type { Requests } from "./requests.ts";
 import { SynapseTable } from "./synapse-table.ts";
 import type { Talk } from "./talk.ts";
+import { TransientTopics } from "./transient-topics.ts";
 
 /** @typeParam S The ganglion's per-topic state. */
 export abstract class GanglionCore<S extends Synapse> {
@@ -42,7 +42,7 @@ export abstract class GanglionCore<S extends Synapse> {
   /** @internal Limits the total number of message ids that the synapses remember. */
   readonly repeatWindows: RepeatWindowPool = new RepeatWindowPool();
   readonly #filter: Filter;
-  readonly #passing: PassingTopics<S>;
+  readonly #passing: TransientTopics<S>;
   protected readonly incidents: Incidents = new Incidents(
     () => this.junction,
     () => [...this.synapses.wanted(), ...this.wantedByPeers()],
@@ -61,7 +61,7 @@ export abstract class GanglionCore<S extends Synapse> {
     this.echoGuardMs = echoGuardMs;
     this.sendTimeoutMs = sendTimeoutMs;
     this.lingerMs = lingerMs;
-    this.#passing = new PassingTopics(topicsMax);
+    this.#passing = new TransientTopics(topicsMax);
     this.#filter = new Filter(options);
     this.synapses = new SynapseTable(
       (topic, neuron) => this.makeSynapse(topic, neuron),
@@ -214,7 +214,7 @@ export abstract class GanglionCore<S extends Synapse> {
       forgetEntries: () => this.entriesForgotten(),
       identityChanged: () => this.identityChanged(),
       wantedByPeers: () => this.wantedByPeers(),
-      isFiltered: !this.#filter.isOpen,
+      isFiltered: !this.#filter.acceptsAll,
       talk: this.plexusTalk,
       requests: this.requests,
     };
@@ -305,12 +305,12 @@ export abstract class GanglionCore<S extends Synapse> {
    */
   #makeRoom(): boolean {
     if (!this.#passing.isFull) return true;
-    const quietest = this.#passing.takeQuietest((synapse) => this.synapses.isNamed(synapse));
-    for (const synapse of quietest) {
+    const evicted = this.#passing.evictLeastActive((synapse) => this.synapses.isNamed(synapse));
+    for (const synapse of evicted) {
       this.synapses.forget(synapse);
       this.otherCounters.addCounts(synapse.snapshot());
     }
-    if (quietest.length > 0) this.topicsForgotten(quietest);
+    if (evicted.length > 0) this.topicsForgotten(evicted);
     return !this.#passing.isFull;
   }
 

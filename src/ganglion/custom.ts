@@ -22,7 +22,7 @@ import { topicBytesMax } from "../topic.ts";
 import { Departures } from "../waiting/departures.ts";
 import { isThenable } from "../waiting/thenable.ts";
 import type { Wait } from "../waiting/wait.ts";
-import { CustomTalk, talkTopic } from "./control/message-control.ts";
+import { controlTopic, MessageControl } from "./control/message-control.ts";
 import { closeWithin } from "./linger.ts";
 import { type GanglionOptions, ganglionOptionTable } from "./options.ts";
 import type { Talk } from "./talk.ts";
@@ -82,7 +82,7 @@ const queueBytesMax = 64 * 1024 * 1024;
 export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   readonly #medium: Medium;
   readonly #outbox: Outbox<EnvelopeSynapse>;
-  readonly #talk: CustomTalk;
+  readonly #talk: MessageControl;
   readonly #envelope = new EnvelopeReader();
   /** True until `send` has finished. Messages that `send` itself transmits are queued too. */
   #isBusy = false;
@@ -109,7 +109,11 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
     const carrier = this.#carrier();
     this.#outbox.connect(carrier);
-    this.#talk = new CustomTalk(this, { host: this.carrierHost, carrier, messages: this.#outbox });
+    this.#talk = new MessageControl(this, {
+      host: this.carrierHost,
+      carrier,
+      messages: this.#outbox,
+    });
   }
 
   /**
@@ -144,14 +148,14 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
       return undefined;
     }
     const { payload, labelled } = this.#envelope;
-    if (topic === talkTopic) {
+    if (topic === controlTopic) {
       this.#hear(payload);
       return undefined;
     }
     if (notes?.call !== undefined && this.#takeCall(topic, payload, notes.call)) return undefined;
     const label = labelled ? arrivedLabel(this.#envelope) : undefined;
     const wait = this.arrived(topic, payload, label, notes);
-    if (wait !== undefined) void this.#talk.hold(wait);
+    if (wait !== undefined) void this.#talk.pauseUntil(wait);
     return wait;
   }
 
@@ -171,8 +175,8 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   /** Passes a peer's control message to the plexus. */
   #hear(frame: Uint8Array): void {
     try {
-      const heard = this.#talk.read(frame);
-      if (heard !== undefined) this.junction?.heard?.(heard.message, this, heard.from);
+      const control = this.#talk.read(frame);
+      if (control !== undefined) this.junction?.heard?.(control.message, this, control.from);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       this.#refuse(cause);

@@ -36,7 +36,7 @@ export class Filter {
   }
 
   /** True if the filter accepts every topic. */
-  get isOpen(): boolean {
+  get acceptsAll(): boolean {
     return this.#codecs === undefined && this.#relevant === undefined && this.#ignored.length === 0;
   }
 

@@ -17,7 +17,7 @@ import { type Clock, systemClock } from "../io/clock.ts";
 import { placeOf } from "../text/place.ts";
 
 /** How many incidents of one series are reported individually by default. */
-const singlyMaxDefault = 20;
+const individualMaxDefault = 20;
 const periodMsMin = 10_000;
 const periodMsMax = 3_600_000;
 /**
@@ -25,19 +25,19 @@ const periodMsMax = 3_600_000;
  */
 const seriesMax = 16;
 /** The same limit for reactant failures, whose subjects are source locations. */
-const placesMax = 1_000;
+const locationsMax = 1_000;
 /** The subject of the overflow series, which all subjects beyond the limit share. */
-const mixed = "";
+const overflowSubject = "";
 
 /** A run of similar incidents. */
 interface Series {
   /** True for the overflow series. */
-  readonly isMixed: boolean;
+  readonly isOverflow: boolean;
   /** How many incidents were reported individually, and how many wait for the next summary. */
-  toldCount: number;
-  untoldCount: number;
+  reportedCount: number;
+  pendingCount: number;
   /** True if an incident has occurred in this period. */
-  isGoingOn: boolean;
+  isActive: boolean;
   /** The latest incident that waits for the summary. */
   last: Incident | undefined;
   periodMs: number;
@@ -46,17 +46,17 @@ interface Series {
 }
 
 export class IncidentRation {
-  readonly #tell: (incident: Incident) => void;
+  readonly #emit: (incident: Incident) => void;
   readonly #clock: Clock;
   readonly #alarm: Alarm;
   /** Keyed by kind and, for messages, reason; then by the result of `subjectOf`. */
   readonly #series = new Map<string, Map<string, Series>>();
-  #isOver = false;
+  #isEnded = false;
 
-  constructor(tell: (incident: Incident) => void, clock: Clock = systemClock) {
-    this.#tell = tell;
+  constructor(emit: (incident: Incident) => void, clock: Clock = systemClock) {
+    this.#emit = emit;
     this.#clock = clock;
-    this.#alarm = new Alarm(clock, () => this.#ring());
+    this.#alarm = new Alarm(clock, () => this.#endPeriods());
     // Only connections keep the process alive.
     this.#alarm.unref();
   }
@@ -66,28 +66,32 @@ export class IncidentRation {
    * @param address The remote address, if the incident is about an outgoing connection.
    * @param individualMax How many incidents of its series are reported individually.
    */
-  take(incident: Incident, address?: StreamAddress, singlyMax: number = singlyMaxDefault): void {
-    if (this.#isOver) {
-      this.#tell(incident);
+  take(
+    incident: Incident,
+    address?: StreamAddress,
+    individualMax: number = individualMaxDefault,
+  ): void {
+    if (this.#isEnded) {
+      this.#emit(incident);
       return;
     }
     const series = this.#seriesOf(incident, address);
-    series.isGoingOn = true;
-    if (series.toldCount < singlyMax) {
-      series.toldCount += 1;
-      this.#tell(incident);
+    series.isActive = true;
+    if (series.reportedCount < individualMax) {
+      series.reportedCount += 1;
+      this.#emit(incident);
     } else {
-      series.untoldCount += incident.count ?? 1;
+      series.pendingCount += incident.count ?? 1;
       series.last = incident;
     }
   }
 
   /** Reports all pending summaries. From now on every incident is reported immediately. */
   end(): void {
-    this.#isOver = true;
+    this.#isEnded = true;
     this.#alarm.set(undefined);
     for (const bySubject of this.#series.values()) {
-      for (const series of bySubject.values()) this.#tellRest(series);
+      for (const series of bySubject.values()) this.#emitSummary(series);
     }
     this.#series.clear();
   }
@@ -101,17 +105,17 @@ export class IncidentRation {
       this.#series.set(group, bySubject);
     }
     const own = subjectOf(incident, address);
-    const subjectsMax = kind === "reactant-failed" ? placesMax : seriesMax;
-    const subject = bySubject.has(own) || bySubject.size < subjectsMax ? own : mixed;
+    const subjectsMax = kind === "reactant-failed" ? locationsMax : seriesMax;
+    const subject = bySubject.has(own) || bySubject.size < subjectsMax ? own : overflowSubject;
     return bySubject.get(subject) ?? this.#begin(bySubject, subject);
   }
 
   #begin(bySubject: Map<string, Series>, subject: string): Series {
     const series: Series = {
-      isMixed: subject === mixed,
-      toldCount: 0,
-      untoldCount: 0,
-      isGoingOn: true,
+      isOverflow: subject === overflowSubject,
+      reportedCount: 0,
+      pendingCount: 0,
+      isActive: true,
       last: undefined,
       periodMs: periodMsMin,
       endsMs: this.#clock.nowMs() + periodMsMin,
@@ -121,18 +125,18 @@ export class IncidentRation {
     return series;
   }
 
-  #ring(): void {
+  #endPeriods(): void {
     const nowMs = this.#clock.nowMs();
     for (const [group, bySubject] of this.#series) {
       for (const [subject, series] of bySubject) {
         if (series.endsMs > nowMs) continue;
-        if (!series.isGoingOn) {
+        if (!series.isActive) {
           bySubject.delete(subject);
           continue;
         }
         // Reset before reporting, because a listener may cause the next incident.
-        series.isGoingOn = false;
-        this.#tellRest(series);
+        series.isActive = false;
+        this.#emitSummary(series);
         series.periodMs = Math.min(2 * series.periodMs, periodMsMax);
         series.endsMs = nowMs + series.periodMs;
       }
@@ -141,14 +145,14 @@ export class IncidentRation {
     this.#setAlarm();
   }
 
-  #tellRest(series: Series): void {
-    const { last, untoldCount: count, isMixed } = series;
+  #emitSummary(series: Series): void {
+    const { last, pendingCount: count, isOverflow } = series;
     if (last === undefined) return;
     series.last = undefined;
-    series.untoldCount = 0;
-    const { topic: _topic, remote: _remote, ...ofAll } = last;
+    series.pendingCount = 0;
+    const { topic: _topic, remote: _remote, ...common } = last;
     const message = `${count} more since the last report, the last of them: ${last.message}`;
-    this.#tell({ ...(isMixed ? ofAll : last), count, message });
+    this.#emit({ ...(isOverflow ? common : last), count, message });
   }
 
   #setAlarm(): void {

@@ -25,11 +25,11 @@ describe("IncidentReporter", () => {
 
   test("calls every listener, and returns whether there is one", () => {
     const reporter = new IncidentReporter();
-    expect(reporter.tell(incident)).toBe(false);
+    expect(reporter.notify(incident)).toBe(false);
     const got: string[] = [];
     reporter.subscribe(() => void got.push("a"));
     reporter.subscribe(() => void got.push("b"));
-    expect(reporter.tell(incident)).toBe(true);
+    expect(reporter.notify(incident)).toBe(true);
     expect(got).toEqual(["a", "b"]);
   });
 
@@ -43,10 +43,10 @@ describe("IncidentReporter", () => {
     const second = reporter.subscribe(count);
     first.unsubscribe();
     first.unsubscribe();
-    expect(reporter.tell(incident)).toBe(true);
+    expect(reporter.notify(incident)).toBe(true);
     expect(told).toBe(1);
     second.unsubscribe();
-    expect(reporter.tell(incident)).toBe(false);
+    expect(reporter.notify(incident)).toBe(false);
     expect(told).toBe(1);
   });
 
@@ -55,7 +55,7 @@ describe("IncidentReporter", () => {
     const subscriptions = [reporter.subscribe(() => {}), reporter.subscribe(() => {})];
     reporter.end();
     await Promise.all(subscriptions.map(({ ended }) => ended));
-    expect(reporter.tell(incident)).toBe(false);
+    expect(reporter.notify(incident)).toBe(false);
   });
 
   test("a listener that throws does not stop the others, and causes another incident", () => {
@@ -66,7 +66,7 @@ describe("IncidentReporter", () => {
       throw cause;
     });
     reporter.subscribe((each) => void got.push(each));
-    expect(reporter.tell(incident)).toBe(true);
+    expect(reporter.notify(incident)).toBe(true);
     expect(got).toEqual([incident]);
     const message = 'a listener for incidents failed on "a message was dropped": on purpose';
     expect(unheard).toEqual([{ kind: "reactant-failed", message, cause }]);
@@ -83,9 +83,9 @@ describe("IncidentReporter", () => {
       }),
       reporter.subscribe(() => void got.push("leaves too")),
     ];
-    reporter.tell(incident);
+    reporter.notify(incident);
     expect(got).toEqual(["leaves", "leaves too"]);
-    reporter.tell(incident);
+    reporter.notify(incident);
     expect(got).toEqual(["leaves", "leaves too", "comes"]);
   });
 
@@ -95,14 +95,14 @@ describe("IncidentReporter", () => {
     const answers: boolean[] = [];
     reporter.subscribe(() => {
       told += 1;
-      answers.push(reporter.tell(incident));
+      answers.push(reporter.notify(incident));
     });
-    expect(reporter.tell(incident)).toBe(true);
+    expect(reporter.notify(incident)).toBe(true);
     expect(told).toBe(8);
     // The innermost was not told, so that whoever reports can tell somebody else.
     expect(answers).toEqual([false, true, true, true, true, true, true, true]);
     told = 0;
-    reporter.tell(incident);
+    reporter.notify(incident);
     expect(told).toBe(8);
   });
 });

@@ -46,15 +46,15 @@ export class Incidents {
    * Notifies the listeners of this ganglion and of its plexus. Without any, reports to the process.
    * @param isHandled True if a listener has already received the incident.
    */
-  passOn(reported: Incident, isHeard: boolean): void {
+  passOn(reported: Incident, isHandled: boolean): void {
     // The outermost plexus knows the most subscriptions.
     const isOutermost = this.#junction() === undefined;
     const incident = isOutermost ? withSimilarTopic(reported, this.#wanted) : reported;
     this.noted?.(incident);
-    const isHeardHere = this.#reporter.tell(incident) || isHeard;
+    const isHandledHere = this.#reporter.notify(incident) || isHandled;
     const junction = this.#junction();
-    if (junction !== undefined) junction.passOn(incident, isHeardHere);
-    else if (!isHeardHere) reportUnheard(incident);
+    if (junction !== undefined) junction.passOn(incident, isHandledHere);
+    else if (!isHandledHere) reportUnheard(incident);
   }
 
   /** Reports the pending summaries, and removes all listeners. */
@@ -90,11 +90,11 @@ export class IncidentReporter {
    * @returns False if no listener was called: there is none, or the listeners cause incidents
    *   recursively.
    */
-  tell(incident: Incident): boolean {
+  notify(incident: Incident): boolean {
     if (this.#listeners.length === 0 || this.#nesting >= nestingMax) return false;
     this.#nesting += 1;
     try {
-      for (const listener of this.#listeners) tellSafely(listener, incident);
+      for (const listener of this.#listeners) notifySafely(listener, incident);
     } finally {
       // In `finally`, because `callSafely` itself throws on stack overflow.
       this.#nesting -= 1;
@@ -108,7 +108,7 @@ export class IncidentReporter {
   }
 }
 
-function tellSafely(listener: IncidentListener, incident: Incident): void {
+function notifySafely(listener: IncidentListener, incident: Incident): void {
   callSafely(
     () => listener(incident),
     (cause) => {

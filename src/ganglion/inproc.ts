@@ -31,8 +31,8 @@ export class InprocGanglion extends GanglionBase<Synapse> {
     if (synapse.hasReceptors) impulse.claim();
     else if (this.junction === undefined) synapse.dropped("unclaimed");
     // Forward first, so that messages transmitted by local reactants cannot overtake this one.
-    const around = this.junction?.arrive(impulse, this, patience);
-    return both(synapse.transduce(impulse, patience), around);
+    const forwarded = this.junction?.arrive(impulse, this, patience);
+    return both(synapse.transduce(impulse, patience), forwarded);
   }
 
   override transduce(impulse: Impulse, patience?: Patience): Wait {

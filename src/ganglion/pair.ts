@@ -26,23 +26,23 @@ import type { EnvelopeReader } from "../protocol/envelope.ts";
 import type { Label } from "../protocol/label.ts";
 import { Span } from "../protocol/span.ts";
 import type { Patience } from "../queue.ts";
-import { rehearseSoon } from "../rehearsal/pair.ts";
+import { warmUpSoon } from "../rehearsal/pair.ts";
 import type { Wait } from "../waiting/wait.ts";
-import type { SocketCallsOwner } from "./control/connection-calls.ts";
-import type { SocketTalkOwner } from "./control/connection-control.ts";
+import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
+import type { ConnectionControlOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { FirstUse } from "./pair/first-use.ts";
 import { PairLink } from "./pair/link.ts";
 import { type AnyPairOptions, type PairOptions, pairOptionTable } from "./pair/options.ts";
-import { Seat, type SeatOwner } from "./pair/seat.ts";
+import { PeerSlot, type PeerSlotOwner } from "./pair/peer-slot.ts";
 import { PairSynapse } from "./pair/synapse.ts";
-import { FailureNews } from "./wire/failure-news.ts";
-import { Leftovers } from "./wire/leftovers.ts";
+import { withIdleTimeout } from "./wire/idle-timeout.ts";
 import type { WireLink } from "./wire/link.ts";
 import { NumberedSynapses } from "./wire/numbered-synapses.ts";
 import { Outbox } from "./wire/outbox.ts";
-import { unlessSilent } from "./wire/silence.ts";
+import { RepeatedFailureFilter } from "./wire/repeated-failure-filter.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
+import { UndeliveredFrames } from "./wire/undelivered-frames.ts";
 
 export type { Curve } from "../curve/option.ts";
 export type { IpcAddress, StreamAddress, TcpAddress } from "../io/address.ts";
@@ -63,10 +63,14 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   readonly #links = new Set<PairLink>();
   /** Links to peers that only inspect the network. They do not occupy the peer slot. */
   readonly #lookers = new Set<PairLink>();
-  readonly #seat: Seat;
+  readonly #seat: PeerSlot;
   readonly #connectionOptions: ConnectorOptions & ListenerOptions;
-  readonly #leftovers = new Leftovers<WireLink>((link, count) => this.countUntaken(link, count));
-  readonly #failures = new FailureNews((cause, remote) => this.connectionFailed(cause, remote));
+  readonly #leftovers = new UndeliveredFrames<WireLink>((link, count) =>
+    this.countUntaken(link, count),
+  );
+  readonly #failures = new RepeatedFailureFilter((cause, remote) =>
+    this.connectionFailed(cause, remote),
+  );
   /** Numbers the outgoing topics for the compact form. */
   readonly #numbering = new TopicNumbering();
   #listener: Listener | undefined;
@@ -102,13 +106,13 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#connectionOptions = this.connectionOptions("PAIR", options, more);
     const { queue, queueBytesMax = queueBytesMaxDefault } = options;
     this.#outbox = new Outbox(`send queue of ${this.name}`, queue, queueBytesMax);
-    const owner: SeatOwner = {
-      seated: (link) => this.#connected(link),
+    const owner: PeerSlotOwner = {
+      activated: (link) => this.#connected(link),
       vacated: () => this.#disconnected(),
       replaced: (link) => this.#replaced(link),
       refused: (link, why) => this.#refused(link, why),
     };
-    this.#seat = new Seat(owner, this.silenceMsMax);
+    this.#seat = new PeerSlot(owner, this.silenceMsMax);
     this.opening.begin(connects ? this.#connect() : this.#listen());
   }
 
@@ -122,13 +126,13 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   /** The peer's address; undefined while no peer is connected. */
   get remote(): string | undefined {
-    return this.#seat.sitter?.remote;
+    return this.#seat.active?.remote;
   }
 
   #connect(): Promise<void> {
     this.#isConnecting = true;
     this.#connector = new Connector(this.#address, this.#connectionOptions, this.#endpointOwner());
-    rehearseSoon();
+    warmUpSoon();
     return Promise.resolve();
   }
 
@@ -138,7 +142,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#address = listener.address;
     this.rename(nameOf(listener.address, false));
     if (!this.#referenced) listener.unref();
-    rehearseSoon();
+    warmUpSoon();
   }
 
   /**
@@ -176,7 +180,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     const isForLater = synapse.neuron?.isKept === true && this.#reader === undefined;
     if (!isForLater) return this.#outbox.offer(synapse, impulse, patience);
     // Do not block the sender: a peer that connects later gets the kept values anyway.
-    this.#outbox.offer(synapse, impulse, impatience)?.catch(() => {});
+    this.#outbox.offer(synapse, impulse, noWait)?.catch(() => {});
     return undefined;
   }
 
@@ -192,8 +196,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     // Skip this for short messages, because only non-plexo peers need envelopes.
     if (byteCount >= byReferenceBytesMin) synapse.envelopes.checkPayload(byteCount);
     // The peer may have a lower limit.
-    const objection = this.#seat.sitter?.objectionTo(synapse, byteCount);
-    if (objection !== undefined) throw objection;
+    const sizeError = this.#seat.active?.sizeErrorFor(synapse, byteCount);
+    if (sizeError !== undefined) throw sizeError;
   }
 
   // Connections.
@@ -201,8 +205,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   #accept(connection: Connection): PairLink {
     const synapses = new NumberedSynapses<PairSynapse>();
     const link: PairLink = new PairLink(connection, {
-      leftovers: this.#leftovers,
-      knocks: () => this.#knocked(link),
+      undelivered: this.#leftovers,
+      admissionRequested: () => this.#knocked(link),
       ready: () => this.#entered(link),
       writable: () => this.#outbox.flush(),
       arrived: (envelope) => this.#arrived(envelope, link),
@@ -210,10 +214,10 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
         this.#firstUse.hasBegun
           ? this.arrivedNumbered(message, synapses)
           : this.#arrivedEarly(message, link, message.fields && notesOf(message.fields)),
-      number: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
+      numberTopic: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
       malformed: (cause) => this.malformed(cause, link),
-      talked: (message) => this.talked(message, link),
-      introduced: () => this.#introduced(link),
+      controlReceived: (message) => this.talked(message, link),
+      identityUpdated: () => this.#introduced(link),
       closed: (reason) => this.#closed(link, reason),
     });
     this.#links.add(link);
@@ -224,25 +228,25 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   /** Handles a request for admission. A peer that only inspects the network bypasses the slot. */
   #knocked(link: PairLink): void {
-    if (link.isKnown && !link.takesMessages) {
-      this.#seat.leave(link);
+    if (link.isIdentified && !link.consumesMessages) {
+      this.#seat.remove(link);
       link.admit();
-    } else this.#seat.knock(link);
+    } else this.#seat.request(link);
   }
 
   #entered(link: PairLink): void {
-    if (link.takesMessages || this.#connector !== undefined) {
-      this.#seat.take(link);
+    if (link.consumesMessages || this.#connector !== undefined) {
+      this.#seat.activate(link);
       return;
     }
     this.#lookers.add(link);
     // The link was admitted to the slot before it had identified itself.
-    this.#seat.leave(link);
+    this.#seat.remove(link);
     this.peersChanged();
   }
 
   #connected(link: PairLink): void {
-    this.#failures.over();
+    this.#failures.reset();
     this.#peerNodeId = link.nodeId;
     this.#outbox.connect(this.#reader);
     this.junction?.changed(this);
@@ -251,7 +255,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   #introduced(link: PairLink): void {
-    if (link !== this.#seat.sitter) return;
+    if (link !== this.#seat.active) return;
     this.#peerNodeId = link.nodeId;
     this.#outbox.connect(this.#reader);
     this.junction?.changed(this);
@@ -261,8 +265,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   /** The peer, unless it only inspects the network: messages stay queued for a real consumer. */
   get #reader(): PairLink | undefined {
-    const { sitter } = this.#seat;
-    return sitter?.takesMessages === true ? sitter : undefined;
+    const { active } = this.#seat;
+    return active?.consumesMessages === true ? active : undefined;
   }
 
   #disconnected(): void {
@@ -275,8 +279,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     return this.#links;
   }
 
-  protected override talkOwner(): SocketTalkOwner {
-    const links = (): PairLink[] => (this.#seat.sitter === undefined ? [] : [this.#seat.sitter]);
+  protected override talkOwner(): ConnectionControlOwner {
+    const links = (): PairLink[] => (this.#seat.active === undefined ? [] : [this.#seat.active]);
     const all = (): PairLink[] => [...links(), ...this.#lookers];
     return {
       sources: links,
@@ -286,10 +290,10 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     };
   }
 
-  protected override callsOwner(): SocketCallsOwner {
+  protected override callsOwner(): ConnectionCallsOwner {
     return {
       linkTo: (peerId) => {
-        const link = [this.#seat.sitter, ...this.#lookers].find((each) => each?.peerId === peerId);
+        const link = [this.#seat.active, ...this.#lookers].find((each) => each?.peerId === peerId);
         return link && { link, outbox: link === this.#reader ? this.#outbox : undefined };
       },
     };
@@ -325,21 +329,21 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     if (this.#lookers.delete(link)) this.peersChanged();
     this.countLost(link);
     if (reason !== undefined) this.#failed(reason, link);
-    this.#seat.leave(link);
+    this.#seat.remove(link);
   }
 
   /** A listener has many peers, so it reports each failure. A connector suppresses repeats. */
   #failed(cause: NonNullable<CloseReason>, place?: Place): void {
     if (this.#isConnecting) this.#triedToConnect();
     if (this.#connector === undefined) this.listenerFailed(cause, place);
-    else this.#failures.happened(cause, place);
+    else this.#failures.report(cause, place);
   }
 
   // Receiving.
 
   #arrived(envelope: EnvelopeReader, link: PairLink): Wait {
     if (!this.#firstUse.hasBegun) return this.#arrivedEarly(envelope, link);
-    const id = link.isOurs && envelope.labelled ? envelope : undefined;
+    const id = link.isPlexoPeer && envelope.labelled ? envelope : undefined;
     return this.arrivedBytes(envelope.topic, envelope.payload, id);
   }
 
@@ -355,8 +359,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     const { payload, labelled, originHigh, originLow, sequence, hops } = message;
     // The next message overwrites the reader.
     const topic = Span.of(message.topic.bytes);
-    const isTaken = link.isOurs && labelled;
-    const id: Label | undefined = isTaken ? { originHigh, originLow, sequence, hops } : undefined;
+    const hasId = link.isPlexoPeer && labelled;
+    const id: Label | undefined = hasId ? { originHigh, originLow, sequence, hops } : undefined;
     await Promise.race([this.#firstUse.wait(), link.gone]);
     try {
       await this.arrivedBytes(topic, payload, id, notes);
@@ -374,7 +378,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   /** 1 while a peer is connected, otherwise 0. */
   get peerCount(): number {
-    return this.#seat.sitter === undefined ? 0 : 1;
+    return this.#seat.active === undefined ? 0 : 1;
   }
 
   /**
@@ -388,14 +392,14 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     const sent = this.opening.unlessFailed(this.#outbox.passed(signal));
     const confirmed = sent.then(() => this.#confirmed(signal));
-    await unlessSilent(confirmed, () => this.#seat.sitter, this.silenceMsMax);
+    await withIdleTimeout(confirmed, () => this.#seat.active, this.silenceMsMax);
   }
 
   async #confirmed(signal: AbortSignal | undefined): Promise<void> {
-    const link = this.#seat.sitter;
+    const link = this.#seat.active;
     await link?.caughtUp(signal);
     // If the link still occupies the slot, the peer has confirmed.
-    if (link === undefined || link === this.#seat.sitter || link.unconfirmed === 0) return;
+    if (link === undefined || link === this.#seat.active || link.unconfirmed === 0) return;
     const { remote, unconfirmed } = link;
     const what = `before the peer at ${remote} had confirmed ${unconfirmed} messages`;
     if (this.#isShut) throw new ClosedError(`the pair was closed ${what}`);
@@ -405,11 +409,11 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   protected override receivers(): number {
-    return this.#reader?.isWanted === true ? 1 : 0;
+    return this.#reader?.isPeerAccepting === true ? 1 : 0;
   }
 
   protected override watchers(): number {
-    return this.#seat.sitter?.isWatcher === true ? this.receivers() : 0;
+    return this.#seat.active?.isWatcher === true ? this.receivers() : 0;
   }
 
   protected override receiversMax(): number {
@@ -430,7 +434,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       this.#outbox.close(new ClosedError("the pair was closed while the message waited"));
       this.#connector?.close();
       const unbound = this.#listener?.close();
-      const peer = this.#seat.sitter;
+      const peer = this.#seat.active;
       for (const link of this.#links) if (link !== peer) link.destroy();
       await peer?.finish(endsMs, lingerOver);
       await unbound;
@@ -452,7 +456,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 }
 
 const queueBytesMaxDefault = 64 * 1024 * 1024;
-const impatience: Patience = { timeoutMs: 0 };
+const noWait: Patience = { timeoutMs: 0 };
 /** An upper bound for the bytes that an envelope adds to topic and payload, including padding. */
 const envelopeBytesMax = 128;
 

@@ -21,12 +21,12 @@ import type { Neuron } from "../neuron.ts";
 import { completeQueueOptions, type Patience } from "../queue.ts";
 import { type TopicPattern, topicBytesMax } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
-import type { SocketCallsOwner } from "./control/connection-calls.ts";
-import type { SocketTalkOwner } from "./control/connection-control.ts";
+import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
+import type { ConnectionControlOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { type PubSubOptions, pubSubOptionTable } from "./pubsub/options.ts";
 import { Publisher } from "./pubsub/publisher.ts";
-import { Sources } from "./pubsub/sources.ts";
+import { RemotePublishers } from "./pubsub/remote-publishers.ts";
 import { PubSubSynapse, type Subscriber } from "./pubsub/synapse.ts";
 import type { WireLink } from "./wire/link.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
@@ -46,7 +46,7 @@ const subscribersMaxDefault = 1_024;
  */
 export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   readonly #publisher: Publisher;
-  readonly #sources: Sources;
+  readonly #sources: RemotePublishers;
   readonly #subscribersMax: number;
   /** The link on which the last message arrived. */
   #speaker: WireLink | undefined;
@@ -82,7 +82,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
         nodeConnected: () => this.#sources.retryNow(),
         malformed: (cause, link) => this.malformed(cause, link),
         failed: (cause, place) => this.listenerFailed(cause, place),
-        talked: (message, link) => this.talked(message, link),
+        controlReceived: (message, link) => this.talked(message, link),
         lost: (link) => this.countLost(link),
       },
     );
@@ -90,7 +90,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       // The limit applies to each frame, so it must also allow the longest topic.
       bodyBytesMax: Math.max(this.messageBytesMax, topicBytesMax),
     });
-    this.#sources = new Sources(sourceOptions, {
+    this.#sources = new RemotePublishers(sourceOptions, {
       isItself: (link) => this.isItself(link),
       arrived: (link, topic, payload, id) => {
         this.#speaker = link;
@@ -103,8 +103,8 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       malformed: (cause, link) => this.malformed(cause, link),
       failed: (cause, place) => this.connectionFailed(cause, place),
       lost: (link) => this.countLost(link),
-      untaken: (link, count) => this.countUntaken(link, count),
-      talked: (message, link) => this.talked(message, link),
+      undelivered: (link, count) => this.countUntaken(link, count),
+      controlReceived: (message, link) => this.talked(message, link),
       changed: () => this.peersChanged(),
     });
     this.#sources.add(options.peers ?? []);
@@ -191,10 +191,10 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     const recipients = this.#publisher.recipientsOf(synapse);
     if (recipients.length === 0) {
       // A kept message is not lost: late subscribers still get it.
-      if (synapse.neuron?.isKept !== true) synapse.unheard();
+      if (synapse.neuron?.isKept !== true) synapse.countUnclaimed();
       return undefined;
     }
-    synapse.heard();
+    synapse.reportUnclaimed();
     // Count one sent message per recipient, because each copy can arrive or be lost.
     synapse.sent += recipients.length - 1;
     synapse.bytesSent += (recipients.length - 1) * impulse.bytes.length;
@@ -227,7 +227,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   /** Subscribers request snapshots of kept values from their publishers, which send them back. */
-  protected override talkOwner(): SocketTalkOwner {
+  protected override talkOwner(): ConnectionControlOwner {
     const links = (): WireLink[] => [...this.#publisher.links(), ...this.#sources.links()];
     const linkTo = (peerId: string): WireLink | undefined => {
       for (const link of this.#publisher.links()) if (link.peerId === peerId) return link;
@@ -239,7 +239,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   /** Requests and replies may travel in either direction of a connection. */
-  protected override callsOwner(): SocketCallsOwner {
+  protected override callsOwner(): ConnectionCallsOwner {
     return {
       linkTo: (peerId) => {
         const subscriber = this.#publisher.subscriberOf(peerId);
@@ -298,7 +298,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
 
   protected override async shut(endsMs: number): Promise<void> {
     await this.opening.over();
-    for (const synapse of this.synapses.values()) synapse.heard();
+    for (const synapse of this.synapses.values()) synapse.reportUnclaimed();
     await closeWithin(endsMs, async (lingerOver) => {
       const ends = [this.#publisher, this.#sources];
       await Promise.all(ends.map((end) => end.close(endsMs, lingerOver)));

@@ -21,18 +21,18 @@ export class Readiness {
     await new Promise<void>((resolve, reject) => {
       let forgetSignal: (() => void) | undefined;
       const settle = (act: () => void): void => {
-        this.#remove(topic, look);
+        this.#remove(topic, check);
         forgetSignal?.();
         act();
       };
-      const look = (): void => {
+      const check = (): void => {
         try {
           if (isReady()) settle(resolve);
         } catch (cause) {
           settle(() => reject(cause));
         }
       };
-      this.#add(topic, look);
+      this.#add(topic, check);
       if (signal !== undefined) {
         forgetSignal = onAbort(signal, () => settle(() => reject(signal.reason)));
       }
@@ -42,21 +42,21 @@ export class Readiness {
   /** Reruns the checks that depend on `topic`, or all checks if it is undefined. */
   changed(topic?: string): void {
     if (topic === undefined) {
-      for (const waiters of this.#waiters.values()) for (const look of waiters) look();
+      for (const waiters of this.#waiters.values()) for (const check of waiters) check();
       return;
     }
-    for (const key of [topic, undefined]) for (const look of this.#waiters.get(key) ?? []) look();
+    for (const key of [topic, undefined]) for (const check of this.#waiters.get(key) ?? []) check();
   }
 
-  #add(topic: string | undefined, look: () => void): void {
+  #add(topic: string | undefined, check: () => void): void {
     const waiters = this.#waiters.get(topic);
-    if (waiters === undefined) this.#waiters.set(topic, new Set([look]));
-    else waiters.add(look);
+    if (waiters === undefined) this.#waiters.set(topic, new Set([check]));
+    else waiters.add(check);
   }
 
-  #remove(topic: string | undefined, look: () => void): void {
+  #remove(topic: string | undefined, check: () => void): void {
     const waiters = this.#waiters.get(topic);
-    waiters?.delete(look);
+    waiters?.delete(check);
     if (waiters?.size === 0) this.#waiters.delete(topic);
   }
 }

@@ -71,11 +71,16 @@ export interface Requests {
    * @param number The sequence number in the message's id.
    * @returns A function that removes the handler.
    */
-  expect(topic: string, number: number, taker: ReplyTaker): () => void;
+  expect(topic: string, number: number, handler: ReplyTaker): () => void;
   /**
    * Sends a request to any subject, without an id.
    * @returns A function that stops waiting for replies.
    * @throws {UsageError} if the request is too long.
    */
-  request(subject: string, payload: Uint8Array, marks: ArrivalNotes, taker: ReplyTaker): () => void;
+  request(
+    subject: string,
+    payload: Uint8Array,
+    marks: ArrivalNotes,
+    handler: ReplyTaker,
+  ): () => void;
 }

@@ -18,7 +18,7 @@ import type { Talk } from "./talk.ts";
 /** A transport's per-topic state, including the topic's bytes and whether the plexus subscribes. */
 export class WireSynapse extends Synapse {
   /** True while the enclosing plexus subscribes to the topic. */
-  wantedAbove = false;
+  isWantedByPlexus = false;
   /**
    * The cached result of `Junction.entryOf`, which saves a lookup. Undefined until first needed.
    */
@@ -194,11 +194,11 @@ export abstract class TransportGanglion<
   }
 
   #handOn(synapse: S, impulse: Impulse): Wait {
-    const above = this.junction;
-    if (above === undefined || !synapse.wantedAbove) return this.#deliver(synapse, impulse);
-    synapse.entry ??= above.entryOf(synapse.topic);
-    const there = above.arrive(impulse, this, undefined, synapse.entry);
-    return !synapse.hasReceptors ? there : both(this.#deliver(synapse, impulse), there);
+    const junction = this.junction;
+    if (junction === undefined || !synapse.isWantedByPlexus) return this.#deliver(synapse, impulse);
+    synapse.entry ??= junction.entryOf(synapse.topic);
+    const forwarded = junction.arrive(impulse, this, undefined, synapse.entry);
+    return !synapse.hasReceptors ? forwarded : both(this.#deliver(synapse, impulse), forwarded);
   }
 
   #deliver(synapse: S, impulse: Impulse): Wait {
@@ -230,7 +230,7 @@ export abstract class TransportGanglion<
   protected override makeSynapse(topic: string, neuron: Neuron | undefined): S {
     // Incoming messages carry the neuron, so that other transports can find their synapse by it.
     const synapse = this.makeWireSynapse(topic, neuron ?? this.junction?.neuronOf(topic));
-    synapse.wantedAbove = this.#wantedAbove.has(topic);
+    synapse.isWantedByPlexus = this.#wantedAbove.has(topic);
     return synapse;
   }
 
@@ -256,7 +256,7 @@ export abstract class TransportGanglion<
     if (wanted) this.#wantedAbove.add(target);
     else this.#wantedAbove.delete(target);
     for (const synapse of this.synapses.matching(target)) {
-      synapse.wantedAbove = this.#wantedAbove.has(synapse.topic);
+      synapse.isWantedByPlexus = this.#wantedAbove.has(synapse.topic);
     }
     this.interestChanged(target, wanted);
   }

@@ -1,12 +1,12 @@
 import process from "node:process";
 import { expect, test, vi } from "vitest";
-import { rehearse } from "./pair.ts";
+import { warmUp } from "./pair.ts";
 
 test("the warm-up message arrives, and leaves nothing behind", async () => {
   const warn = vi.spyOn(process, "emitWarning");
   // What other files have left may end meanwhile.
   const before = new Set(process.getActiveResourcesInfo());
-  expect(rehearse()).toEqual(new Uint8Array(1));
+  expect(warmUp()).toEqual(new Uint8Array(1));
   // What it left for the end of the tick has run by then.
   await new Promise((resolve) => setImmediate(resolve));
   const after = process.getActiveResourcesInfo();

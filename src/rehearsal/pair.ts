@@ -8,8 +8,8 @@
  */
 
 import { bytesCodec } from "../codec/bytes.ts";
-import type { SocketCallsOwner } from "../ganglion/control/connection-calls.ts";
-import type { SocketTalkOwner } from "../ganglion/control/connection-control.ts";
+import type { ConnectionCallsOwner } from "../ganglion/control/connection-calls.ts";
+import type { ConnectionControlOwner } from "../ganglion/control/connection-control.ts";
 import { PairLink } from "../ganglion/pair/link.ts";
 import { PairSynapse } from "../ganglion/pair/synapse.ts";
 import { NumberedSynapses } from "../ganglion/wire/numbered-synapses.ts";
@@ -30,28 +30,28 @@ import type { Peer } from "../protocol/zmtp/handshake.ts";
 import type { Wait } from "../waiting/wait.ts";
 
 /** One warm-up per process is enough, because all ganglia share the compiled code. */
-let isOver = false;
+let isScheduled = false;
 
 /** Warms up at the end of this event-loop tick, unless this process has already done so. */
-export function rehearseSoon(): void {
-  if (isOver) return;
-  isOver = true;
-  new Turn(rehearse).ask();
+export function warmUpSoon(): void {
+  if (isScheduled) return;
+  isScheduled = true;
+  new Turn(warmUp).ask();
 }
 
 /** @returns The bytes that were received. */
-export function rehearse(): Uint8Array | undefined {
-  const receiver = new Actor(() => {});
-  const sender = new Actor((frame) => receiver.take(frame));
+export function warmUp(): Uint8Array | undefined {
+  const receiver = new InMemoryPair(() => {});
+  const sender = new InMemoryPair((frame) => receiver.take(frame));
   const [from, to] = [new Plexus({ ganglia: [sender] }), new Plexus({ ganglia: [receiver] })];
   const line = new Neuron("Line", new Namespace("warmup"), bytesCodec);
-  let heard: Uint8Array | undefined;
+  let received: Uint8Array | undefined;
   to.react(line, (bytes) => {
-    heard = bytes;
+    received = bytes;
   });
   void from.transmit(line, new Uint8Array(1));
   sender.finish();
-  return heard;
+  return received;
 }
 
 const bytesMax = 1_000;
@@ -63,7 +63,7 @@ const peer: Peer = {
 };
 
 /** A pair without a connection. */
-class Actor extends SocketGanglion<PairSynapse> {
+class InMemoryPair extends SocketGanglion<PairSynapse> {
   readonly #outbox = new Outbox<PairSynapse>("warmup", undefined, bytesMax);
   readonly #numbering = new TopicNumbering();
   readonly #synapses = new NumberedSynapses<PairSynapse>();
@@ -79,11 +79,11 @@ class Actor extends SocketGanglion<PairSynapse> {
       writable: () => {},
       malformed: () => {},
       closed: () => {},
-      talked: () => undefined,
-      introduced: () => {},
+      controlReceived: () => undefined,
+      identityUpdated: () => {},
       arrived: () => undefined,
       arrivedCompact: (message) => this.arrivedNumbered(message, this.#synapses),
-      number: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
+      numberTopic: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
     });
     const target = {
       write: (frames: readonly Uint8Array[]) => {
@@ -119,11 +119,11 @@ class Actor extends SocketGanglion<PairSynapse> {
     return [];
   }
 
-  protected override talkOwner(): SocketTalkOwner {
+  protected override talkOwner(): ConnectionControlOwner {
     return { sources: () => [], linkTo: () => undefined, isOpening: () => false };
   }
 
-  protected override callsOwner(): SocketCallsOwner {
+  protected override callsOwner(): ConnectionCallsOwner {
     return { linkTo: () => undefined };
   }
 

@@ -14,13 +14,13 @@ import type { Outbox } from "../wire/outbox.ts";
 import type { ControlLink } from "./connection-control.ts";
 
 /** One connection to a peer, as far as call frames need it. */
-export interface CallLink extends Pick<ControlLink, "talks" | "talkBytesMax"> {
+export interface CallLink extends Pick<ControlLink, "supportsControl" | "controlBytesMax"> {
   /** True if the peer's version supports call frames. */
-  readonly hasCalls: boolean;
+  readonly supportsCalls: boolean;
   /** True if the peer supports call frames and the connection is open. */
   readonly carriesCalls: boolean;
   /** The error for a payload that is too large for the peer; undefined if the payload fits. */
-  objectionTo(synapse: WireSynapse, payloadByteCount: number): UsageError | undefined;
+  sizeErrorFor(synapse: WireSynapse, payloadByteCount: number): UsageError | undefined;
   /** Sends both parts as one control message. @returns A promise while the send buffer is full. */
   sendCall(head: Uint8Array, payload: Uint8Array | undefined): Wait;
 }
@@ -32,7 +32,7 @@ export interface CallRoute {
   readonly outbox: Pick<Outbox<WireSynapse>, "after"> | undefined;
 }
 
-export interface SocketCallsOwner {
+export interface ConnectionCallsOwner {
   linkTo(peer: string): CallRoute | undefined;
   readonly publish?: CallCarrier["publish"];
 }
@@ -40,10 +40,10 @@ export interface SocketCallsOwner {
 export class SocketCalls implements CallCarrier {
   readonly publish?: NonNullable<CallCarrier["publish"]>;
   readonly #host: CarrierHost<WireSynapse>;
-  readonly #owner: SocketCallsOwner;
+  readonly #owner: ConnectionCallsOwner;
   readonly #links = new Map<string, CallRoute>();
 
-  constructor(host: CarrierHost<WireSynapse>, owner: SocketCallsOwner) {
+  constructor(host: CarrierHost<WireSynapse>, owner: ConnectionCallsOwner) {
     this.#host = host;
     this.#owner = owner;
     if (owner.publish !== undefined) this.publish = owner.publish;
@@ -60,7 +60,7 @@ export class SocketCalls implements CallCarrier {
 
   predatesCalls(peer: string): boolean {
     const link = this.#owner.linkTo(peer)?.link;
-    return link?.talks === true && !link.hasCalls;
+    return link?.supportsControl === true && !link.supportsCalls;
   }
 
   check(frame: OutgoingFrame): void {
@@ -68,10 +68,10 @@ export class SocketCalls implements CallCarrier {
     const link = this.#linkTo(frame.peer)?.link;
     if (impulse !== undefined) {
       this.#host.checkSize(impulse);
-      const objection = link?.objectionTo(this.#host.synapseOf(impulse), impulse.bytes.length);
-      if (objection !== undefined) throw objection;
+      const sizeError = link?.sizeErrorFor(this.#host.synapseOf(impulse), impulse.bytes.length);
+      if (sizeError !== undefined) throw sizeError;
     }
-    if (link !== undefined) checkFrameLength(frame, link.talkBytesMax, "messageBytesMax");
+    if (link !== undefined) checkFrameLength(frame, link.controlBytesMax, "messageBytesMax");
   }
 
   send({ peer, head, impulse }: OutgoingFrame): Wait {
@@ -79,7 +79,7 @@ export class SocketCalls implements CallCarrier {
     const payload = impulse?.bytes;
     const byteCount = head.length + (payload?.length ?? 0);
     // The peer may have reconnected with a lower limit since `check` accepted the frame.
-    if (link === undefined || byteCount > link.talkBytesMax) return undefined;
+    if (link === undefined || byteCount > link.controlBytesMax) return undefined;
     if (impulse !== undefined) this.#host.sent(impulse);
     if (outbox === undefined || !isOrderedFrame(head)) return link.sendCall(head, payload);
     return outbox.after(() => void link.sendCall(head, payload), byteCount);

@@ -20,21 +20,21 @@ export interface ControlLink {
   /** The id of the plexus that contains the peer's ganglion, if any. */
   readonly nodeId: string | undefined;
   /** True if the connection is open and the peer supports control messages. */
-  readonly talks: boolean;
+  readonly supportsControl: boolean;
   /** Describes the peer if it does not support control messages; see `Talk.strangers`. */
   readonly incompatiblePeer: string | undefined;
   /** True while reading is paused because a local reactant is slow. */
-  readonly isHeld: boolean;
+  readonly isPaused: boolean;
   /** The size limit that the peer has announced, for error messages. */
   readonly messageBytesMax: number;
   /** The size limit for one control message. */
-  readonly talkBytesMax: number;
+  readonly controlBytesMax: number;
   /** Sends one control message. @returns A promise while the send buffer is full. */
-  say(message: Uint8Array): Wait;
+  sendControl(message: Uint8Array): Wait;
 }
 
 /** The transport's connections. */
-export interface SocketTalkOwner {
+export interface ConnectionControlOwner {
   /** The connections on which messages arrive. */
   sources(): Iterable<ControlLink>;
   /** All connections, including send-only ones. Absent if they equal `sources`. */
@@ -45,7 +45,7 @@ export interface SocketTalkOwner {
 }
 
 /** Reports a control message that is too large for a peer. */
-type Refuse = (topic: string, cause: UsageError) => void;
+type ReportTooLarge = (topic: string, cause: UsageError) => void;
 
 export class SocketTalk implements Talk {
   /** The ganglion's id, which peers learn in the handshake. */
@@ -53,14 +53,19 @@ export class SocketTalk implements Talk {
   readonly isShared = false;
   readonly isOverheard = false;
   readonly calls: CallCarrier;
-  readonly #owner: SocketTalkOwner;
-  readonly #refuse: Refuse;
+  readonly #owner: ConnectionControlOwner;
+  readonly #reportTooLarge: ReportTooLarge;
 
-  constructor(name: string, owner: SocketTalkOwner, calls: CallCarrier, refuse: Refuse) {
+  constructor(
+    name: string,
+    owner: ConnectionControlOwner,
+    calls: CallCarrier,
+    reportTooLarge: ReportTooLarge,
+  ) {
     this.calls = calls;
     this.name = name;
     this.#owner = owner;
-    this.#refuse = refuse;
+    this.#reportTooLarge = reportTooLarge;
   }
 
   /** Only the peers that belong to a plexus, because the others would not respond. */
@@ -82,7 +87,7 @@ export class SocketTalk implements Talk {
   }
 
   get isHeld(): boolean {
-    for (const { isHeld } of this.#owner.sources()) if (isHeld) return true;
+    for (const { isPaused } of this.#owner.sources()) if (isPaused) return true;
     return false;
   }
 
@@ -90,16 +95,16 @@ export class SocketTalk implements Talk {
   attend(): void {}
 
   messageBytesMax(peer: string | undefined): number {
-    return Math.min(...this.#linksTo(peer).map(({ talkBytesMax }) => talkBytesMax));
+    return Math.min(...this.#linksTo(peer).map(({ controlBytesMax }) => controlBytesMax));
   }
 
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
     let wait: Wait;
     for (const link of this.#linksTo(peer)) {
       // The peer would close the connection on an oversized message.
-      if (message.length > link.talkBytesMax)
-        this.#refuse(topic, tooLongError(topic, message, link));
-      else wait = link.say(message);
+      if (message.length > link.controlBytesMax)
+        this.#reportTooLarge(topic, tooLongError(topic, message, link));
+      else wait = link.sendControl(message);
     }
     // Only unicasts are large enough to need backpressure.
     return peer === undefined ? undefined : wait;
@@ -107,14 +112,14 @@ export class SocketTalk implements Talk {
 
   #linksTo(peer: string | undefined): ControlLink[] {
     const links = peer === undefined ? [...this.#owner.sources()] : [this.#owner.linkTo(peer)];
-    return links.flatMap((link) => (link?.talks ? link : []));
+    return links.flatMap((link) => (link?.supportsControl ? link : []));
   }
 }
 
 function idsOf(links: Iterable<ControlLink>): Set<string> {
   const ids = new Set<string>();
-  for (const { talks, nodeId, peerId } of links) {
-    if (talks && nodeId !== undefined && peerId !== undefined) ids.add(peerId);
+  for (const { supportsControl, nodeId, peerId } of links) {
+    if (supportsControl && nodeId !== undefined && peerId !== undefined) ids.add(peerId);
   }
   return ids;
 }

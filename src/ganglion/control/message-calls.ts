@@ -17,7 +17,7 @@ import {
 import type { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
 import type { Carrier, Outbox } from "../wire/outbox.ts";
 
-export interface CustomCallsParts {
+export interface MessageCallsParts {
   readonly host: CarrierHost<EnvelopeSynapse>;
   readonly carrier: Carrier<EnvelopeSynapse>;
   /** The send queues for ordinary messages and for control messages. */
@@ -29,15 +29,15 @@ export interface CustomCallsParts {
   wrap(frame: Uint8Array, peer: string): readonly [EnvelopeSynapse, Impulse];
 }
 
-export class CustomCalls implements CallCarrier {
-  readonly #parts: CustomCallsParts;
+export class MessageCalls implements CallCarrier {
+  readonly #parts: MessageCallsParts;
   /**
    * The id of the last published message. Its further frames are sent as control messages, so that
    * subscribers get it only once.
    */
   #published: Label | undefined;
 
-  constructor(parts: CustomCallsParts) {
+  constructor(parts: MessageCallsParts) {
     this.#parts = parts;
   }
 

@@ -5,7 +5,7 @@ import { Neuron } from "../../neuron.ts";
 import { Plexus } from "../../plexus.ts";
 import { turn } from "../../testing/until.ts";
 import { CustomGanglion } from "../custom.ts";
-import { talkTopic } from "./message-control.ts";
+import { controlTopic } from "./message-control.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
@@ -123,7 +123,7 @@ test("an end that belongs to no plexus takes no notice of it", async () => {
 test("a frame that is too short is malformed", async () => {
   const [sender, receiver] = [open(), open()];
   opened.push(sender, receiver);
-  await sender.transmitRaw(talkTopic, new Uint8Array(3));
+  await sender.transmitRaw(controlTopic, new Uint8Array(3));
   await sender.flush();
   expect(receiver.stats().dropped).toEqual({ malformed: 1 });
 });

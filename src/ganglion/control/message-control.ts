@@ -12,43 +12,43 @@ import type { Talk } from "../talk.ts";
 import { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
 import { Outbox } from "../wire/outbox.ts";
 import { type HeardTalk, SharedTalk } from "../wire/shared-talk.ts";
-import { CustomCalls, type CustomCallsParts } from "./message-calls.ts";
+import { MessageCalls, type MessageCallsParts } from "./message-calls.ts";
 
-export const talkTopic = "$plexo.talk";
+export const controlTopic = "$plexo.talk";
 
 /** How many control messages may be queued while `send` is busy. */
 const queue = { limit: 100, policy: "block" } as const;
 const queueBytesMax = 256 * 1024;
 
-class TalkSynapse extends EnvelopeSynapse {
+class ControlSynapse extends EnvelopeSynapse {
   /** Reports only what the medium refuses. Peers recover from other drops by asking again. */
   override dropped(reason: DropReason, count?: number, cause?: unknown): void {
     if (reason === "unsendable") super.dropped(reason, count, cause);
   }
 }
 
-export class CustomTalk implements Talk {
+export class MessageControl implements Talk {
   readonly peers = undefined;
   readonly isOpening = false;
   readonly isShared = true;
   readonly isOverheard = true;
   /** A separate queue, so that control messages take no room from ordinary messages. */
   readonly outbox: Outbox<EnvelopeSynapse>;
-  readonly calls: CustomCalls;
+  readonly calls: MessageCalls;
   readonly #frames = new SharedTalk(new Origin().text);
   /**
    * Gives control messages ids, so that bridges that treat them as ordinary messages drop
    * duplicates.
    */
   readonly #origin = new Origin();
-  readonly #synapse: TalkSynapse;
-  #heldCount = 0;
+  readonly #synapse: ControlSynapse;
+  #pauseCount = 0;
 
-  constructor(owner: SynapseOwner, parts: Omit<CustomCallsParts, "control" | "name" | "wrap">) {
-    this.#synapse = new TalkSynapse(talkTopic, undefined, owner);
+  constructor(owner: SynapseOwner, parts: Omit<MessageCallsParts, "control" | "name" | "wrap">) {
+    this.#synapse = new ControlSynapse(controlTopic, undefined, owner);
     this.outbox = new Outbox("talk", queue, queueBytesMax);
     this.outbox.connect(parts.carrier);
-    this.calls = new CustomCalls({
+    this.calls = new MessageCalls({
       ...parts,
       control: this.outbox,
       name: this.name,
@@ -61,7 +61,7 @@ export class CustomTalk implements Talk {
   }
 
   get isHeld(): boolean {
-    return this.#heldCount > 0;
+    return this.#pauseCount > 0;
   }
 
   /** Nothing to do: all control messages arrive anyway. */
@@ -74,7 +74,7 @@ export class CustomTalk implements Talk {
 
   #impulseOf(message: Uint8Array, peer: string | undefined): Impulse {
     const label = this.#origin.label(this.#synapse.sequence++);
-    return Impulse.ofBytes(talkTopic, this.#frames.frame(message, peer), undefined, label);
+    return Impulse.ofBytes(controlTopic, this.#frames.frame(message, peer), undefined, label);
   }
 
   /**
@@ -85,9 +85,9 @@ export class CustomTalk implements Talk {
   }
 
   /** Marks reading as paused until a slow reactant has room. @param wait Must not reject. */
-  async hold(wait: Promise<void>): Promise<void> {
-    this.#heldCount += 1;
+  async pauseUntil(wait: Promise<void>): Promise<void> {
+    this.#pauseCount += 1;
     await wait;
-    this.#heldCount -= 1;
+    this.#pauseCount -= 1;
   }
 }

@@ -26,7 +26,7 @@ export interface PairLinkOwner extends WireLinkOwner {
   /** Like `arrived`, for a message in the compact form. */
   arrivedCompact(message: CompactReader): Wait;
   /** Numbers a topic and creates its compact-form writer. Called for the topic's first message. */
-  number(synapse: PairSynapse, impulse: Impulse): CompactTopic;
+  numberTopic(synapse: PairSynapse, impulse: Impulse): CompactTopic;
 }
 
 export class PairLink extends WireLink implements Carrier<PairSynapse> {
@@ -46,7 +46,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
       this.#carryEnvelope(synapse, impulse);
       return;
     }
-    synapse.compact ??= this.#owner.number(synapse, impulse);
+    synapse.compact ??= this.#owner.numberTopic(synapse, impulse);
     this.countSent(this.#sender.send(this.output, synapse.compact, impulse), 1);
   }
 
@@ -55,7 +55,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
     // Read once: each read of a byte array's length takes 2 ns (Node 20).
     const payloadByteCount = payload.length;
     const output = this.output;
-    const id = this.isOurs ? label : undefined;
+    const id = this.isPlexoPeer ? label : undefined;
     const bodyByteCount = envelopes.byteCount(payloadByteCount, id !== undefined);
     const byteCount = frameHeadByteCount(bodyByteCount) + bodyByteCount;
     const paddingByteCount = -payloadByteCount & 7;
@@ -81,11 +81,11 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
 
   protected override bodyByteCountOf(synapse: PairSynapse, payloadByteCount: number): number {
     // Use the envelope size for the compact form too, so that a limit is the same for every peer.
-    return synapse.envelopes.byteCount(payloadByteCount, this.isOurs);
+    return synapse.envelopes.byteCount(payloadByteCount, this.isPlexoPeer);
   }
 
   protected override receive(body: Span, more: boolean): void {
-    if (this.dropsPart(more)) return;
+    if (this.dropsMultipart(more)) return;
     this.countReceived();
     let wait: Wait;
     try {
@@ -94,7 +94,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
       if (!(cause instanceof PeerError)) throw cause;
       this.dropMalformed(cause);
     }
-    if (wait !== undefined) this.holdUntil(wait);
+    if (wait !== undefined) this.pauseUntil(wait);
     if (body.byteCount > idleBodyBytesMax) {
       this.#envelope = new EnvelopeReader();
       this.#message.release();

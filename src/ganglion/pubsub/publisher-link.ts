@@ -67,7 +67,7 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
 
   /** Called by the connection; see `FrameHandler`. */
   triple(topic: Span, payload: Span, id: Span): boolean {
-    if (!this.isTaking || this.isCompact) return false;
+    if (!this.isReceiving || this.isCompact) return false;
     return this.#reader?.triple(topic, payload, id) ?? false;
   }
 
@@ -77,7 +77,7 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
   }
 
   #receiveCompact(body: Span, more: boolean): void {
-    if (this.dropsPart(more)) return;
+    if (this.dropsMultipart(more)) return;
     this.countReceived();
     let wait: Wait;
     try {
@@ -87,7 +87,7 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
       if (!(cause instanceof PeerError)) throw cause;
       this.dropMalformed(cause);
     }
-    if (wait !== undefined) this.holdUntil(wait);
+    if (wait !== undefined) this.pauseUntil(wait);
     if (body.byteCount > idleBodyBytesMax) this.#message.release();
   }
 
@@ -119,7 +119,7 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
       if (!(cause instanceof PeerError)) throw cause;
       this.dropMalformed(cause);
     }
-    if (wait !== undefined) this.holdUntil(wait);
+    if (wait !== undefined) this.pauseUntil(wait);
   }
 
   malformed(cause: PeerError): void {

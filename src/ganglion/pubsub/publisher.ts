@@ -14,13 +14,13 @@ import type { CompleteQueueOptions, Patience } from "../../queue.ts";
 import { isSameList } from "../../same-list.ts";
 import { isTopic } from "../../topic.ts";
 import { both, type Wait } from "../../waiting/wait.ts";
+import { withIdleTimeout } from "../wire/idle-timeout.ts";
 import type { WireLink } from "../wire/link.ts";
 import { Outbox } from "../wire/outbox.ts";
-import { unlessSilent } from "../wire/silence.ts";
-import { QueueTotal } from "./queue-total.ts";
 import { SharedMessage } from "./shared-message.ts";
 import { SubscriberLink } from "./subscriber-link.ts";
 import type { PubSubSynapse, Subscriber } from "./synapse.ts";
+import { TotalQueueLimit } from "./total-queue-limit.ts";
 
 const utf8 = new TextDecoder();
 
@@ -36,7 +36,7 @@ export interface PublisherOwner {
   /** @param place The connection's remote address; undefined if no connection was established. */
   failed(cause: NonNullable<CloseReason>, place?: Place): void;
   /** A subscriber has sent a control message. */
-  talked(message: Uint8Array, link: WireLink): Wait;
+  controlReceived(message: Uint8Array, link: WireLink): Wait;
   /** A link has closed. Up to `link.unconfirmed` messages may be lost. */
   lost(link: WireLink): void;
 }
@@ -56,24 +56,24 @@ export class Publisher {
   readonly #owner: PublisherOwner;
   readonly #index: SubscriptionIndex<Subscriber>;
   readonly #subscribers = new Set<Subscriber>();
-  readonly #queueTotal: QueueTotal;
+  readonly #queueTotal: TotalQueueLimit;
   readonly #shared = new SharedMessage();
   /** Numbers the topics for the compact form. All subscribers share the numbers. */
   readonly #numbering = new TopicNumbering();
   /** The synapses whose `recipients` are cached. */
-  #found: PubSubSynapse[] = [];
-  #foundVersion = 0;
+  #cached: PubSubSynapse[] = [];
+  #cachedVersion = 0;
   #listener: Listener | undefined;
   #referenced = true;
   #isShut = false;
   /** True while a call of `subscribersChanged` is scheduled. */
-  #changeWaits = false;
+  #isChangeScheduled = false;
 
   /** @throws {UsageError} if a limit is out of range. */
   constructor(options: PublisherOptions, owner: PublisherOwner) {
     this.#options = options;
     this.#owner = owner;
-    this.#queueTotal = new QueueTotal(options.queueBytesTotalMax);
+    this.#queueTotal = new TotalQueueLimit(options.queueBytesTotalMax);
     this.#index = new SubscriptionIndex(options.limits, ({ link }, cause) => link.giveUp(cause));
   }
 
@@ -99,7 +99,9 @@ export class Publisher {
 
   /** The subscriber with this ganglion id, unless its connection is closing. */
   subscriberOf(peerId: string): Subscriber | undefined {
-    return [...this.#subscribers].findLast(({ link }) => link.peerId === peerId && link.talks);
+    return [...this.#subscribers].findLast(
+      ({ link }) => link.peerId === peerId && link.supportsControl,
+    );
   }
 
   /** The current subscribers of the topic with these bytes. */
@@ -117,23 +119,23 @@ export class Publisher {
 
   /** The subscribers of the synapse's topic. Cached until a subscription changes. */
   recipientsOf(synapse: PubSubSynapse): readonly Subscriber[] {
-    if (this.#foundVersion !== this.#index.version) this.forgetRecipients();
+    if (this.#cachedVersion !== this.#index.version) this.forgetRecipients();
     if (synapse.recipients === undefined) {
       const recipients = this.#index.match(synapse.topicBytes);
       // Thousands of topics often have the same recipients. Sharing one list keeps it in the CPU
       // cache.
-      const known = this.#found.at(-1)?.recipients ?? [];
+      const known = this.#cached.at(-1)?.recipients ?? [];
       synapse.recipients = isSameList(recipients, known) ? known : recipients;
-      this.#found.push(synapse);
+      this.#cached.push(synapse);
     }
     return synapse.recipients;
   }
 
   /** Clears all cached recipients, so that idle topics do not retain disconnected subscribers. */
   forgetRecipients(): void {
-    for (const synapse of this.#found) synapse.recipients = undefined;
-    this.#found = [];
-    this.#foundVersion = this.#index.version;
+    for (const synapse of this.#cached) synapse.recipients = undefined;
+    this.#cached = [];
+    this.#cachedVersion = this.#index.version;
   }
 
   /** Sends the message to each recipient, or queues it for a slow one. */
@@ -147,7 +149,7 @@ export class Publisher {
     let isQueued = false;
     const isShared = recipients.length > 1 && impulse.bytes.length < byReferenceBytesMin;
     for (const { link, outbox } of recipients) {
-      if (isShared && outbox.isPassable) {
+      if (isShared && outbox.canBypass) {
         link.carryShared(synapse, impulse, this.#shared);
         continue;
       }
@@ -185,7 +187,7 @@ export class Publisher {
   async flush(silenceMsMax: number, signal: AbortSignal | undefined): Promise<void> {
     const flushed = ({ link, outbox }: Subscriber): Promise<void> => {
       const caughtUp = outbox.passed(signal).then(() => link.caughtUp(signal));
-      return unlessSilent(caughtUp, () => link, silenceMsMax);
+      return withIdleTimeout(caughtUp, () => link, silenceMsMax);
     };
     await Promise.all([...this.#subscribers].map(flushed));
   }
@@ -221,7 +223,7 @@ export class Publisher {
     const link: SubscriberLink = new SubscriberLink(connection, {
       ready: () => {
         subscriber.outbox.connect(link);
-        if (link.isOurs) this.#owner.nodeConnected();
+        if (link.isPlexoPeer) this.#owner.nodeConnected();
         this.#owner.linksChanged();
       },
       writable: () => subscriber.outbox.flush(),
@@ -236,8 +238,8 @@ export class Publisher {
         return synapse.compact;
       },
       malformed: (cause) => this.#owner.malformed(cause, link),
-      talked: (message) => this.#owner.talked(message, link),
-      introduced: () => {
+      controlReceived: (message) => this.#owner.controlReceived(message, link),
+      identityUpdated: () => {
         this.#owner.linksChanged();
         this.#changed();
       },
@@ -267,10 +269,10 @@ export class Publisher {
 
   /** Batches change notifications in a microtask, because many subscriptions arrive at once. */
   #changed(): void {
-    if (this.#changeWaits) return;
-    this.#changeWaits = true;
+    if (this.#isChangeScheduled) return;
+    this.#isChangeScheduled = true;
     queueMicrotask(() => {
-      this.#changeWaits = false;
+      this.#isChangeScheduled = false;
       this.#owner.subscribersChanged();
     });
   }

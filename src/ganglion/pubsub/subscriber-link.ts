@@ -47,7 +47,7 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
   #carryFrames({ topicBytes: topic }: PubSubSynapse, impulse: Impulse): void {
     const { bytes: payload, label } = impulse;
     const output = this.output;
-    const id = this.isOurs ? label : undefined;
+    const id = this.isPlexoPeer ? label : undefined;
     const byteCount = topicMessageByteCount(topic, payload.length, id !== undefined);
     if (payload.length < byReferenceBytesMin) {
       const at = output.reserve(byteCount);
@@ -73,7 +73,7 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
       return;
     }
     const output = this.output;
-    const id = this.isOurs ? impulse.label : undefined;
+    const id = this.isPlexoPeer ? impulse.label : undefined;
     const message = shared.bytesOf(synapse, impulse, id);
     const at = output.reserve(message.length);
     output.chunk.put(message, at);

@@ -19,8 +19,8 @@ export class PubSubSynapse extends WireSynapse {
   /**
    * The number of consecutive messages without a subscriber, and how many of them were reported.
    */
-  #unheard = 0;
-  #told = 0;
+  #unclaimedCount = 0;
+  #reportedCount = 0;
 
   /**
    * Counts a message without a subscriber. Publishing before any subscriber connects is normal, so
@@ -28,21 +28,21 @@ export class PubSubSynapse extends WireSynapse {
    * `IncidentRateLimiter` would report the first twenty individually, and need an incident object
    * for every message.
    */
-  unheard(): void {
+  countUnclaimed(): void {
     this.countDropped("unclaimed", 1);
-    this.#unheard += 1;
-    if (this.#unheard >= 2 * this.#told) this.#tell();
+    this.#unclaimedCount += 1;
+    if (this.#unclaimedCount >= 2 * this.#reportedCount) this.#report();
   }
 
   /** Reports the unreported rest. Call it when a message has a subscriber, or on close. */
-  heard(): void {
-    if (this.#unheard > this.#told) this.#tell();
-    this.#unheard = 0;
-    this.#told = 0;
+  reportUnclaimed(): void {
+    if (this.#unclaimedCount > this.#reportedCount) this.#report();
+    this.#unclaimedCount = 0;
+    this.#reportedCount = 0;
   }
 
-  #tell(): void {
-    this.tellDropped("unclaimed", this.#unheard - this.#told);
-    this.#told = this.#unheard;
+  #report(): void {
+    this.tellDropped("unclaimed", this.#unclaimedCount - this.#reportedCount);
+    this.#reportedCount = this.#unclaimedCount;
   }
 }

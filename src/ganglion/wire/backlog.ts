@@ -25,7 +25,7 @@ export class Backlog<Message> {
   readonly #waiting: BoundedQueue<Message>;
   #isBlocked = false;
   #isClosed = false;
-  #tellEmpty: (() => void)[] = [];
+  #emptyWaiters: (() => void)[] = [];
 
   constructor({ deliver, overflowed, limit = limitDefault, bytes }: BacklogOptions<Message>) {
     this.#deliver = deliver;
@@ -46,29 +46,29 @@ export class Backlog<Message> {
   /** Delivers a message now, or buffers it behind earlier ones. */
   take(message: Message): void {
     if (this.#isBlocked) void this.#waiting.offer(message);
-    else this.#hand(message);
+    else this.#deliverNow(message);
   }
 
   /** Pauses delivery until `until` settles. Does nothing if delivery is already blocked. */
-  holdUp(over: Promise<void>): void {
-    if (!this.#isBlocked) this.#block(over);
+  holdUp(until: Promise<void>): void {
+    if (!this.#isBlocked) this.#block(until);
   }
 
   /** Resolves when the backlog is empty and delivery is not blocked. */
   empty(): Promise<void> {
     if (!this.#isBlocked) return Promise.resolve();
-    return new Promise((resolve) => this.#tellEmpty.push(resolve));
+    return new Promise((resolve) => this.#emptyWaiters.push(resolve));
   }
 
   /** Drops all buffered messages. @returns The dropped messages, oldest first. */
   close(): Message[] {
     this.#isBlocked = true;
     this.#isClosed = true;
-    this.#tellAll();
+    this.#notifyEmpty();
     return this.#waiting.clear();
   }
 
-  #hand(message: Message): void {
+  #deliverNow(message: Message): void {
     const wait = this.#deliver(message);
     if (wait !== undefined) this.#block(wait);
   }
@@ -84,16 +84,16 @@ export class Backlog<Message> {
     while (!this.#isBlocked) {
       const message = this.#waiting.shift();
       if (message === undefined) {
-        this.#tellAll();
+        this.#notifyEmpty();
         return;
       }
-      this.#hand(message);
+      this.#deliverNow(message);
     }
   }
 
-  #tellAll(): void {
-    const waiting = this.#tellEmpty;
-    this.#tellEmpty = [];
-    for (const tell of waiting) tell();
+  #notifyEmpty(): void {
+    const waiting = this.#emptyWaiters;
+    this.#emptyWaiters = [];
+    for (const resolve of waiting) resolve();
   }
 }

@@ -7,11 +7,11 @@ import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";
 
 export class CompactSender {
-  readonly #told = new ToldNumbers();
+  readonly #announced = new ToldNumbers();
 
   /** True if the peer knows the topic by its number. */
   knows({ number }: CompactTopic): boolean {
-    return this.#told.has(number);
+    return this.#announced.has(number);
   }
 
   /** Sends one message. @returns Its length including the frame header. */
@@ -32,7 +32,7 @@ export class CompactSender {
     const payloadAt = topic.writeHead(chunk, headAt, label, isNamed, fields);
     if (isCopied) chunk.put(payload, payloadAt);
     else output.append(payload);
-    if (isNamed && topic.number !== 0) this.#told.add(topic.number);
+    if (isNamed && topic.number !== 0) this.#announced.add(topic.number);
     return byteCount;
   }
 }

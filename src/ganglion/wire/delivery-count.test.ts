@@ -39,9 +39,9 @@ describe("DeliveryCount", () => {
     const theirs = new DeliveryCount();
     ours.sent = 2 ** 53 - 1;
     theirs.received = 2 ** 53 - 2;
-    theirs.isOver = true;
+    theirs.isClosing = true;
     ours.pinged(theirs.context());
-    expect([ours.isPeerOver, ours.unconfirmed]).toEqual([true, 1]);
+    expect([ours.isPeerClosing, ours.unconfirmed]).toEqual([true, 1]);
   });
 
   test("foreign contexts are ignored", () => {
@@ -49,7 +49,7 @@ describe("DeliveryCount", () => {
     ours.sent = 1;
     ours.pinged(new Uint8Array(0));
     ours.ponged(new Uint8Array(8).fill(255));
-    expect(ours.isPeerOver).toBe(false);
+    expect(ours.isPeerClosing).toBe(false);
     expect(ours.unconfirmed).toBe(1);
   });
 });

@@ -22,9 +22,9 @@ export class DeliveryCount {
   sent = 0;
   received = 0;
   /** True once this side accepts no more messages. */
-  isOver = false;
+  isClosing = false;
   /** True once the peer accepts no more messages. */
-  isPeerOver = false;
+  isPeerClosing = false;
   #confirmed = 0;
 
   get unconfirmed(): number {
@@ -37,7 +37,7 @@ export class DeliveryCount {
     const view = new DataView(context.buffer);
     writeCount(view, 0, this.received);
     writeCount(view, 8, this.sent);
-    if (this.isOver) context[0] = 1;
+    if (this.isClosing) context[0] = 1;
     return context;
   }
 
@@ -45,7 +45,7 @@ export class DeliveryCount {
   pinged(context: Uint8Array): void {
     if (context.length !== contextByteCount) return;
     this.#confirm(readCount(viewOf(context), 0));
-    this.isPeerOver = context[0] === 1;
+    this.isPeerClosing = context[0] === 1;
   }
 
   /** Reads our own context, which a PONG has echoed. */

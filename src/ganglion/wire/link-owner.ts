@@ -2,17 +2,17 @@
 import type { PeerError } from "../../errors.ts";
 import type { CloseReason } from "../../io/connection.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import type { LeftLink, Leftovers } from "./leftovers.ts";
+import type { ClosedLink, UndeliveredFrames } from "./undelivered-frames.ts";
 
 /** @typeParam Link The class of the links. */
-export interface LinkOwner<Link extends LeftLink> {
+export interface LinkOwner<Link extends ClosedLink> {
   /** Frames of earlier links, which are delivered first; undefined if links never pause. */
-  readonly leftovers?: Leftovers<Link>;
+  readonly undelivered?: UndeliveredFrames<Link>;
   /**
    * The peer waits for admission. Called after its greeting, and again after its READY, which
    * identifies it.
    */
-  knocks?(): void;
+  admissionRequested?(): void;
   /** The handshake is complete. */
   ready(): void;
   /** The link has room for messages again. */
@@ -20,9 +20,9 @@ export interface LinkOwner<Link extends LeftLink> {
   /** A malformed message has arrived, and was dropped. */
   malformed(cause: PeerError): void;
   /** A plexo peer has sent a control message. The bytes are a view, not a copy. */
-  talked(message: Uint8Array): Wait;
+  controlReceived(message: Uint8Array): Wait;
   /** The peer has joined or left a plexus after the handshake. */
-  introduced(): void;
+  identityUpdated(): void;
   /** The connection has ended. This is the last call. */
   closed(reason: CloseReason): void;
 }

@@ -35,7 +35,7 @@ class BareLink extends WireLink {
   protected override receive(body: Span): void {
     this.countReceived();
     this.received.put(hexOf(body.bytes));
-    if (this.hold !== undefined) this.holdUntil(this.hold);
+    if (this.hold !== undefined) this.pauseUntil(this.hold);
   }
 }
 
@@ -248,13 +248,13 @@ describe("holds", () => {
     link.hold = new Promise((_, reject) => held.push(() => reject(new Error("of a receiver"))));
     peer.send("000101" + "000102");
     expect(await link.received.take()).toBe("01");
-    expect(link.isHeld).toBe(true);
+    expect(link.isPaused).toBe(true);
     await nextTurn();
     expect(link.received.left).toEqual([]);
     link.hold = undefined;
     for (const release of held) release();
     expect(await link.received.take()).toBe("02");
-    expect(link.isHeld).toBe(false);
+    expect(link.isPaused).toBe(false);
   });
 });
 
@@ -351,7 +351,7 @@ describe("finish", () => {
     peer.send("010103" + "000104");
     peer.socket.end();
     await finished;
-    expect([link.untaken, link.received.left]).toEqual([2, []]);
+    expect([link.discardedCount, link.received.left]).toEqual([2, []]);
   });
 });
 

@@ -16,14 +16,18 @@ import type { Wait } from "../../waiting/wait.ts";
 import type { CallLink } from "../control/connection-calls.ts";
 import type { ControlLink } from "../control/connection-control.ts";
 import type { WireSynapse } from "../transport.ts";
+import { writeControlFrame } from "./control-frame.ts";
 import { DeliveryCount } from "./delivery-count.ts";
+import { FlushWaiters } from "./flush-waiters.ts";
+import {
+  encodeIdentityUpdate,
+  type IdentityUpdate,
+  readIdentityUpdate,
+} from "./identity-update.ts";
+import type { WatchedLink } from "./idle-timeout.ts";
 import { type InstanceIds, parseInstanceId } from "./instance-id.ts";
-import { encodeIntroduction, type Introduction, readIntroduction } from "./introduction.ts";
 import { tooLargeError, tooManyMalformedError } from "./link-errors.ts";
 import type { LinkOwner } from "./link-owner.ts";
-import { Probes } from "./probes.ts";
-import type { Watched } from "./silence.ts";
-import { writeTalk } from "./talk-frame.ts";
 import { UnsentCount } from "./unsent-count.ts";
 
 export type WireLinkOwner = LinkOwner<WireLink>;
@@ -37,41 +41,41 @@ const headBytesMax = 512;
 export const idleBodyBytesMax: number = 16 * 1024;
 
 /** Subclasses implement the framing of messages. */
-export abstract class WireLink implements ConnectionSink, Watched, ControlLink, CallLink {
+export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLink, CallLink {
   /** True if the peer's version has call frames. Set by the handshake. */
-  hasCalls = false;
+  supportsCalls = false;
   readonly #connection: Connection;
   readonly #owner: WireLinkOwner;
   readonly #count = new DeliveryCount();
   readonly #unsent = new UnsentCount();
-  readonly #probes: Probes;
+  readonly #flushWaiters: FlushWaiters;
   #output: SendBuffer | undefined;
   #peer: Peer | undefined;
   /** Only plexo peers have these ids. */
   #instanceIds: InstanceIds | undefined;
   #isCompact = false;
   /** The identity that the peer has sent after the handshake. */
-  #introduction: Introduction | undefined;
+  #peerIdentity: IdentityUpdate | undefined;
   /** The identity to send as soon as the handshake is complete. */
-  #ownIntroduction: Introduction | undefined;
+  #pendingIdentity: IdentityUpdate | undefined;
   /** The peer accepts payloads up to this length for any topic. */
-  #sureBytesMax = -1;
+  #safeBytesMax = -1;
   #isEnding = false;
   #readsAhead = false;
   /** True while the peer has asked this side to stop sending messages. */
   #isPeerFull = false;
-  #holdCount = 0;
+  #pauseCount = 0;
   /** The promise of the last `pauseUntil`. Frames that arrive during the pause wait for it. */
-  #lastHold: Promise<void> | undefined;
+  #lastPause: Promise<void> | undefined;
   #inMultipart = false;
   #malformedCount = 0;
-  #untaken = 0;
+  #discardedCount = 0;
   readonly #gone = makeGate();
 
   constructor(connection: Connection, owner: WireLinkOwner) {
     this.#connection = connection;
     this.#owner = owner;
-    this.#probes = new Probes(() => connection.ping());
+    this.#flushWaiters = new FlushWaiters(() => connection.ping());
   }
 
   /** Resolves when the connection has ended. */
@@ -95,7 +99,7 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   }
 
   /** True once the peer's READY has arrived, which identifies it. */
-  get isKnown(): boolean {
+  get isIdentified(): boolean {
     return this.#peer !== undefined;
   }
 
@@ -106,11 +110,11 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
 
   /** The id of the peer's plexus, if any; undefined for a non-plexo peer. */
   get nodeId(): string | undefined {
-    const introduction = this.#introduction;
-    return introduction === undefined ? this.#instanceIds?.nodeId : introduction.nodeId;
+    const identity = this.#peerIdentity;
+    return identity === undefined ? this.#instanceIds?.nodeId : identity.nodeId;
   }
 
-  get isOurs(): boolean {
+  get isPlexoPeer(): boolean {
     return this.#peer?.plexo !== undefined;
   }
 
@@ -120,23 +124,26 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   }
 
   /** False if the peer only inspects the network, so messages sent to it would be lost. */
-  get takesMessages(): boolean {
+  get consumesMessages(): boolean {
     return this.#watches !== "network";
   }
 
   get #watches(): Watching | undefined {
-    return (this.#introduction ?? this.#peer?.plexo)?.watches;
+    return (this.#peerIdentity ?? this.#peer?.plexo)?.watches;
   }
 
   /** False once a plexo peer is closing, and accepts no more messages. */
-  get isWanted(): boolean {
-    return !this.#count.isPeerOver;
+  get isPeerAccepting(): boolean {
+    return !this.#count.isPeerClosing;
   }
 
   /** True while the link has room for messages, and the peer accepts them. */
   get isWritable(): boolean {
     return (
-      this.#output !== undefined && this.#output.writable && this.isWanted && !this.#isPeerFull
+      this.#output !== undefined &&
+      this.#output.writable &&
+      this.isPeerAccepting &&
+      !this.#isPeerFull
     );
   }
 
@@ -154,31 +161,30 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
    * The error for a payload that is too large for the peer; undefined if it fits. The peer would
    * close the connection on such a payload, and other messages would be lost too.
    */
-  objectionTo(synapse: WireSynapse, payloadByteCount: number): UsageError | undefined {
+  sizeErrorFor(synapse: WireSynapse, payloadByteCount: number): UsageError | undefined {
     // Most payloads are so short that the exact frame length does not matter.
-    if (payloadByteCount <= this.#sureBytesMax) return undefined;
+    if (payloadByteCount <= this.#safeBytesMax) return undefined;
     const bytesMax = this.messageBytesMax;
     if (this.bodyByteCountOf(synapse, payloadByteCount) <= bytesMax) return undefined;
     return tooLargeError(synapse.topic, payloadByteCount, this.remote, bytesMax);
   }
 
   /** True while reading is paused because a local receiver is slow. */
-  get isHeld(): boolean {
-    return this.#holdCount > 0;
+  get isPaused(): boolean {
+    return this.#pauseCount > 0;
   }
 
   /**
-   * True if the peer answers a PING promptly, so silence means that it is gone. A non-plexo peer
-   * answers only after it has read all earlier messages, which can take arbitrarily long. So for
-   * such a peer this is false once a message was sent to it.
+   * True if the peer answers a PING promptly, so silence means that it is gone. False for a
+   * non-plexo peer that was sent a message: it reads that first, which can take arbitrarily long.
    */
-  get answersSoon(): boolean {
-    return this.isOurs || (this.#knowsPing && this.#count.sent === 0);
+  get respondsPromptly(): boolean {
+    return this.isPlexoPeer || (this.#supportsPing && this.#count.sent === 0);
   }
 
   /** RFC 23 (ZMTP 3.0) has no PING. Old peers may mistake it for a message, or disconnect. */
-  get #knowsPing(): boolean {
-    return this.isOurs || this.#peer?.revision === "3.1";
+  get #supportsPing(): boolean {
+    return this.isPlexoPeer || this.#peer?.revision === "3.1";
   }
 
   /**
@@ -186,23 +192,22 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
    * the number of messages that had not left this process when the connection ended.
    */
   get unconfirmed(): number {
-    return this.isOurs ? this.#count.unconfirmed : this.#unsent.after(this.#connection.unsentBytes);
+    return this.isPlexoPeer
+      ? this.#count.unconfirmed
+      : this.#unsent.after(this.#connection.unsentBytes);
   }
 
   /**
    * The number of messages that a non-plexo peer sent after this side had stopped accepting. Plexo
    * peers learn how many messages were accepted, and count the rest themselves.
    */
-  get untaken(): number {
-    return this.#untaken;
+  get discardedCount(): number {
+    return this.#discardedCount;
   }
 
-  /**
-   * Resolves when the peer has answered a PING sent after all earlier data, or the link has closed.
-   * Resolves immediately before `ready`, because nothing was sent yet.
-   */
+  /** Resolves when the peer answers a new PING or the link closes; at once before `ready`. */
   probe(signal?: AbortSignal): Promise<void> {
-    return this.#output === undefined ? Promise.resolve() : this.#probes.ask(signal);
+    return this.#output === undefined ? Promise.resolve() : this.#flushWaiters.wait(signal);
   }
 
   /**
@@ -211,9 +216,9 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
    * not support PING, this resolves when the operating system has accepted all data.
    */
   async caughtUp(signal?: AbortSignal): Promise<void> {
-    if (this.#knowsPing) await this.probe(signal);
+    if (this.#supportsPing) await this.probe(signal);
     else await this.#output?.taken(signal);
-    if (this.#count.isPeerOver) await this.gone;
+    if (this.#count.isPeerClosing) await this.gone;
   }
 
   /** Changes with any activity on the link; see `withIdleTimeout`. */
@@ -222,8 +227,8 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   }
 
   /** True if the peer supports control messages and neither side is closing. */
-  get talks(): boolean {
-    return this.#isCompact && this.isWanted && !this.#isEnding;
+  get supportsControl(): boolean {
+    return this.#isCompact && this.isPeerAccepting && !this.#isEnding;
   }
 
   get incompatiblePeer(): string | undefined {
@@ -232,60 +237,57 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     return `${plexo ? `plexo ${plexo.version}` : "a foreign program"} at ${this.remote}`;
   }
 
-  /**
-   * The size limit for a control message: as large as the largest payload that the peer accepts.
-   */
-  get talkBytesMax(): number {
+  /** The size limit for a control message: that of the largest payload the peer accepts. */
+  get controlBytesMax(): number {
     return this.messageBytesMax + compactHeadBytesMax - talkHeadByteCount;
   }
 
   /** Sends a plexo peer the current identity, which the handshake may have missed. */
-  introduce(introduction: Introduction): void {
-    if (this.#output === undefined) this.#ownIntroduction = introduction;
-    else if (this.talks) void this.say(encodeIntroduction(introduction));
+  sendIdentity(identity: IdentityUpdate): void {
+    if (this.#output === undefined) this.#pendingIdentity = identity;
+    else if (this.supportsControl) void this.sendControl(encodeIdentityUpdate(identity));
   }
 
   /** Requires `supportsControl`. @returns A promise while the send buffer is full. */
-  say(message: Uint8Array): Wait {
-    if (this.hasCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
-    return writeTalk(this.output, message);
+  sendControl(message: Uint8Array): Wait {
+    if (this.supportsCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
+    return writeControlFrame(this.output, message);
   }
 
   /** True if the peer supports call frames and the connection is open. */
   get carriesCalls(): boolean {
-    return this.hasCalls && this.talks && !this.output.closed;
+    return this.supportsCalls && this.supportsControl && !this.output.closed;
   }
 
   /** Sends a call frame. Requires `carriesCalls`. @returns Like `sendControl`. */
   sendCall(head: Uint8Array, payload: Uint8Array | undefined): Wait {
     if (!this.#readsAhead) this.#readAhead();
-    return writeTalk(this.output, head, payload);
+    return writeControlFrame(this.output, head, payload);
   }
 
   /** Only connections that carry requests read ahead. */
   #readAhead(): void {
     this.#readsAhead = true;
     // Defer while paused: buffered frames would be delivered while the caller is still sending.
-    if (this.isHeld) queueMicrotask(() => this.#connection.readAhead());
+    if (this.isPaused) queueMicrotask(() => this.#connection.readAhead());
     else this.#connection.readAhead();
   }
 
   /** For `UndeliveredFrames`: delivers a frame that arrived while the link was paused. */
-  takeLeft(body: Span, more: boolean): Wait {
-    this.#lastHold = undefined;
+  deliverBuffered(body: Span, more: boolean): Wait {
+    this.#lastPause = undefined;
     try {
       this.receive(body, more);
     } catch (cause) {
       // The error would close the connection, which is already closed.
       if (!(cause instanceof PeerError)) throw cause;
     }
-    return this.#lastHold;
+    return this.#lastPause;
   }
 
   /**
-   * Stops accepting messages, reports the accepted count to a plexo peer, waits until that peer has
-   * confirmed all sent messages, and closes. Closes immediately before `ready`. Resolves once
-   * closed.
+   * Stops accepting messages, sends a plexo peer the accepted count, waits for it to confirm all
+   * sent messages, and closes (at once before `ready`). Resolves when the link has closed.
    */
   async finish(endsMs: number, lingerOver: Promise<void>): Promise<void> {
     if (this.#output === undefined) {
@@ -293,13 +295,13 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
       return this.gone;
     }
     this.#isEnding = true;
-    this.#count.isOver = true;
+    this.#count.isClosing = true;
     this.#connection.stopEchoing();
-    if (this.#holdCount > 0) {
-      this.#holdCount = 0;
+    if (this.#pauseCount > 0) {
+      this.#pauseCount = 0;
       this.#connection.resume();
     }
-    if (this.isOurs) await Promise.race([this.probe(), lingerOver]);
+    if (this.isPlexoPeer) await Promise.race([this.probe(), lingerOver]);
     this.#connection.end(Math.max(0, endsMs - systemClock.nowMs()));
     await this.gone;
   }
@@ -347,8 +349,8 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   }
 
   /** False while incoming frames are dropped, or buffered until a slow reactant has room. */
-  protected get isTaking(): boolean {
-    return !this.#isEnding && this.#holdCount === 0;
+  protected get isReceiving(): boolean {
+    return !this.#isEnding && this.#pauseCount === 0;
   }
 
   /** Handles one frame of a message. Not called after `finish`. */
@@ -359,13 +361,10 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
     return this.#output as SendBuffer;
   }
 
-  /**
-   * Counts a message written to `output`.
-   * @param byteCount Its length, including frame headers.
-   */
+  /** Counts a message written to `output`. @param byteCount Includes its frame headers. */
   protected countSent(byteCount: number, frameCount: number): void {
     this.#count.sent += 1;
-    if (this.isOurs) return;
+    if (this.isPlexoPeer) return;
     const sentByteCount = byteCount + frameCount * this.#connection.addedByteCount;
     this.#unsent.wrote(sentByteCount, this.output.pendingBytes);
   }
@@ -380,7 +379,7 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
    * @param more Whether further frames follow the current one.
    * @returns True if the current frame belongs to a multipart message.
    */
-  protected dropsPart(more: boolean): boolean {
+  protected dropsMultipart(more: boolean): boolean {
     if (!more && !this.#inMultipart) return false;
     this.#inMultipart = more;
     if (!more) {
@@ -392,27 +391,26 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
 
   /**
    * Drops a malformed message that was already counted as received.
-   * @throws {PeerError} if malformed messages outnumber valid ones by too many. A non-plexo
-   *   publisher is exempt: its messages may be for other subscribers, and only share a prefix with
-   *   our topics.
+   * @throws {PeerError} if malformed messages far outnumber valid ones. Non-plexo publishers are
+   *   exempt: such messages are for their other subscribers, and only share a prefix with ours.
    */
   protected dropMalformed(cause: PeerError): void {
     this.#malformedCount += 1;
     this.#owner.malformed(cause);
     const { received } = this.#count;
     const surplus = 2 * this.#malformedCount - received;
-    const isBreach = this.isOurs || this.#peer?.socketType === "PAIR";
+    const isBreach = this.isPlexoPeer || this.#peer?.socketType === "PAIR";
     if (surplus <= malformedSurplusMax || !isBreach) return;
     throw tooManyMalformedError(received, this.#malformedCount, malformedSurplusMax);
   }
 
   /** Pauses reading until `wait` settles. After several calls, until all their promises settle. */
-  protected holdUntil(wait: Promise<void>): void {
-    this.#lastHold = wait;
-    if (this.#holdCount++ === 0) this.#connection.pause();
+  protected pauseUntil(wait: Promise<void>): void {
+    this.#lastPause = wait;
+    if (this.#pauseCount++ === 0) this.#connection.pause();
     const release = (): void => {
       // `finish` has already ended all pauses.
-      if (!this.#isEnding && --this.#holdCount === 0) this.#connection.resume();
+      if (!this.#isEnding && --this.#pauseCount === 0) this.#connection.resume();
     };
     wait.then(release, release);
   }
@@ -420,25 +418,25 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
   // Called by the connection.
 
   knocks(peer: Peer | undefined): void {
-    this.#meet(peer);
-    if (!this.#isEnding) this.#owner.knocks?.();
+    this.#setPeer(peer);
+    if (!this.#isEnding) this.#owner.admissionRequested?.();
   }
 
-  #meet(peer: Peer | undefined): void {
+  #setPeer(peer: Peer | undefined): void {
     this.#peer = peer;
     this.#instanceIds = peer?.plexo && parseInstanceId(peer.plexo.instanceId);
   }
 
   ready(peer: Peer, output: SendBuffer): void {
-    this.#meet(peer);
+    this.#setPeer(peer);
     this.#isCompact = peer.plexo?.compactVersion !== undefined;
-    this.hasCalls = (peer.plexo?.compactVersion ?? 0) >= callsVersion;
-    this.#sureBytesMax = this.messageBytesMax - headBytesMax;
+    this.supportsCalls = (peer.plexo?.compactVersion ?? 0) >= callsVersion;
+    this.#safeBytesMax = this.messageBytesMax - headBytesMax;
     this.#output = output;
-    if (this.#ownIntroduction !== undefined) this.introduce(this.#ownIntroduction);
+    if (this.#pendingIdentity !== undefined) this.sendIdentity(this.#pendingIdentity);
     this.#owner.ready();
-    const leftoversOver = this.#owner.leftovers?.over;
-    if (leftoversOver !== undefined && !this.#isEnding) this.holdUntil(leftoversOver);
+    const drained = this.#owner.undelivered?.drained;
+    if (drained !== undefined && !this.#isEnding) this.pauseUntil(drained);
   }
 
   writable(): void {
@@ -447,53 +445,51 @@ export abstract class WireLink implements ConnectionSink, Watched, ControlLink, 
 
   frame(body: Span, more: boolean): void {
     if (this.#isEnding) {
-      if (!more && !this.isOurs) this.#untaken += 1;
-    } else if (this.#holdCount > 0 && this.#lastHold !== undefined) {
-      // Frames arrive during a pause only if the peer has closed. Copy, to avoid retaining the
-      // chunk.
+      if (!more && !this.isPlexoPeer) this.#discardedCount += 1;
+    } else if (this.#pauseCount > 0 && this.#lastPause !== undefined) {
+      // Only a closed peer's frames arrive during a pause. Copy, so the chunk is not retained.
       const copy = Span.of(body.bytes.slice());
-      this.#owner.leftovers?.add({ link: this, body: copy, more }, this.#lastHold);
+      this.#owner.undelivered?.add({ link: this, body: copy, more }, this.#lastPause);
     } else {
       this.receive(body, more);
     }
   }
 
   pingContext(): Uint8Array {
-    this.#probes.sent();
-    return this.isOurs ? this.#count.context() : nothing;
+    this.#flushWaiters.sent();
+    return this.isPlexoPeer ? this.#count.context() : nothing;
   }
 
   ping(context: Uint8Array): void {
-    if (this.isOurs) this.#count.pinged(context);
+    if (this.isPlexoPeer) this.#count.pinged(context);
   }
 
   pong(context: Uint8Array): void {
     this.#count.ponged(context);
-    // A closing plexo peer echoes no context. Its own PING may still be waiting for an earlier
-    // PONG.
-    if (this.isOurs && context.length === 0) this.#count.isPeerOver = true;
-    this.#probes.answered();
+    // A closing plexo peer echoes no context. Its own PING may still await an earlier PONG.
+    if (this.isPlexoPeer && context.length === 0) this.#count.isPeerClosing = true;
+    this.#flushWaiters.answered();
   }
 
   talk(message: Uint8Array): void {
-    const introduction = isCallFrame(message) ? undefined : readIntroduction(message);
-    if (introduction === undefined) {
+    const identity = isCallFrame(message) ? undefined : readIdentityUpdate(message);
+    if (identity === undefined) {
       // A slow subscriber to requests or replies applies backpressure, as for other messages.
-      const wait = this.#owner.talked(message);
-      if (wait !== undefined && this.#readsAhead && this.isTaking) this.holdUntil(wait);
+      const wait = this.#owner.controlReceived(message);
+      if (wait !== undefined && this.#readsAhead && this.isReceiving) this.pauseUntil(wait);
       return;
     }
-    this.#introduction = introduction;
-    this.#owner.introduced();
+    this.#peerIdentity = identity;
+    this.#owner.identityUpdated();
   }
 
   held(isHeld: boolean): void {
-    this.#isPeerFull = isHeld && this.hasCalls;
+    this.#isPeerFull = isHeld && this.supportsCalls;
     if (!isHeld) this.#owner.writable();
   }
 
   closed(reason: CloseReason): void {
-    this.#probes.end();
+    this.#flushWaiters.end();
     this.#gone.open();
     this.#owner.closed(reason);
   }

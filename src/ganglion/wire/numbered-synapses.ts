@@ -3,7 +3,7 @@
 /** @typeParam S The transport's per-topic state. */
 export class NumberedSynapses<S> {
   #synapses: (S | undefined)[] = [];
-  #era: object | undefined;
+  #generation: object | undefined;
 
   /**
    * The synapse of a topic; undefined until it was set.
@@ -11,14 +11,14 @@ export class NumberedSynapses<S> {
    * @param generation An object that is replaced when synapses are evicted, which invalidates the
    *   cache.
    */
-  get(place: number, era: object): S | undefined {
-    return this.#era === era ? this.#synapses[place] : undefined;
+  get(place: number, generation: object): S | undefined {
+    return this.#generation === generation ? this.#synapses[place] : undefined;
   }
 
   /** Does nothing for index 0, which all topics without a number share. */
-  set(place: number, era: object, synapse: S): void {
-    if (this.#era !== era) this.#synapses = [];
-    this.#era = era;
+  set(place: number, generation: object, synapse: S): void {
+    if (this.#generation !== generation) this.#synapses = [];
+    this.#generation = generation;
     if (place !== 0) this.#synapses[place] = synapse;
   }
 }

@@ -23,7 +23,7 @@ class Sack {
     return this.contents.length < this.room;
   }
 
-  objectionTo(_synapse: WireSynapse, byteCount: number): UsageError | undefined {
+  sizeErrorFor(_synapse: WireSynapse, byteCount: number): UsageError | undefined {
     return byteCount > this.messageBytesMax ? new UsageError("too long for a sack") : undefined;
   }
 

@@ -20,11 +20,11 @@ export interface Carrier<S> {
   /** The peer's message size limit. Default: no limit. */
   readonly messageBytesMax?: number;
   /** The error for a payload that is too large for the peer; undefined if the payload fits. */
-  objectionTo?(synapse: S, payloadByteCount: number): UsageError | undefined;
+  sizeErrorFor?(synapse: S, payloadByteCount: number): UsageError | undefined;
   carry(synapse: S, impulse: Impulse): void;
 }
 
-interface Letter<S> {
+interface QueuedMessage<S> {
   readonly synapse: S;
   readonly impulse: Impulse;
   readonly number: number;
@@ -44,9 +44,9 @@ const frameBytesMax = 1024 * 1024;
 
 /** @typeParam S The transport's per-topic state. */
 export class Outbox<S extends WireSynapse> {
-  readonly #queue: BoundedQueue<Letter<S>>;
+  readonly #queue: BoundedQueue<QueuedMessage<S>>;
   #carrier: Carrier<S> | undefined;
-  #letterCount = 0;
+  #messageCount = 0;
   readonly #frames: WaitingFrame[] = [];
   #frameBytes = 0;
   /** Opens when no call frame is queued any more. */
@@ -58,7 +58,7 @@ export class Outbox<S extends WireSynapse> {
    *   accepted.
    */
   constructor(what: string, options: QueueOptions | undefined, bytesMax: number) {
-    this.#queue = new BoundedQueue<Letter<S>>({
+    this.#queue = new BoundedQueue<QueuedMessage<S>>({
       what,
       ...completeQueueOptions(options),
       bytes: { max: bytesMax, countOf: ({ impulse }) => impulse.bytes.length },
@@ -84,7 +84,7 @@ export class Outbox<S extends WireSynapse> {
       return undefined;
     }
     synapse.queueDepth += 1;
-    return this.#queue.offer({ synapse, impulse, number: ++this.#letterCount }, patience);
+    return this.#queue.offer({ synapse, impulse, number: ++this.#messageCount }, patience);
   }
 
   /**
@@ -99,7 +99,7 @@ export class Outbox<S extends WireSynapse> {
       send();
       return undefined;
     }
-    this.#frames.push({ send, byteCount, after: this.#letterCount });
+    this.#frames.push({ send, byteCount, after: this.#messageCount });
     this.#frameBytes += byteCount;
     if (this.#frames.length < framesMax && this.#frameBytes < frameBytesMax) return undefined;
     this.#framesSent ??= makeGate();
@@ -134,10 +134,10 @@ export class Outbox<S extends WireSynapse> {
   flush(): void {
     while (this.#carrier?.isWritable) {
       if (this.#frames.length > 0 && this.#sendFrame()) continue;
-      const letter = this.#queue.shift();
-      if (letter === undefined) break;
-      letter.synapse.queueDepth -= 1;
-      this.#send(this.#carrier, letter.synapse, letter.impulse);
+      const message = this.#queue.shift();
+      if (message === undefined) break;
+      message.synapse.queueDepth -= 1;
+      this.#send(this.#carrier, message.synapse, message.impulse);
     }
   }
 
@@ -145,16 +145,16 @@ export class Outbox<S extends WireSynapse> {
    * Drops a message that is too large for the peer, because the peer would close the connection.
    */
   #send(carrier: Carrier<S>, synapse: S, impulse: Impulse): void {
-    const objection = carrier.objectionTo?.(synapse, impulse.bytes.length);
-    if (objection === undefined) carrier.carry(synapse, impulse);
-    else synapse.dropped("unsendable", 1, objection);
+    const sizeError = carrier.sizeErrorFor?.(synapse, impulse.bytes.length);
+    if (sizeError === undefined) carrier.carry(synapse, impulse);
+    else synapse.dropped("unsendable", 1, sizeError);
   }
 
   /**
    * True if the next message shorter than `byReferenceBytesMin` can go straight to the carrier: the
    * queue is empty, and the peer accepts messages of that length.
    */
-  get isPassable(): boolean {
+  get canBypass(): boolean {
     const carrier = this.#carrier;
     if (carrier === undefined || !carrier.isWritable || !this.isEmpty) return false;
     return (carrier.messageBytesMax ?? byReferenceBytesMin) >= byReferenceBytesMin;
@@ -203,7 +203,7 @@ export class Outbox<S extends WireSynapse> {
     this.#carrier = undefined;
     this.#dropFrames();
     const left = this.#queue.clear(why);
-    for (const [synapse, count] of countBy(left, (letter) => letter.synapse)) {
+    for (const [synapse, count] of countBy(left, (message) => message.synapse)) {
       synapse.queueDepth -= count;
       synapse.dropped("closed", count);
     }

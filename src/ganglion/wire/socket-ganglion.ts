@@ -22,8 +22,8 @@ import { because } from "../../text/cause.ts";
 import { isTopic, topicBytesMax } from "../../topic.ts";
 import { version } from "../../version.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import { SocketCalls, type SocketCallsOwner } from "../control/connection-calls.ts";
-import { SocketTalk, type SocketTalkOwner } from "../control/connection-control.ts";
+import { type ConnectionCallsOwner, SocketCalls } from "../control/connection-calls.ts";
+import { type ConnectionControlOwner, SocketTalk } from "../control/connection-control.ts";
 import type { Talk } from "../talk.ts";
 import { TopicIndex } from "../topic-index.ts";
 import { TransportGanglion, type WireSynapse } from "../transport.ts";
@@ -106,7 +106,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
 
   protected override identityChanged(): void {
     const { nodeId, watches } = this.junction ?? {};
-    for (const link of this.links()) link.introduce({ nodeId, watches });
+    for (const link of this.links()) link.sendIdentity({ nodeId, watches });
   }
 
   /** What plexo peers learn about this ganglion. */
@@ -119,9 +119,9 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
 
   // Control messages.
 
-  protected abstract talkOwner(): SocketTalkOwner;
+  protected abstract talkOwner(): ConnectionControlOwner;
 
-  protected abstract callsOwner(): SocketCallsOwner;
+  protected abstract callsOwner(): ConnectionCallsOwner;
 
   /** Call when a peer has connected, disconnected or updated its identity. */
   protected peersChanged(): void {
@@ -177,10 +177,10 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
 
   /** Counts the messages that a closed link may have lost: unconfirmed ones and late arrivals. */
   protected countLost(link: WireLink): void {
-    const { unconfirmed, untaken, remote } = link;
+    const { unconfirmed, discardedCount, remote } = link;
     const message = `the connection to ${remote} ended; messages sent on it may not have arrived`;
     this.#dropped("unconfirmed", unconfirmed, message, link);
-    this.countUntaken(link, untaken);
+    this.countUntaken(link, discardedCount);
   }
 
   /** Counts messages that had arrived on a closed link, and were dropped. */

@@ -12,19 +12,19 @@ import type { ConnectorOptions } from "../../io/connector.ts";
 import type { TopicPattern } from "../../topic.ts";
 import type { WireLink } from "../wire/link.ts";
 import { streamAddressTable } from "../wire/options.ts";
-import { prefixOf } from "./prefix.ts";
-import { Source, type SourceOwner } from "./source.ts";
+import { RemotePublisher, type RemotePublisherOwner } from "./remote-publisher.ts";
+import { prefixOf } from "./subscription-prefix.ts";
 
 const utf8 = new TextEncoder();
 
-export class Sources {
+export class RemotePublishers {
   readonly #options: ConnectorOptions;
-  readonly #owner: SourceOwner;
+  readonly #owner: RemotePublisherOwner;
   /** A publisher that is silent for this long counts as unreachable. */
-  readonly #muteMs: number;
-  readonly #byAddress = new Map<string, Source>();
+  readonly #silenceMsMax: number;
+  readonly #byAddress = new Map<string, RemotePublisher>();
   /** Removed publishers whose connections have not closed yet. */
-  readonly #leaving = new Set<Source>();
+  readonly #leaving = new Set<RemotePublisher>();
   /** The prefixes to subscribe to, each with the number of topics and patterns that need it. */
   readonly #wanted = new Map<string, number>();
   /** The prefixes to subscribe to on each new connection. */
@@ -33,10 +33,10 @@ export class Sources {
   #inEffect: Promise<void> | undefined;
   #referenced = true;
 
-  constructor(options: ConnectorOptions, owner: SourceOwner) {
+  constructor(options: ConnectorOptions, owner: RemotePublisherOwner) {
     this.#options = options;
     this.#owner = owner;
-    this.#muteMs = options.heartbeat?.timeoutMs ?? Number.POSITIVE_INFINITY;
+    this.#silenceMsMax = options.heartbeat?.timeoutMs ?? Number.POSITIVE_INFINITY;
   }
 
   /** The connections to publishers. */
@@ -76,31 +76,31 @@ export class Sources {
       addresses.set(key, address);
     }
     for (const [key, address] of addresses) {
-      const source = new Source(address, this.#options, this.#owner, this.#prefixes);
-      if (!this.#referenced) source.unref();
-      this.#byAddress.set(key, source);
+      const publisher = new RemotePublisher(address, this.#options, this.#owner, this.#prefixes);
+      if (!this.#referenced) publisher.unref();
+      this.#byAddress.set(key, publisher);
     }
   }
 
   /** @throws {UsageError} if the address is not a peer. */
   async remove(address: StreamAddress, endsMs: number, lingerOver: Promise<void>): Promise<void> {
     const key = formatAddress(checkAddress(checkPeer(address)));
-    const source = this.#byAddress.get(key);
-    if (source === undefined) {
+    const publisher = this.#byAddress.get(key);
+    if (publisher === undefined) {
       const known = [...this.#byAddress.keys()].join(", ") || "none";
       throw new UsageError(`${key} is not a peer; the peers are: ${known}`, {
         details: { address },
       });
     }
     this.#byAddress.delete(key);
-    this.#leaving.add(source);
-    await source.close(endsMs, lingerOver);
-    this.#leaving.delete(source);
+    this.#leaving.add(publisher);
+    await publisher.close(endsMs, lingerOver);
+    this.#leaving.delete(publisher);
   }
 
   /** Tries to connect to all publishers that are not connected. */
   retryNow(): void {
-    for (const source of this.#byAddress.values()) source.retryNow();
+    for (const publisher of this.#byAddress.values()) publisher.retryNow();
   }
 
   /** Subscribes to a topic or pattern. Calls are reference-counted. */
@@ -109,7 +109,7 @@ export class Sources {
     const count = this.#wanted.get(prefix) ?? 0;
     this.#wanted.set(prefix, count + 1);
     if (count > 0) return;
-    for (const source of this.#byAddress.values()) source.subscribe(utf8.encode(prefix));
+    for (const publisher of this.#byAddress.values()) publisher.subscribe(utf8.encode(prefix));
   }
 
   /** Undoes one `want`. */
@@ -119,7 +119,7 @@ export class Sources {
     if (count > 1) this.#wanted.set(prefix, count - 1);
     if (count !== 1) return;
     this.#wanted.delete(prefix);
-    for (const source of this.#byAddress.values()) source.cancel(utf8.encode(prefix));
+    for (const publisher of this.#byAddress.values()) publisher.cancel(utf8.encode(prefix));
   }
 
   /** Resolves when all reachable publishers have all subscriptions. */
@@ -133,9 +133,9 @@ export class Sources {
   }
 
   #allInEffect(): Promise<void> {
-    const inEffect = [...this.#byAddress.values()].map((source) => source.inEffect());
+    const inEffect = [...this.#byAddress.values()].map((publisher) => publisher.inEffect());
     return new Promise((resolve) => {
-      const timer = systemClock.startTimer(this.#muteMs, resolve);
+      const timer = systemClock.startTimer(this.#silenceMsMax, resolve);
       // Only connections keep the process alive.
       timer.unref();
       void Promise.all(inEffect).then(() => {
@@ -146,22 +146,22 @@ export class Sources {
   }
 
   async close(endsMs: number, lingerOver: Promise<void>): Promise<void> {
-    const sources = this.#all;
+    const publishers = this.#all;
     this.#byAddress.clear();
-    await Promise.all(sources.map((source) => source.close(endsMs, lingerOver)));
+    await Promise.all(publishers.map((publisher) => publisher.close(endsMs, lingerOver)));
   }
 
   ref(): void {
     this.#referenced = true;
-    for (const source of this.#all) source.ref();
+    for (const publisher of this.#all) publisher.ref();
   }
 
   unref(): void {
     this.#referenced = false;
-    for (const source of this.#all) source.unref();
+    for (const publisher of this.#all) publisher.unref();
   }
 
-  get #all(): Source[] {
+  get #all(): RemotePublisher[] {
     return [...this.#byAddress.values(), ...this.#leaving];
   }
 }

@@ -63,13 +63,13 @@ export function checkTarget(call: "reactRaw" | "adapt", target: string): void {
 export function patienceOf(
   call: "transmit" | "transmitRaw",
   options: TransmitOptions | undefined,
-  usual: Patience,
+  defaults: Patience,
 ): Patience {
-  if (options === undefined) return usual;
+  if (options === undefined) return defaults;
   checkOptions(call, options, transmitOptionTable);
   options.signal?.throwIfAborted();
   const { timeoutMs, signal } = options;
-  if (timeoutMs === undefined) return { timeoutMs: usual.timeoutMs, signal };
+  if (timeoutMs === undefined) return { timeoutMs: defaults.timeoutMs, signal };
   return { timeoutMs: checkMilliseconds("timeoutMs", timeoutMs), signal };
 }
 

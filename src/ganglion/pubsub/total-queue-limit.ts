@@ -4,16 +4,16 @@
  * A message queued for several subscribers is in memory only once. So equally slow subscribers cost
  * as much as one, and only many that stalled at different times reach the limit.
  */
-export interface Waiting {
+export interface SubscriberQueue {
   /** The payload bytes queued for one subscriber. */
   readonly bytes: number;
   payloads(): Iterable<Uint8Array>;
 }
 
 /** The fraction by which the limit may be exceeded, because `surplus` is expensive. */
-const toleratedPart = 1 / 16;
+const toleratedFraction = 1 / 16;
 
-export class QueueTotal {
+export class TotalQueueLimit {
   readonly #max: number;
   /** How many more bytes may be queued before the next check. */
   #roomBytes: number;
@@ -34,14 +34,16 @@ export class QueueTotal {
    * The subscribers to disconnect so that the rest fit within the limit: longest queues first, and
    * the earliest subscriber among equals.
    */
-  surplus<W extends Waiting>(all: readonly W[]): W[] {
+  surplus<W extends SubscriberQueue>(all: readonly W[]): W[] {
     const sum = all.reduce((bytes, each) => bytes + each.bytes, 0);
     const kept = sum <= this.#max ? { bytes: sum, surplus: [] } : this.#keep(all);
-    this.#roomBytes = Math.max(this.#max - kept.bytes, this.#max * toleratedPart);
+    this.#roomBytes = Math.max(this.#max - kept.bytes, this.#max * toleratedFraction);
     return kept.surplus;
   }
 
-  #keep<W extends Waiting>(all: readonly W[]): { readonly bytes: number; readonly surplus: W[] } {
+  #keep<W extends SubscriberQueue>(
+    all: readonly W[],
+  ): { readonly bytes: number; readonly surplus: W[] } {
     const payloads = new Set<Uint8Array>();
     const surplus: W[] = [];
     let bytes = 0;

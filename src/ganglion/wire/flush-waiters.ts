@@ -8,7 +8,7 @@ import { Milestones } from "../../waiting/milestones.ts";
  * Only one such PING (a probe) is in flight at a time, and later callers share the next one: libzmq
  * 4.3.5 stores only one PONG, so it answers several PINGs with one while it cannot write.
  */
-export class Probes {
+export class FlushWaiters {
   readonly #ping: () => void;
   #sentCount = 0;
   #answeredCount = 0;
@@ -16,9 +16,9 @@ export class Probes {
   readonly #callers = new Milestones();
   #probeCount = 0;
   /** Whether a probe is in flight, and the number of PINGs up to and including that probe. */
-  #isAsking = false;
+  #isProbing = false;
   #awaitedCount = 0;
-  #isOver = false;
+  #isEnded = false;
 
   /** @param ping Sends a PING after all earlier data, now or later, and then calls `sent`. */
   constructor(ping: () => void) {
@@ -26,10 +26,10 @@ export class Probes {
   }
 
   /** Resolves when the peer has answered a PING sent after this call, or has disconnected. */
-  ask(signal?: AbortSignal): Promise<void> {
-    if (this.#isOver) return Promise.resolve();
+  wait(signal?: AbortSignal): Promise<void> {
+    if (this.#isEnded) return Promise.resolve();
     const answered = this.#callers.wait(this.#probeCount + 1, signal);
-    if (!this.#isAsking) this.#askNext();
+    if (!this.#isProbing) this.#sendProbe();
     return answered;
   }
 
@@ -42,20 +42,20 @@ export class Probes {
   answered(): void {
     // Ignore unsolicited PONGs.
     if (this.#answeredCount < this.#sentCount) this.#answeredCount += 1;
-    if (!this.#isAsking || this.#answeredCount < this.#awaitedCount) return;
-    this.#isAsking = false;
+    if (!this.#isProbing || this.#answeredCount < this.#awaitedCount) return;
+    this.#isProbing = false;
     this.#callers.reached(this.#probeCount);
-    if (this.#callers.isAwaited) this.#askNext();
+    if (this.#callers.isAwaited) this.#sendProbe();
   }
 
   /** Releases all callers, because the connection has ended. */
   end(): void {
-    this.#isOver = true;
+    this.#isEnded = true;
     this.#callers.reached(Number.POSITIVE_INFINITY);
   }
 
-  #askNext(): void {
-    this.#isAsking = true;
+  #sendProbe(): void {
+    this.#isProbing = true;
     this.#probeCount += 1;
     this.#awaitedCount = this.#sentCount + 1;
     this.#ping();

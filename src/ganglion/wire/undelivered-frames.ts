@@ -8,16 +8,16 @@ import type { Wait } from "../../waiting/wait.ts";
 import { Backlog } from "./backlog.ts";
 
 /** A link that has closed, or is about to. */
-export interface LeftLink {
+export interface ClosedLink {
   /**
    * Delivers one frame of a message.
    * @returns A promise if further frames must wait until it settles.
    */
-  takeLeft(body: Span, more: boolean): Wait;
+  deliverBuffered(body: Span, more: boolean): Wait;
 }
 
 /** A frame that was read but not delivered. */
-export interface Leftover<Link> {
+export interface UndeliveredFrame<Link> {
   readonly link: Link;
   readonly body: Span;
   /** True if further frames of its message follow. */
@@ -29,8 +29,8 @@ const bytesMax = 16 * 1024 * 1024;
 /** An estimate of the memory a frame takes besides its body. */
 const frameByteCount = 256;
 
-export class Leftovers<Link extends LeftLink> {
-  readonly #backlog: Backlog<Leftover<Link>>;
+export class UndeliveredFrames<Link extends ClosedLink> {
+  readonly #backlog: Backlog<UndeliveredFrame<Link>>;
   readonly #dropped: (link: Link, messageCount: number) => void;
   /** A link that has overflowed the buffer. Its further frames are dropped too. */
   #refused: Link | undefined;
@@ -39,25 +39,25 @@ export class Leftovers<Link extends LeftLink> {
   constructor(dropped: (link: Link, messageCount: number) => void) {
     this.#dropped = dropped;
     this.#backlog = new Backlog({
-      deliver: ({ link, body, more }) => link.takeLeft(body, more),
-      overflowed: (leftover) => this.#refuse(leftover),
+      deliver: ({ link, body, more }) => link.deliverBuffered(body, more),
+      overflowed: (frame) => this.#refuse(frame),
       limit: Number.POSITIVE_INFINITY,
       bytes: { max: bytesMax, countOf: ({ body }) => frameByteCount + body.byteCount },
     });
   }
 
   /** @param pause The promise that the link is paused on. */
-  add(leftover: Leftover<Link>, hold: Promise<void>): void {
-    if (leftover.link === this.#refused) {
-      this.#refuse(leftover);
+  add(frame: UndeliveredFrame<Link>, pause: Promise<void>): void {
+    if (frame.link === this.#refused) {
+      this.#refuse(frame);
       return;
     }
-    this.#backlog.holdUp(hold);
-    this.#backlog.take(leftover);
+    this.#backlog.holdUp(pause);
+    this.#backlog.take(frame);
   }
 
   /** The next peer must wait for this, until the buffered frames are delivered. */
-  get over(): Wait {
+  get drained(): Wait {
     return this.#backlog.depth === 0 ? undefined : this.#backlog.empty();
   }
 
@@ -68,7 +68,7 @@ export class Leftovers<Link extends LeftLink> {
     for (const [link, count] of countBy(ends, (end) => end.link)) this.#dropped(link, count);
   }
 
-  #refuse({ link, more }: Leftover<Link>): void {
+  #refuse({ link, more }: UndeliveredFrame<Link>): void {
     this.#refused = link;
     if (!more) this.#dropped(link, 1);
   }

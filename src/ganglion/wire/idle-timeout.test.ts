@@ -2,21 +2,21 @@ import { expect, test } from "vitest";
 import { outcomeOf } from "../../../test/support/notebook.ts";
 import { TransportError } from "../../errors.ts";
 import { until } from "../../testing/until.ts";
-import { unlessSilent, type Watched } from "./silence.ts";
+import { type WatchedLink, withIdleTimeout } from "./idle-timeout.ts";
 
 const never = new Promise<void>(() => {});
 
 /** A link, and how often it was looked at. */
-class Link implements Watched {
+class Link implements WatchedLink {
   readonly remote = "127.0.0.1:5580";
-  readonly isOurs: boolean;
-  readonly isHeld: boolean;
+  readonly isPlexoPeer: boolean;
+  readonly isPaused: boolean;
   readonly #goesOn: boolean;
   looks = 0;
 
-  constructor({ isOurs = false, isHeld = false, goesOn = false } = {}) {
-    this.isOurs = isOurs;
-    this.isHeld = isHeld;
+  constructor({ isPlexoPeer = false, isPaused = false, goesOn = false } = {}) {
+    this.isPlexoPeer = isPlexoPeer;
+    this.isPaused = isPaused;
     this.#goesOn = goesOn;
   }
 
@@ -28,31 +28,31 @@ class Link implements Watched {
 
 test("settles like the promise it waits for", async () => {
   const link = new Link();
-  await unlessSilent(Promise.resolve(), () => link, 1);
+  await withIdleTimeout(Promise.resolve(), () => link, 1);
   const failure = new TransportError("no such port");
-  await expect(unlessSilent(Promise.reject(failure), () => link, 1)).rejects.toBe(failure);
+  await expect(withIdleTimeout(Promise.reject(failure), () => link, 1)).rejects.toBe(failure);
 });
 
 test("rejects if a foreign peer neither answers nor reads", async () => {
   const link = new Link();
-  await expect(unlessSilent(never, () => link, 1)).rejects.toThrow(
+  await expect(withIdleTimeout(never, () => link, 1)).rejects.toThrow(
     /^the peer at 127\.0\.0\.1:5580 has neither answered nor read anything for 1 ms/,
   );
 });
 
 test("rejects if a slow receiver here prevents reading the answer", async () => {
-  const link = new Link({ isOurs: true, isHeld: true });
-  await expect(unlessSilent(never, () => link, 1)).rejects.toThrow(
+  const link = new Link({ isPlexoPeer: true, isPaused: true });
+  await expect(withIdleTimeout(never, () => link, 1)).rejects.toThrow(
     /^a slow reactant has paused reading for 1 ms/,
   );
 });
 
 test.each([
   ["a foreign peer that is slow, but goes on", { goesOn: true }],
-  ["a peer of ours, which the heartbeat gives up", { isOurs: true }],
+  ["a plexo peer, which the heartbeat times out", { isPlexoPeer: true }],
 ])("waits for %s", async (_, options) => {
   const link = new Link(options);
-  const waiting = unlessSilent(never, () => link, 1);
+  const waiting = withIdleTimeout(never, () => link, 1);
   await until("it was looked at a few times", () => link.looks > 5);
   expect(await outcomeOf(waiting)).toBe("pending");
 });
@@ -61,6 +61,6 @@ test("waits for a peer to connect, and again for each newcomer", async () => {
   const links = [undefined, undefined, undefined, new Link(), new Link(), undefined];
   const silent = new Link();
   const linkNow = (): Link | undefined => (links.length > 0 ? links.shift() : silent);
-  await expect(unlessSilent(never, linkNow, 1)).rejects.toThrow(TransportError);
+  await expect(withIdleTimeout(never, linkNow, 1)).rejects.toThrow(TransportError);
   expect([links.length, silent.looks]).toEqual([0, 2]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { PeerError, TransportError } from "../../errors.ts";
-import { FailureNews } from "./failure-news.ts";
+import { RepeatedFailureFilter } from "./repeated-failure-filter.ts";
 
 const refused = (retryMs: number): TransportError =>
   new TransportError(`cannot connect, next try in ${retryMs} ms`, {
@@ -11,10 +11,10 @@ const rude = (reason: string): PeerError => new PeerError("was rude", { details:
 /** What is told of failures, `over` being one that ends. */
 function toldOf(events: readonly (TransportError | PeerError | "over")[]): Error[] {
   const told: Error[] = [];
-  const failures = new FailureNews((cause) => told.push(cause));
+  const failures = new RepeatedFailureFilter((cause) => told.push(cause));
   for (const event of events) {
-    if (event === "over") failures.over();
-    else failures.happened(event);
+    if (event === "over") failures.reset();
+    else failures.report(event);
   }
   return told;
 }

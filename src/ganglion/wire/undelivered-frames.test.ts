@@ -13,7 +13,7 @@ import { turn, until } from "../../testing/until.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import { PairGanglion, type TcpAddress } from "../pair.ts";
 import { PubSubGanglion } from "../pubsub.ts";
-import { Leftovers } from "./leftovers.ts";
+import { UndeliveredFrames } from "./undelivered-frames.ts";
 
 const Text = new Neuron("str", new Namespace("dev.plexo.test"), stringCodec);
 const quick = { retryMinMs: 1, retryMaxMs: 1 };
@@ -98,17 +98,17 @@ test("there is room for many messages, and the others are dropped completely and
   const dropped: unknown[] = [];
   const link = (name: string) => ({
     name,
-    takeLeft(body: Span, more: boolean): Wait {
+    deliverBuffered(body: Span, more: boolean): Wait {
       taken.push(`${name} ${body.byteCount}${more ? " more" : ""}`);
       return undefined;
     },
   });
-  const leftovers = new Leftovers<ReturnType<typeof link>>((from, count) =>
+  const undelivered = new UndeliveredFrames<ReturnType<typeof link>>((from, count) =>
     dropped.push([from.name, count]),
   );
   const [one, two] = [link("one"), link("two")];
   const add = (from: typeof one, byteCount: number, more: boolean): void =>
-    leftovers.add({ link: from, body: Span.of(new Uint8Array(byteCount)), more }, gate.opened);
+    undelivered.add({ link: from, body: Span.of(new Uint8Array(byteCount)), more }, gate.opened);
   add(one, 10_000_000, true);
   add(one, 10_000_000, true);
   add(one, 1, false);
@@ -119,6 +119,6 @@ test("there is room for many messages, and the others are dropped completely and
     ["one", 1],
   ]);
   gate.open();
-  await leftovers.over;
+  await undelivered.drained;
   expect(taken).toEqual(["one 10000000 more", "two 3"]);
 });

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { matches } from "../../topic.ts";
-import { prefixOf } from "./prefix.ts";
+import { prefixOf } from "./subscription-prefix.ts";
 
 test.each([
   ["dev.plexo.Foo.json", "dev.plexo.Foo.json"],

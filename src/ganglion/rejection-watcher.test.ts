@@ -1,14 +1,14 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { microtasks } from "../../test/support/notebook.ts";
 import { Refusal } from "../waiting/refusal.ts";
-import { RefusalWatch } from "./refusal-watch.ts";
+import { RejectionWatcher } from "./rejection-watcher.ts";
 
 const cause = new Error("on purpose");
 
 /** What is told of a refusal once `use` has had it. */
 async function toldAfter(use: (refusal: Refusal) => unknown): Promise<unknown[]> {
   const told: unknown[] = [];
-  const watch = new RefusalWatch<string>((...each) => void told.push(each));
+  const watch = new RejectionWatcher<string>((...each) => void told.push(each));
   const refusal = new Refusal(cause);
   watch.watch(refusal, "here");
   use(refusal);

@@ -4,7 +4,7 @@ import type { CloseReason } from "../../io/connection.ts";
 
 type Report = (cause: NonNullable<CloseReason>, place?: Place) => void;
 
-export class FailureNews {
+export class RepeatedFailureFilter {
   readonly #report: Report;
   #reported: string | undefined;
 
@@ -16,7 +16,7 @@ export class FailureNews {
    * Reports that a connection broke or could not be established, unless the failure is a repeat.
    * @param place The address of the peer, if the cause does not name it.
    */
-  happened(cause: NonNullable<CloseReason>, place?: Place): void {
+  report(cause: NonNullable<CloseReason>, place?: Place): void {
     const { address: _address, retryMs: _retryMs, ...facts } = cause.details;
     const failure = `${cause.code} ${JSON.stringify(facts)}`;
     if (failure === this.#reported) return;
@@ -25,7 +25,7 @@ export class FailureNews {
   }
 
   /** Call when a connection succeeds, so that the next failure is always reported. */
-  over(): void {
+  reset(): void {
     this.#reported = undefined;
   }
 }

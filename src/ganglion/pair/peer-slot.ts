@@ -26,11 +26,11 @@ import type { PairLink } from "./link.ts";
 /** How long a candidate may take to identify itself, and the holder to finish its handshake. */
 const readyMsMax = 1_000;
 const silenceMsMaxDefault = 10_000;
-const slowText = `its handshake was not over after ${readyMsMax} ms, while another peer waited`;
+const slowHandshakeReason = `its handshake was not over after ${readyMsMax} ms, while another peer waited`;
 
-export interface SeatOwner {
+export interface PeerSlotOwner {
   /** The link has finished its handshake, and is now the active peer. */
-  seated(link: PairLink): void;
+  activated(link: PairLink): void;
   /** The pair no longer has a peer. */
   vacated(): void;
   /** The active peer has lost the slot to a candidate. */
@@ -40,35 +40,35 @@ export interface SeatOwner {
 }
 
 /** A link that waits to be admitted. */
-interface Newcomer {
+interface Candidate {
   readonly link: PairLink;
   readonly sinceMs: number;
   readonly alarm: FairAlarm;
 }
 
 /** A PING to the active peer. */
-interface Question {
-  readonly askedMs: number;
+interface PendingPing {
+  readonly sentMs: number;
   /** The peer's `traffic` when the PING was sent. Any change counts as a response. */
   readonly traffic: string;
 }
 
-export class Seat {
-  readonly #owner: SeatOwner;
+export class PeerSlot {
+  readonly #owner: PeerSlotOwner;
   readonly #silenceMsMax: number;
   readonly #clock: Clock;
   /** The admitted link. It is either in its handshake or active. */
   #holder: PairLink | undefined;
   #heldSinceMs = 0;
-  #sitter: PairLink | undefined;
+  #active: PairLink | undefined;
   /** The last PING to the active peer, answered or not; undefined if none was sent. */
-  #question: Question | undefined;
+  #lastPing: PendingPing | undefined;
   /** Waiting links, oldest first. Empty while the slot is free. */
-  readonly #newcomers = new Map<PairLink, Newcomer>();
+  readonly #candidates = new Map<PairLink, Candidate>();
 
   /** @param silenceMsMax How long the active peer may ignore a PING while candidates wait. */
   constructor(
-    owner: SeatOwner,
+    owner: PeerSlotOwner,
     silenceMsMax: number = silenceMsMaxDefault,
     clock: Clock = systemClock,
   ) {
@@ -78,49 +78,49 @@ export class Seat {
   }
 
   /** The admitted link, once its handshake is complete. */
-  get sitter(): PairLink | undefined {
-    return this.#sitter;
+  get active(): PairLink | undefined {
+    return this.#active;
   }
 
   /** Requests the slot for a link. Called again when the link's READY has identified it. */
-  knock(link: PairLink): void {
+  request(link: PairLink): void {
     if (this.#holder === undefined) {
       this.#admit(link);
       return;
     }
-    const newcomer = this.#newcomers.get(link);
-    if (newcomer === undefined) this.#receive(link);
-    else this.#judge(newcomer);
+    const candidate = this.#candidates.get(link);
+    if (candidate === undefined) this.#addCandidate(link);
+    else this.#evaluate(candidate);
   }
 
   /** Makes a link the active peer, after its handshake. */
-  take(link: PairLink): void {
+  activate(link: PairLink): void {
     this.#holder = link;
-    this.#sitter = link;
-    this.#question = undefined;
-    this.#owner.seated(link);
-    this.#judgeAll();
+    this.#active = link;
+    this.#lastPing = undefined;
+    this.#owner.activated(link);
+    this.#evaluateAll();
   }
 
   /** Removes a link, and passes the slot on if the link held it. */
-  leave(link: PairLink): void {
+  remove(link: PairLink): void {
     this.#forget(link);
     if (link !== this.#holder) return;
     this.#vacate();
-    this.#passOn();
+    this.#assignToNext();
   }
 
-  #receive(link: PairLink): void {
-    const newcomer: Newcomer = {
+  #addCandidate(link: PairLink): void {
+    const candidate: Candidate = {
       link,
       sinceMs: this.#clock.nowMs(),
-      alarm: new FairAlarm(this.#clock, () => this.#judge(newcomer)),
+      alarm: new FairAlarm(this.#clock, () => this.#evaluate(candidate)),
     };
     // Only connections keep the process alive.
-    newcomer.alarm.unref();
-    this.#newcomers.set(link, newcomer);
-    if (this.#sitter?.answersSoon) void this.#ask(this.#sitter);
-    this.#judge(newcomer);
+    candidate.alarm.unref();
+    this.#candidates.set(link, candidate);
+    if (this.#active?.respondsPromptly) void this.#ping(this.#active);
+    this.#evaluate(candidate);
   }
 
   /**
@@ -128,39 +128,41 @@ export class Seat {
    * is sent while one is unanswered, so the silence is timed from the first PING for all
    * candidates.
    */
-  async #ask(sitter: PairLink): Promise<void> {
-    if (this.#isSilent(sitter)) return;
-    this.#question = { askedMs: this.#clock.nowMs(), traffic: sitter.traffic };
-    await sitter.probe();
-    this.#judgeAll();
+  async #ping(active: PairLink): Promise<void> {
+    if (this.#isSilent(active)) return;
+    this.#lastPing = { sentMs: this.#clock.nowMs(), traffic: active.traffic };
+    await active.probe();
+    this.#evaluateAll();
   }
 
   /** While reading from the peer is paused, its silence means nothing. */
-  #isSilent(sitter: PairLink): boolean {
-    return sitter.answersSoon && !sitter.isHeld && sitter.traffic === this.#question?.traffic;
+  #isSilent(active: PairLink): boolean {
+    return (
+      active.respondsPromptly && !active.isPaused && active.traffic === this.#lastPing?.traffic
+    );
   }
 
-  #judgeAll(): void {
-    for (const newcomer of this.#newcomers.values()) this.#judge(newcomer);
+  #evaluateAll(): void {
+    for (const candidate of this.#candidates.values()) this.#evaluate(candidate);
   }
 
-  #judge(newcomer: Newcomer): void {
-    const { link, sinceMs, alarm } = newcomer;
-    if (this.#newcomers.get(link) !== newcomer) return;
-    const sitter = this.#sitter;
+  #evaluate(candidate: Candidate): void {
+    const { link, sinceMs, alarm } = candidate;
+    if (this.#candidates.get(link) !== candidate) return;
+    const active = this.#active;
     const nowMs = this.#clock.nowMs();
-    if (sitter === undefined) {
+    if (active === undefined) {
       const endsMs = this.#heldSinceMs + readyMsMax;
       if (nowMs < endsMs) alarm.set(endsMs);
-      else if (link.isKnown) this.#passOn();
-    } else if (link.peerId !== undefined && link.peerId === sitter.peerId) {
-      this.#passTo(link);
-    } else if (this.#isSilent(sitter)) {
-      const endsMs = (this.#question?.askedMs ?? nowMs) + this.#silenceMsMax;
+      else if (link.isIdentified) this.#assignToNext();
+    } else if (link.peerId !== undefined && link.peerId === active.peerId) {
+      this.#assignTo(link);
+    } else if (this.#isSilent(active)) {
+      const endsMs = (this.#lastPing?.sentMs ?? nowMs) + this.#silenceMsMax;
       // Poll, because only a PONG triggers an evaluation; other traffic does not.
       if (nowMs < endsMs) alarm.set(Math.min(endsMs, nowMs + readyMsMax));
-      else this.#passOn();
-    } else if (link.isKnown || nowMs >= sinceMs + readyMsMax) {
+      else this.#assignToNext();
+    } else if (link.isIdentified || nowMs >= sinceMs + readyMsMax) {
       this.#refuse(link);
     } else {
       alarm.set(sinceMs + readyMsMax);
@@ -168,26 +170,26 @@ export class Seat {
   }
 
   /** Gives the slot to the oldest candidate whose READY has arrived, or else to the oldest. */
-  #passOn(): void {
-    const links = [...this.#newcomers.keys()];
-    const next = links.find((link) => link.isKnown) ?? links[0];
-    if (next !== undefined) this.#passTo(next);
+  #assignToNext(): void {
+    const links = [...this.#candidates.keys()];
+    const next = links.find((link) => link.isIdentified) ?? links[0];
+    if (next !== undefined) this.#assignTo(next);
   }
 
-  #passTo(link: PairLink): void {
+  #assignTo(link: PairLink): void {
     const holder = this.#holder;
-    const sitter = this.#sitter;
+    const active = this.#active;
     this.#vacate();
-    if (sitter !== undefined) this.#owner.replaced(sitter);
-    else if (holder !== undefined) this.#owner.refused(holder, slowText);
+    if (active !== undefined) this.#owner.replaced(active);
+    else if (holder !== undefined) this.#owner.refused(holder, slowHandshakeReason);
     holder?.destroy();
     this.#admit(link);
   }
 
   #vacate(): void {
     this.#holder = undefined;
-    if (this.#sitter === undefined) return;
-    this.#sitter = undefined;
+    if (this.#active === undefined) return;
+    this.#active = undefined;
     this.#owner.vacated();
   }
 
@@ -197,7 +199,7 @@ export class Seat {
     this.#heldSinceMs = this.#clock.nowMs();
     link.admit();
     // If the link is already active, `activate` has evaluated the candidates.
-    if (this.#sitter === undefined) this.#judgeAll();
+    if (this.#active === undefined) this.#evaluateAll();
   }
 
   #refuse(link: PairLink): void {
@@ -207,7 +209,7 @@ export class Seat {
   }
 
   #forget(link: PairLink): void {
-    this.#newcomers.get(link)?.alarm.set(undefined);
-    this.#newcomers.delete(link);
+    this.#candidates.get(link)?.alarm.set(undefined);
+    this.#candidates.delete(link);
   }
 }

@@ -3,27 +3,27 @@ import { Turn } from "../io/turn.ts";
 import type { Refusal } from "../waiting/refusal.ts";
 
 /** Reports rejections that are still unhandled at the end of the event-loop tick. */
-export class RefusalWatch<Place> {
-  readonly #tell: (cause: unknown, place: Place) => void;
-  readonly #turn = new Turn(() => this.look());
+export class RejectionWatcher<Place> {
+  readonly #report: (cause: unknown, context: Place) => void;
+  readonly #turn = new Turn(() => this.check());
   #watched: { readonly refusal: Refusal; readonly place: Place }[] = [];
 
-  constructor(tell: (cause: unknown, place: Place) => void) {
-    this.#tell = tell;
+  constructor(report: (cause: unknown, context: Place) => void) {
+    this.#report = report;
   }
 
-  watch(refusal: Refusal, place: Place): void {
-    this.#watched.push({ refusal, place });
+  watch(rejection: Refusal, context: Place): void {
+    this.#watched.push({ refusal: rejection, place: context });
     this.#turn.ask();
   }
 
   /** Immediately reports the rejections that are still unhandled. */
-  look(): void {
+  check(): void {
     this.#turn.cancel();
     const watched = this.#watched;
     this.#watched = [];
-    for (const { refusal, place } of watched) {
-      if (!refusal.isHeard) this.#tell(refusal.cause, place);
+    for (const { refusal: rejection, place: context } of watched) {
+      if (!rejection.isHeard) this.#report(rejection.cause, context);
     }
   }
 }

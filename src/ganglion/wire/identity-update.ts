@@ -7,20 +7,20 @@ import type { Watching } from "../../protocol/zmtp/metadata.ts";
 const kind = 0;
 const flagOf = { messages: 1, network: 2 } as const;
 
-export interface Introduction {
+export interface IdentityUpdate {
   /** The outermost plexus that contains the ganglion; undefined if the ganglion has left it. */
   readonly nodeId: string | undefined;
   /** What the plexus observes, if it is a passive observer. */
   readonly watches: Watching | undefined;
 }
 
-export function encodeIntroduction({ nodeId, watches }: Introduction): Uint8Array {
+export function encodeIdentityUpdate({ nodeId, watches }: IdentityUpdate): Uint8Array {
   const flags = watches === undefined ? 0 : flagOf[watches];
   return Uint8Array.of(kind, flags, ...new TextEncoder().encode(nodeId ?? ""));
 }
 
 /** Returns undefined for any other control message. */
-export function readIntroduction(message: Uint8Array): Introduction | undefined {
+export function readIdentityUpdate(message: Uint8Array): IdentityUpdate | undefined {
   const [first, flags] = message;
   if (first !== kind || flags === undefined) return undefined;
   const nodeId = new TextDecoder().decode(message.subarray(2));

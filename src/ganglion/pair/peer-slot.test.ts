@@ -13,7 +13,7 @@ import { encodeMetadata } from "../../protocol/zmtp/metadata.ts";
 import { until } from "../../testing/until.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import { PairLink } from "./link.ts";
-import { Seat } from "./seat.ts";
+import { PeerSlot } from "./peer-slot.ts";
 
 const ping = "04070450494e470000";
 const pong = "040504504f4e47";
@@ -37,9 +37,9 @@ beforeEach(async () => {
   lines = new Mailbox();
   knocks = new Mailbox();
   messages = new Mailbox();
-  const seat = new Seat(
+  const seat = new PeerSlot(
     {
-      seated: ({ remote }) => lines.put(`${remote} sits`),
+      activated: ({ remote }) => lines.put(`${remote} sits`),
       vacated: () => lines.put("nobody sits"),
       replaced: ({ remote }) => lines.put(`${remote} is replaced`),
       refused: ({ remote }, why) => lines.put(`${remote} is refused: ${why}`),
@@ -50,18 +50,18 @@ beforeEach(async () => {
   const accept = (connection: Connection): PairLink => {
     linkCount += 1;
     const link: PairLink = new PairLink(connection, {
-      knocks: () => {
-        seat.knock(link);
+      admissionRequested: () => {
+        seat.request(link);
         knocks.put(link);
       },
-      ready: () => seat.take(link),
+      ready: () => seat.activate(link),
       writable: () => {},
       arrived: (): Wait => undefined,
       arrivedCompact: (): Wait => undefined,
-      number: () => new TopicNumbering().add(Uint8Array.of(97), undefined),
+      numberTopic: () => new TopicNumbering().add(Uint8Array.of(97), undefined),
       malformed: () => messages.put("message"),
       closed: () => {
-        seat.leave(link);
+        seat.remove(link);
         linkCount -= 1;
       },
     });

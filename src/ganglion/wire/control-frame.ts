@@ -8,7 +8,11 @@ import type { Wait } from "../../waiting/wait.ts";
  * @param payload Follows `head` in the same frame.
  * @returns A promise while the buffer has no room for more.
  */
-export function writeTalk(output: SendBuffer, head: Uint8Array, payload?: Uint8Array): Wait {
+export function writeControlFrame(
+  output: SendBuffer,
+  head: Uint8Array,
+  payload?: Uint8Array,
+): Wait {
   if (output.closed) return undefined;
   const bodyByteCount = talkHeadByteCount + head.length + (payload?.length ?? 0);
   const at = output.reserve(frameHeadByteCount(bodyByteCount) + talkHeadByteCount);

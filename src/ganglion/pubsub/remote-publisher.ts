@@ -7,13 +7,13 @@ import type { CloseReason, Connection } from "../../io/connection.ts";
 import { Connector, type ConnectorOptions } from "../../io/connector.ts";
 import { makeGate } from "../../waiting/gate.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import { FailureNews } from "../wire/failure-news.ts";
-import { Leftovers } from "../wire/leftovers.ts";
 import type { WireLink } from "../wire/link.ts";
+import { RepeatedFailureFilter } from "../wire/repeated-failure-filter.ts";
+import { UndeliveredFrames } from "../wire/undelivered-frames.ts";
 import { PublisherLink, type PublisherLinkOwner } from "./publisher-link.ts";
 
 /** What a `RemotePublisher` needs from its ganglion. */
-export interface SourceOwner {
+export interface RemotePublisherOwner {
   /** True if the publisher is this ganglion, which does not subscribe to itself. */
   isItself(link: WireLink): boolean;
   /** A function, not a method, because links call it directly. */
@@ -26,33 +26,33 @@ export interface SourceOwner {
    */
   failed(cause: NonNullable<CloseReason>, place?: Place): void;
   /** The publisher has sent a control message. */
-  talked(message: Uint8Array, link: WireLink): Wait;
+  controlReceived(message: Uint8Array, link: WireLink): Wait;
   /** The publisher has connected or disconnected, or could not be reached. */
   changed(): void;
   /** A link has closed. */
   lost(link: WireLink): void;
   /** Messages that had arrived on a closed link were dropped. */
-  untaken(link: WireLink, count: number): void;
+  undelivered(link: WireLink, count: number): void;
 }
 
 /**
  * How long callers wait for any connection attempt after the first. A host that is switched off
  * does not even refuse the connection.
  */
-const retryPatienceMs = 1_000;
+const retryWaitMsMax = 1_000;
 
-export class Source {
-  readonly #owner: SourceOwner;
+export class RemotePublisher {
+  readonly #owner: RemotePublisherOwner;
   readonly #prefixes: () => Iterable<Uint8Array>;
   readonly #connector: Connector;
-  readonly #failures: FailureNews;
-  readonly #leftovers: Leftovers<WireLink>;
+  readonly #failures: RepeatedFailureFilter;
+  readonly #undelivered: UndeliveredFrames<WireLink>;
   #link: PublisherLink | undefined;
   #isReady = false;
   /**
    * The link that carries subscriptions; undefined until ready, or if the publisher is this node.
    */
-  #asked: PublisherLink | undefined;
+  #subscribedLink: PublisherLink | undefined;
   #isClosing = false;
   /**
    * True after a refusal or a protocol violation, until the next attempt. Disables early retries.
@@ -60,8 +60,8 @@ export class Source {
   #isRefused = false;
   #referenced = true;
   /** Opens when the current connection attempt has succeeded, failed or timed out. */
-  #tried = makeGate();
-  #patienceMs = Number.POSITIVE_INFINITY;
+  #attempt = makeGate();
+  #waitMsMax = Number.POSITIVE_INFINITY;
 
   /**
    * Connects, and reconnects until closed.
@@ -71,13 +71,13 @@ export class Source {
   constructor(
     address: StreamAddress,
     options: ConnectorOptions,
-    owner: SourceOwner,
+    owner: RemotePublisherOwner,
     prefixes: () => Iterable<Uint8Array>,
   ) {
     this.#owner = owner;
     this.#prefixes = prefixes;
-    this.#failures = new FailureNews((cause, place) => owner.failed(cause, place));
-    this.#leftovers = new Leftovers((link, count) => owner.untaken(link, count));
+    this.#failures = new RepeatedFailureFilter((cause, place) => owner.failed(cause, place));
+    this.#undelivered = new UndeliveredFrames((link, count) => owner.undelivered(link, count));
     this.#connector = new Connector(address, options, {
       accept: (connection) => this.#accept(connection),
       failed: (cause) => this.#failed(cause),
@@ -90,7 +90,7 @@ export class Source {
 
   /** The connection, unless it leads to this node itself. */
   get link(): PublisherLink | undefined {
-    return this.#asked;
+    return this.#subscribedLink;
   }
 
   /** The connection, even during its handshake. */
@@ -100,15 +100,15 @@ export class Source {
 
   /** True until the first connection attempt has succeeded or failed. */
   get isOpening(): boolean {
-    return this.#patienceMs === Number.POSITIVE_INFINITY;
+    return this.#waitMsMax === Number.POSITIVE_INFINITY;
   }
 
   subscribe(prefix: Uint8Array): void {
-    this.#asked?.subscribe(prefix);
+    this.#subscribedLink?.subscribe(prefix);
   }
 
   cancel(prefix: Uint8Array): void {
-    this.#asked?.cancel(prefix);
+    this.#subscribedLink?.cancel(prefix);
   }
 
   /** Skips the remaining delay before the next connection attempt. */
@@ -120,43 +120,43 @@ export class Source {
   async inEffect(): Promise<void> {
     if (this.#isRefused) return;
     const isNew = this.#connector.tryNow();
-    if ((await this.#isTold()) || isNew || this.#isRefused) return;
+    if ((await this.#hasSubscriptions()) || isNew || this.#isRefused) return;
     // The publisher may have started after that attempt began, or after that connection broke.
     this.#connector.tryNow();
-    await this.#isTold();
+    await this.#hasSubscriptions();
   }
 
   /** Resolves to true once the publisher has all subscriptions; to false without a connection. */
-  async #isTold(): Promise<boolean> {
-    if (!this.#isReady) await this.#untilTried();
+  async #hasSubscriptions(): Promise<boolean> {
+    if (!this.#isReady) await this.#untilAttemptEnded();
     const link = this.#isReady ? this.#link : undefined;
     await link?.caughtUp();
     return link !== undefined && link === this.#link;
   }
 
   /** Waits for the current attempt. After a timeout, later callers do not wait for that attempt. */
-  #untilTried(): Promise<void> {
-    const { opened, open } = this.#tried;
-    const timer = systemClock.startTimer(this.#patienceMs, open);
+  #untilAttemptEnded(): Promise<void> {
+    const { opened, open } = this.#attempt;
+    const timer = systemClock.startTimer(this.#waitMsMax, open);
     // Only connections keep the process alive.
     timer.unref();
     void opened.then(() => timer.cancel());
     return opened;
   }
 
-  #attemptOver(): void {
-    this.#patienceMs = retryPatienceMs;
-    this.#tried.open();
-    if (!this.#isClosing) this.#tried = makeGate();
+  #attemptEnded(): void {
+    this.#waitMsMax = retryWaitMsMax;
+    this.#attempt.open();
+    if (!this.#isClosing) this.#attempt = makeGate();
     this.#owner.changed();
   }
 
   async close(endsMs: number, lingerOver: Promise<void>): Promise<void> {
     this.#isClosing = true;
     this.#connector.close();
-    this.#attemptOver();
+    this.#attemptEnded();
     await this.#link?.finish(endsMs, lingerOver);
-    await this.#leftovers.close(lingerOver);
+    await this.#undelivered.close(lingerOver);
   }
 
   ref(): void {
@@ -171,14 +171,14 @@ export class Source {
 
   #accept(connection: Connection): PublisherLink {
     const link: PublisherLink = new PublisherLink(connection, {
-      leftovers: this.#leftovers,
+      undelivered: this.#undelivered,
       ready: () => this.#ready(link),
       writable: () => {},
       arrived: this.#owner.arrived,
       arrivedCompact: this.#owner.arrivedCompact,
       malformed: (cause) => this.#owner.malformed(cause, link),
-      talked: (message) => this.#owner.talked(message, link),
-      introduced: () => this.#owner.changed(),
+      controlReceived: (message) => this.#owner.controlReceived(message, link),
+      identityUpdated: () => this.#owner.changed(),
       closed: (reason) => this.#closed(link, reason),
     });
     this.#link = link;
@@ -189,26 +189,26 @@ export class Source {
 
   #ready(link: PublisherLink): void {
     this.#isReady = true;
-    this.#failures.over();
+    this.#failures.reset();
     if (!this.#owner.isItself(link)) {
-      this.#asked = link;
+      this.#subscribedLink = link;
       link.begin(this.#prefixes());
     }
-    this.#attemptOver();
+    this.#attemptEnded();
   }
 
   #closed(link: PublisherLink, reason: CloseReason): void {
     this.#isReady = false;
-    this.#asked = undefined;
+    this.#subscribedLink = undefined;
     this.#link = undefined;
     this.#isRefused = reason instanceof PeerError;
     this.#owner.lost(link);
     if (reason !== undefined) this.#failed(reason, link);
-    this.#attemptOver();
+    this.#attemptEnded();
   }
 
   #failed(cause: NonNullable<CloseReason>, place?: Place): void {
-    if (!this.#isClosing) this.#failures.happened(cause, place);
-    this.#attemptOver();
+    if (!this.#isClosing) this.#failures.report(cause, place);
+    this.#attemptEnded();
   }
 }
