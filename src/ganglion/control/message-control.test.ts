@@ -76,7 +76,7 @@ test("a sender that is cut off becomes stale", async () => {
   await expect.poll(() => doors.entry("front")?.isStale).toBe(true);
 });
 
-test("talk takes no place from messages while `send` is busy, and is not lost", async () => {
+test("control messages take no room from others while `send` is busy, and are not lost", async () => {
   const sent = [];
   let finish = () => {};
   const end = new CustomGanglion(

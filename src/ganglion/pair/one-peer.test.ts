@@ -155,7 +155,9 @@ describe("a surplus connector", () => {
     await bound.ready(Text);
     const newcomer = await connector();
     await newcomer.ready(Text);
-    expect((await incidents.next("connection-lost")).message).toContain("replaced by a newcomer");
+    expect((await incidents.next("connection-lost")).message).toContain(
+      "replaced by a new connection",
+    );
     await mute.ended;
     const arrives = first(newcomer, Text);
     await bound.transmit(Text, "to the newcomer");
