@@ -96,7 +96,7 @@ describe("a peer that stops in the middle of a frame", () => {
     await peer.ended;
     const lost = scene.incidents.of("connection-lost");
     expect(lost.map(({ message }) => message)).toEqual([
-      expect.stringMatching(/^the peer at .+ was replaced by a newcomer$/),
+      expect.stringMatching(/^the peer at .+ was replaced by a new connection$/),
     ]);
     expect(scene.victim.stats().dropped).toEqual({});
   });

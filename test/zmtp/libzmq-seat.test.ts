@@ -121,7 +121,9 @@ test("a peer whose process is stopped loses the seat", async () => {
   child.kill("SIGSTOP");
   const newcomer = await surplusPair();
   await newcomer.ready(Text);
-  expect((await incidents.next("connection-lost")).message).toContain("replaced by a newcomer");
+  expect((await incidents.next("connection-lost")).message).toContain(
+    "replaced by a new connection",
+  );
   const refusalCount = incidents.of("peer-refused").length;
   // When the process continues, it is the surplus peer, and has to wait.
   child.kill("SIGCONT");
