@@ -1,9 +1,10 @@
 /**
  * "plexo/pair": PairGanglion, which connects two processes over TCP or a Unix-domain socket.
  *
- * On the wire it is a ZeroMQ PAIR. Each message is one frame, an envelope with topic and payload. The
- * peer can be pyplexo or any other program that speaks this. Ids, heartbeats, confirmations and the
- * compact form go only to plexo peers, which recognise each other by properties in their READY.
+ * On the wire it is a ZeroMQ PAIR socket. Each message is one frame: an envelope with topic and
+ * payload. The peer can be pyplexo or any other program that implements this format. Ids,
+ * heartbeats, confirmations and the compact form are used only between plexo peers, which recognise
+ * each other by properties in the READY command.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -25,23 +26,23 @@ import type { EnvelopeReader } from "../protocol/envelope.ts";
 import type { Label } from "../protocol/label.ts";
 import { Span } from "../protocol/span.ts";
 import type { Patience } from "../queue.ts";
-import { rehearseSoon } from "../rehearsal/pair.ts";
 import type { Wait } from "../waiting/wait.ts";
+import { warmUpSoon } from "../warm-up/pair.ts";
+import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
+import type { ConnectionControlOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { FirstUse } from "./pair/first-use.ts";
 import { PairLink } from "./pair/link.ts";
 import { type AnyPairOptions, type PairOptions, pairOptionTable } from "./pair/options.ts";
-import { Seat, type SeatOwner } from "./pair/seat.ts";
+import { PeerSlot, type PeerSlotOwner } from "./pair/peer-slot.ts";
 import { PairSynapse } from "./pair/synapse.ts";
-import { FailureNews } from "./wire/failure-news.ts";
-import { Leftovers } from "./wire/leftovers.ts";
+import { withIdleTimeout } from "./wire/idle-timeout.ts";
 import type { WireLink } from "./wire/link.ts";
 import { NumberedSynapses } from "./wire/numbered-synapses.ts";
 import { Outbox } from "./wire/outbox.ts";
-import { unlessSilent } from "./wire/silence.ts";
-import type { SocketCallsOwner } from "./wire/socket-calls.ts";
+import { RepeatedFailureFilter } from "./wire/repeated-failure-filter.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
-import type { SocketTalkOwner } from "./wire/socket-talk.ts";
+import { UndeliveredFrames } from "./wire/undelivered-frames.ts";
 
 export type { Curve } from "../curve/option.ts";
 export type { IpcAddress, StreamAddress, TcpAddress } from "../io/address.ts";
@@ -53,33 +54,43 @@ export type {
 } from "./pair/options.ts";
 export type { StreamOptions } from "./wire/options.ts";
 
-/** One end of a connection between two processes. It opens by itself; see `opened`. */
+/**
+ * A transport between exactly two processes: one binds, the other connects. The constructor starts
+ * opening it; see `opened`.
+ */
 export class PairGanglion extends SocketGanglion<PairSynapse> {
   readonly #outbox: Outbox<PairSynapse>;
   readonly #links = new Set<PairLink>();
-  /** Links of peers that only look at the network: they need no seat. */
+  /** Links to peers that only inspect the network. They do not occupy the peer slot. */
   readonly #lookers = new Set<PairLink>();
-  readonly #seat: Seat;
+  readonly #seat: PeerSlot;
   readonly #connectionOptions: ConnectorOptions & ListenerOptions;
-  readonly #leftovers = new Leftovers<WireLink>((link, count) => this.countUntaken(link, count));
-  readonly #failures = new FailureNews((cause, remote) => this.connectionFailed(cause, remote));
-  /** The numbers of the topics that are sent here, in the compact form. */
+  readonly #leftovers = new UndeliveredFrames<WireLink>((link, count) =>
+    this.countUntaken(link, count),
+  );
+  readonly #failures = new RepeatedFailureFilter((cause, remote) =>
+    this.connectionFailed(cause, remote),
+  );
+  /** Numbers the outgoing topics for the compact form. */
   readonly #numbering = new TopicNumbering();
   #listener: Listener | undefined;
   #connector: Connector | undefined;
   #address: StreamAddress;
-  /** The plexus that contained the last peer. It is expected back until another peer comes. */
+  /**
+   * The id of the last peer's plexus. That peer is expected to reconnect until another one
+   * connects.
+   */
   #peerNodeId: string | undefined;
   #referenced = true;
-  /** True from the start of a connecting end until its first attempt has succeeded or failed. */
+  /** On the connecting side: true until the first attempt has succeeded or failed. */
   #isConnecting = false;
-  /** Begins when this end reacts to something, sends something, or closes. */
+  /** Begins when the application first subscribes, sends or closes. */
   readonly #firstUse = new FirstUse();
-  // A closing pair still accepts a peer for its waiting messages; after that no more.
+  // A closing pair accepts a peer until its queued messages are sent or dropped. Then this is set.
   #isShut = false;
 
   /**
-   * @throws {UsageError} if there is not exactly one of `bind` and `connect`, or an option is
+   * @throws {UsageError} unless exactly one of `bind` and `connect` is given, or if an option is
    *   invalid.
    */
   constructor(options: PairOptions) {
@@ -88,40 +99,40 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     super(options, nameOf(address, connects));
     this.#address = address;
     const more: Partial<ConnectorOptions> = {
-      // A connecting end has one connection at a time, and need not choose among peers.
+      // The connecting side has one connection at a time, so it need not choose among peers.
       admission: connects ? "at once" : "by owner",
       absenceHint: "One end of a pair has to listen: add ?bind to its URL, or give it `bind`",
     };
     this.#connectionOptions = this.connectionOptions("PAIR", options, more);
     const { queue, queueBytesMax = queueBytesMaxDefault } = options;
     this.#outbox = new Outbox(`send queue of ${this.name}`, queue, queueBytesMax);
-    const owner: SeatOwner = {
-      seated: (link) => this.#connected(link),
+    const owner: PeerSlotOwner = {
+      activated: (link) => this.#connected(link),
       vacated: () => this.#disconnected(),
       replaced: (link) => this.#replaced(link),
       refused: (link, why) => this.#refused(link, why),
     };
-    this.#seat = new Seat(owner, this.silenceMsMax);
+    this.#seat = new PeerSlot(owner, this.silenceMsMax);
     this.opening.begin(connects ? this.#connect() : this.#listen());
   }
 
   /**
-   * Where it listens, with the port the system chose once `opened`; or where it connects to. A path
-   * is absolute.
+   * The address that the pair listens on or connects to. After `opened`, it includes the port that
+   * the operating system chose. A path is absolute.
    */
   get address(): StreamAddress {
     return this.#address;
   }
 
-  /** The address of its peer; undefined while there is none. */
+  /** The peer's address; undefined while no peer is connected. */
   get remote(): string | undefined {
-    return this.#seat.sitter?.remote;
+    return this.#seat.active?.remote;
   }
 
   #connect(): Promise<void> {
     this.#isConnecting = true;
     this.#connector = new Connector(this.#address, this.#connectionOptions, this.#endpointOwner());
-    rehearseSoon();
+    warmUpSoon();
     return Promise.resolve();
   }
 
@@ -131,12 +142,12 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#address = listener.address;
     this.rename(nameOf(listener.address, false));
     if (!this.#referenced) listener.unref();
-    rehearseSoon();
+    warmUpSoon();
   }
 
   /**
-   * Two links to one plexus reach the same network, also while one of them is broken. Otherwise
-   * everything sent on the other one would wait here as well.
+   * Two links to one plexus reach the same network, even while one of them is down. Otherwise every
+   * message sent over the other link would also be queued here.
    */
   override get segment(): string | undefined {
     const nodeId = this.#peerNodeId;
@@ -168,8 +179,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     if (!this.#firstUse.hasBegun) this.#firstUse.begin();
     const isForLater = synapse.neuron?.isKept === true && this.#reader === undefined;
     if (!isForLater) return this.#outbox.offer(synapse, impulse, patience);
-    // No sender waits for a place, because a later peer gets the kept values anyway.
-    this.#outbox.offer(synapse, impulse, impatience)?.catch(() => {});
+    // Do not block the sender: a peer that connects later gets the kept values anyway.
+    this.#outbox.offer(synapse, impulse, noWait)?.catch(() => {});
     return undefined;
   }
 
@@ -182,11 +193,11 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
         { details: { topic: synapse.topic, byteCount, bytesMax } },
       );
     }
-    // Not for short ones: only foreign peers need the envelopes.
+    // Skip this for short messages, because only non-plexo peers need envelopes.
     if (byteCount >= byReferenceBytesMin) synapse.envelopes.checkPayload(byteCount);
-    // The peer may accept less.
-    const objection = this.#seat.sitter?.objectionTo(synapse, byteCount);
-    if (objection !== undefined) throw objection;
+    // The peer may have a lower limit.
+    const sizeError = this.#seat.active?.sizeErrorFor(synapse, byteCount);
+    if (sizeError !== undefined) throw sizeError;
   }
 
   // Connections.
@@ -194,8 +205,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   #accept(connection: Connection): PairLink {
     const synapses = new NumberedSynapses<PairSynapse>();
     const link: PairLink = new PairLink(connection, {
-      leftovers: this.#leftovers,
-      knocks: () => this.#knocked(link),
+      undelivered: this.#leftovers,
+      admissionRequested: () => this.#knocked(link),
       ready: () => this.#entered(link),
       writable: () => this.#outbox.flush(),
       arrived: (envelope) => this.#arrived(envelope, link),
@@ -203,10 +214,10 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
         this.#firstUse.hasBegun
           ? this.arrivedNumbered(message, synapses)
           : this.#arrivedEarly(message, link, message.fields && notesOf(message.fields)),
-      number: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
+      numberTopic: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
       malformed: (cause) => this.malformed(cause, link),
-      talked: (message) => this.talked(message, link),
-      introduced: () => this.#introduced(link),
+      controlReceived: (message) => this.talked(message, link),
+      identityUpdated: () => this.#introduced(link),
       closed: (reason) => this.#closed(link, reason),
     });
     this.#links.add(link);
@@ -215,27 +226,27 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     return link;
   }
 
-  /** A peer that only looks at the network need not wait for the seat. */
+  /** Handles a request for admission. A peer that only inspects the network bypasses the slot. */
   #knocked(link: PairLink): void {
-    if (link.isKnown && !link.takesMessages) {
-      this.#seat.leave(link);
+    if (link.isIdentified && !link.consumesMessages) {
+      this.#seat.remove(link);
       link.admit();
-    } else this.#seat.knock(link);
+    } else this.#seat.request(link);
   }
 
   #entered(link: PairLink): void {
-    if (link.takesMessages || this.#connector !== undefined) {
-      this.#seat.take(link);
+    if (link.consumesMessages || this.#connector !== undefined) {
+      this.#seat.activate(link);
       return;
     }
     this.#lookers.add(link);
-    // It was admitted before it had identified itself.
-    this.#seat.leave(link);
+    // The link was admitted to the slot before it had identified itself.
+    this.#seat.remove(link);
     this.peersChanged();
   }
 
   #connected(link: PairLink): void {
-    this.#failures.over();
+    this.#failures.reset();
     this.#peerNodeId = link.nodeId;
     this.#outbox.connect(this.#reader);
     this.junction?.changed(this);
@@ -244,7 +255,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   #introduced(link: PairLink): void {
-    if (link !== this.#seat.sitter) return;
+    if (link !== this.#seat.active) return;
     this.#peerNodeId = link.nodeId;
     this.#outbox.connect(this.#reader);
     this.junction?.changed(this);
@@ -252,10 +263,10 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.peersChanged();
   }
 
-  /** The peer, unless it only looks at the network: messages wait for a peer that reads them. */
+  /** The peer, unless it only inspects the network: messages stay queued for a real consumer. */
   get #reader(): PairLink | undefined {
-    const { sitter } = this.#seat;
-    return sitter?.takesMessages === true ? sitter : undefined;
+    const { active } = this.#seat;
+    return active?.consumesMessages === true ? active : undefined;
   }
 
   #disconnected(): void {
@@ -268,8 +279,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     return this.#links;
   }
 
-  protected override talkOwner(): SocketTalkOwner {
-    const links = (): PairLink[] => (this.#seat.sitter === undefined ? [] : [this.#seat.sitter]);
+  protected override talkOwner(): ConnectionControlOwner {
+    const links = (): PairLink[] => (this.#seat.active === undefined ? [] : [this.#seat.active]);
     const all = (): PairLink[] => [...links(), ...this.#lookers];
     return {
       sources: links,
@@ -279,16 +290,16 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     };
   }
 
-  protected override callsOwner(): SocketCallsOwner {
+  protected override callsOwner(): ConnectionCallsOwner {
     return {
       linkTo: (peerId) => {
-        const link = [this.#seat.sitter, ...this.#lookers].find((each) => each?.peerId === peerId);
+        const link = [this.#seat.active, ...this.#lookers].find((each) => each?.peerId === peerId);
         return link && { link, outbox: link === this.#reader ? this.#outbox : undefined };
       },
     };
   }
 
-  /** The first attempt to connect is over, so nothing needs to wait for the peer any longer. */
+  /** The first connection attempt has ended, so callers can stop waiting for the peer. */
   #triedToConnect(): void {
     this.#isConnecting = false;
     this.peersChanged();
@@ -307,7 +318,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   #replaced(link: PairLink): void {
     this.report({
       kind: "connection-lost",
-      message: `the peer at ${link.remote} was replaced by a newcomer`,
+      message: `the peer at ${link.remote} was replaced by a new connection`,
       ganglion: this.name,
       remote: link.remote,
     });
@@ -318,28 +329,27 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     if (this.#lookers.delete(link)) this.peersChanged();
     this.countLost(link);
     if (reason !== undefined) this.#failed(reason, link);
-    this.#seat.leave(link);
+    this.#seat.remove(link);
   }
 
-  /** A listener has many peers, so each failure is reported. For a connector, repeated ones count once. */
+  /** A listener has many peers, so it reports each failure. A connector suppresses repeats. */
   #failed(cause: NonNullable<CloseReason>, place?: Place): void {
     if (this.#isConnecting) this.#triedToConnect();
     if (this.#connector === undefined) this.listenerFailed(cause, place);
-    else this.#failures.happened(cause, place);
+    else this.#failures.report(cause, place);
   }
 
-  // Arrival.
+  // Receiving.
 
   #arrived(envelope: EnvelopeReader, link: PairLink): Wait {
     if (!this.#firstUse.hasBegun) return this.#arrivedEarly(envelope, link);
-    const id = link.isOurs && envelope.labelled ? envelope : undefined;
+    const id = link.isPlexoPeer && envelope.labelled ? envelope : undefined;
     return this.arrivedBytes(envelope.topic, envelope.payload, id);
   }
 
   /**
-   * Holds the first message, and all after it, while the program may still be starting: the peer may
-   * send as soon as there is a connection. The wait ends with the link, so that nothing stays in
-   * memory.
+   * Delays the first message, and all later ones, while the application may still be starting: the
+   * peer can send as soon as it is connected. The wait ends when the link closes, to avoid a leak.
    */
   async #arrivedEarly(
     message: EnvelopeReader | CompactReader,
@@ -349,8 +359,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     const { payload, labelled, originHigh, originLow, sequence, hops } = message;
     // The next message overwrites the reader.
     const topic = Span.of(message.topic.bytes);
-    const isTaken = link.isOurs && labelled;
-    const id: Label | undefined = isTaken ? { originHigh, originLow, sequence, hops } : undefined;
+    const hasId = link.isPlexoPeer && labelled;
+    const id: Label | undefined = hasId ? { originHigh, originLow, sequence, hops } : undefined;
     await Promise.race([this.#firstUse.wait(), link.gone]);
     try {
       await this.arrivedBytes(topic, payload, id, notes);
@@ -364,31 +374,32 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#firstUse.beginSoon();
   }
 
-  // Readiness and life.
+  // Readiness and lifecycle.
 
-  /** 1 while there is a peer, else 0. */
+  /** 1 while a peer is connected, otherwise 0. */
   get peerCount(): number {
-    return this.#seat.sitter === undefined ? 0 : 1;
+    return this.#seat.active === undefined ? 0 : 1;
   }
 
   /**
-   * Resolves when the peer has read everything that was transmitted before. If messages wait to be
-   * sent, it waits for a peer.
-   * @throws {TransportError} (rejects) if the connection breaks before the peer has confirmed them, if
-   *   messages wait and the pair could not be opened, or if for `heartbeat.timeoutMs` a foreign peer has
-   *   neither answered nor read anything, or a slow reactant has kept this end from reading.
+   * Resolves when the peer has read all messages transmitted so far. If messages are queued, waits
+   * for a peer to connect.
+   * @throws {TransportError} (rejects) if the connection breaks before the peer has confirmed them,
+   *   or if messages are queued and the pair failed to open. Also if, for `heartbeat.timeoutMs`, a
+   *   non-plexo peer has neither answered nor read anything, or a slow local reactant has paused
+   *   reading.
    */
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     const sent = this.opening.unlessFailed(this.#outbox.passed(signal));
     const confirmed = sent.then(() => this.#confirmed(signal));
-    await unlessSilent(confirmed, () => this.#seat.sitter, this.silenceMsMax);
+    await withIdleTimeout(confirmed, () => this.#seat.active, this.silenceMsMax);
   }
 
   async #confirmed(signal: AbortSignal | undefined): Promise<void> {
-    const link = this.#seat.sitter;
+    const link = this.#seat.active;
     await link?.caughtUp(signal);
-    // While the peer has its seat, it has answered.
-    if (link === undefined || link === this.#seat.sitter || link.unconfirmed === 0) return;
+    // If the link still occupies the slot, the peer has confirmed.
+    if (link === undefined || link === this.#seat.active || link.unconfirmed === 0) return;
     const { remote, unconfirmed } = link;
     const what = `before the peer at ${remote} had confirmed ${unconfirmed} messages`;
     if (this.#isShut) throw new ClosedError(`the pair was closed ${what}`);
@@ -398,11 +409,11 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   protected override receivers(): number {
-    return this.#reader?.isWanted === true ? 1 : 0;
+    return this.#reader?.isPeerAccepting === true ? 1 : 0;
   }
 
   protected override watchers(): number {
-    return this.#seat.sitter?.isWatcher === true ? this.receivers() : 0;
+    return this.#seat.active?.isWatcher === true ? this.receivers() : 0;
   }
 
   protected override receiversMax(): number {
@@ -423,7 +434,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       this.#outbox.close(new ClosedError("the pair was closed while the message waited"));
       this.#connector?.close();
       const unbound = this.#listener?.close();
-      const peer = this.#seat.sitter;
+      const peer = this.#seat.active;
       for (const link of this.#links) if (link !== peer) link.destroy();
       await peer?.finish(endsMs, lingerOver);
       await unbound;
@@ -445,11 +456,11 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 }
 
 const queueBytesMaxDefault = 64 * 1024 * 1024;
-const impatience: Patience = { timeoutMs: 0 };
-/** An upper limit for what an envelope adds to topic and payload, padding included. */
+const noWait: Patience = { timeoutMs: 0 };
+/** An upper bound for the bytes that an envelope adds to topic and payload, including padding. */
 const envelopeBytesMax = 128;
 
-/** @param options Undefined if the program gave none and no compiler has checked it. */
+/** @param options Undefined if a caller without type checking passed none. */
 function addressOf(options: PairOptions | undefined): {
   readonly address: StreamAddress;
   readonly connects: boolean;

@@ -2,11 +2,12 @@
  * "plexo/pubsub": PubSubGanglion, which connects any number of processes over TCP or Unix-domain
  * sockets.
  *
- * Each node publishes at one address, if it has one, and subscribes to any number of others, its
- * peers. On the wire it is a ZeroMQ PUB, and a SUB for each peer. Each message has two frames: topic
- * and payload. The peer can be pyplexo or any other program that speaks this. A node subscribes only
- * to topics that somebody in it wants. Ids, heartbeats, confirmations and the compact form go only to
- * plexo peers, which recognise each other by properties in their READY.
+ * Each node publishes on at most one address, and subscribes to any number of other nodes, its
+ * peers. On the wire it is a ZeroMQ PUB socket, plus a SUB socket for each peer. Each message has
+ * two frames: topic and payload. A peer can be pyplexo or any other program that implements this
+ * format. A node subscribes only to the topics that it needs locally. Ids, heartbeats,
+ * confirmations and the compact form are used only between plexo peers, which recognise each other
+ * by properties in the READY command.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -20,15 +21,15 @@ import type { Neuron } from "../neuron.ts";
 import { completeQueueOptions, type Patience } from "../queue.ts";
 import { type TopicPattern, topicBytesMax } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
+import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
+import type { ConnectionControlOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { type PubSubOptions, pubSubOptionTable } from "./pubsub/options.ts";
 import { Publisher } from "./pubsub/publisher.ts";
-import { Sources } from "./pubsub/sources.ts";
+import { RemotePublishers } from "./pubsub/remote-publishers.ts";
 import { PubSubSynapse, type Subscriber } from "./pubsub/synapse.ts";
 import type { WireLink } from "./wire/link.ts";
-import type { SocketCallsOwner } from "./wire/socket-calls.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
-import type { SocketTalkOwner } from "./wire/socket-talk.ts";
 
 export type { Curve } from "../curve/option.ts";
 export type { IpcAddress, StreamAddress, TcpAddress } from "../io/address.ts";
@@ -39,16 +40,19 @@ const queueBytesMaxDefault = 16 * 1024 * 1024;
 const queueBytesTotalMaxDefault = 256 * 1024 * 1024;
 const subscribersMaxDefault = 1_024;
 
-/** A node of a pub/sub network. It opens by itself; see `opened`. */
+/**
+ * A brokerless publish/subscribe transport: it publishes on its own address and subscribes to its
+ * peers. The constructor starts opening it; see `opened`.
+ */
 export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   readonly #publisher: Publisher;
-  readonly #sources: Sources;
+  readonly #sources: RemotePublishers;
   readonly #subscribersMax: number;
   /** The link on which the last message arrived. */
   #speaker: WireLink | undefined;
   #address: StreamAddress | undefined;
 
-  /** @throws {UsageError} if an address or an option is invalid, or a peer is named twice. */
+  /** @throws {UsageError} if an address or an option is invalid, or a peer is listed twice. */
   constructor(options: PubSubOptions = {}) {
     checkOptions("PubSubGanglion", options, pubSubOptionTable);
     const bind = options.bind && checkAddress(options.bind);
@@ -66,7 +70,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
           queueBytesTotalMax ?? Math.max(queueBytesTotalMaxDefault, 16 * queueBytesMax),
         limits: { subscriptionsMax, prefixBytesMax },
         listener: this.connectionOptions("PUB", options, {
-          // A subscriber sends only subscriptions, whose length the session limits.
+          // Subscribers send only subscriptions, and the session limits their length.
           bodyBytesMax: undefined,
           connectionsMax: this.#subscribersMax,
         }),
@@ -74,19 +78,19 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       {
         subscribersChanged: () => this.readinessChanged(),
         linksChanged: () => this.peersChanged(),
-        // A new node may publish, too, and its last attempt to reach it may be seconds away.
+        // The new node may also be one of our publishers, and the next retry may be seconds away.
         nodeConnected: () => this.#sources.retryNow(),
         malformed: (cause, link) => this.malformed(cause, link),
         failed: (cause, place) => this.listenerFailed(cause, place),
-        talked: (message, link) => this.talked(message, link),
+        controlReceived: (message, link) => this.talked(message, link),
         lost: (link) => this.countLost(link),
       },
     );
     const sourceOptions = this.connectionOptions("SUB", options, {
-      // The limit is for each frame, so a topic has to fit, too.
+      // The limit applies to each frame, so it must also allow the longest topic.
       bodyBytesMax: Math.max(this.messageBytesMax, topicBytesMax),
     });
-    this.#sources = new Sources(sourceOptions, {
+    this.#sources = new RemotePublishers(sourceOptions, {
       isItself: (link) => this.isItself(link),
       arrived: (link, topic, payload, id) => {
         this.#speaker = link;
@@ -99,8 +103,8 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       malformed: (cause, link) => this.malformed(cause, link),
       failed: (cause, place) => this.connectionFailed(cause, place),
       lost: (link) => this.countLost(link),
-      untaken: (link, count) => this.countUntaken(link, count),
-      talked: (message, link) => this.talked(message, link),
+      undelivered: (link, count) => this.countUntaken(link, count),
+      controlReceived: (message, link) => this.talked(message, link),
       changed: () => this.peersChanged(),
     });
     this.#sources.add(options.peers ?? []);
@@ -112,14 +116,17 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     return this.#speaker?.remote;
   }
 
-  /** Where it publishes, with the port the system chose once `opened`; undefined if it does not. */
+  /**
+   * The address that the node publishes on; undefined if it only subscribes. After `opened`, it
+   * includes the port that the operating system chose.
+   */
   get address(): StreamAddress | undefined {
     return this.#address;
   }
 
   /**
    * Subscribes to another publisher.
-   * @throws {UsageError} if it is subscribed already.
+   * @throws {UsageError} if the publisher is already a peer.
    * @throws {ClosedError} after `close()`.
    */
   addPeer(address: StreamAddress): void {
@@ -128,10 +135,10 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   /**
-   * Unsubscribes from a publisher. Resolves when the connection is closed. If an earlier one broke
-   * while slow reactants had not taken all its messages, it waits for them, too, for `lingerMs` at
-   * most; the rest is dropped and counted as `closed`.
-   * @throws {UsageError} (rejects) if it was not subscribed.
+   * Unsubscribes from a publisher. Resolves when the connection is closed. If an earlier connection
+   * broke before slow reactants had received all its messages, this also waits for those, for at
+   * most `lingerMs`; the rest are dropped and counted as `closed`.
+   * @throws {UsageError} (rejects) if the publisher is not a peer.
    * @throws {ClosedError} (rejects) after `close()`.
    */
   async removePeer(address: StreamAddress): Promise<void> {
@@ -140,15 +147,15 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     await closeWithin(endsMs, (over) => this.#sources.remove(address, endsMs, over));
   }
 
-  /** The number of peers that are connected now. */
+  /** The number of currently connected peers. */
   get peerCount(): number {
     return this.#sources.connectedCount;
   }
 
   /**
-   * Resolves when all subscribers have read everything that was published before. Subscribers that
-   * disconnect meanwhile are not waited for.
-   * @throws {TransportError} (rejects) if a foreign subscriber has neither answered nor read
+   * Resolves when all subscribers have read all messages published so far. It does not wait for
+   * subscribers that disconnect meanwhile.
+   * @throws {TransportError} (rejects) if a non-plexo subscriber has neither answered nor read
    *   anything for `heartbeat.timeoutMs`.
    */
   protected override flushed(signal: AbortSignal | undefined): Promise<void> {
@@ -183,12 +190,12 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   ): Wait {
     const recipients = this.#publisher.recipientsOf(synapse);
     if (recipients.length === 0) {
-      // A program that starts later gets a kept message.
-      if (synapse.neuron?.isKept !== true) synapse.unheard();
+      // A kept message is not lost: late subscribers still get it.
+      if (synapse.neuron?.isKept !== true) synapse.countUnclaimed();
       return undefined;
     }
-    synapse.heard();
-    // Each recipient counts as one message sent, because each may get or lose it.
+    synapse.reportUnclaimed();
+    // Count one sent message per recipient, because each copy can arrive or be lost.
     synapse.sent += recipients.length - 1;
     synapse.bytesSent += (recipients.length - 1) * impulse.bytes.length;
     return this.#publisher.offer(recipients, synapse, impulse, patience);
@@ -208,7 +215,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     );
   }
 
-  // Who wants what.
+  // Subscriptions and control messages.
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {
     if (wanted) this.#sources.want(target);
@@ -219,8 +226,8 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     return [...this.#publisher.links(), ...this.#sources.allLinks()];
   }
 
-  /** Publishers are asked for what they keep, and tell it to their subscribers. */
-  protected override talkOwner(): SocketTalkOwner {
+  /** Subscribers request snapshots of kept values from their publishers, which send them back. */
+  protected override talkOwner(): ConnectionControlOwner {
     const links = (): WireLink[] => [...this.#publisher.links(), ...this.#sources.links()];
     const linkTo = (peerId: string): WireLink | undefined => {
       for (const link of this.#publisher.links()) if (link.peerId === peerId) return link;
@@ -232,7 +239,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   /** Requests and replies may travel in either direction of a connection. */
-  protected override callsOwner(): SocketCallsOwner {
+  protected override callsOwner(): ConnectionCallsOwner {
     return {
       linkTo: (peerId) => {
         const subscriber = this.#publisher.subscriberOf(peerId);
@@ -260,7 +267,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     return this.#sources.inEffect();
   }
 
-  // Readiness and life.
+  // Readiness and lifecycle.
 
   protected override wantedByPeers(): Iterable<TopicPattern> {
     return this.#publisher.wantedTopics();
@@ -291,7 +298,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
 
   protected override async shut(endsMs: number): Promise<void> {
     await this.opening.over();
-    for (const synapse of this.synapses.values()) synapse.heard();
+    for (const synapse of this.synapses.values()) synapse.reportUnclaimed();
     await closeWithin(endsMs, async (lingerOver) => {
       const ends = [this.#publisher, this.#sources];
       await Promise.all(ends.map((end) => end.close(endsMs, lingerOver)));

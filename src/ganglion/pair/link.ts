@@ -1,4 +1,6 @@
-/** PairLink: the connection of a pair to its peer: messages in frames, by the compact form or in envelopes. */
+/**
+ * A pair's connection to its peer. Writes and reads messages in the compact form or as envelopes.
+ */
 import { PeerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import type { Connection } from "../../io/connection.ts";
@@ -14,17 +16,17 @@ import { idleBodyBytesMax, WireLink, type WireLinkOwner } from "../wire/link.ts"
 import type { Carrier } from "../wire/outbox.ts";
 import type { PairSynapse } from "./synapse.ts";
 
-/** What a link needs of its pair. */
+/** What a link needs from its pair. */
 export interface PairLinkOwner extends WireLinkOwner {
   /**
-   * A message has arrived; the next one overwrites `envelope`.
-   * @throws {PeerError} if it is malformed after all.
+   * Delivers a message. The next message overwrites `envelope`.
+   * @throws {PeerError} if the message turns out to be malformed.
    */
   arrived(envelope: EnvelopeReader): Wait;
-  /** The same for a message in the compact form. */
+  /** Like `arrived`, for a message in the compact form. */
   arrivedCompact(message: CompactReader): Wait;
-  /** Makes the writer of a topic's first message in the compact form. */
-  number(synapse: PairSynapse, impulse: Impulse): CompactTopic;
+  /** Numbers a topic and creates its compact-form writer. Called for the topic's first message. */
+  numberTopic(synapse: PairSynapse, impulse: Impulse): CompactTopic;
 }
 
 export class PairLink extends WireLink implements Carrier<PairSynapse> {
@@ -38,22 +40,22 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
     this.#owner = owner;
   }
 
-  /** Sends one message; only after `ready`. */
+  /** Sends one message. Call only after `ready`. */
   carry(synapse: PairSynapse, impulse: Impulse): void {
     if (!this.isCompact) {
       this.#carryEnvelope(synapse, impulse);
       return;
     }
-    synapse.compact ??= this.#owner.number(synapse, impulse);
+    synapse.compact ??= this.#owner.numberTopic(synapse, impulse);
     this.countSent(this.#sender.send(this.output, synapse.compact, impulse), 1);
   }
 
   #carryEnvelope({ envelopes }: PairSynapse, impulse: Impulse): void {
     const { bytes: payload, label } = impulse;
-    // Read once: the length of a byte array takes 2 ns each time (Node 20).
+    // Read once: each read of a byte array's length takes 2 ns (Node 20).
     const payloadByteCount = payload.length;
     const output = this.output;
-    const id = this.isOurs ? label : undefined;
+    const id = this.isPlexoPeer ? label : undefined;
     const bodyByteCount = envelopes.byteCount(payloadByteCount, id !== undefined);
     const byteCount = frameHeadByteCount(bodyByteCount) + bodyByteCount;
     const paddingByteCount = -payloadByteCount & 7;
@@ -66,7 +68,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
     const payloadAt = envelopes.writeHead(chunk, bodyAt, payloadByteCount, id);
     if (isCopied) {
       chunk.put(payload, payloadAt);
-      // A loop, because `fill` takes longer for so few bytes.
+      // A loop is faster than `fill` for so few bytes.
       for (let index = payloadAt + payloadByteCount; index < at + byteCount; index++) {
         chunk.bytes[index] = 0;
       }
@@ -78,12 +80,12 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
   }
 
   protected override bodyByteCountOf(synapse: PairSynapse, payloadByteCount: number): number {
-    // The same for the compact form, so that a limit means the same for every peer.
-    return synapse.envelopes.byteCount(payloadByteCount, this.isOurs);
+    // Use the envelope size for the compact form too, so that a limit is the same for every peer.
+    return synapse.envelopes.byteCount(payloadByteCount, this.isPlexoPeer);
   }
 
   protected override receive(body: Span, more: boolean): void {
-    if (this.dropsPart(more)) return;
+    if (this.dropsMultipart(more)) return;
     this.countReceived();
     let wait: Wait;
     try {
@@ -92,7 +94,7 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
       if (!(cause instanceof PeerError)) throw cause;
       this.dropMalformed(cause);
     }
-    if (wait !== undefined) this.holdUntil(wait);
+    if (wait !== undefined) this.pauseUntil(wait);
     if (body.byteCount > idleBodyBytesMax) {
       this.#envelope = new EnvelopeReader();
       this.#message.release();

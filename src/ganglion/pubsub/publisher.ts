@@ -1,4 +1,4 @@
-/** Publisher: the listening end of a pub/sub ganglion, with its subscribers. */
+/** The publishing side of a pub/sub ganglion: listens for subscribers and sends them messages. */
 import { ClosedError, PeerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import type { Place, StreamAddress } from "../../io/address.ts";
@@ -14,30 +14,30 @@ import type { CompleteQueueOptions, Patience } from "../../queue.ts";
 import { isSameList } from "../../same-list.ts";
 import { isTopic } from "../../topic.ts";
 import { both, type Wait } from "../../waiting/wait.ts";
+import { withIdleTimeout } from "../wire/idle-timeout.ts";
 import type { WireLink } from "../wire/link.ts";
 import { Outbox } from "../wire/outbox.ts";
-import { unlessSilent } from "../wire/silence.ts";
-import { QueueTotal } from "./queue-total.ts";
 import { SharedMessage } from "./shared-message.ts";
 import { SubscriberLink } from "./subscriber-link.ts";
 import type { PubSubSynapse, Subscriber } from "./synapse.ts";
+import { TotalQueueLimit } from "./total-queue-limit.ts";
 
 const utf8 = new TextDecoder();
 
-/** What a publisher needs of its ganglion. */
+/** What a publisher needs from its ganglion. */
 export interface PublisherOwner {
-  /** Called after changes of the subscriptions. */
+  /** Called after subscriptions have changed. */
   subscribersChanged(): void;
-  /** A subscriber has come or gone. */
+  /** A subscriber has connected or disconnected. */
   linksChanged(): void;
   /** A plexo peer has connected. */
   nodeConnected(): void;
   malformed(cause: PeerError, link: WireLink): void;
-  /** @param place Where the connection came from; undefined if none was made. */
+  /** @param place The connection's remote address; undefined if no connection was established. */
   failed(cause: NonNullable<CloseReason>, place?: Place): void;
-  /** A subscriber has said something. */
-  talked(message: Uint8Array, link: WireLink): Wait;
-  /** A link is gone. `link.unconfirmed` messages may be lost with it. */
+  /** A subscriber has sent a control message. */
+  controlReceived(message: Uint8Array, link: WireLink): Wait;
+  /** A link has closed. Up to `link.unconfirmed` messages may be lost. */
   lost(link: WireLink): void;
 }
 
@@ -56,31 +56,31 @@ export class Publisher {
   readonly #owner: PublisherOwner;
   readonly #index: SubscriptionIndex<Subscriber>;
   readonly #subscribers = new Set<Subscriber>();
-  readonly #queueTotal: QueueTotal;
+  readonly #queueTotal: TotalQueueLimit;
   readonly #shared = new SharedMessage();
-  /** The numbers of the topics in the compact form, the same for all subscribers. */
+  /** Numbers the topics for the compact form. All subscribers share the numbers. */
   readonly #numbering = new TopicNumbering();
   /** The synapses whose `recipients` are cached. */
-  #found: PubSubSynapse[] = [];
-  #foundVersion = 0;
+  #cached: PubSubSynapse[] = [];
+  #cachedVersion = 0;
   #listener: Listener | undefined;
   #referenced = true;
   #isShut = false;
-  /** True while `subscribersChanged` is about to be called. */
-  #changeWaits = false;
+  /** True while a call of `subscribersChanged` is scheduled. */
+  #isChangeScheduled = false;
 
-  /** @throws {UsageError} if a limit is not in its range. */
+  /** @throws {UsageError} if a limit is out of range. */
   constructor(options: PublisherOptions, owner: PublisherOwner) {
     this.#options = options;
     this.#owner = owner;
-    this.#queueTotal = new QueueTotal(options.queueBytesTotalMax);
+    this.#queueTotal = new TotalQueueLimit(options.queueBytesTotalMax);
     this.#index = new SubscriptionIndex(options.limits, ({ link }, cause) => link.giveUp(cause));
   }
 
   /**
-   * Begins to listen.
-   * @returns The address, with the port that the system chose if none was given.
-   * @throws {TransportError} (rejects) if the system refuses the address.
+   * Starts listening.
+   * @returns The address, with the port that the operating system chose if none was given.
+   * @throws {TransportError} (rejects) if the address cannot be bound.
    */
   async open(address: StreamAddress): Promise<StreamAddress> {
     const listener = await listen(address, this.#options.listener, {
@@ -99,15 +99,17 @@ export class Publisher {
 
   /** The subscriber with this ganglion id, unless its connection is closing. */
   subscriberOf(peerId: string): Subscriber | undefined {
-    return [...this.#subscribers].findLast(({ link }) => link.peerId === peerId && link.talks);
+    return [...this.#subscribers].findLast(
+      ({ link }) => link.peerId === peerId && link.supportsControl,
+    );
   }
 
-  /** The subscribers that want a topic now, by its bytes. */
+  /** The current subscribers of the topic with these bytes. */
   recipientsOfBytes(topic: Uint8Array): readonly Subscriber[] {
     return this.#index.match(topic);
   }
 
-  /** The complete topics that subscribers have asked for. Their other prefixes come from patterns. */
+  /** The exact topics that are subscribed to. Omits the prefixes that come from patterns. */
   *wantedTopics(): Generator<string> {
     for (const prefix of this.#index.prefixes()) {
       const text = utf8.decode(prefix);
@@ -115,28 +117,28 @@ export class Publisher {
     }
   }
 
-  /** The subscribers that want the synapse's topic. Cached until a subscription changes. */
+  /** The subscribers of the synapse's topic. Cached until a subscription changes. */
   recipientsOf(synapse: PubSubSynapse): readonly Subscriber[] {
-    if (this.#foundVersion !== this.#index.version) this.forgetRecipients();
+    if (this.#cachedVersion !== this.#index.version) this.forgetRecipients();
     if (synapse.recipients === undefined) {
       const recipients = this.#index.match(synapse.topicBytes);
-      // Thousands of topics often have equal recipients. They then share one list, which stays in the
+      // Thousands of topics often have the same recipients. Sharing one list keeps it in the CPU
       // cache.
-      const known = this.#found.at(-1)?.recipients ?? [];
+      const known = this.#cached.at(-1)?.recipients ?? [];
       synapse.recipients = isSameList(recipients, known) ? known : recipients;
-      this.#found.push(synapse);
+      this.#cached.push(synapse);
     }
     return synapse.recipients;
   }
 
-  /** Clears the cache of all synapses at once, so that unused topics keep no subscribers that are gone. */
+  /** Clears all cached recipients, so that idle topics do not retain disconnected subscribers. */
   forgetRecipients(): void {
-    for (const synapse of this.#found) synapse.recipients = undefined;
-    this.#found = [];
-    this.#foundVersion = this.#index.version;
+    for (const synapse of this.#cached) synapse.recipients = undefined;
+    this.#cached = [];
+    this.#cachedVersion = this.#index.version;
   }
 
-  /** Sends the message to each recipient, or puts it into the queue of one that is slow. */
+  /** Sends the message to each recipient, or queues it for a slow one. */
   offer(
     recipients: readonly Subscriber[],
     synapse: PubSubSynapse,
@@ -147,7 +149,7 @@ export class Publisher {
     let isQueued = false;
     const isShared = recipients.length > 1 && impulse.bytes.length < byReferenceBytesMin;
     for (const { link, outbox } of recipients) {
-      if (isShared && outbox.isPassable) {
+      if (isShared && outbox.canBypass) {
         link.carryShared(synapse, impulse, this.#shared);
         continue;
       }
@@ -168,8 +170,8 @@ export class Publisher {
       const subscriber = ofOutbox.get(outbox) as Subscriber;
       const { queueBytesTotalMax } = this.#options;
       const cause = new PeerError(
-        `it reads too slowly: ${outbox.bytes} bytes wait for it, and for all subscribers together, no ` +
-          `more than ${queueBytesTotalMax} may; raise queueBytesTotalMax, or lower queueBytesMax`,
+        `it reads too slowly: ${outbox.bytes} bytes wait for it, and the queues of all subscribers ` +
+          `are limited to ${queueBytesTotalMax} in total; raise queueBytesTotalMax, or lower queueBytesMax`,
         { details: { queuedBytes: outbox.bytes, queueBytesTotalMax } },
       );
       if (this.#index.removeAll(subscriber)) this.#changed();
@@ -179,18 +181,18 @@ export class Publisher {
   }
 
   /**
-   * Resolves when each present subscriber has read what was sent to it, or is gone.
-   * @throws {TransportError} (rejects) as `unlessSilent` does.
+   * Resolves when each current subscriber has read all its messages, or has disconnected.
+   * @throws {TransportError} (rejects) as `withIdleTimeout` does.
    */
   async flush(silenceMsMax: number, signal: AbortSignal | undefined): Promise<void> {
     const flushed = ({ link, outbox }: Subscriber): Promise<void> => {
       const caughtUp = outbox.passed(signal).then(() => link.caughtUp(signal));
-      return unlessSilent(caughtUp, () => link, silenceMsMax);
+      return withIdleTimeout(caughtUp, () => link, silenceMsMax);
     };
     await Promise.all([...this.#subscribers].map(flushed));
   }
 
-  /** Sends what waits, until `lingerOver` at most, and closes everything. */
+  /** Sends the queued messages until `lingerOver` at the latest, then closes all sockets. */
   async close(endsMs: number, lingerOver: Promise<void>): Promise<void> {
     const empty = Promise.all([...this.#subscribers].map(({ outbox }) => outbox.empty()));
     await Promise.race([empty, lingerOver]);
@@ -221,7 +223,7 @@ export class Publisher {
     const link: SubscriberLink = new SubscriberLink(connection, {
       ready: () => {
         subscriber.outbox.connect(link);
-        if (link.isOurs) this.#owner.nodeConnected();
+        if (link.isPlexoPeer) this.#owner.nodeConnected();
         this.#owner.linksChanged();
       },
       writable: () => subscriber.outbox.flush(),
@@ -236,8 +238,8 @@ export class Publisher {
         return synapse.compact;
       },
       malformed: (cause) => this.#owner.malformed(cause, link),
-      talked: (message) => this.#owner.talked(message, link),
-      introduced: () => {
+      controlReceived: (message) => this.#owner.controlReceived(message, link),
+      identityUpdated: () => {
         this.#owner.linksChanged();
         this.#changed();
       },
@@ -265,12 +267,12 @@ export class Publisher {
     if (wantedSomething) this.#changed();
   }
 
-  /** Reports the changes of one turn together, because many subscriptions arrive at once. */
+  /** Batches change notifications in a microtask, because many subscriptions arrive at once. */
   #changed(): void {
-    if (this.#changeWaits) return;
-    this.#changeWaits = true;
+    if (this.#isChangeScheduled) return;
+    this.#isChangeScheduled = true;
     queueMicrotask(() => {
-      this.#changeWaits = false;
+      this.#isChangeScheduled = false;
       this.#owner.subscribersChanged();
     });
   }

@@ -1,4 +1,4 @@
-/** CompactSender: sends messages in the compact form on one connection. */
+/** Sends messages in the compact form on one connection. */
 import type { Impulse } from "../../impulse.ts";
 import { fieldsOf } from "../../impulse-fields.ts";
 import { byReferenceBytesMin, type SendBuffer } from "../../io/send-buffer.ts";
@@ -7,17 +7,17 @@ import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";
 
 export class CompactSender {
-  readonly #told = new ToldNumbers();
+  readonly #announced = new ToldNumbers();
 
   /** True if the peer knows the topic by its number. */
   knows({ number }: CompactTopic): boolean {
-    return this.#told.has(number);
+    return this.#announced.has(number);
   }
 
-  /** Sends one message. @returns Its length with the head of its frame. */
+  /** Sends one message. @returns Its length including the frame header. */
   send(output: SendBuffer, topic: CompactTopic, impulse: Impulse): number {
     const { bytes: payload, label } = impulse;
-    // Read once: the length of a byte array takes 2 ns each time (Node 20).
+    // Read once: each read of a byte array's length takes 2 ns (Node 20).
     const payloadByteCount = payload.length;
     const isNamed = !this.knows(topic);
     const fields = fieldsOf(impulse);
@@ -32,7 +32,7 @@ export class CompactSender {
     const payloadAt = topic.writeHead(chunk, headAt, label, isNamed, fields);
     if (isCopied) chunk.put(payload, payloadAt);
     else output.append(payload);
-    if (isNamed && topic.number !== 0) this.#told.add(topic.number);
+    if (isNamed && topic.number !== 0) this.#announced.add(topic.number);
     return byteCount;
   }
 }

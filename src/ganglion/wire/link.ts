@@ -1,5 +1,5 @@
-/** WireLink: one connection to a peer, and the state of the messages sent and received on it. */
-import { PeerError, UsageError } from "../../errors.ts";
+/** One ZMTP connection to a peer, and the state of the messages sent and received on it. */
+import { PeerError, type UsageError } from "../../errors.ts";
 import type { StreamAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection, ConnectionSink } from "../../io/connection.ts";
@@ -13,62 +13,69 @@ import type { Peer } from "../../protocol/zmtp/handshake.ts";
 import type { Watching } from "../../protocol/zmtp/metadata.ts";
 import { makeGate } from "../../waiting/gate.ts";
 import type { Wait } from "../../waiting/wait.ts";
+import type { CallLink } from "../control/connection-calls.ts";
+import type { ControlLink } from "../control/connection-control.ts";
 import type { WireSynapse } from "../transport.ts";
+import { writeControlFrame } from "./control-frame.ts";
 import { DeliveryCount } from "./delivery-count.ts";
+import { FlushWaiters } from "./flush-waiters.ts";
+import {
+  encodeIdentityUpdate,
+  type IdentityUpdate,
+  readIdentityUpdate,
+} from "./identity-update.ts";
+import type { WatchedLink } from "./idle-timeout.ts";
 import { type InstanceIds, parseInstanceId } from "./instance-id.ts";
-import { encodeIntroduction, type Introduction, readIntroduction } from "./introduction.ts";
+import { tooLargeError, tooManyMalformedError } from "./link-errors.ts";
 import type { LinkOwner } from "./link-owner.ts";
-import { Probes } from "./probes.ts";
-import type { Watched } from "./silence.ts";
-import { writeTalk } from "./talk-frame.ts";
 import { UnsentCount } from "./unsent-count.ts";
 
 export type WireLinkOwner = LinkOwner<WireLink>;
 
-/** How many more malformed than valid messages a peer may send; each costs an error. */
+/** By how many a peer's malformed messages may outnumber its valid ones. Each costs an error. */
 const malformedSurplusMax = 100;
-/** More than topic and envelope add to a payload. */
+/** An upper bound for the bytes that topic and envelope add to a payload. */
 const headBytesMax = 512;
 
-/** A reader refers to the last body until the next one comes. A longer one is released at once. */
+/** A reader retains the last body until the next arrives. Longer bodies are released at once. */
 export const idleBodyBytesMax: number = 16 * 1024;
 
-/** Subclasses know the frames of their messages. */
-export abstract class WireLink implements ConnectionSink, Watched {
+/** Subclasses implement the framing of messages. */
+export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLink, CallLink {
   /** True if the peer's version has call frames. Set by the handshake. */
-  hasCalls = false;
+  supportsCalls = false;
   readonly #connection: Connection;
   readonly #owner: WireLinkOwner;
   readonly #count = new DeliveryCount();
   readonly #unsent = new UnsentCount();
-  readonly #probes: Probes;
+  readonly #flushWaiters: FlushWaiters;
   #output: SendBuffer | undefined;
   #peer: Peer | undefined;
-  /** Of a plexo peer. */
+  /** Only plexo peers have these ids. */
   #instanceIds: InstanceIds | undefined;
   #isCompact = false;
-  /** What the peer has said about itself after the handshake. */
-  #introduction: Introduction | undefined;
-  /** What this end says about itself as soon as the handshake is over. */
-  #ownIntroduction: Introduction | undefined;
-  /** The peer certainly accepts payloads of this length, whatever their topic. */
-  #sureBytesMax = -1;
+  /** The identity that the peer has sent after the handshake. */
+  #peerIdentity: IdentityUpdate | undefined;
+  /** The identity to send as soon as the handshake is complete. */
+  #pendingIdentity: IdentityUpdate | undefined;
+  /** The peer accepts payloads up to this length for any topic. */
+  #safeBytesMax = -1;
   #isEnding = false;
   #readsAhead = false;
-  /** True while the peer has asked this end to hold back its messages. */
+  /** True while the peer has asked this side to stop sending messages. */
   #isPeerFull = false;
-  #holdCount = 0;
-  /** The promise of the last `holdUntil`; frames that come while held wait for it. */
-  #lastHold: Promise<void> | undefined;
+  #pauseCount = 0;
+  /** The promise of the last `pauseUntil`. Frames that arrive during the pause wait for it. */
+  #lastPause: Promise<void> | undefined;
   #inMultipart = false;
   #malformedCount = 0;
-  #untaken = 0;
+  #discardedCount = 0;
   readonly #gone = makeGate();
 
   constructor(connection: Connection, owner: WireLinkOwner) {
     this.#connection = connection;
     this.#owner = owner;
-    this.#probes = new Probes(() => connection.ping());
+    this.#flushWaiters = new FlushWaiters(() => connection.ping());
   }
 
   /** Resolves when the connection has ended. */
@@ -76,12 +83,12 @@ export abstract class WireLink implements ConnectionSink, Watched {
     return this.#gone.opened;
   }
 
-  /** The address of the peer, for people. */
+  /** The peer's address, for errors and incidents. */
   get remote(): string {
     return this.#connection.remote;
   }
 
-  /** The address this end connected to; undefined if the peer connected. */
+  /** The address of an outgoing connection; undefined for an incoming one. */
   get address(): StreamAddress | undefined {
     return this.#connection.address;
   }
@@ -92,194 +99,195 @@ export abstract class WireLink implements ConnectionSink, Watched {
   }
 
   /** True once the peer's READY has arrived, which identifies it. */
-  get isKnown(): boolean {
+  get isIdentified(): boolean {
     return this.#peer !== undefined;
   }
 
-  /** The ganglion of the peer; undefined for a foreign one. */
+  /** The id of the peer's ganglion; undefined for a non-plexo peer. */
   get peerId(): string | undefined {
     return this.#instanceIds?.ganglionId;
   }
 
-  /** The plexus that contains that ganglion, if any; undefined for a foreign peer. */
+  /** The id of the peer's plexus, if any; undefined for a non-plexo peer. */
   get nodeId(): string | undefined {
-    const introduction = this.#introduction;
-    return introduction === undefined ? this.#instanceIds?.nodeId : introduction.nodeId;
+    const identity = this.#peerIdentity;
+    return identity === undefined ? this.#instanceIds?.nodeId : identity.nodeId;
   }
 
-  get isOurs(): boolean {
+  get isPlexoPeer(): boolean {
     return this.#peer?.plexo !== undefined;
   }
 
-  /** True if the peer only watches, so that nobody needs to wait for it. */
+  /** True if the peer is a passive observer, which `ready` ignores by default. */
   get isWatcher(): boolean {
     return this.#watches !== undefined;
   }
 
-  /** False if the peer looks only at the network, so that messages for others would be lost on it. */
-  get takesMessages(): boolean {
+  /** False if the peer only inspects the network, so messages sent to it would be lost. */
+  get consumesMessages(): boolean {
     return this.#watches !== "network";
   }
 
   get #watches(): Watching | undefined {
-    return (this.#introduction ?? this.#peer?.plexo)?.watches;
+    return (this.#peerIdentity ?? this.#peer?.plexo)?.watches;
   }
 
-  /** False once a plexo peer closes: it accepts no more messages. */
-  get isWanted(): boolean {
-    return !this.#count.isPeerOver;
+  /** False once a plexo peer is closing, and accepts no more messages. */
+  get isPeerAccepting(): boolean {
+    return !this.#count.isPeerClosing;
   }
 
   /** True while the link has room for messages, and the peer accepts them. */
   get isWritable(): boolean {
     return (
-      this.#output !== undefined && this.#output.writable && this.isWanted && !this.#isPeerFull
+      this.#output !== undefined &&
+      this.#output.writable &&
+      this.isPeerAccepting &&
+      !this.#isPeerFull
     );
   }
 
-  /** True if all messages of this connection have the compact form, in both directions. */
+  /** True if all messages on this connection use the compact form, in both directions. */
   get isCompact(): boolean {
     return this.#isCompact;
   }
 
-  /** The longest message that the peer accepts, as far as it has said so. */
+  /** The message size limit that the peer has announced, if any. */
   get messageBytesMax(): number {
     return this.#peer?.plexo?.messageBytesMax ?? Number.POSITIVE_INFINITY;
   }
 
   /**
-   * Why the peer would refuse a payload of this length; undefined if it accepts it. It would end the
-   * connection, and other messages would be lost with it.
+   * The error for a payload that is too large for the peer; undefined if it fits. The peer would
+   * close the connection on such a payload, and other messages would be lost too.
    */
-  objectionTo(synapse: WireSynapse, payloadByteCount: number): UsageError | undefined {
-    // Most are so short that their exact length does not matter.
-    if (payloadByteCount <= this.#sureBytesMax) return undefined;
+  sizeErrorFor(synapse: WireSynapse, payloadByteCount: number): UsageError | undefined {
+    // Most payloads are so short that the exact frame length does not matter.
+    if (payloadByteCount <= this.#safeBytesMax) return undefined;
     const bytesMax = this.messageBytesMax;
     if (this.bodyByteCountOf(synapse, payloadByteCount) <= bytesMax) return undefined;
-    return new UsageError(
-      `a message of ${payloadByteCount} bytes of ${synapse.topic}: the peer at ${this.remote} accepts ` +
-        `no more than ${bytesMax}; raise messageBytesMax there, or send it in parts`,
-      { details: { topic: synapse.topic, byteCount: payloadByteCount, bytesMax } },
-    );
+    return tooLargeError(synapse.topic, payloadByteCount, this.remote, bytesMax);
   }
 
-  /** True while a slow receiver here keeps this end from reading. */
-  get isHeld(): boolean {
-    return this.#holdCount > 0;
+  /** True while reading is paused because a local receiver is slow. */
+  get isPaused(): boolean {
+    return this.#pauseCount > 0;
   }
 
   /**
-   * True if the peer answers a PING soon, so that its silence means it is gone. A foreign peer answers
-   * only after it has read the messages before the PING, which takes any time while its program is busy;
-   * so this is false once it was sent one.
+   * True if the peer answers a PING promptly, so silence means that it is gone. False for a
+   * non-plexo peer that was sent a message: it reads that first, which can take arbitrarily long.
    */
-  get answersSoon(): boolean {
-    return this.isOurs || (this.#knowsPing && this.#count.sent === 0);
+  get respondsPromptly(): boolean {
+    return this.isPlexoPeer || (this.#supportsPing && this.#count.sent === 0);
   }
 
-  /** RFC 23 (ZMTP 3.0) has no PING. Old peers may take it for a message, or close the connection. */
-  get #knowsPing(): boolean {
-    return this.isOurs || this.#peer?.revision === "3.1";
+  /** RFC 23 (ZMTP 3.0) has no PING. Old peers may mistake it for a message, or disconnect. */
+  get #supportsPing(): boolean {
+    return this.isPlexoPeer || this.#peer?.revision === "3.1";
   }
 
   /**
-   * The number of messages sent and not confirmed. Foreign peers confirm nothing: for them it is the
-   * number of messages that had not left this process when the connection ended.
+   * The number of messages sent but not confirmed. Non-plexo peers confirm nothing: for them it is
+   * the number of messages that had not left this process when the connection ended.
    */
   get unconfirmed(): number {
-    return this.isOurs ? this.#count.unconfirmed : this.#unsent.after(this.#connection.unsentBytes);
+    return this.isPlexoPeer
+      ? this.#count.unconfirmed
+      : this.#unsent.after(this.#connection.unsentBytes);
   }
 
   /**
-   * The number of messages from a foreign peer that arrived after this end had stopped taking any.
-   * Plexo peers learn how many were taken, and count the others themselves.
+   * The number of messages that a non-plexo peer sent after this side had stopped accepting. Plexo
+   * peers learn how many messages were accepted, and count the rest themselves.
    */
-  get untaken(): number {
-    return this.#untaken;
+  get discardedCount(): number {
+    return this.#discardedCount;
   }
 
-  /**
-   * Resolves when the peer has answered a PING sent after everything else, or the link is gone.
-   * Resolves at once before `ready`, when nothing was sent.
-   */
+  /** Resolves when the peer answers a new PING or the link closes; at once before `ready`. */
   probe(signal?: AbortSignal): Promise<void> {
-    return this.#output === undefined ? Promise.resolve() : this.#probes.ask(signal);
+    return this.#output === undefined ? Promise.resolve() : this.#flushWaiters.wait(signal);
   }
 
   /**
-   * Resolves when the peer has read everything sent before, or the link is gone; a plexo peer that
-   * closes has read it, but not taken it, so there it is the latter. For a peer that does not know
-   * PING this resolves when the system has taken everything.
+   * Resolves when the peer has read everything sent so far, or the link has closed. A closing plexo
+   * peer reads but discards messages, so then this waits for the link to close. If the peer does
+   * not support PING, this resolves when the operating system has accepted all data.
    */
   async caughtUp(signal?: AbortSignal): Promise<void> {
-    if (this.#knowsPing) await this.probe(signal);
+    if (this.#supportsPing) await this.probe(signal);
     else await this.#output?.taken(signal);
-    if (this.#count.isPeerOver) await this.gone;
+    if (this.#count.isPeerClosing) await this.gone;
   }
 
-  /** For `unlessSilent`. */
+  /** Changes with any activity on the link; see `withIdleTimeout`. */
   get traffic(): string {
     return `${this.#connection.receivedBytes} ${this.#count.received} ${this.#connection.roomCount}`;
   }
 
-  /** True if the peer supports talk, by which plexuses exchange kept values. */
-  get talks(): boolean {
-    return this.#isCompact && this.isWanted && !this.#isEnding;
+  /** True if the peer supports control messages and neither side is closing. */
+  get supportsControl(): boolean {
+    return this.#isCompact && this.isPeerAccepting && !this.#isEnding;
   }
 
-  /**
-   * The longest message that `say` may send: as long as the longest payload that the peer accepts.
-   */
-  get talkBytesMax(): number {
+  get incompatiblePeer(): string | undefined {
+    if (this.#peer === undefined || this.#isCompact) return undefined;
+    const { plexo } = this.#peer;
+    return `${plexo ? `plexo ${plexo.version}` : "a foreign program"} at ${this.remote}`;
+  }
+
+  /** The size limit for a control message: that of the largest payload the peer accepts. */
+  get controlBytesMax(): number {
     return this.messageBytesMax + compactHeadBytesMax - talkHeadByteCount;
   }
 
-  /** Tells a plexo peer what the handshake may have missed. */
-  introduce(introduction: Introduction): void {
-    if (this.#output === undefined) this.#ownIntroduction = introduction;
-    else if (this.talks) void this.say(encodeIntroduction(introduction));
+  /** Sends a plexo peer the current identity, which the handshake may have missed. */
+  sendIdentity(identity: IdentityUpdate): void {
+    if (this.#output === undefined) this.#pendingIdentity = identity;
+    else if (this.supportsControl) void this.sendControl(encodeIdentityUpdate(identity));
   }
 
-  /** Says something to a peer that `talks`. @returns A promise while there is no room for more. */
-  say(message: Uint8Array): Wait {
-    if (this.hasCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
-    return writeTalk(this.output, message);
+  /** Requires `supportsControl`. @returns A promise while the send buffer is full. */
+  sendControl(message: Uint8Array): Wait {
+    if (this.supportsCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
+    return writeControlFrame(this.output, message);
   }
 
-  /** True if the peer takes call frames. */
+  /** True if the peer supports call frames and the connection is open. */
   get carriesCalls(): boolean {
-    return this.hasCalls && this.talks && !this.output.closed;
+    return this.supportsCalls && this.supportsControl && !this.output.closed;
   }
 
-  /** Sends a call frame to a peer that `carriesCalls`. @returns As `say`. */
+  /** Sends a call frame. Requires `carriesCalls`. @returns Like `sendControl`. */
   sendCall(head: Uint8Array, payload: Uint8Array | undefined): Wait {
     if (!this.#readsAhead) this.#readAhead();
-    return writeTalk(this.output, head, payload);
+    return writeControlFrame(this.output, head, payload);
   }
 
   /** Only connections that carry requests read ahead. */
   #readAhead(): void {
     this.#readsAhead = true;
-    // If frames wait, they would be passed on while the caller is still sending.
-    if (this.isHeld) queueMicrotask(() => this.#connection.readAhead());
+    // Defer while paused: buffered frames would be delivered while the caller is still sending.
+    if (this.isPaused) queueMicrotask(() => this.#connection.readAhead());
     else this.#connection.readAhead();
   }
 
-  /** For `Leftovers`: takes a frame that arrived while the link was held. */
-  takeLeft(body: Span, more: boolean): Wait {
-    this.#lastHold = undefined;
+  /** For `UndeliveredFrames`: delivers a frame that arrived while the link was paused. */
+  deliverBuffered(body: Span, more: boolean): Wait {
+    this.#lastPause = undefined;
     try {
       this.receive(body, more);
     } catch (cause) {
-      // The error would end the connection, which has ended already.
+      // The error would close the connection, which is already closed.
       if (!(cause instanceof PeerError)) throw cause;
     }
-    return this.#lastHold;
+    return this.#lastPause;
   }
 
   /**
-   * Accepts nothing more, tells a plexo peer how much was taken, waits until the peer has confirmed
-   * everything sent, and closes. Before `ready` it closes at once. Resolves when the link is gone.
+   * Stops accepting messages, sends a plexo peer the accepted count, waits for it to confirm all
+   * sent messages, and closes (at once before `ready`). Resolves when the link has closed.
    */
   async finish(endsMs: number, lingerOver: Promise<void>): Promise<void> {
     if (this.#output === undefined) {
@@ -287,29 +295,29 @@ export abstract class WireLink implements ConnectionSink, Watched {
       return this.gone;
     }
     this.#isEnding = true;
-    this.#count.isOver = true;
+    this.#count.isClosing = true;
     this.#connection.stopEchoing();
-    if (this.#holdCount > 0) {
-      this.#holdCount = 0;
+    if (this.#pauseCount > 0) {
+      this.#pauseCount = 0;
       this.#connection.resume();
     }
-    if (this.isOurs) await Promise.race([this.probe(), lingerOver]);
+    if (this.isPlexoPeer) await Promise.race([this.probe(), lingerOver]);
     this.#connection.end(Math.max(0, endsMs - systemClock.nowMs()));
     await this.gone;
   }
 
-  /** Admits the waiting peer; see `WireLinkOwner.knocks`. */
+  /** Admits the waiting peer; see `LinkOwner.admissionRequested`. */
   admit(): void {
     if (!this.#isEnding) this.#connection.admit();
   }
 
-  /** Closes the connection, and tells a plexo peer why. */
+  /** Closes the connection, and sends the reason to a plexo peer. */
   refuse(reason: string): void {
     this.#isEnding = true;
     this.#connection.refuse(reason);
   }
 
-  /** Does the same because of something that the peer did, which is passed to `closed`. */
+  /** Like `refuse`, for an error that the peer caused. `closed` receives the cause. */
   giveUp(cause: PeerError): void {
     this.#isEnding = true;
     this.#connection.giveUp(cause);
@@ -335,31 +343,28 @@ export abstract class WireLink implements ConnectionSink, Watched {
     return payloadByteCount;
   }
 
-  /** True once this end has decided to close: incoming messages are no longer taken. */
+  /** True once this side has decided to close, and drops incoming messages. */
   protected get isEnding(): boolean {
     return this.#isEnding;
   }
 
-  /** False while frames that arrive are dropped, or kept until a slow reactant has room. */
-  protected get isTaking(): boolean {
-    return !this.#isEnding && this.#holdCount === 0;
+  /** False while incoming frames are dropped, or buffered until a slow reactant has room. */
+  protected get isReceiving(): boolean {
+    return !this.#isEnding && this.#pauseCount === 0;
   }
 
-  /** Takes a frame of a message. Not called after `finish`. */
+  /** Handles one frame of a message. Not called after `finish`. */
   protected abstract receive(body: Span, more: boolean): void;
 
-  /** The buffer for outgoing messages; only after `ready`. */
+  /** The buffer for outgoing messages. Use only after `ready`. */
   protected get output(): SendBuffer {
     return this.#output as SendBuffer;
   }
 
-  /**
-   * Counts a message written to `output`.
-   * @param byteCount Its length, with the heads of its frames.
-   */
+  /** Counts a message written to `output`. @param byteCount Includes its frame headers. */
   protected countSent(byteCount: number, frameCount: number): void {
     this.#count.sent += 1;
-    if (this.isOurs) return;
+    if (this.isPlexoPeer) return;
     const sentByteCount = byteCount + frameCount * this.#connection.addedByteCount;
     this.#unsent.wrote(sentByteCount, this.output.pendingBytes);
   }
@@ -370,11 +375,11 @@ export abstract class WireLink implements ConnectionSink, Watched {
   }
 
   /**
-   * For messages of one frame: drops those of several.
+   * Drops multipart messages, for formats that have one frame per message.
    * @param more Whether further frames follow the current one.
-   * @returns True if the current frame belongs to such a message.
+   * @returns True if the current frame belongs to a multipart message.
    */
-  protected dropsPart(more: boolean): boolean {
+  protected dropsMultipart(more: boolean): boolean {
     if (!more && !this.#inMultipart) return false;
     this.#inMultipart = more;
     if (!more) {
@@ -385,57 +390,53 @@ export abstract class WireLink implements ConnectionSink, Watched {
   }
 
   /**
-   * Drops something that was counted as received and is not a message.
-   * @throws {PeerError} if such messages outnumber the others by too many. A foreign publisher may
-   *   send as many as it likes: they are for its other subscribers, and begin like one of our topics.
+   * Drops a malformed message that was already counted as received.
+   * @throws {PeerError} if malformed messages far outnumber valid ones. Non-plexo publishers are
+   *   exempt: such messages are for their other subscribers, and only share a prefix with ours.
    */
   protected dropMalformed(cause: PeerError): void {
     this.#malformedCount += 1;
     this.#owner.malformed(cause);
     const { received } = this.#count;
     const surplus = 2 * this.#malformedCount - received;
-    const isBreach = this.isOurs || this.#peer?.socketType === "PAIR";
+    const isBreach = this.isPlexoPeer || this.#peer?.socketType === "PAIR";
     if (surplus <= malformedSurplusMax || !isBreach) return;
-    throw new PeerError(
-      `of ${received} messages ${this.#malformedCount} were malformed; ` +
-        `at most ${malformedSurplusMax} more than valid ones are accepted`,
-      { details: { received, malformedCount: this.#malformedCount, malformedSurplusMax } },
-    );
+    throw tooManyMalformedError(received, this.#malformedCount, malformedSurplusMax);
   }
 
-  /** Stops taking frames until `wait` is settled. With several calls, until all are. */
-  protected holdUntil(wait: Promise<void>): void {
-    this.#lastHold = wait;
-    if (this.#holdCount++ === 0) this.#connection.pause();
+  /** Pauses reading until `wait` settles. After several calls, until all their promises settle. */
+  protected pauseUntil(wait: Promise<void>): void {
+    this.#lastPause = wait;
+    if (this.#pauseCount++ === 0) this.#connection.pause();
     const release = (): void => {
-      // `finish` has ended all holds.
-      if (!this.#isEnding && --this.#holdCount === 0) this.#connection.resume();
+      // `finish` has already ended all pauses.
+      if (!this.#isEnding && --this.#pauseCount === 0) this.#connection.resume();
     };
     wait.then(release, release);
   }
 
-  // For the connection.
+  // Called by the connection.
 
   knocks(peer: Peer | undefined): void {
-    this.#meet(peer);
-    if (!this.#isEnding) this.#owner.knocks?.();
+    this.#setPeer(peer);
+    if (!this.#isEnding) this.#owner.admissionRequested?.();
   }
 
-  #meet(peer: Peer | undefined): void {
+  #setPeer(peer: Peer | undefined): void {
     this.#peer = peer;
     this.#instanceIds = peer?.plexo && parseInstanceId(peer.plexo.instanceId);
   }
 
   ready(peer: Peer, output: SendBuffer): void {
-    this.#meet(peer);
+    this.#setPeer(peer);
     this.#isCompact = peer.plexo?.compactVersion !== undefined;
-    this.hasCalls = (peer.plexo?.compactVersion ?? 0) >= callsVersion;
-    this.#sureBytesMax = this.messageBytesMax - headBytesMax;
+    this.supportsCalls = (peer.plexo?.compactVersion ?? 0) >= callsVersion;
+    this.#safeBytesMax = this.messageBytesMax - headBytesMax;
     this.#output = output;
-    if (this.#ownIntroduction !== undefined) this.introduce(this.#ownIntroduction);
+    if (this.#pendingIdentity !== undefined) this.sendIdentity(this.#pendingIdentity);
     this.#owner.ready();
-    const leftoversOver = this.#owner.leftovers?.over;
-    if (leftoversOver !== undefined && !this.#isEnding) this.holdUntil(leftoversOver);
+    const drained = this.#owner.undelivered?.drained;
+    if (drained !== undefined && !this.#isEnding) this.pauseUntil(drained);
   }
 
   writable(): void {
@@ -444,51 +445,51 @@ export abstract class WireLink implements ConnectionSink, Watched {
 
   frame(body: Span, more: boolean): void {
     if (this.#isEnding) {
-      if (!more && !this.isOurs) this.#untaken += 1;
-    } else if (this.#holdCount > 0 && this.#lastHold !== undefined) {
-      // Frames arrive while held only if the peer has ended. A copy keeps no whole chunk in memory.
+      if (!more && !this.isPlexoPeer) this.#discardedCount += 1;
+    } else if (this.#pauseCount > 0 && this.#lastPause !== undefined) {
+      // Only a closed peer's frames arrive during a pause. Copy, so the chunk is not retained.
       const copy = Span.of(body.bytes.slice());
-      this.#owner.leftovers?.add({ link: this, body: copy, more }, this.#lastHold);
+      this.#owner.undelivered?.add({ link: this, body: copy, more }, this.#lastPause);
     } else {
       this.receive(body, more);
     }
   }
 
   pingContext(): Uint8Array {
-    this.#probes.sent();
-    return this.isOurs ? this.#count.context() : nothing;
+    this.#flushWaiters.sent();
+    return this.isPlexoPeer ? this.#count.context() : nothing;
   }
 
   ping(context: Uint8Array): void {
-    if (this.isOurs) this.#count.pinged(context);
+    if (this.isPlexoPeer) this.#count.pinged(context);
   }
 
   pong(context: Uint8Array): void {
     this.#count.ponged(context);
-    // A plexo peer that closes echoes no context; its own PING may still wait for an earlier answer.
-    if (this.isOurs && context.length === 0) this.#count.isPeerOver = true;
-    this.#probes.answered();
+    // A closing plexo peer echoes no context. Its own PING may still await an earlier PONG.
+    if (this.isPlexoPeer && context.length === 0) this.#count.isPeerClosing = true;
+    this.#flushWaiters.answered();
   }
 
   talk(message: Uint8Array): void {
-    const introduction = isCallFrame(message) ? undefined : readIntroduction(message);
-    if (introduction === undefined) {
-      // A slow subscriber to requests or replies slows the sender down, as for other messages.
-      const wait = this.#owner.talked(message);
-      if (wait !== undefined && this.#readsAhead && this.isTaking) this.holdUntil(wait);
+    const identity = isCallFrame(message) ? undefined : readIdentityUpdate(message);
+    if (identity === undefined) {
+      // A slow subscriber to requests or replies applies backpressure, as for other messages.
+      const wait = this.#owner.controlReceived(message);
+      if (wait !== undefined && this.#readsAhead && this.isReceiving) this.pauseUntil(wait);
       return;
     }
-    this.#introduction = introduction;
-    this.#owner.introduced();
+    this.#peerIdentity = identity;
+    this.#owner.identityUpdated();
   }
 
   held(isHeld: boolean): void {
-    this.#isPeerFull = isHeld && this.hasCalls;
+    this.#isPeerFull = isHeld && this.supportsCalls;
     if (!isHeld) this.#owner.writable();
   }
 
   closed(reason: CloseReason): void {
-    this.#probes.end();
+    this.#flushWaiters.end();
     this.#gone.open();
     this.#owner.closed(reason);
   }

@@ -1,0 +1,107 @@
+/** Runtime checks for the arguments of a ganglion's methods, for callers without type checking. */
+
+import { checkFunction, wrongArgument } from "../checks/given.ts";
+import { checkOptions, type OptionTable } from "../checks/options.ts";
+import { checkMilliseconds } from "../checks/ranges.ts";
+import { UsageError } from "../errors.ts";
+import type { Neuron } from "../neuron.ts";
+import type { Patience } from "../queue.ts";
+import { type ReactOptions, reactOptionTable } from "../reactant.ts";
+import type {
+  AdaptOptions,
+  CloseOptions,
+  FlushOptions,
+  ReadyOptions,
+  TransmitOptions,
+} from "./ganglion.ts";
+
+const transmitOptionTable: OptionTable<TransmitOptions> = {
+  signal: "an AbortSignal",
+  timeoutMs: "a number",
+};
+
+export const adaptOptionTable: OptionTable<AdaptOptions> = { signal: "an AbortSignal" };
+
+export const readyOptionTable: OptionTable<ReadyOptions> = {
+  receivers: "a number",
+  watchers: "a boolean",
+  signal: "an AbortSignal",
+};
+
+export const flushOptionTable: OptionTable<FlushOptions> = { signal: "an AbortSignal" };
+
+const closeOptionTable: OptionTable<CloseOptions> = { lingerMs: "a number" };
+
+/** @throws {UsageError} */
+export function checkReactant(
+  call: "react" | "reactRaw",
+  reactant: unknown,
+  options: ReactOptions,
+): void {
+  checkFunction(`the reactant given to ${call}`, reactant);
+  checkOptions(call, options, reactOptionTable);
+  if (call === "react" || !options.kept) return;
+  throw new UsageError("reactRaw has no option kept; use react, or plexus.state()");
+}
+
+/** @throws {UsageError} if the topic or pattern is empty. */
+export function checkTarget(call: "reactRaw" | "adapt", target: string): void {
+  if (target !== "") return;
+  throw new UsageError(
+    `the target given to ${call} is empty; give a topic, or a pattern: > matches all`,
+    {
+      details: { target },
+    },
+  );
+}
+
+/**
+ * How long a call waits for room in a queue: `defaults`, unless its options override that.
+ * @throws {UsageError} if an option is invalid.
+ * @throws the signal's reason if the signal is already aborted.
+ */
+export function patienceOf(
+  call: "transmit" | "transmitRaw",
+  options: TransmitOptions | undefined,
+  defaults: Patience,
+): Patience {
+  if (options === undefined) return defaults;
+  checkOptions(call, options, transmitOptionTable);
+  options.signal?.throwIfAborted();
+  const { timeoutMs, signal } = options;
+  if (timeoutMs === undefined) return { timeoutMs: defaults.timeoutMs, signal };
+  return { timeoutMs: checkMilliseconds("timeoutMs", timeoutMs), signal };
+}
+
+/** @throws {UsageError} */
+export function checkPayload(bytes: Uint8Array): void {
+  if (bytes instanceof Uint8Array) return;
+  throw wrongArgument("the payload given to transmitRaw", bytes, "a Uint8Array");
+}
+
+/** @throws {UsageError} */
+export function checkClose(options: CloseOptions): void {
+  checkOptions("close", options, closeOptionTable);
+  if (options.lingerMs !== undefined) checkMilliseconds("lingerMs", options.lingerMs);
+}
+
+/** @throws {UsageError} */
+export function checkListener(event: string, listener: unknown): void {
+  if (event !== "incident") throw wrongArgument("the event given to on", event, '"incident"');
+  checkFunction('the listener given to on("incident")', listener);
+}
+
+/**
+ * Checks that the codec accepts `undefined`. Most do not, and then the caller forgot the value.
+ * @throws {UsageError}
+ */
+export function checkUndefined({ name, codec }: Neuron): void {
+  try {
+    codec.encode(undefined);
+  } catch (cause) {
+    throw new UsageError(`transmit got no value for ${name}: use transmit(neuron, value)`, {
+      cause,
+      details: { topic: name },
+    });
+  }
+}
