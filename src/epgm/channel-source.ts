@@ -1,4 +1,4 @@
-/** ChannelSource: the sending half of a channel, with its queue and its EPGM source. */
+/** The sending half of a channel: its queue and its PGM source. */
 
 import { ClosedError } from "../errors.ts";
 import { Alarm } from "../io/alarm.ts";
@@ -18,15 +18,15 @@ import type { EpgmListener } from "./listener.ts";
 import type { ChannelCloseOptions, CompleteEpgmOptions } from "./options.ts";
 import type { Pace } from "./pace.ts";
 
-/** Small, so that messages wait in the queue before the source, which has a policy. */
+/** Small, so that messages wait in the channel's queue, which has an overflow policy. */
 const sourceQueueBytesMax = 65_536;
 
-/** How many bytes may wait in the queue before it, and as many with senders that wait for a place. */
+/** The byte limit of the channel's queue, and also of the messages of blocked senders. */
 const queueBytesMax = 64 * 2 ** 20;
 
 const lingerMsDefault = 10_000;
 
-/** What a source needs of its node. */
+/** What a source needs from its node. */
 export interface SourceHome {
   /** The group's address, as text and as bytes. */
   readonly group: string;
@@ -36,18 +36,18 @@ export interface SourceHome {
   readonly gsi: number;
   readonly pool: WindowPool;
   readonly pace: Pace;
-  /** Reserves a port for a source that no other channel of the process has. */
+  /** Reserves a source port that no other channel of the process uses. */
   takePort(): number;
-  /** Lets the source receive datagrams sent to this host alone. */
+  /** Lets the source receive unicast datagrams. */
   openSource(port: number, receive: (datagram: IncomingDatagram) => void): Promise<void>;
   forgetPort(port: number): void;
 }
 
-/** What a source needs of its channel. */
+/** What a source needs from its channel. */
 interface ChannelSourceOwner {
   readonly listener: EpgmListener;
   readonly queue: QueueOptions | undefined;
-  /** The most bytes of messages in a packet. */
+  /** Maximum number of message bytes in a packet. */
   readonly payloadBytesMax: number;
   send(bytes: Uint8Array, to: Uint8Array | "group"): void;
 }
@@ -63,13 +63,13 @@ export class ChannelSource {
   #sending: Drive<IncomingDatagram, SourceOutput> | undefined;
   #tsi: Tsi | undefined;
   #opening: Promise<void> | undefined;
-  /** Ends the wait for the source; defined only while it closes. */
+  /** Resolves the wait for the source to close; defined only while closing. */
   #closed: (() => void) | undefined;
   /** Callers of `flush`, by the number of bytes that the source has to send first. */
   readonly #flushing = new Milestones();
   #isForeign = false;
   #isReferenced = true;
-  /** True once nothing more comes into the queue. */
+  /** True once the queue accepts no more messages. */
   #isClosing = false;
   #closing: Promise<void> | undefined;
   readonly #lingerOver = new Alarm(systemClock, () => this.#closed?.());
@@ -109,7 +109,10 @@ export class ChannelSource {
     return this.#queue.depth === 0 && (this.#source?.queuedBytes ?? 0) === 0;
   }
 
-  /** Resolves when all that waits now has been sent. @throws {ClosedError} (rejects) if `close` drops it. */
+  /**
+   * Resolves when all currently queued messages have been sent.
+   * @throws {ClosedError} (rejects) if `close` drops any of them.
+   */
   async flush(): Promise<void> {
     await this.#queue.passed();
     const source = this.#source;
@@ -132,8 +135,8 @@ export class ChannelSource {
   }
 
   /**
-   * @throws {ClosedError} after `close`, but not in the same turn: messages until then are still
-   *   sent.
+   * @throws {ClosedError} after `close`, except in the same event-loop tick, whose messages are
+   *   still sent.
    */
   offer(parts: readonly Uint8Array[], patience: Patience | undefined): Wait {
     if (this.#isClosing) throw this.#closedError();
@@ -142,7 +145,7 @@ export class ChannelSource {
     return this.#queue.offer(parts, patience);
   }
 
-  /** Takes a packet that a receiver has sent to sources. */
+  /** Handles a NAK or an SPM request from a receiver. */
   receive(datagram: IncomingDatagram): void {
     this.#sending?.receive(datagram);
   }
@@ -159,7 +162,7 @@ export class ChannelSource {
     this.#sending?.unref();
   }
 
-  /** Resolves when it can send. @throws {ClosedError} (rejects) after `close`. */
+  /** Resolves when the source can send. @throws {ClosedError} (rejects) after `close`. */
   open(): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(this.#closedError());
     this.#opening ??= this.#open();
@@ -204,7 +207,7 @@ export class ChannelSource {
     sending.settle();
   }
 
-  /** Moves messages from the queue to the source while that has room. */
+  /** Moves messages from the queue to the source while the source has room. */
   #pump(): void {
     const source = this.#source;
     if (source === undefined) return;
@@ -238,8 +241,8 @@ export class ChannelSource {
   }
 
   /**
-   * Sends all queued messages, and then answers repair requests during the grace time: for `lingerMs`
-   * at most in all. Of several calls, the one that ends first decides.
+   * Sends all queued messages, then answers NAKs during the grace period, for at most `lingerMs` in
+   * total. With several calls, the earliest deadline wins.
    */
   close(options: ChannelCloseOptions): Promise<void> {
     const { lingerMs = lingerMsDefault, graceMs = this.#home.options.graceMs } = options;
@@ -258,7 +261,8 @@ export class ChannelSource {
   }
 
   async #close(): Promise<void> {
-    // Callers of `open` go on first, so that what they send is in the queue. It waits for no network.
+    // Let callers of `open` resume first and queue their messages. This does not wait for the
+    // network.
     await this.#opening?.catch(() => {});
     this.#isClosing = true;
     if (this.#source !== undefined) {

@@ -1,4 +1,4 @@
-/** Channel: one multicast group, to send to and to receive from, reliably. */
+/** A channel: reliable sending and receiving on one multicast group. */
 
 import { checkCount, checkMilliseconds } from "../checks/ranges.ts";
 import { DatagramSocket } from "../io/datagram-socket.ts";
@@ -26,10 +26,10 @@ import type { EpgmListener, SourceId } from "./listener.ts";
 import { checkMessage, partsMax } from "./message.ts";
 import { type ChannelCloseOptions, checkClose, type EpgmChannelOptions } from "./options.ts";
 
-/** A full socket buffer is read within this many turns of the event loop. */
+/** A full socket buffer is read within this many event-loop ticks. */
 const restTurnsMax = 128;
 
-/** What a channel needs of its node. */
+/** What a channel needs from its node. */
 export interface ChannelHome extends SourceHome {
   readonly networks: InterfaceNetworks;
   readonly random: () => number;
@@ -111,36 +111,36 @@ export class EpgmChannel {
     return this.#source.hasRoom;
   }
 
-  /** The sources it hears that have not closed. */
+  /** The sources (senders) that this channel receives from and that have not closed. */
   get openSources(): SourceId[] {
     return [...this.#receiver.openSources].map(formatTsi);
   }
 
-  /** The number of sources it follows. */
+  /** The number of sources that this channel tracks. */
   get sourceCount(): number {
     return this.#receiver.sourceCount;
   }
 
-  /** Counts of invalid and foreign datagrams, and of sources that had to give way. */
+  /** Counts of invalid and foreign datagrams, and of evicted sources. */
   get received(): EpgmReceiver["counts"] &
     Readonly<Record<"unsealed" | "forged" | "sealed", number>> {
     return { ...this.#receiver.counts, ...this.#refused };
   }
 
-  /** Counts of packets, repairs and failed repairs. Undefined until something is sent. */
+  /** Counts of packets, retransmissions and failed ones. Undefined until something is sent. */
   get sent(): Readonly<SourceCounts> | undefined {
     return this.#source.counts;
   }
 
-  /** Its own name as a source, once it sends. */
+  /** This channel's own source id; undefined until it sends. */
   get source(): SourceId | undefined {
     const { tsi } = this.#source;
     return tsi && formatTsi(tsi);
   }
 
   /**
-   * @internal For tests: whether all that `sender`, a channel of the same group, has sent so far has
-   * come here or was given up; undefined while nothing of it is known here.
+   * @internal For tests: whether everything that `sender`, a channel of the same group, has sent so
+   *   far has arrived or was declared lost; undefined while `sender` is unknown here.
    */
   hasAllOf(sender: EpgmChannel): boolean | undefined {
     const { tsi, nextSequence } = sender.#source;
@@ -153,12 +153,15 @@ export class EpgmChannel {
     return this.#source.isIdle;
   }
 
-  /** Resolves when all that waits now has been sent. @throws {ClosedError} (rejects) if `close` drops it. */
+  /**
+   * Resolves when all currently queued messages have been sent.
+   * @throws {ClosedError} (rejects) if `close` drops any of them.
+   */
   flush(): Promise<void> {
     return this.#source.flush();
   }
 
-  /** Keeps rate and bursts within what libzmq receivers can handle, if there are any. */
+  /** With `true`, keeps rate and bursts within what libzmq receivers can handle. */
   setForeign(isForeign: boolean): void {
     this.#source.setForeign(isForeign);
   }
@@ -184,8 +187,8 @@ export class EpgmChannel {
   /**
    * Like `send`, for a channel whose source is open.
    * @returns undefined if the message is in the queue already.
-   * @throws {ClosedError} after `close`, but not in the same turn: messages until then are still
-   *   sent.
+   * @throws {ClosedError} after `close`, except in the same event-loop tick, whose messages are
+   *   still sent.
    */
   offer(parts: readonly Uint8Array[], patience?: Patience): Wait {
     return this.#source.offer(parts, patience);
@@ -197,8 +200,8 @@ export class EpgmChannel {
   }
 
   /**
-   * Sends what is queued, answers repair requests during the grace time, and leaves the group. Of
-   * several calls the one that ends it first holds.
+   * Sends the queued messages, answers NAKs (retransmission requests) during the grace period, and
+   * leaves the group. With several calls, the earliest deadline wins.
    * @throws {UsageError} if an option is invalid.
    */
   async close(options: ChannelCloseOptions = {}): Promise<void> {
@@ -212,7 +215,7 @@ export class EpgmChannel {
     await this.close();
   }
 
-  /** Keeps the process alive while it is open; the default. */
+  /** Keeps the process alive while the channel is open; the default. */
   ref(): void {
     this.#socket?.ref();
     this.#receiving.ref();
@@ -245,12 +248,12 @@ export class EpgmChannel {
     const datagram = this.#opened(given);
     if (datagram === undefined) return;
     const type = datagram.bytes[4];
-    // Receivers need these, too: they need not request again what others have requested.
+    // The receiver gets these too, so that it does not repeat another receiver's request.
     if (type === packetTypes.nak || type === packetTypes.spmr) this.#source.receive(datagram);
     if (this.#listener.message !== undefined) this.#receiving.receive(datagram);
   }
 
-  /** With a group key, returns only datagrams that were sealed with it. */
+  /** Decrypts a datagram. Returns undefined if its encryption does not match the channel's key. */
   #opened({ bytes, from }: IncomingDatagram): IncomingDatagram | undefined {
     if (this.#seal === undefined) {
       return isSealed(bytes) ? this.#refuse("sealed") : { bytes, from };
@@ -264,7 +267,9 @@ export class EpgmChannel {
     this.#listener.refused?.(reason);
   }
 
-  /** Rethrows errors of a listener where nobody catches them, so that it still gets all further events. */
+  /**
+   * Rethrows a listener's error as an uncaught one, so that the listener still gets further events.
+   */
   #attemptReceived(output: ReceiverOutput): void {
     try {
       this.#performReceived(output);
@@ -305,7 +310,7 @@ export class EpgmChannel {
     sender.send(sent, to === "group" ? this.group : formatIp(to), options.port);
   }
 
-  /** Reads what waits in the system's buffer, which may be much if the process was busy. */
+  /** Reads what is left in the socket buffer, which may be a lot if the process was busy. */
   async #readRest(): Promise<void> {
     let quietCount = 0;
     for (let turn = 0; turn < restTurnsMax && quietCount < 2; turn += 1) {

@@ -1,8 +1,9 @@
 /**
  * `plexo/epgm`: reliable multicast, compatible with libzmq's `epgm://` transport.
  *
- * It is PGM (RFC 3208) in UDP. A sender sends each message once, however many receivers there are. A
- * receiver requests what it misses, and either gets it or learns that it is lost.
+ * EPGM is PGM (RFC 3208) in UDP. A sender sends each message once, however many receivers there
+ * are. A receiver requests missing packets with a NAK, and either gets them or learns that they are
+ * lost.
  */
 
 import type { TransportError } from "../errors.ts";
@@ -21,7 +22,7 @@ export type { ChannelCloseOptions, EpgmChannelOptions, EpgmOptions } from "./opt
 
 /**
  * Opens a node, whose sockets all its channels share.
- * @param failed Called when the system refuses to send something that belongs to no channel.
+ * @param failed Called for send errors that belong to no channel.
  * @throws {UsageError} if an option is invalid, or the interface does not exist.
  * @throws {TransportError} if the system provides no socket.
  */

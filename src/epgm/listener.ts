@@ -1,4 +1,4 @@
-/** What a channel tells the application. */
+/** The callbacks through which a channel reports to the application. */
 
 import type { OptionTable } from "../checks/options.ts";
 import type { TransportError } from "../errors.ts";
@@ -6,7 +6,7 @@ import type { DropReason } from "../incident.ts";
 import type { MalformedReason } from "../protocol/epgm/packet.ts";
 import type { GapReason } from "../protocol/epgm/source-session.ts";
 
-/** The name of a sender, which changes each time it starts. */
+/** The id of a source (sender). It changes each time the sender starts. */
 export type SourceId = string;
 
 /** Callbacks of a channel. None of them may throw. */
@@ -17,18 +17,18 @@ export interface EpgmListener {
   readonly message?: ((parts: readonly Uint8Array[], source: SourceId) => void) | undefined;
   /** Packets of a source, and the messages they belonged to, are permanently lost. */
   readonly gap?: ((gap: EpgmGap) => void) | undefined;
-  /** A source has closed, and everything it sent has arrived or was given up. */
+  /** A source has closed, and everything it sent has arrived or was declared lost. */
   readonly finished?: ((source: SourceId) => void) | undefined;
   /** A datagram was ignored; see `RefusedReason`. */
   readonly refused?: ((reason: RefusedReason) => void) | undefined;
   /** One of your own messages was dropped by the queue's policy, or because the channel closed. */
   readonly dropped?: ((parts: readonly Uint8Array[], reason: DropReason) => void) | undefined;
   /**
-   * @internal The channel has room, for a caller with a queue of its own; see `EpgmChannel.hasRoom`.
-   *   This may have been so before.
+   * @internal The channel has room, for a caller with its own queue; see `EpgmChannel.hasRoom`. May
+   *   also be called if the channel already had room.
    */
   readonly room?: (() => void) | undefined;
-  /** The system refused to send or to receive. */
+  /** The operating system refused to send or receive. */
   readonly failed?: ((error: TransportError) => void) | undefined;
 }
 

@@ -1,12 +1,12 @@
-/** Message: checks what can be sent as one message. */
+/** Validates a multipart message before it is sent. */
 
 import { wrongArgument } from "../checks/given.ts";
 import { UsageError } from "../errors.ts";
 
-/** A message of more parts is neither sent nor received. */
+/** A message with more parts is neither sent nor received. */
 export const partsMax = 1_024;
 
-/** @throws {UsageError} that says what is wrong with it. */
+/** @throws {UsageError} if the message is invalid or too long. */
 export function checkMessage(parts: readonly Uint8Array[], messageBytesMax: number): void {
   if (!Array.isArray(parts)) throw wrongArgument("the message given to send", parts, "an array");
   let byteCount = 0;

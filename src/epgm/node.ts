@@ -1,4 +1,4 @@
-/** Node: the parts that all channels on one interface and port share. */
+/** An EPGM node: the sockets and state that all channels on one interface and port share. */
 
 import { checkFunction } from "../checks/given.ts";
 import { checkOptions } from "../checks/options.ts";
@@ -36,7 +36,7 @@ export const sampleGroups = { IPv4: "239.255.0.1", IPv6: "ff15::1" } as const;
 
 /** One network interface and one UDP port, shared by all channels of a program. */
 export class EpgmNode {
-  /** The network interface it uses. */
+  /** The network interface in use. */
   readonly interface: MulticastInterface;
   readonly #networks: InterfaceNetworks;
   readonly #options: CompleteEpgmOptions;
@@ -55,8 +55,8 @@ export class EpgmNode {
   #isReferenced = true;
 
   /**
-   * @param failed Called when the system refuses to send something that belongs to no channel.
-   * @param found The interface to use, if it is found already.
+   * @param failed Called for send errors that belong to no channel.
+   * @param found The interface to use, if it is already known.
    * @throws {UsageError} if an option is invalid, or the interface does not exist.
    * @throws {TransportError} if the system provides no socket, or does not list its interfaces.
    */
@@ -70,14 +70,15 @@ export class EpgmNode {
     const complete = completeEpgmOptions(options);
     const via =
       found ?? (await findMulticastInterface(options.interface, sampleGroups[complete.family]));
-    // Made before the socket, which nobody would close if this throws.
+    // Create this before the socket, which would leak if this throws.
     const networks = new InterfaceNetworks(via);
     const { hops } = complete;
     const open = (): Promise<DatagramSocket> =>
       DatagramSocket.open({ via, address: via.address, port: 0, hops, failed });
     let sender = await open();
     if (sender.port === complete.port) {
-      // Where others send requests for repairs. It is given back only when there is another one.
+      // The socket got the NAK port. Close it only after opening another, which cannot get that
+      // port.
       const first = sender;
       sender = await open().finally(() => void first.close());
     }
@@ -143,7 +144,9 @@ export class EpgmNode {
     for (const channel of this.#channels) channel.ref();
   }
 
-  /** Lets the process end while the node is open. This includes its channels, also future ones. */
+  /**
+   * Lets the process exit while the node is open. Applies to all its channels, also future ones.
+   */
   unref(): void {
     this.#isReferenced = false;
     this.#sender.unref();
@@ -201,7 +204,7 @@ export class EpgmNode {
     };
   }
 
-  /** Never the UDP port: receivers tell the two directions of packets apart by it. */
+  /** Never returns the UDP port: receivers use that to tell upstream from downstream packets. */
   #takePort(): number {
     for (;;) {
       const port = 1 + (randomUint32() % 65_535);

@@ -18,30 +18,30 @@ export interface EpgmOptions {
   readonly interface?: string | undefined;
   /** Default: "IPv4". */
   readonly family?: "IPv4" | "IPv6" | undefined;
-  /** How many routers a packet may pass, plus one. Default: 1, which stays in the local network. */
+  /** The TTL: how many routers a packet may pass, plus one. Default: 1, the local network only. */
   readonly hops?: number | undefined;
-  /** Maximum rate of each channel in bit/s, including repairs. Default: 100,000,000. */
+  /** Maximum rate of each channel in bit/s, including retransmissions. Default: 100,000,000. */
   readonly bitsPerSecond?: number | undefined;
   /** Maximum UDP payload. Default: 1,452, which fits Ethernet and every libzmq receiver. */
   readonly datagramBytesMax?: number | undefined;
   /** Longer messages are neither sent nor received. Default: 16 MiB. */
   readonly messageBytesMax?: number | undefined;
-  /** How many sent bytes all channels together keep for repairs. Default: 64 MiB. */
+  /** How many sent bytes all channels together keep for retransmission. Default: 64 MiB. */
   readonly windowBytesMax?: number | undefined;
-  /** How long a packet can be repaired. Default: 10,000 ms. */
+  /** How long a packet can be retransmitted. Default: 10,000 ms. */
   readonly windowMs?: number | undefined;
-  /** How many packets of one source can be awaited, at least 2. Default: 65,536. */
+  /** The receive window of each source, in packets; at least 2. Default: 65,536. */
   readonly windowPacketsMax?: number | undefined;
   /** How many bytes of incomplete packets and messages each channel keeps. Default: 64 MiB. */
   readonly heldBytesMax?: number | undefined;
-  /** How many sources a channel follows. The one silent for longest gives way. Default: 1,024. */
+  /** How many sources a channel tracks. The one silent for longest is evicted. Default: 1,024. */
   readonly sourcesMax?: number | undefined;
   /**
-   * A key shared by all members of a group, of at least 32 random bytes. It encrypts and
-   * authenticates every packet, and packets without it are ignored. libzmq cannot join such a group.
+   * A key of at least 32 random bytes, shared by all members of a group. It encrypts and
+   * authenticates every packet; other packets are ignored. libzmq cannot join such a group.
    */
   readonly groupKey?: Uint8Array | undefined;
-  /** How long a closing channel answers repair requests. Default: 1,000 ms. */
+  /** How long a closing channel answers NAKs (retransmission requests). Default: 1,000 ms. */
   readonly graceMs?: number | undefined;
 }
 
@@ -67,9 +67,9 @@ export interface EpgmChannelOptions {
   /** Holds messages that wait to be sent. Default: 1,000 messages, policy `block`. */
   readonly queue?: QueueOptions | undefined;
   /**
-   * Data sent longer ago than this, in ms, is useless: after an interruption it is neither requested
-   * nor awaited. Default, and always for libzmq's sources: everything that the source still has is
-   * requested.
+   * The age in ms at which data becomes useless: after an interruption, older data is neither
+   * requested nor awaited. By default, and always with libzmq sources, the receiver requests
+   * everything that the source still has.
    */
   readonly staleMs?: number | undefined;
   /** Longer messages are neither sent nor received. Default: the node's. */
@@ -78,9 +78,9 @@ export interface EpgmChannelOptions {
 
 /** Options of `close`. */
 export interface ChannelCloseOptions {
-  /** How long it may take in all. Messages not sent by then are dropped. Default: 10,000 ms. */
+  /** The total time limit. Messages not sent by then are dropped. Default: 10,000 ms. */
   readonly lingerMs?: number | undefined;
-  /** How long it answers repair requests once all is sent. Default: the node's `graceMs`. */
+  /** How long to answer NAKs after everything is sent. Default: the node's `graceMs`. */
   readonly graceMs?: number | undefined;
 }
 

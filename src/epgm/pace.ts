@@ -1,32 +1,32 @@
 /**
- * Pace: how many datagrams a node sends before it reads again.
+ * Limits how many datagrams a node sends before it reads again.
  *
- * Node reads at most 32 datagrams from each socket in one turn of the event loop. A node that sent as
- * much as its rates allow, hundreds of datagrams a turn, would lose what others send meanwhile, their
- * requests for repairs included: the buffers of its sockets would overflow.
+ * Node.js reads at most 32 datagrams from each socket in one event-loop tick. A node that sent at
+ * its full rate, hundreds of datagrams per tick, would overflow its receive buffers and lose what
+ * other nodes send meanwhile, including their NAKs.
  */
 import { Turn } from "../io/turn.ts";
 
-/** Less than a socket reads in a turn, because a node's own datagrams come back to it. */
+/** Fewer than a socket reads per tick, because a node also receives its own datagrams. */
 const sentMax = 24;
 
-/** The same while more waits to be read. Not 0, or others could silence a node. */
+/** The limit while there is a receive backlog. Not 0, or other nodes could silence this node. */
 const sentMaxBehind = 4;
 
-/** If this many have come from one socket in a turn, there may be more. */
+/** If one socket delivers this many datagrams in a tick, there may be a backlog. */
 const readMax = 32;
 
 export class Pace {
   readonly #turn = new Turn(() => this.#renew());
   #left = sentMax;
-  /** Sources that have more to send, in the order of their turns. */
+  /** Sources that have more to send, in round-robin order. */
   readonly #waiting = new Set<() => void>();
-  /** The socket read last, and how many datagrams it gave in a row. */
+  /** The socket read last, and how many datagrams it delivered in a row. */
   #reader: unknown;
   #readCount = 0;
   #isBehind = false;
 
-  /** Whether a datagram may be sent now. If not, `resume` is called when the next ones may. */
+  /** Whether a datagram may be sent now. If not, `resume` is called when sending may continue. */
   take(resume: () => void): boolean {
     this.#turn.ask();
     if (this.#left === 0) {
@@ -37,7 +37,7 @@ export class Pace {
     return true;
   }
 
-  /** Notes a datagram that `reader` has read. Those of one socket come in a row. */
+  /** Counts a datagram that `reader` has read. The datagrams of one socket arrive in a row. */
   read(reader: unknown): void {
     if (reader !== this.#reader) {
       this.#reader = reader;
@@ -57,7 +57,7 @@ export class Pace {
     this.#reader = undefined;
     for (const resume of this.#waiting) {
       if (this.#left === 0) return;
-      // One that has more to send goes to the end of the queue.
+      // A source that has more to send goes to the end of the queue.
       this.#waiting.delete(resume);
       resume();
     }

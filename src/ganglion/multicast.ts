@@ -1,10 +1,10 @@
 /**
- * "plexo/multicast": MulticastGanglion, which connects any number of processes on one network. They
- * need no addresses of each other.
+ * "plexo/multicast": MulticastGanglion, which connects any number of processes on one network. The
+ * processes need not know each other's addresses.
  *
  * Each type has its own multicast group. The nodes agree on its address with a variant of Paxos.
- * Messages travel by EPGM, reliable multicast as libzmq speaks it, in the form that all visible nodes
- * read. A process joins only the groups of types that it wants.
+ * Messages travel by EPGM, libzmq's reliable multicast, in a format that all visible nodes can
+ * read. A process joins only the groups of the types that it wants.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -44,8 +44,8 @@ const networkDefault = "239.255.0.0/16";
 const portDefault = 5560;
 
 /**
- * A node of a multicast network. It opens by itself: `opened` resolves when it has joined the control
- * groups, and rejects if the system does not allow it.
+ * The multicast transport: a node of a multicast network. It opens automatically. `opened` resolves
+ * when the node has joined the control groups, and rejects if the operating system refuses.
  */
 export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   readonly #control: ControlPlane;
@@ -54,7 +54,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   readonly #loopbackCheck: LoopbackCheck;
   readonly #unheard = new UnheardTypes(
     (topic) =>
-      // Legacy peers do not say what they listen to.
+      // Legacy peers do not announce their subscriptions.
       this.#control.hasLegacyPeers || (this.junction?.isHeard(topic) ?? this.receivers(topic) > 0),
     (topic) => this.tellNobodyListens(topic),
   );
@@ -64,7 +64,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   readonly #peerListeners = new Set<() => void>();
   #isOpen = false;
   #isReferenced = true;
-  /** True from the moment when no further type is taken into use. */
+  /** True once shutdown has reached the point where no further type may be used. */
   #isShutting = false;
 
   /** @throws {UsageError} if an option is invalid. */
@@ -119,7 +119,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.opening.begin(this.#open());
   }
 
-  /** @internal Its sockets, for tests; undefined until it has opened. */
+  /** @internal The sockets, for tests; undefined until the ganglion has opened. */
   get node(): EpgmNode | undefined {
     return this.#uplink.node;
   }
@@ -129,25 +129,26 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     return [...this.synapses.values()].every((synapse) => synapse.isDrained);
   }
 
-  /** The network interface it uses; undefined until it has opened. */
+  /** The network interface in use; undefined until the ganglion has opened. */
   get interface(): MulticastInterface | undefined {
     return this.node?.interface;
   }
 
-  /** The nodes that this one hears, without itself. */
+  /** The other nodes that this node receives heartbeats from. */
   get peers(): readonly MulticastPeer[] {
     return this.#control.peers;
   }
 
-  /** The addresses of all types that this node knows. */
+  /** The group addresses of all types that this node knows. */
   get assignments(): readonly Assignment[] {
     return this.#control.assignments;
   }
 
   /**
-   * How many control messages from other nodes were refused, by reason; `elsewhere` counts all datagrams
-   * that were ignored because they came from the network of another interface, and `otherGroup` the messages
-   * that a socket on Windows received from groups that it has not joined.
+   * How many control messages from other nodes were rejected, by reason. `elsewhere` counts all
+   * datagrams that were ignored because they came from the network of another interface.
+   * `otherGroup` counts the messages that a socket on Windows received from groups that it has not
+   * joined.
    */
   get refusals(): Readonly<Record<string, number>> {
     const elsewhere = this.node?.elsewhereCount ?? 0;
@@ -160,9 +161,9 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   }
 
   /**
-   * Calls `listener` whenever `peers` or `assignments` may have changed. If it throws, an incident
-   * reports it.
-   * @returns A function that ends this.
+   * Calls `listener` whenever `peers` or `assignments` may have changed. If the listener throws,
+   * the error is reported as an incident.
+   * @returns A function that removes the listener.
    */
   watch(listener: () => void): () => void {
     this.#peerListeners.add(listener);
@@ -193,7 +194,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.rename(`${this.name.split("?")[0]}?interface=${via.name}`);
   }
 
-  /** Called when another network address needs other sockets: joins all groups anew. */
+  /** Rejoins all groups on new sockets, after the network address has changed. */
   async #rejoin(): Promise<void> {
     const { node } = this.#uplink;
     if (!this.#isOpen || this.#isShutting || node === undefined) return;
@@ -208,9 +209,9 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#loopbackCheck.begin();
   }
 
-  // Who wants what.
+  // Subscriptions.
 
-  /** Tells the agreement what a synapse is used for. */
+  /** Reports to the address agreement whether this node sends or subscribes to a topic. */
   #update(synapse: MulticastSynapse): void {
     if (!this.#isOpen || this.#isShutting) return;
     const { topic, sends } = synapse;
@@ -224,7 +225,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     }
   }
 
-  /** Whether somebody here, or the plexus, wants the topic. */
+  /** Whether a local reactant, or the plexus, wants the topic. */
   #listens(synapse: MulticastSynapse): boolean {
     return synapse.hasReceptors || this.wantsUnknown(synapse.topic);
   }
@@ -242,8 +243,8 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   }
 
   /**
-   * Tells the agreement about a pattern, so that the first sender of a matching topic waits until
-   * this node has joined its group.
+   * Announces a pattern subscription, so that the first sender of a matching topic waits until this
+   * node has joined the topic's group.
    */
   #patternChanged(pattern: TopicPattern, wanted: boolean): void {
     const isWanted = wanted || this.#isPatternWanted(pattern);
@@ -254,13 +255,13 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     if (wanted) for (const { topic } of this.#control.assignments) this.#obtainByPattern(topic);
   }
 
-  /** True if a reactant here or the plexus wants the pattern. */
+  /** True if a local reactant, or the plexus, wants the pattern. */
   #isPatternWanted(pattern: TopicPattern): boolean {
     for (const target of this.interests) if (target === pattern) return true;
     return this.isNamedAround(pattern);
   }
 
-  /** Called when a type has got an address. A pattern may want it. */
+  /** Called when a type has been assigned an address. A subscribed pattern may match the type. */
   #recorded(topic: string): void {
     this.#obtainByPattern(topic);
     this.#changed([topic]);
@@ -274,7 +275,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     else this.#update(synapse);
   }
 
-  // Talk.
+  // Control messages.
 
   protected override get plexusTalk(): Talk {
     return this.#talk;
@@ -304,8 +305,8 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     impulse: Impulse,
     patience: Patience | undefined,
   ): Wait {
-    // Callers of `ready` know it already, and bridges need not. A kept message is also for later
-    // programs.
+    // Check for subscribers only here: callers of `ready` already know, bridges need not know, and
+    // a kept value is also meant for late subscribers.
     const isMeantForNow = impulse.source === undefined && synapse.neuron?.isKept !== true;
     if (!synapse.sends && isMeantForNow) this.#unheard.sent(synapse.topic);
     this.#willSend(synapse);
@@ -318,9 +319,12 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#update(synapse);
   }
 
-  // Readiness and life.
+  // Readiness and lifecycle.
 
-  /** Resolves when the type has an address. @throws {ConsensusError} (rejects) if it gets none in time. */
+  /**
+   * Resolves when the type has a group address.
+   * @throws {ConsensusError} (rejects) if the nodes agree on none in time.
+   */
   override async adapt(target: Neuron | TopicPattern, options: AdaptOptions = {}): Promise<void> {
     await super.adapt(target, options);
     const topic = topicOf(target, "the target given to adapt");
@@ -363,10 +367,10 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   protected override isReady(topic: string, receivers: number = 1 + this.watchers(topic)): boolean {
     this.checkSends();
     const synapse = this.obtainSynapse(topic, undefined);
-    // A caller of `ready` is about to send, so an address is looked for meanwhile.
+    // A caller of `ready` is about to send, so start the address agreement now.
     this.#willSend(synapse);
     if (!synapse.hasOutgoing || this.receivers(topic) < receivers) return false;
-    // While the type moves, a new listener does not hear the old address.
+    // While the type moves, a new subscriber does not receive on the old address.
     return receivers === 0 || synapse.sendsOn(this.#control.addressOf(topic));
   }
 
@@ -394,7 +398,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   }
 
   /**
-   * Adapts to changes among the nodes, and notifies callers that wait for these topics, or for any.
+   * Adapts to changes among the nodes, and wakes the callers that wait for `topics` (default: all).
    */
   #changed(topics?: readonly string[]): void {
     this.#traffic.adaptToNodes(this.synapses.values());
@@ -429,7 +433,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       this.#talk.close(lingerMs),
       ...synapses.map((synapse) => synapse.close(lingerMs, why)),
     ]);
-    // Last, so that nobody learns that this node is leaving before it has all its messages.
+    // Send the close notice last, so that peers get all messages before they see this node leave.
     await this.#control.close(Math.max(0, endsMs - systemClock.nowMs()));
     this.#traffic.close();
     await this.#uplink.close();

@@ -3,9 +3,9 @@
  * through a NATS server or cluster.
  *
  * A topic is a subject, a pattern is a subject with wildcards, and a message is the bare payload,
- * so the peer can be any NATS client. The id, the trace context and the time of sending are in
- * headers. The ganglion subscribes only to what somebody here wants. With a stream, the server
- * stores messages until they are processed.
+ * so the peer can be any NATS client. Headers carry the message id, the trace context and the send
+ * time. The ganglion subscribes only to the topics that this process wants. With a JetStream
+ * stream, the server stores messages until they are processed.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -57,9 +57,9 @@ const queueBytesMaxDefault = 64 * 1024 * 1024;
 const refusedRequestsMax = 1_000;
 
 /**
- * A client of a NATS server. It connects by itself: `opened` resolves when it is connected, and
- * rejects if the server refuses the credentials, or if no server can be reached and `waitForServer`
- * is not set.
+ * The NATS transport: a client of a NATS server. It connects automatically. `opened` resolves when
+ * it is connected, and rejects if the server refuses the credentials, or if no server can be
+ * reached and `waitForServer` is not set.
  */
 export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   /** @internal For its synapses. */
@@ -74,18 +74,18 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly #replies: NatsReplies;
   readonly #hasStream: boolean;
   readonly #waitsForServer: boolean;
-  /** These two settle the opening once it is clear whether a connection can be used. */
+  /** These two settle the opening once it is clear whether the connection is usable. */
   #isOfUse = (): void => {};
   #isUseless = (_cause: unknown): void => {};
   #isOpen = false;
-  /** True once there was a connection, or an attempt has failed. */
+  /** True after the first connection, or the first failed attempt. */
   #hasTried = false;
-  /** The number of attempts to use a connection. Results of any but the last are ignored. */
+  /** Counts attempts to set up a connection. Only the result of the latest attempt is used. */
   #tryCount = 0;
   readonly #backOff: BackOff;
-  /** Shared by all callers of the same moment. */
+  /** The wait for subscriptions to take effect, shared by callers in the same microtask. */
   #inEffect: Promise<void> | undefined;
-  /** Refusals of the server on this connection that were reported. */
+  /** The subjects whose permission violations were already reported on this connection. */
   readonly #refusedRequests = new Set<string>();
 
   /** @throws {UsageError} if an option is invalid. */
@@ -166,7 +166,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   #makeTalk(): NatsTalk {
     return new NatsTalk(this.#link, this.#subjects, {
       isOpening: () => !this.#hasTried,
-      // With the topic, because permission to speak about one topic does not extend to others.
+      // Pass the topic: permission to publish on one topic does not extend to others.
       heard: (message, peer, topic) => this.junction?.heard?.(message, this, peer, topic),
       malformed: (topic, cause) => this.droppedElsewhere("malformed", topic, cause),
       tooLong: (topic, cause) => {
@@ -177,21 +177,21 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   async #lastOf(topic: string): Promise<Impulse | undefined> {
-    // If the server does not answer, live senders are heard all the same.
+    // If the server does not reply, live publishers still deliver their values.
     return await this.#traffic.last?.(topic).catch(() => undefined);
   }
 
-  /** `HOST:PORT` of the server it is connected to; undefined if there is none. */
+  /** `HOST:PORT` of the connected server; undefined while disconnected. */
   get server(): string | undefined {
     return this.#link.isConnected ? this.#link.connection?.getServer() : undefined;
   }
 
   /**
-   * Resolves when the server has everything that was transmitted before, and a stream has stored
-   * it. This does not tell whether anyone received it, nor what was lost with an earlier
-   * connection: that is counted as `unconfirmed`.
-   * @throws {TransportError} (rejects) if the connection breaks meanwhile, or there can be none.
-   * @throws {ClosedError} (rejects) if it is closed before that.
+   * Resolves when the server has received all earlier messages, and the stream, if any, has stored
+   * them. This does not mean that a subscriber received them. Messages lost with an earlier
+   * connection do not fail the call; they are counted as `unconfirmed`.
+   * @throws {TransportError} (rejects) if the connection breaks meanwhile, or cannot be made.
+   * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     this.opening.check();
@@ -213,9 +213,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       });
       await Promise.all([this.#link.open(library), use]);
     } catch (cause) {
-      // There may be a connection that cannot be used. It would keep the process alive.
+      // Close an unusable connection, which would keep the process alive.
       await this.#link.close(Promise.resolve());
-      // Last, because messages are accepted until then. "as": only errors are thrown here.
+      // Close the outbox last: it accepts messages until then. "as": only errors are thrown here.
       this.#outbox.close(cause as Error);
       this.#tried();
       throw cause;
@@ -246,7 +246,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.junction?.talkersChanged?.(this);
   }
 
-  /** Tries again after a pause if the connection cannot be used yet; else the opening fails. */
+  /** Retries after a pause if the connection is not usable yet. Otherwise opening fails. */
   async #tryLater(cause: unknown): Promise<void> {
     // JetStream may start later than its server.
     const mayCome = this.#waitsForServer && judge(cause).isPassing;
@@ -254,7 +254,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       this.#isUseless(cause);
       return;
     }
-    // The next connection is tried as soon as it is there.
+    // If disconnected, the next connection starts its own attempt.
     if (!this.#link.isConnected) return;
     this.#failed("the connection is of no use yet", cause);
     const number = this.#tryCount;
@@ -262,7 +262,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     if (number === this.#tryCount && this.#link.isConnected) void this.#connected();
   }
 
-  /** An attempt to connect is over. */
+  /** Records that a connection attempt has finished. */
   #tried(): void {
     if (this.#hasTried) return;
     this.#hasTried = true;
@@ -333,7 +333,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   carry(synapse: NatsSynapse, impulse: Impulse): void {
     const { length } = impulse.bytes;
     try {
-      // The message may have been meant for another server, which takes longer ones.
+      // The message was checked before it was queued, perhaps for a server with a higher limit.
       this.checkSize(synapse, length);
     } catch (cause) {
       synapse.dropped("unsendable", 1, cause);
@@ -341,7 +341,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     }
     const marks = this.#traces.marksOf(impulse);
     const byteCount = length + this.#traffic.headerByteCount(synapse) + marksByteCount(marks);
-    // Marks that do not fit are left out, so that the message can go.
+    // Omit optional headers that do not fit, so that the message can still be sent.
     const hasRoom = byteCount <= this.#link.messageBytesMax;
     // Without its call mark, every responder would execute the copy of a request.
     if (!hasRoom && marks?.call !== undefined) {
@@ -352,7 +352,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#traffic.publish(synapse, impulse, hasRoom ? marks : undefined, reply);
   }
 
-  /** The server has refused a message published to the subject. */
+  /** Handles a permission violation for publishing to the subject. */
   #refused(subject: string, cause: Error): void {
     if (this.#traffic.refused(subject, cause) || isAboutServices(subject)) return;
     if (isTalkOfPlexuses(subject)) {
@@ -366,11 +366,11 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   /**
-   * Reports a refused message that is not one of the user's, but needed by a stream, and whose
-   * answer nobody awaits.
+   * Reports a permission violation for an internal JetStream message, such as an ack, for which no
+   * caller awaits a reply.
    */
   #refusedRequest(subject: string, cause: Error): void {
-    // Each confirmation has a subject of its own.
+    // Each ack has its own subject, so report only the first.
     const [target = subject] = /^\$JS\.ACK\./.exec(subject) ?? [];
     if (this.#refusedRequests.has(target)) return;
     if (this.#refusedRequests.size === refusedRequestsMax) this.#refusedRequests.clear();
@@ -378,7 +378,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#failed(`the NATS server does not let this end publish to ${subject}`, cause);
   }
 
-  // Talk.
+  // Control messages.
 
   protected override get plexusTalk(): Talk {
     return this.#talk;
@@ -401,7 +401,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     else this.#traffic.unwant(target);
   }
 
-  /** @throws {TransportError} (rejects) if the server does not permit it. */
+  /** @throws {TransportError} (rejects) if the server does not permit the subscription. */
   protected override async inEffect(target: TopicPattern): Promise<void> {
     this.#inEffect ??= Promise.resolve().then(() => {
       this.#inEffect = undefined;
@@ -435,7 +435,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
         await this.#traffic.inEffect();
         return;
       } catch {
-        // The connection broke. On the next one all subscriptions are sent again.
+        // The connection broke. The next connection sends all subscriptions again.
       }
     }
   }
@@ -451,9 +451,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     return this.arrivedAt(synapse, bytes, label, notes);
   }
 
-  // Readiness and life.
+  // Readiness and lifecycle.
 
-  /** A server does not tell who listens. */
+  /** A NATS server does not report its subscribers. */
   protected override receivers(): undefined {
     return undefined;
   }
@@ -488,9 +488,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   /**
-   * Lets the process end while the ganglion is open, except while a lost connection is being
-   * renewed: the client library waits between its attempts with a timer that it gives no access to.
-   * `close` ends that.
+   * Lets the process exit while the ganglion is open, except during a reconnect: between attempts,
+   * the client library waits on a timer that it does not expose. `close` ends that wait.
    */
   override unref(): void {
     this.#outbox.unref();

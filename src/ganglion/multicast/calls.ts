@@ -1,6 +1,6 @@
 /**
- * MulticastCalls: carries call frames in the group of the control messages, where other nodes drop
- * them unread. The group of the type gets a copy only if it has further subscribers.
+ * Carries request/reply frames in the multicast group for plexus control messages, where other
+ * nodes drop them unread. The type's own group gets a copy only if it has further subscribers.
  */
 import type { Impulse } from "../../impulse.ts";
 import { callRoles, encodeCallMark } from "../../protocol/questions/call-mark.ts";
@@ -21,7 +21,7 @@ export interface MulticastCallsParts {
   readonly host: CarrierHost<MulticastSynapse>;
   readonly control: ControlPlane;
   readonly frameBytesMax: number;
-  /** Gets an address for the type, by which subscribers to a pattern learn of it. */
+  /** Gets the type an address, through which pattern subscribers discover the type. */
   willSend(synapse: MulticastSynapse): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Control plane: connects the agreement on addresses to its channels, and tells the ganglion the
- * results.
+ * Runs the address agreement (heartbeats, and which type has which group) on its multicast
+ * channels, and reports the results to the ganglion.
  */
 
 import type { EpgmChannel } from "../../epgm/channel.ts";
@@ -32,20 +32,25 @@ import { matches } from "../../topic.ts";
 import type { OwnTraffic } from "./loopback-check.ts";
 import { isSameBytes } from "./same-bytes.ts";
 
-/** Short, because little is lost with a goodbye: without it the others wait for some heartbeats. */
+/**
+ * How long a close notice can be repaired. Short, because without the notice peers merely wait for
+ * a few missed heartbeats.
+ */
 export const goodbyeGraceMs = 100;
 
-/** Messages older than this are not asked for after an interruption: what still matters is repeated. */
+/** Older messages are not NAKed after an interruption: the agreement repeats what still matters. */
 const staleMs = 2_000;
 
 /** What the control plane needs of its ganglion. */
 export interface ControlOwner {
-  /** Joins and leaves groups. This node announces that it listens only when the promise resolves. */
+  /**
+   * Joins and leaves groups. The node announces its subscription only once the promise resolves.
+   */
   route(route: RouteOutput): Promise<void>;
   recorded(record: RecordOutput["record"]): void;
   /**
-   * Nodes have joined or left, or announced what they hold, or this node has announced what it
-   * listens to: for these topics, or for all.
+   * Nodes have joined, left or announced their state, or this node has announced its subscriptions.
+   * The change affects `topics`, or all topics if undefined.
    */
   changed(topics?: readonly string[]): void;
   incident(incident: IncidentOutput): void;
@@ -54,26 +59,26 @@ export interface ControlOwner {
   misplaced(cause: PeerError): void;
   refused(reason: RefusedReason): void;
   failed(cause: TransportError): void;
-  /** Whether this node only watches, so that others need not wait for it. */
+  /** Whether this node is a passive subscriber, which other nodes need not wait for. */
   watches(): boolean;
 }
 
-/** A node of the network as this one hears it. */
+/** Another node of the multicast network, as this node sees it. */
 export interface MulticastPeer {
-  /** A new one at each start. */
+  /** Changes each time the node starts. */
   readonly instanceId: bigint;
-  /** True for a node of pyplexo, which does not support the agreement. */
+  /** True for a pyplexo node, which does not support the address agreement. */
   readonly legacy: boolean;
   readonly voter: boolean;
   readonly heartbeatIntervalMs: number;
 }
 
-/** The address that the nodes have agreed on for a type. */
+/** The multicast group address that the nodes have agreed on for a type. */
 export interface Assignment {
   readonly topic: string;
   /** In the usual notation: `239.255.0.77`. */
   readonly address: string;
-  /** How many times the type has moved. */
+  /** How many times the type has moved to another address. */
   readonly epoch: bigint;
   /** True if a pyplexo node holds the address, so that the type cannot move. */
   readonly legacy: boolean;
@@ -87,20 +92,20 @@ export class ControlPlane {
   readonly #agreement: AddressAgreement;
   readonly #drive: Drive<ControlMessage, AgreementOutput>;
   /**
-   * Stops while this process stands still, so that no node counts as gone only because nothing was
-   * read.
+   * Pauses while this process is blocked, so that no node counts as gone just because its
+   * heartbeats were not read.
    */
   readonly #clock = new WakingClock(systemClock);
   readonly #channels = new Map<ControlChannel, EpgmChannel>();
   #isForeign = false;
   /**
-   * Settles when groups being joined, and messages waiting for that, are done; undefined if there are
-   * none.
+   * Settles when pending group joins, and the messages that wait for them, are done; undefined if
+   * there are none.
    */
   #underWay: Promise<unknown> | undefined;
   #hearingChangeCount = 0;
   #isCalled = false;
-  /** The `talkersVersion` for which `#isCalled` was found. */
+  /** The `controlPeersVersion` for which `#isAskedToJoin` was computed. */
   #calledVersion = 0;
 
   constructor(space: AddressSpace, heartbeatIntervalMs: number | undefined, owner: ControlOwner) {
@@ -119,14 +124,14 @@ export class ControlPlane {
     this.#drive = new Drive(this.#agreement, (output) => this.#perform(output), this.#clock);
   }
 
-  /** Joins the control groups and says hello. Called again, it continues with other sockets. */
+  /** Joins the control groups and announces this node. A repeated call switches to new sockets. */
   async open(node: EpgmNode): Promise<void> {
     await Promise.all(controlChannels.map((channel) => this.#join(node, channel)));
     this.#agreement.start(this.#clock.nowMs());
     this.#drive.settle();
   }
 
-  /** A text that changes whenever a node may begin to listen, or to listen on another address. */
+  /** A string that changes whenever a node may have subscribed, or moved to another address. */
   get audience(): string {
     return this.#agreement.audience;
   }
@@ -140,23 +145,23 @@ export class ControlPlane {
     return this.#agreement.isCompact;
   }
 
-  /** True until it knows which nodes there are. */
+  /** True until this node has discovered the other nodes. */
   get isJoining(): boolean {
     return this.#agreement.state === "idle" || this.#agreement.state === "joining";
   }
 
-  /** The other nodes that have joined the group for talk. */
+  /** The other nodes that have joined the group for plexus control messages. */
   get talkers(): bigint[] {
     return [...this.#agreement.nodes].flatMap(({ talks, instanceId }) => (talks ? instanceId : []));
   }
 
-  /** Whether others know that group and have not joined it. */
+  /** Whether some node supports the plexus control group, but has not joined it. */
   get hasAbsentTalkers(): boolean {
     for (const { talks, compact } of this.#agreement.nodes) if (compact && !talks) return true;
     return false;
   }
 
-  /** Nodes that do not know that group, described for people. */
+  /** Readable descriptions of the nodes that do not support the plexus control group. */
   get strangers(): string[] {
     return [...this.#agreement.nodes].flatMap(({ legacy, compact }) => {
       if (compact) return [];
@@ -164,9 +169,9 @@ export class ControlPlane {
     });
   }
 
-  /** Whether another node wants this one in that group. */
+  /** Whether another node asks this node to join the plexus control group. */
   get isCalled(): boolean {
-    // It is asked at each heartbeat, and there may be a thousand nodes.
+    // Cached, because this is read at each heartbeat and there may be a thousand nodes.
     const { talkersVersion } = this;
     if (talkersVersion !== this.#calledVersion) {
       this.#calledVersion = talkersVersion;
@@ -175,12 +180,12 @@ export class ControlPlane {
     return this.#isCalled;
   }
 
-  /** Changes whenever `talkers` or `isCalled` does. */
+  /** Changes whenever `controlPeers` or `isAskedToJoin` does. */
   get talkersVersion(): number {
     return this.#agreement.talkersVersion;
   }
 
-  /** How much was sent to the control groups, and how much of it has come back. */
+  /** How many packets were sent to the control groups, and how many of them were looped back. */
   get ownTraffic(): OwnTraffic {
     const channels = [...this.#channels.values()];
     return {
@@ -201,12 +206,12 @@ export class ControlPlane {
     });
   }
 
-  /** Whether this node has announced that it listens to a topic or pattern. */
+  /** Whether this node has announced its subscription to a topic or pattern. */
   hasToldListened(topic: string): boolean {
     return this.#agreement.hasToldListened(topic) && this.#underWay === undefined;
   }
 
-  /** The address agreed on last. Senders may still be moving to it. */
+  /** The most recently agreed address. Senders may still be moving to it. */
   addressOf(topic: string): number | undefined {
     return this.#agreement.record(topic)?.address;
   }
@@ -215,12 +220,12 @@ export class ControlPlane {
     return this.#agreement.record(topic) !== undefined;
   }
 
-  /** How many control messages were refused, by reason. */
+  /** How many control messages were rejected, by reason. */
   get refusals(): Readonly<Record<string, number>> {
     return this.#agreement.refusals;
   }
 
-  /** The topics and patterns that other nodes have announced to listen to. */
+  /** The topics and patterns that other nodes have announced subscriptions to. */
   get listenedTopics(): readonly string[] {
     return this.#agreement.listenedTypes;
   }
@@ -229,7 +234,7 @@ export class ControlPlane {
     return this.#agreement.receiverCount(topic);
   }
 
-  /** How many of the receivers only watch. */
+  /** How many of the subscribers are passive. */
   watcherCount(topic: string): number {
     return this.#agreement.watcherCount(topic);
   }
@@ -244,14 +249,16 @@ export class ControlPlane {
     this.#drive.settle();
   }
 
-  /** Notes whether a topic that this node listens to can be heard. */
+  /** Records whether this node has joined the groups of a topic that it subscribes to. */
   setHearing(topic: string, hears: boolean): void {
     const isNews = this.#agreement.setHearing(topic, hears, this.#clock.nowMs());
     if (isNews) this.#hearingChangeCount += 1;
     this.#drive.settle();
   }
 
-  /** Notes whether this node has joined the group for talk, and calls others there. */
+  /**
+   * Records whether this node is in the plexus control group, and whether it asks others to join.
+   */
   setTalking(talks: boolean, calls: boolean): void {
     this.#agreement.setTalking(talks, calls, this.#clock.nowMs());
     this.#drive.settle();
@@ -262,7 +269,7 @@ export class ControlPlane {
     this.#drive.settle();
   }
 
-  /** Says goodbye. */
+  /** Sends the close notice and leaves the control groups. */
   async close(lingerMs: number): Promise<void> {
     this.#agreement.close(this.#clock.nowMs());
     this.#drive.settle();
@@ -289,7 +296,7 @@ export class ControlPlane {
     };
     const joined = await node.join(this.#space.textAt(channel.offset), listener, {
       staleMs,
-      // The application's own limit for messages does not apply here.
+      // The application's message size limit does not apply here.
       messageBytesMax: utf8.encode(channel.topic).length + controlLimits.messageBytesMax,
     });
     joined.setForeign(this.#isForeign);
@@ -311,7 +318,7 @@ export class ControlPlane {
     }
     this.#drive.receive(message);
     const hasOthers = this.#adaptToLegacy();
-    // A heartbeat may show what its sender holds and listens to.
+    // A heartbeat may show its sender's addresses and subscriptions.
     if (message.kind === "heartbeat" || hasOthers) this.#owner.changed();
     if (message.kind === "assignment") {
       this.#owner.changed(message.records.map(({ typeName }) => typeName));
@@ -319,7 +326,7 @@ export class ControlPlane {
   }
 
   /**
-   * Limits the rate to what libzmq can handle while a pyplexo node is heard.
+   * Limits the rate to what libzmq can handle while a pyplexo node is present.
    * @returns True if this has changed.
    */
   #adaptToLegacy(): boolean {
@@ -363,8 +370,8 @@ export class ControlPlane {
   }
 
   /**
-   * Drops a delayed message that may no longer be true, because it says that this node hears a type
-   * whose group could not be joined. The next heartbeat follows soon, and repeats the records.
+   * Sends a delayed message unless it may be outdated: it could claim that this node receives a
+   * type whose group it failed to join. The next heartbeat follows soon, and repeats the records.
    */
   #sendIfTrue(message: ControlMessage, changeCount: number): void {
     const tells = message.kind === "heartbeat" || message.kind === "assignment";
@@ -378,7 +385,7 @@ export class ControlPlane {
     const sending = this.#channels.get(channel)?.send([topic, this.#codec.encode(message)]);
     sending?.catch((cause: unknown) => {
       if (cause instanceof TransportError) this.#owner.failed(cause);
-      // After `close` nobody needs the message.
+      // After `close`, the message is no longer needed.
       else if (!(cause instanceof ClosedError)) throw cause;
     });
     if (message.kind === "heartbeat") this.#owner.changed(message.listening);

@@ -1,11 +1,11 @@
-/** Frames: the form of a message on multicast: compact, or with a frame for each part. */
+/** Encodes a message for multicast: as one compact frame, or with one frame for each part. */
 import type { Impulse } from "../../impulse.ts";
 import { fieldsOf } from "../../impulse-fields.ts";
 import { Chunk } from "../../protocol/chunk.ts";
 import { CompactTopic } from "../../protocol/compact/topic.ts";
 import { impulseIdByteCount, writeImpulseId } from "../../protocol/impulse-id-frame.ts";
 
-/** The only frame of a message in the compact form. The topic has its name, as receivers join late. */
+/** Encodes the single compact frame. It always spells out the topic, as receivers may join late. */
 export function compactMessageOf(topicBytes: Uint8Array, impulse: Impulse): Uint8Array {
   const { bytes, label } = impulse;
   const topic = new CompactTopic(topicBytes, 0, undefined);

@@ -1,6 +1,6 @@
 /**
- * Intake: puts the messages of one type into the order in which each sender sent them, also while the
- * type moves to another address, and delivers them one by one if a reactant is slow.
+ * Restores each sender's order for the messages of one type, even while the type moves to another
+ * address. Queues the messages if a reactant is slow.
  */
 import type { SourceId } from "../../epgm/listener.ts";
 import { StreamSuccession } from "../../protocol/consensus/succession.ts";
@@ -9,13 +9,16 @@ import { Backlog, type BacklogOptions } from "../wire/backlog.ts";
 export interface IntakeOptions<Message> extends BacklogOptions<Message> {
   /** A sender's old stream did not end in time, so messages may be missing. */
   readonly gap: () => void;
-  /** The open sources that are heard now, on all addresses of the type. */
+  /** The open PGM sources on all addresses of the type. */
   readonly openSources: () => Iterable<SourceId>;
-  /** Whether `other` may send to a group that is not one of the type's, although it is heard like `source`. */
+  /**
+   * Whether `other` may be sending to an unrelated group, although the same socket receives it and
+   * `source`.
+   */
   readonly mayBeOfOtherGroup?: (other: SourceId, source: SourceId) => boolean;
 }
 
-/** The two parts of a source's name: its process, and its number there. */
+/** The two parts of a source id: the sending process, and the stream number within it. */
 interface Stream {
   readonly sender: bigint;
   readonly stream: number;
@@ -26,9 +29,9 @@ export class Intake<Message> {
   readonly #succession: StreamSuccession<Message>;
   /** The sources that messages of the type have come from. */
   readonly #known = new Map<SourceId, Stream>();
-  /** Sources that send another type, which shares the address for some time. */
+  /** Sources that send another type, which temporarily shares the address. */
   readonly #ofOtherTypes = new Set<SourceId>();
-  /** Messages that wait for a reactant whose queue is full. The network cannot be made to wait. */
+  /** Messages that wait for a reactant whose queue is full. Multicast has no backpressure. */
   readonly #backlog: Backlog<Message>;
 
   constructor(options: IntakeOptions<Message>) {
@@ -49,13 +52,13 @@ export class Intake<Message> {
     return this.#backlog.depth;
   }
 
-  /** Takes a message of the type. `deadlineMs` may change by this. */
+  /** Accepts a message of the type. This may change `deadlineMs`. */
   arrive(source: SourceId, message: Message, nowMs: number): void {
     const { sender, stream } = this.#known.get(source) ?? this.#begin(source, nowMs);
     this.#succession.arrive(sender, stream, message);
   }
 
-  /** Notes that the source has sent a message of another type. */
+  /** Records that the source has sent a message of another type. */
   passOver(source: SourceId): void {
     if (this.#known.has(source) || this.#ofOtherTypes.has(source)) return;
     this.#forgetClosed();
@@ -67,11 +70,11 @@ export class Intake<Message> {
     return this.#ofOtherTypes.has(source);
   }
 
-  /** Notes that everything from a source has arrived. */
+  /** Records that everything from a source has arrived. */
   finish(source: SourceId): void {
     this.#ofOtherTypes.delete(source);
     const known = this.#known.get(source);
-    // Nobody waits for the end of a source without messages: it is no longer open.
+    // A source without messages can be ignored: it has closed, so no stream will wait for it.
     if (known !== undefined) this.#succession.finish(known.sender, known.stream);
   }
 
@@ -103,7 +106,7 @@ export class Intake<Message> {
       if (stream.sender !== sender) continue;
       if (known === undefined) {
         if (this.#options.mayBeOfOtherGroup?.(other, source) === true) continue;
-        // The first message of that stream is under way. No other stream precedes it.
+        // The first message of that stream is still in flight. No other stream precedes it.
         this.#known.set(other, stream);
         this.#succession.begin(sender, stream.stream, undefined, nowMs);
       }
@@ -112,7 +115,7 @@ export class Intake<Message> {
     return undefined;
   }
 
-  /** Forgets sources that are no longer heard. Called when a new one comes. */
+  /** Forgets the sources that are no longer open. Called when a new source appears. */
   #forgetClosed(): void {
     const open = new Set(this.#options.openSources());
     for (const source of this.#ofOtherTypes) {

@@ -1,4 +1,4 @@
-/** Intakes: an intake for each type that is heard, and one alarm for all of them. */
+/** Decodes incoming messages into one reorder buffer per type, with one timer for all buffers. */
 import { canBindToGroup } from "../../epgm/channel.ts";
 import type { SourceId } from "../../epgm/listener.ts";
 import { PeerError } from "../../errors.ts";
@@ -22,7 +22,7 @@ interface Message {
   readonly notes?: ArrivalNotes | undefined;
 }
 
-/** Delivers a message whose turn has come. */
+/** Delivers the next message in order. */
 export type Deliver = (
   synapse: MulticastSynapse,
   payload: Uint8Array,
@@ -46,14 +46,14 @@ export class Intakes {
   }
 
   /**
-   * Takes a message that arrived on a channel of the synapse.
+   * Accepts a message that arrived on a channel of the synapse.
    * @throws {PeerError} if the frames are not a message.
    */
   take(synapse: MulticastSynapse, frames: readonly Uint8Array[], source: SourceId): void {
     const { topic, ...message } = frames.length === 1 ? readCompact(frames) : readFrames(frames);
     const intake = this.#intakeOf(synapse);
     if (!isSameBytes(topic, synapse.topicBytes)) {
-      // Two types may share a group for some time.
+      // Two types may temporarily share a group.
       intake.passOver(source);
       return;
     }
@@ -62,8 +62,8 @@ export class Intakes {
   }
 
   /**
-   * Notes that a source sends something else than the type of the synapse.
-   * @returns False if it has sent messages of that type.
+   * Records that a source sends something other than the synapse's type.
+   * @returns False if the source has also sent messages of that type.
    */
   passOver(synapse: MulticastSynapse, source: SourceId): boolean {
     const intake = this.#intakeOf(synapse);
@@ -71,7 +71,7 @@ export class Intakes {
     return intake.sendsAnotherType(source);
   }
 
-  /** Notes that everything from a source has arrived. */
+  /** Records that everything from a source has arrived. */
   finish(synapse: MulticastSynapse, source: SourceId): void {
     this.#bySynapse.get(synapse)?.finish(source);
   }
@@ -112,7 +112,7 @@ export class Intakes {
     return intake;
   }
 
-  /** Most intakes have no deadline, so the alarm need not be set. */
+  /** Most buffers have no deadline, and then the alarm need not be set. */
   #reschedule({ deadlineMs }: Intake<Message>): void {
     if (deadlineMs !== undefined) this.#alarm.set(this.#deadlineMs());
   }
@@ -145,7 +145,7 @@ function readFrames(frames: readonly Uint8Array[]): NamedMessage {
 
 /** Reads the compact form. @throws {PeerError} if it is malformed. */
 function readCompact([frame = new Uint8Array()]: readonly Uint8Array[]): NamedMessage {
-  // A new one for each, because no number of a topic outlives its message here.
+  // Use a new reader for each message: on multicast, a topic number is valid for one message.
   const message = new CompactReader();
   message.read(Span.of(frame));
   const { topic, payload, fields } = message;
@@ -153,7 +153,7 @@ function readCompact([frame = new Uint8Array()]: readonly Uint8Array[]): NamedMe
   return { topic: topic.bytes, payload, label, notes: fields && notesOf(fields) };
 }
 
-/** The id on arrival: one transport further than when it was written. @throws {PeerError} */
+/** Reads the id and adds one hop. @throws {PeerError} */
 function labelOf(frame: Uint8Array): Label {
   const id = noImpulseId();
   readImpulseId(Span.of(frame), id);

@@ -1,17 +1,17 @@
 /**
- * Loopback check: finds out whether packets a node sends to groups come back to it, as they do if
- * multicast works. If they stop coming back, the system has forgotten which groups the node has joined. It
- * does so when an interface loses its address or is removed, even if both are back at once.
+ * Checks that a node receives its own multicast packets, as it does if multicast works. If they
+ * stop coming back, the operating system has dropped the node's group memberships. That happens
+ * when an interface loses its address or is removed, even if both return immediately.
  */
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 
-/** Packets come back at once, if at all. */
+/** Packets come back immediately, if at all. */
 const patienceMs = 500;
 
 /** The interval between later checks. */
 const intervalMs = 2_000;
 
-/** Counts of packets to the groups of all nodes. */
+/** Counts of this node's packets to the control groups. */
 export interface OwnTraffic {
   readonly sent: number;
   /** How many packets have come back. */
@@ -20,9 +20,9 @@ export interface OwnTraffic {
 
 export interface LoopbackCheckOptions {
   readonly traffic: () => OwnTraffic;
-  /** Called once if nothing has ever come back. */
+  /** Called once if no packet has ever come back. */
   readonly deaf: () => void;
-  /** Called once if nothing comes back any more. */
+  /** Called once if packets stop coming back. */
   readonly silenced: () => void;
 }
 
@@ -34,10 +34,10 @@ export class LoopbackCheck {
     this.#options = options;
   }
 
-  /** Begins, or begins anew with other sockets. */
+  /** Starts the checks, or restarts them for new sockets. */
   begin(): void {
     this.end();
-    // Waits twice: a process that was busy the first time has read nothing yet.
+    // Wait twice: a process that was busy during the first wait has read nothing yet.
     this.#wait(patienceMs, () =>
       this.#wait(patienceMs, () => {
         const traffic = this.#options.traffic();
@@ -51,7 +51,7 @@ export class LoopbackCheck {
     this.#timer?.cancel();
   }
 
-  /** @param isDoubted Whether nothing had come back at the last check either. */
+  /** @param wasSilent Whether nothing had come back at the previous check either. */
   #goOn(before: OwnTraffic, isDoubted: boolean): void {
     this.#wait(intervalMs, () => {
       const traffic = this.#options.traffic();

@@ -1,6 +1,6 @@
 /**
- * The options of a multicast node. They are in a file of their own because `multicast.ts` loads
- * sockets.
+ * The options of a multicast node. They have their own file because `multicast.ts` loads socket
+ * modules.
  */
 import type { OptionTable } from "../../checks/options.ts";
 import { type QueueOptions, queueOptionTable } from "../../queue.ts";
@@ -8,7 +8,7 @@ import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
 
 /** Options of a multicast node. All are optional. */
 export interface MulticastOptions extends GanglionOptions {
-  /** The addresses available to types; the same on all nodes. Default: `239.255.0.0/16`. */
+  /** The range of group addresses for types; the same on all nodes. Default: `239.255.0.0/16`. */
   readonly network?: string | undefined;
   /** The UDP port of all groups; the same on all nodes. Default: 5560. */
   readonly port?: number | undefined;
@@ -17,15 +17,15 @@ export interface MulticastOptions extends GanglionOptions {
    * or loopback if there is none.
    */
   readonly interface?: string | undefined;
-  /** How many routers a packet may pass, plus one. Default: 1, which stays in the local network. */
+  /** The TTL: how many routers a packet may pass, plus one. Default: 1, the local network only. */
   readonly hops?: number | undefined;
-  /** Maximum rate of each type in bit/s, including repairs. Default: 100,000,000. */
+  /** Maximum rate of each type in bit/s, including retransmissions. Default: 100,000,000. */
   readonly bitsPerSecond?: number | undefined;
   /** Interval between heartbeats. Default: 1,000 ms; with more than 100 nodes, 10 ms per node. */
   readonly heartbeatIntervalMs?: number | undefined;
   /**
-   * A key shared by all nodes, of at least 32 random bytes. It encrypts and authenticates
-   * everything.
+   * A key of at least 32 random bytes, shared by all nodes. It encrypts and authenticates all
+   * traffic.
    */
   readonly groupKey?: Uint8Array | undefined;
   /**
@@ -34,9 +34,9 @@ export interface MulticastOptions extends GanglionOptions {
    */
   readonly queue?: QueueOptions | undefined;
   /**
-   * Maximum number of bytes in that queue, and with `block` also of waiting senders. As many may wait
-   * for a slow reactant. A single message is accepted whatever its length. Default: 64 MiB for each
-   * type.
+   * Maximum number of bytes in `queue`. The same limit applies to the messages of waiting senders
+   * with `block`, and to received messages that wait for a slow reactant. A single message is
+   * accepted whatever its length. Default: 64 MiB for each type.
    */
   readonly queueBytesMax?: number | undefined;
   /**
@@ -44,9 +44,9 @@ export interface MulticastOptions extends GanglionOptions {
    * memory. Default: 16 MiB.
    */
   readonly messageBytesMax?: number | undefined;
-  /** How many sent bytes are kept for repairs. Default: 64 MiB. */
+  /** How many sent bytes are kept for retransmission. Default: 64 MiB. */
   readonly windowBytesMax?: number | undefined;
-  /** How long a closing node answers repair requests. Default: 1,000 ms. */
+  /** How long a closing node answers NAKs (retransmission requests). Default: 1,000 ms. */
   readonly graceMs?: number | undefined;
 }
 

@@ -1,8 +1,9 @@
 /**
- * MulticastSynapse: a neuron on multicast, with the channels on which it is sent and heard now.
+ * The per-topic state of a multicast ganglion: the send queue, and the channels on which the topic
+ * is currently sent and received.
  *
- * Messages wait here, not in a channel, so that they can move to another address. Everything the old
- * channel has taken is on the network before anything goes to the new one.
+ * Messages wait here, not in a channel, so that they can move to another address. The old channel
+ * sends everything it has accepted before the new channel gets a message.
  */
 import type { EpgmChannel } from "../../epgm/channel.ts";
 import type { SourceId } from "../../epgm/listener.ts";
@@ -24,19 +25,19 @@ export interface SynapseHome extends SynapseOwner {
   readinessChanged(topic: string): void;
 }
 
-/** What a synapse needs to send and to hear. */
+/** What a synapse needs to send and receive. */
 export interface SynapseTraffic {
   readonly queue: CompleteQueueOptions;
   readonly queueBytesMax: number;
-  /** Joins the group at this offset to send to it, or, with `receive`, to hear it. */
+  /** Joins the group at this address offset, to send or, if `receive` is true, to receive. */
   join(synapse: MulticastSynapse, address: number, receive: boolean): Promise<EpgmChannel>;
   /** The frames of a message; undefined if it was dropped. */
   framesOf(synapse: MulticastSynapse, impulse: Impulse): Uint8Array[] | undefined;
   /** A group could not be joined. The synapse will try again. */
   joinFailed(cause: TransportError): void;
-  /** Called after each change; `hears` is true if every group to listen to is joined. */
+  /** Called after each change. `isReceiving` is true if all groups to receive from are joined. */
   setHearing(synapse: MulticastSynapse, hears: boolean): void;
-  /** How long a channel answers repair requests when it is left; undefined for the default. */
+  /** How long a closing channel answers NAKs; undefined for the default. */
   graceMs(synapse: MulticastSynapse): number | undefined;
 }
 
@@ -47,17 +48,17 @@ export interface Route {
 }
 
 export class MulticastSynapse extends WireSynapse {
-  /** True if something is sent from here, or about to be. */
+  /** True if this node sends the type, or is about to. */
   sends = false;
-  /** True if somebody wants an address for it, though nothing is sent or heard yet. */
+  /** True if `adapt` has asked for an address, even if nothing is sent or received yet. */
   isAdapted = false;
-  /** True if the agreement knows that the type is used here. */
+  /** True if the address agreement knows that this node uses the type. */
   isUsed = false;
   readonly #home: SynapseHome;
   readonly #traffic: SynapseTraffic;
   readonly #outgoing = new Map<number, EpgmChannel>();
   readonly #incoming = new Map<number, EpgmChannel>();
-  /** Channels of old addresses that still have something to send, or answer repair requests. */
+  /** Channels of old addresses that still have data to send, or still answer NAKs. */
   readonly #leaving = new Set<EpgmChannel>();
   /** Messages that wait for an address, or for room in the channels. */
   readonly #waiting: BoundedQueue<Impulse>;
@@ -65,7 +66,7 @@ export class MulticastSynapse extends WireSynapse {
   #reconciling: Promise<void> | undefined;
   #retry: ClockTimer | undefined;
   #isClosed = false;
-  /** The part of `queueDepth` that `countDepth` has put there. */
+  /** The part of `queueDepth` that `countDepth` has added. */
   #countedDepth = 0;
 
   constructor(
@@ -85,7 +86,7 @@ export class MulticastSynapse extends WireSynapse {
     });
   }
 
-  /** Never: the network knows its address, and this node shares in keeping it. */
+  /** Never idle: the network knows the type's address, and this node helps to maintain it. */
   override get isIdle(): boolean {
     return false;
   }
@@ -110,7 +111,7 @@ export class MulticastSynapse extends WireSynapse {
     return this.#waiting.depth === 0;
   }
 
-  /** The open sources that are heard on any of its addresses. */
+  /** The open sources on all addresses of the type. */
   *openSources(): Generator<SourceId> {
     for (const channel of this.#incoming.values()) yield* channel.openSources;
   }
@@ -126,7 +127,7 @@ export class MulticastSynapse extends WireSynapse {
     return [...this.#outgoing.values(), ...this.#leaving, ...this.#incoming.values()];
   }
 
-  /** Announces the next messages, because there may be new listeners. */
+  /** Announces the next messages, because there may be new subscribers. */
   introduce(): void {
     for (const channel of this.#outgoing.values()) channel.introduce();
   }
@@ -173,7 +174,7 @@ export class MulticastSynapse extends WireSynapse {
     }
   }
 
-  /** Lets senders that wait here keep the process alive until their patience is over; the default. */
+  /** Lets blocked senders keep the process alive until they time out; the default. */
   ref(): void {
     this.#waiting.ref();
   }
@@ -190,7 +191,7 @@ export class MulticastSynapse extends WireSynapse {
     return this.#reconciling;
   }
 
-  /** Leaves all groups and joins them anew, because the sockets have changed. */
+  /** Leaves and rejoins all groups, because the sockets have changed. */
   async rejoin(): Promise<void> {
     await this.#reconciling;
     const channels = this.channels;
@@ -235,7 +236,7 @@ export class MulticastSynapse extends WireSynapse {
     } catch (cause) {
       this.#joinFailed(cause);
     } finally {
-      // Before the calls below, which may set another route: it needs a new run.
+      // Clear this first: the calls below may set another route, which needs a new run.
       this.#reconciling = undefined;
     }
     if (!this.#isClosed) this.#traffic.setHearing(this, this.#hearsAll);
@@ -278,8 +279,7 @@ export class MulticastSynapse extends WireSynapse {
   }
 
   /**
-   * Closes a channel once all its messages are on the network. It answers repair requests for some
-   * time.
+   * Closes a channel once it has sent all its messages. It answers NAKs during the grace period.
    */
   async #leave(channel: EpgmChannel): Promise<void> {
     this.#leaving.add(channel);
@@ -291,7 +291,7 @@ export class MulticastSynapse extends WireSynapse {
     this.#leaving.delete(channel);
   }
 
-  /** Whether a message can be sent now: on all its addresses, and after everything sent to old ones. */
+  /** Whether a message can be sent now: all current channels have room, and old ones are idle. */
   get #hasRoom(): boolean {
     if (this.#outgoing.size === 0) return false;
     for (const channel of this.#leaving) if (!channel.isIdle) return false;
@@ -307,7 +307,7 @@ export class MulticastSynapse extends WireSynapse {
   }
 }
 
-/** Removes and returns the channels of all other addresses. */
+/** Removes and returns the channels whose address is not in `addresses`. */
 function takeOthers(
   channels: Map<number, EpgmChannel>,
   addresses: readonly number[],

@@ -1,6 +1,6 @@
 /**
- * MulticastTalk: carries talk in a multicast group of its own. Only nodes whose plexus uses talk join
- * it, and say so in their heartbeats.
+ * Carries plexus control messages in a dedicated multicast group. A node joins that group only if
+ * its plexus uses control messages, and announces its membership in its heartbeats.
  */
 
 import type { EpgmChannel } from "../../epgm/channel.ts";
@@ -20,28 +20,28 @@ import { goodbyeGraceMs } from "./control-plane.ts";
 import type { Troubles } from "./troubles.ts";
 import type { Uplink } from "./uplink.ts";
 
-/** The most that talk adds to the longest payload. */
+/** The most that a control message adds to the longest payload. */
 const headBytesMax = 256 * 1024;
 
-/** Others are called for this long, unless that is requested again. */
+/** How long heartbeats ask peers to join, unless `call` renews the request. */
 const callMs = 30_000;
 
 /** Time before another attempt to join the group. */
 const retryMs = 1_000;
 
 /**
- * Within this time, nodes that have just joined announce it in a heartbeat. It is counted in steps: a
- * turn in which the process was busy counts as one, because nothing was read meanwhile.
+ * The time within which nodes that have just joined announce that in a heartbeat. It is counted in
+ * steps, so that a busy event-loop tick, in which nothing was read, counts as only one step.
  */
 const settling = { stepCount: 4, stepMs: 25 } as const;
 
 /**
- * A called program that has not joined after this many steps counts as hidden. Counting restarts
- * whenever another one joins.
+ * A peer that has not joined this many steps after being asked counts as hidden. The count restarts
+ * whenever another peer joins.
  */
 const comingSteps = 40;
 
-/** The parts of a node that talk needs. */
+/** The parts of a node that the carrier needs. */
 export interface TalkParts extends Omit<MulticastCallsParts, "frameBytesMax"> {
   readonly space: AddressSpace;
   readonly uplink: Uplink;
@@ -56,17 +56,17 @@ export interface TalkParts extends Omit<MulticastCallsParts, "frameBytesMax"> {
 export class MulticastTalk implements Talk {
   readonly isShared = true;
   readonly isOverheard = true;
-  /** Never: whatever waits for a reactant, all that arrives is read. */
+  /** Never: the node reads everything that arrives, even if a reactant is slow. */
   readonly isHeld = false;
   readonly realm?: string;
   readonly calls: MulticastCalls;
   readonly #parts: TalkParts;
   readonly #frames: SharedTalk;
   #isWanted = false;
-  /** True if it is wanted as soon as another node calls. */
+  /** True if this node joins the group as soon as another node asks it to. */
   #isExpected = false;
   #isClosed = false;
-  /** The time until which this node calls others. */
+  /** The time until which this node asks peers to join. */
   #callsUntilMs = Number.NEGATIVE_INFINITY;
   /** The sockets with which the group is joined, or being joined. */
   #node: EpgmNode | undefined;
@@ -74,15 +74,13 @@ export class MulticastTalk implements Talk {
   #channel: EpgmChannel | undefined;
   #timer: ClockTimer | undefined;
   #isSettled = false;
-  /**
-   * How many steps have passed since the group was joined, others were called, or one of them joined.
-   */
+  /** The steps since this node joined the group, asked peers to join, or saw a peer join. */
   #stepCount = 0;
-  /** How many sources there were when this node last said something. */
+  /** The number of sources when this node last sent a control message. */
   #sourceCount = 0;
   #peers: ReadonlySet<string> = new Set();
   #isOpening = true;
-  /** The `talkersVersion` of the agreement for which `#peers` was found. */
+  /** The `controlPeersVersion` for which `#peers` was computed. */
   #talkersVersion = -1;
 
   constructor(parts: TalkParts) {
@@ -109,7 +107,7 @@ export class MulticastTalk implements Talk {
     return this.#isOpening;
   }
 
-  /** Each member hears what is said about all topics. */
+  /** Ignores the target: each member receives the control messages of all topics. */
   attend(_target: TopicPattern, wanted: boolean): void {
     if (!wanted || this.#isWanted) return;
     this.#isWanted = true;
@@ -146,11 +144,14 @@ export class MulticastTalk implements Talk {
     }
     const frames = [this.#frames.frame(message, peer)];
     if (channel.hasRoom) return channel.offer(frames);
-    // It is dropped only if the channel closes.
+    // The message is dropped only if the channel closes.
     return channel.send(frames).catch(() => {});
   }
 
-  /** Joins the group if that is wanted and there are sockets. Called again, it continues with other ones. */
+  /**
+   * Joins the group if it is wanted and the sockets are open. A repeated call switches to new
+   * sockets.
+   */
   async join(): Promise<void> {
     const { control, troubles, uplink } = this.#parts;
     const { node } = uplink;
@@ -160,7 +161,7 @@ export class MulticastTalk implements Talk {
     this.#channel = undefined;
     try {
       const channel = await this.#open(node);
-      // Closed meanwhile, or joined anew.
+      // The carrier was closed, or has rejoined, meanwhile.
       if (node !== this.#node) return await channel.close({ lingerMs: 0, graceMs: 0 });
       this.#channel = channel;
     } catch (cause) {
@@ -176,7 +177,7 @@ export class MulticastTalk implements Talk {
     else this.#settleAnew();
   }
 
-  /** Others may be about to join. */
+  /** Restarts the wait for peers that may be about to join. */
   #settleAnew(): void {
     this.#isSettled = false;
     this.#stepCount = 0;
@@ -186,7 +187,7 @@ export class MulticastTalk implements Talk {
 
   #settle(): void {
     const { control } = this.#parts;
-    // Before it knows who is there, it cannot know who is missing.
+    // Until this node has discovered the other nodes, it cannot know which are missing.
     this.#stepCount = control.isJoining ? 0 : this.#stepCount + 1;
     const mayCome = this.#calls && control.hasAbsentTalkers;
     this.#isSettled = this.#stepCount >= (mayCome ? comingSteps : settling.stepCount);
@@ -194,7 +195,7 @@ export class MulticastTalk implements Talk {
     else this.#wait(settling.stepMs, () => this.#settle());
   }
 
-  /** Notices changes among the nodes. */
+  /** Updates `peers` and `isOpening` after a change among the nodes. */
   look(): void {
     const { control } = this.#parts;
     this.#comeIfCalled();
@@ -211,14 +212,14 @@ export class MulticastTalk implements Talk {
     this.#parts.changed();
   }
 
-  /** Sends what was said, and leaves the group. */
+  /** Sends the queued control messages, and leaves the group. */
   async close(lingerMs: number): Promise<void> {
     const channel = this.#channel;
     this.#isClosed = true;
     this.#node = undefined;
     this.#channel = undefined;
     this.#timer?.cancel();
-    // So that no new node waits for an answer.
+    // Withdraw the membership, so that no new node waits for a reply.
     this.#parts.control.setTalking(false, false);
     const graceMs = this.#peers.size > 0 ? goodbyeGraceMs : 0;
     await channel?.close({ lingerMs, graceMs });

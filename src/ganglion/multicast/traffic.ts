@@ -1,6 +1,6 @@
 /**
- * MulticastTraffic: how the messages of all types travel. It joins their groups, puts what is sent into
- * frames, and takes what arrives.
+ * Moves the messages of all types: joins their groups, encodes outgoing messages, and passes
+ * incoming ones to the reorder buffers.
  */
 
 import { checkCount } from "../../checks/ranges.ts";
@@ -29,7 +29,7 @@ export interface TrafficParts {
   readonly control: ControlPlane;
   readonly uplink: Uplink;
   readonly troubles: Troubles;
-  /** Takes the messages that have arrived, each in its turn. */
+  /** Delivers received messages, in order. */
   readonly deliver: Deliver;
 }
 
@@ -63,7 +63,7 @@ export class MulticastTraffic implements SynapseTraffic {
     );
   }
 
-  /** Adapts what is sent to the nodes that are there now. */
+  /** Adapts the channels to the current set of nodes. */
   adaptToNodes(synapses: Iterable<MulticastSynapse>): void {
     const { hasLegacyPeers, audience } = this.#parts.control;
     const isOtherKind = hasLegacyPeers !== this.#isForeign;
@@ -82,7 +82,7 @@ export class MulticastTraffic implements SynapseTraffic {
     synapse.countDepth(this.#intakes.depth(synapse));
   }
 
-  /** Drops and counts what waits for reactants. */
+  /** Drops and counts the messages that wait for reactants. */
   close(): void {
     this.#intakes.close();
   }
@@ -107,7 +107,7 @@ export class MulticastTraffic implements SynapseTraffic {
     const { topic, topicBytes } = synapse;
     const { isCompact, hasLegacyPeers } = this.#parts.control;
     const message = isCompact ? compactMessageOf(topicBytes, impulse) : undefined;
-    // If its trace makes it too long, it is sent without one.
+    // If its trace context makes the message too long, it is sent without one.
     if (message !== undefined && message.length <= this.messageBytesMax) return [message];
     if (hasLegacyPeers && impulse.call?.[0] === callRoles.request) {
       synapse.dropped("unsendable", 1, withoutMarkError(topic));
@@ -124,7 +124,7 @@ export class MulticastTraffic implements SynapseTraffic {
     this.#parts.control.setHearing(topic, hears);
   }
 
-  /** Without listeners nobody will ask for repairs. */
+  /** Without subscribers no NAKs can come, so no grace period is needed. */
   graceMs({ topic }: MulticastSynapse): number | undefined {
     const { control } = this.#parts;
     return control.hasLegacyPeers || control.receiverCount(topic) > 0 ? undefined : 0;
@@ -145,7 +145,7 @@ export class MulticastTraffic implements SynapseTraffic {
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
       const { troubles } = this.#parts;
-      // The source may be one of control messages, whose losses are not losses of this type.
+      // The source may be sending control messages, whose losses do not count for this type.
       if (!canBindToGroup() && this.#intakes.passOver(synapse, source)) troubles.misplaced(error);
       else troubles.malformed(error);
     }

@@ -1,4 +1,4 @@
-/** Troubles: counts and reports what goes wrong at a multicast node with no caller to throw at. */
+/** Counts and reports the failures of a multicast node that no caller can catch. */
 
 import { canBindToGroup } from "../../epgm/channel.ts";
 import type { EpgmGap, RefusedReason } from "../../epgm/listener.ts";
@@ -11,7 +11,7 @@ import { because } from "../../text/cause.ts";
 import type { IncidentRation } from "../incident-ration.ts";
 import type { MulticastSynapse } from "./synapse.ts";
 
-/** Messages about datagrams that are encrypted, or should be. */
+/** Error messages for datagrams whose encryption does not match this node's. */
 const refusals: Readonly<Partial<Record<RefusedReason, string>>> = {
   sealed: "a datagram is encrypted with a group key, and this node has none; give it as groupKey",
   unsealed: "a datagram is not encrypted, though this node has a group key; give it to all nodes",
@@ -30,7 +30,7 @@ export class Troubles {
   #isClosing = false;
   #otherGroupCount = 0;
 
-  /** @param counters Count messages without a topic. */
+  /** @param counters The counters for messages without a topic. */
   constructor(ganglion: TroubledGanglion, counters: Counters, ration: IncidentRation) {
     this.#ganglion = ganglion;
     this.#counters = counters;
@@ -42,12 +42,12 @@ export class Troubles {
     return this.#otherGroupCount;
   }
 
-  /** From now on it does not matter what the system refuses. */
+  /** Suppresses socket errors from now on. */
   closing(): void {
     this.#isClosing = true;
   }
 
-  /** Packets of a type are lost beyond repair. */
+  /** Reports packets of a type that are unrecoverably lost. */
   lost(synapse: MulticastSynapse, { reason, packetCount, source }: EpgmGap): void {
     const cause = new PeerError(`packets of ${source} are lost: ${reason}`, {
       details: { source, reason, packetCount },
@@ -61,15 +61,15 @@ export class Troubles {
     this.#ration.take(typeName === undefined ? incident : { ...incident, topic: typeName });
   }
 
-  /** A datagram was refused, because it is not from this network, or not sealed with its key. */
+  /** Reports a datagram that is not valid EPGM for this network, or not encrypted with its key. */
   refused(reason: RefusedReason): void {
     const message = refusals[reason] ?? `a datagram is not an EPGM packet: ${reason}`;
     this.malformed(new PeerError(message, { details: { reason } }));
   }
 
   /**
-   * A message does not have the form of those in its channel. That is no fault if the channel's socket
-   * may receive groups that it has not joined.
+   * Handles a message whose format does not fit its channel. That is no error if the channel's
+   * socket may receive groups that it has not joined.
    */
   misplaced(cause: PeerError): void {
     if (canBindToGroup()) this.malformed(cause);
@@ -87,7 +87,7 @@ export class Troubles {
     });
   }
 
-  /** The system refused to join, to send or to receive. */
+  /** The operating system refused to join, send or receive. */
   failed(cause: TransportError): void {
     if (!this.#isClosing) this.#hindered(cause);
   }
@@ -95,7 +95,7 @@ export class Troubles {
   #hindered(cause: TransportError): void {
     const what = "multicast does not work";
     const incident = failureIncident("connection-failed", what, cause);
-    // What affects one datagram affects all, so only the first incident is reported on its own.
+    // Such a failure affects all datagrams, so only the first incident is reported individually.
     this.#ration.take({ ganglion: this.#ganglion.name, ...incident }, undefined, 1);
   }
 
@@ -130,7 +130,7 @@ export class Troubles {
     });
   }
 
-  /** Nothing sent to the groups has come back to this host, as it does if multicast works. */
+  /** No packet sent to the groups has come back to this host, so multicast does not work. */
   deaf({ name, address }: MulticastInterface, port: number, network: string): void {
     this.#hindered(
       new TransportError(

@@ -1,21 +1,21 @@
-/** UnheardTypes: notices that nobody listens to a type, which may have another name elsewhere. */
+/** Detects that a sent type has no subscribers, perhaps because they use another name for it. */
 import { Alarm } from "../../io/alarm.ts";
 import { type Clock, systemClock } from "../../io/clock.ts";
 
-/** Listeners may be starting at the same time as the sender. */
+/** Subscribers may be starting at the same time as the sender. */
 const patienceMs = 3_000;
-/** Each report compares the type with all that others listen to, so the rest wait for their turn. */
+/** Limits the reports per check, because each compares the type with all remote subscriptions. */
 const toldAtOnceMax = 16;
 
 export class UnheardTypes {
   readonly #isHeard: (topic: string) => boolean;
   readonly #tell: (topic: string) => void;
-  /** When to look for listeners of each topic, the earliest first. */
+  /** When to check each topic for subscribers, earliest first. */
   readonly #dueMs = new Map<string, number>();
   readonly #clock: Clock;
   readonly #alarm: Alarm;
 
-  /** @param tell Called once with each topic that nobody listens to some seconds after `sent`. */
+  /** @param report Called once for each topic that has no subscriber a few seconds after `sent`. */
   constructor(
     isHeard: (topic: string) => boolean,
     tell: (topic: string) => void,
@@ -29,7 +29,7 @@ export class UnheardTypes {
     this.#alarm.unref();
   }
 
-  /** The first message of this topic is being sent. */
+  /** Called for the first message of a topic. */
   sent(topic: string): void {
     this.#dueMs.set(topic, this.#clock.nowMs() + patienceMs);
     if (this.#dueMs.size === 1) this.#alarm.set(this.#dueMs.get(topic));

@@ -1,4 +1,4 @@
-/** Uplink: the sockets of a multicast node, opened anew when its network address changes. */
+/** Owns the sockets of a multicast node, and reopens them when its network address changes. */
 import { EpgmNode, sampleGroups } from "../../epgm/node.ts";
 import type { EpgmOptions } from "../../epgm/options.ts";
 import { ClosedError, TransportError, UsageError } from "../../errors.ts";
@@ -13,11 +13,11 @@ import {
 } from "../../io/multicast-interface.ts";
 import type { MulticastOptions } from "./options.ts";
 
-/** What an uplink needs of its ganglion. */
+/** What the sockets need from their ganglion. */
 export interface UplinkOwner {
-  /** Joins all groups anew with the uplink's new node. Afterwards the old node is closed. */
+  /** Rejoins all groups with the new `EpgmNode`. The old node is closed afterwards. */
   rejoin(): Promise<void>;
-  /** The interface has changed, or gone. */
+  /** The interface has changed, or is gone. */
   interfaceChanged(cause: TransportError): void;
   failed(cause: TransportError): void;
   /** The node uses loopback for lack of a route, although there are `others`. Called at most once. */
@@ -60,7 +60,10 @@ export class Uplink {
     return node;
   }
 
-  /** Warns if other hosts are out of reach: soon, so that the caller of `open` can listen first. */
+  /**
+   * Warns if other hosts are unreachable. Deferred, so the caller of `open` can add a listener
+   * first.
+   */
   checkReach(): void {
     const via = this.#node?.interface;
     if (via?.internal) systemClock.startTimer(0, () => this.#warnOfLoopback(via)).unref();
@@ -72,7 +75,7 @@ export class Uplink {
     try {
       others = externalInterfaces(family);
     } catch (error) {
-      // The watch tries again.
+      // `InterfaceWatch` will try again.
       if (!(error instanceof TransportError)) throw error;
     }
     this.#hasWarned = others.length > 0;
@@ -80,7 +83,7 @@ export class Uplink {
   }
 
   /**
-   * Opens new sockets on the interface `via`, and lets the owner join all groups anew.
+   * Opens new sockets on the interface `via`, and lets the owner rejoin all groups.
    * @returns True if no further attempt is needed.
    */
   async change(via: MulticastInterface): Promise<boolean> {
@@ -103,14 +106,14 @@ export class Uplink {
     }
   }
 
-  /** Nothing that is sent comes back any more: opens new sockets soon. */
+  /** Reopens the sockets soon, because sent packets no longer come back. */
   silenced(): void {
     this.#watch?.replaced();
   }
 
   /**
-   * Notices a new address before the watch does. Until then the system refuses all datagrams, and no
-   * receiver can ask for them again.
+   * Detects an address change before `InterfaceWatch` does. Until the sockets are reopened, the
+   * operating system refuses all datagrams, and no receiver can NAK them.
    * @throws {TransportError} if the address of the sockets has gone.
    */
   checkAddress(): void {

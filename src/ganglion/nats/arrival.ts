@@ -1,6 +1,5 @@
 /**
- * NatsArrival: a message that has arrived from a server. In a file that does not need the client
- * library's types.
+ * A message received from a NATS server. This file does not depend on the client library's types.
  */
 import type { Label } from "../../identity.ts";
 import type { ArrivalNotes } from "../../impulse.ts";
@@ -10,8 +9,8 @@ export interface NatsArrival {
   readonly label: Label | undefined;
   readonly notes: ArrivalNotes | undefined;
   /**
-   * Settles when the server knows the outcome of this message, for which the next of the topic has
-   * to wait.
+   * Settles when the server has the ack or NAK of this message. The next message of the topic waits
+   * for it.
    */
   readonly confirmed?: Promise<void> | undefined;
 }

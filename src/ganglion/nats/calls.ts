@@ -1,7 +1,7 @@
 /**
- * NatsCalls: carries call frames over NATS. A request is published on the subject of its type, with
- * the head of its frame in a header, so that the server's permissions apply to it. All other frames
- * go to a control subject of the one peer.
+ * Carries request/reply frames over NATS. A request is published on the subject of its type, with
+ * the frame head in a header, so that the server's permissions apply to it. All other frames go to
+ * the control subject of the target peer.
  */
 
 import { PeerError } from "../../errors.ts";
@@ -55,7 +55,7 @@ interface PendingRequest {
   byteCount: number;
 }
 
-/** The id, the time, the names of the headers, and the names of two peers. */
+/** Room for the id, the send time, the header names, and the names of two peers. */
 const headersBytesMax = 256;
 
 export class NatsCalls implements CallCarrier {
@@ -63,7 +63,7 @@ export class NatsCalls implements CallCarrier {
   readonly #writer = new HeaderWriter();
   readonly #attended = new Set<string>();
   #pending: PendingRequest | undefined;
-  /** From the queue, for the request that was passed to it last. */
+  /** The outbox's backpressure for the most recently queued request. */
   #wait: Wait;
 
   constructor(parts: NatsCallsParts) {
@@ -90,10 +90,10 @@ export class NatsCalls implements CallCarrier {
     return talk.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer);
   }
 
-  /** The server does not say whether a reply has subscribers. */
+  /** Always publishes a copy of a reply: the server does not report whether it has subscribers. */
   publish(impulse: Impulse, peers: readonly string[]): void {
     const role = impulse.call?.[0] ?? callRoles.request;
-    // The frame of a request is its ordinary message.
+    // A request frame already is an ordinary message, which subscribers receive.
     if (role !== callRoles.reply && peers.length > 0) return;
     const targets = peers.map((peer) => ({ peer }));
     this.#parts.host.offer(remarked(impulse, encodeCallMark(role, targets)));
@@ -105,13 +105,13 @@ export class NatsCalls implements CallCarrier {
 
   attend(topic: string, kind: "requests" | "forwarded" | "replies"): void {
     const { talk, hasStream, hasGroup } = this.#parts;
-    // A responder subscribes outside its group already.
+    // A responder already subscribes outside its queue group.
     const isShared = hasStream || (hasGroup && kind === "forwarded");
     if (kind === "replies") talk.pin(topic);
     else if (isShared && !this.#attended.has(topic)) this.#subscribe(topic);
   }
 
-  /** Requests bypass a group and a stream's consumer, which share, delay or replay messages. */
+  /** Requests bypass queue groups and stream consumers, which share, delay or replay messages. */
   #subscribe(topic: string): void {
     this.#attended.add(topic);
     const topicHash = topicHashOf(topic);
@@ -124,7 +124,7 @@ export class NatsCalls implements CallCarrier {
           const { bytes, notes } = arrivalOf(message, topicHash);
           if (notes !== undefined) this.take(topic, bytes, notes);
         } catch (cause) {
-          // The consumer gets the same message, and reports it.
+          // The regular subscription receives the same message, and reports the error.
           if (!(cause instanceof PeerError)) throw cause;
         }
       },
@@ -132,14 +132,14 @@ export class NatsCalls implements CallCarrier {
   }
 
   /**
-   * Passes on the frames for this peer in a message that has arrived.
-   * @throws {PeerError} if its call mark is malformed.
+   * Extracts the frames addressed to this peer from a received message, and passes them on.
+   * @throws {PeerError} if the call mark is malformed.
    */
   take(topic: string, payload: Uint8Array, { call }: ArrivalNotes): void {
     if (call?.[0] !== callRoles.request) return;
     for (const head of headsFor(call, this.#parts.talk.name)) {
       const [frame, sender] = frameOf(head, payload);
-      // The name becomes a part of a subject.
+      // Validate the sender's name, because it becomes part of a subject.
       if (/^[0-9a-f]{16}$/.test(sender)) this.#parts.heard(frame, sender, topic);
     }
   }
@@ -174,7 +174,7 @@ export class NatsCalls implements CallCarrier {
     });
     const options = publishOptionsOf(headers, replies.subjectFor(impulse.topic, impulse.label));
     const publish = (): void => {
-      // A trace may not fit, or another server may have a lower limit.
+      // A trace header may not fit, or the current server may have a lower limit.
       if (headers.length + impulse.bytes.length > link.messageBytesMax) {
         host.synapseOf(impulse).dropped("unsendable");
       } else link.publish(host.synapseOf(impulse).subject, impulse.bytes, options, byteCount);
@@ -187,7 +187,7 @@ export class NatsCalls implements CallCarrier {
   }
 }
 
-/** What NATS adds to head and payload. A header has two hexadecimal digits for each byte. */
+/** The bytes that NATS adds to head and payload. A header takes two hex digits per byte. */
 function overheadOf({ head, impulse }: OutgoingFrame): number {
   return headersBytesMax + (impulse === undefined ? 0 : head.length);
 }

@@ -1,4 +1,4 @@
-/** Client options: turns the options of a ganglion into those of the NATS client library. */
+/** Converts the options of a NATS ganglion into those of the NATS client library. */
 import type { ConnectionOptions } from "@nats-io/transport-node";
 import { wrongArgument } from "../../checks/given.ts";
 import { checkCount, checkMilliseconds } from "../../checks/ranges.ts";
@@ -17,7 +17,7 @@ const portDefault = 4222;
 const sendHighWaterBytesDefault = 4 * 1024 * 1024;
 const connectTimeoutMsDefault = 10_000;
 const heartbeatMsDefault = 5_000;
-/** How many heartbeats may be unanswered. At the next one the connection is given up. */
+/** How many PINGs may be unanswered. The next heartbeat then drops the connection. */
 const mutePingsMax = 2;
 
 /** @throws {UsageError} if an option is invalid. */
@@ -33,13 +33,13 @@ export function linkOptionsOf(options: NatsOptions, name: string): NatsLinkOptio
     servers,
     name,
     inboxPrefix,
-    // A ganglion does not hear itself.
+    // A ganglion does not receive its own messages.
     noEcho: true,
-    // The client library uses these for timers as they are.
+    // The client library passes these to timers unchecked.
     timeout: Math.min(checkMilliseconds("connectTimeoutMs", connectTimeoutMs), timerMsMax),
     pingInterval: Math.min(checkMilliseconds("heartbeatMs", heartbeatMs), timerMsMax),
     maxPingOut: mutePingsMax,
-    // Credentials in files may be renewed, so a refusal is not final.
+    // Credential files may be renewed, so an authorization error is not final.
     ignoreAuthErrorAbort: true,
     noAsyncTraces: true,
     ...(options.tls === undefined ? {} : { tls: tlsOptionsOf(options.tls) }),
@@ -57,7 +57,7 @@ export function linkOptionsOf(options: NatsOptions, name: string): NatsLinkOptio
 }
 
 /**
- * Returns a server as `HOST:PORT`.
+ * Normalizes a server address to `HOST:PORT`.
  * @throws {UsageError} if it is invalid. The error does not show text that may contain a password.
  */
 function checkServer(given: string): string {

@@ -1,14 +1,14 @@
 /**
- * Copies: drops duplicates while one subscription replaces others. The server may then send a
- * message once for each of them, in any order.
+ * Drops duplicates while one subscription replaces others. During the overlap, the server may send
+ * a message once per subscription, in any order.
  *
- * A message without an id is never taken for a copy: it may be another one that is equal.
+ * A message without an id never counts as a duplicate: it may be a second, identical message.
  */
 import type { Label } from "../../identity.ts";
 
 /**
- * Older messages are forgotten here. Their copies are still recognised later, by the synapse, and
- * counted as duplicates.
+ * The number of remembered ids. The synapse still recognises copies of older messages, and counts
+ * them as duplicates.
  */
 const knownMax = 1_024;
 
@@ -17,7 +17,7 @@ export class Copies {
   /** The subscription through which each message arrived first, by topic and id. */
   readonly #broughtBy = new Map<string, unknown>();
 
-  /** Looks for copies until `change` is settled. */
+  /** Filters duplicates until `change` settles. */
   async during(change: Promise<void>): Promise<void> {
     this.#changeCount += 1;
     await change;
@@ -26,8 +26,8 @@ export class Copies {
   }
 
   /**
-   * Notes that a message has arrived through `subscription`.
-   * @returns Whether it has arrived through another one before.
+   * Records that a message has arrived through `subscription`.
+   * @returns Whether it has already arrived through another subscription.
    */
   noteArrival(topic: string, label: Label | undefined, subscription: unknown): boolean {
     if (this.#changeCount === 0 || label === undefined) return false;

@@ -1,4 +1,6 @@
-/** CoreTraffic: messages go to all current subscribers. The server stores none. */
+/**
+ * The data plane for core NATS: messages go to the current subscribers, and the server stores none.
+ */
 import type { NatsConnection } from "@nats-io/transport-node";
 import { PeerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
@@ -22,14 +24,14 @@ import type { Subjects } from "./subjects.ts";
 import type { NatsSynapse } from "./synapse.ts";
 import type { Traffic, TrafficOwner } from "./traffic.ts";
 
-/** About what the protocol adds to subject, headers and payload. */
+/** The approximate protocol overhead on top of subject, headers and payload. */
 const frameBytes = 32;
 
-/** A subscription outside the group. */
+/** A subscription outside the queue group, which receives every message of a topic. */
 interface Whole {
   readonly standing: Standing;
   userCount: number;
-  /** Until then some messages arrive only through the group. */
+  /** False until the server has the subscription; some messages then arrive only via the group. */
   isInEffect: boolean;
 }
 
@@ -41,7 +43,9 @@ export class CoreTraffic implements Traffic {
   readonly #coverage: Coverage<Standing>;
   #copies = new Copies();
   readonly #writer = new HeaderWriter();
-  /** Topics of which all messages arrive here, even those that others in the group would get. */
+  /**
+   * The topics that are received in full, including messages for other members of the queue group.
+   */
   readonly #heardByAll = new Map<string, Whole>();
 
   /** @param group The queue group. */
@@ -63,7 +67,7 @@ export class CoreTraffic implements Traffic {
   /** The link renews the subscriptions itself. */
   connected(connection: NatsConnection): Promise<void> {
     readBefore(connection, (library) => new ShortArrivals(library));
-    // Changes that began on the last connection may never be settled.
+    // Subscription changes that began on the previous connection may never settle.
     this.#copies = new Copies();
     return Promise.resolve();
   }
@@ -96,7 +100,7 @@ export class CoreTraffic implements Traffic {
     this.#link.publish(subject, bytes, publishOptionsOf(headers, reply), byteCount);
   }
 
-  /** Sent messages are not remembered here. */
+  /** Always false: core NATS does not track sent messages. */
   refused(): boolean {
     return false;
   }
@@ -131,7 +135,7 @@ export class CoreTraffic implements Traffic {
   }
 
   async #awaitEffect(whole: Whole): Promise<void> {
-    // If the connection breaks, all subscriptions are sent at the start of the next one.
+    // If the connection breaks, the next connection starts by sending all subscriptions.
     await this.#link.flushed().catch(() => {});
     whole.isInEffect = true;
   }
@@ -154,15 +158,15 @@ export class CoreTraffic implements Traffic {
   }
 
   async #replace(standing: Standing): Promise<void> {
-    // The server may already have chosen the subscriptions for a message before the new ones were
-    // there. If this one ended at once, nobody would get that message.
+    // The server may have routed a message before it had the new subscriptions. Ending the old
+    // subscription immediately would lose that message.
     await this.#link.flushed().catch(() => {});
     await this.#link.unsubscribe(standing);
   }
 
   /**
-   * Returns a function that finds the synapse of a message. For a topic it does not read the
-   * subject, which takes time.
+   * Returns a function that finds the synapse of a message. For a plain topic, the function skips
+   * reading the subject, which is slow.
    */
   #synapsesOf(target: TopicPattern): (message: Received) => NatsSynapse | DropReason | undefined {
     if (!isPattern(target)) return () => this.#owner.synapseFor(target);
@@ -186,12 +190,12 @@ export class CoreTraffic implements Traffic {
     }
   }
 
-  /** Whether to accept a message from this subscription. It may arrive through others as well. */
+  /** Whether to accept a message from this subscription. Other subscriptions may deliver it too. */
   #isTaken(synapse: NatsSynapse, standing: Standing): boolean {
     if (this.#group === undefined) {
       return standing.isEnding === true || this.#coverage.isFirst(standing, synapse);
     }
-    // The server gives a message to only one subscription of a group.
+    // The server gives a message to only one subscription of a queue group.
     const whole = this.#heardByAll.size > 0 ? this.#heardByAll.get(synapse.topic) : undefined;
     return whole?.isInEffect !== true || whole.standing === standing;
   }
@@ -205,17 +209,17 @@ export class CoreTraffic implements Traffic {
   }
 
   /**
-   * Messages under way when a connection broke have been counted as `unconfirmed`, and are not
-   * reported here. Without a connection there is nothing to wait for.
+   * Does not report messages that were in flight when a connection broke: they were counted as
+   * `unconfirmed`. Resolves immediately while disconnected.
    */
   async flushed(): Promise<void> {
     if (this.#link.isConnected) await this.#link.flushed();
   }
 
-  /** The server does not keep what it has sent, so all of it is processed here. */
+  /** Does nothing: core NATS cannot redeliver, so all received messages are processed here. */
   recall(): void {}
 
-  /** The link waits for messages under way. */
+  /** Does nothing: the link waits for messages in flight. */
   close(): Promise<number> {
     return Promise.resolve(0);
   }

@@ -1,13 +1,14 @@
 /**
- * Coverage: finds the fewest subscriptions for all that is wanted. A server sends a message once
- * for each subscription that matches, so a topic needs none of its own while there is one to a
- * pattern that matches it.
+ * Keeps the smallest set of subscriptions that covers all wanted topics and patterns. A server
+ * sends a message once per matching subscription, so a topic needs no subscription of its own while
+ * a subscribed pattern matches it.
  */
 import { isPattern, matches, type TopicPattern } from "../../topic.ts";
 
-/** True if `pattern` takes every topic that `other` does. */
+/** True if `pattern` matches every topic that `other` matches. */
 export function covers(pattern: TopicPattern, other: TopicPattern): boolean {
-  // `matches` treats a wildcard as a part like others. That is right except for a final `>`.
+  // `matches` treats a wildcard in `other` as a literal token. That is right except for a final
+  // `>`.
   if (other.endsWith(">") && !pattern.endsWith(">")) return false;
   return matches(pattern, other);
 }
@@ -24,7 +25,7 @@ export function overlaps(first: TopicPattern, second: TopicPattern): boolean {
   return firsts.length === seconds.length;
 }
 
-/** A topic, with the subscription from which its messages are taken. */
+/** A topic, with a cache of the subscription from which its messages are accepted. */
 export interface Course {
   readonly topic: string;
   via: unknown;
@@ -39,15 +40,15 @@ export class Coverage<S> {
   /** How many callers want each topic or pattern. */
   readonly #wanted = new Map<TopicPattern, number>();
   readonly #wantedPatterns = new Set<TopicPattern>();
-  /** The subscriptions in the order in which they began. */
+  /** The subscriptions, oldest first. */
   readonly #subscriptions = new Map<TopicPattern, S>();
   /** Counts changes of the subscriptions. */
   #version = 0;
 
   /**
-   * @param end Called with true if other subscriptions, which may just have begun, replace the one
-   *   that ends.
-   * @param covering Whether one subscription makes another one needless. Default: `covers`.
+   * @param end Ends a subscription. `isReplaced` is true if other subscriptions, which may just
+   *   have begun, replace it.
+   * @param covering Whether one subscription makes another redundant. Default: `covers`.
    */
   constructor(
     begin: (target: TopicPattern) => S,
@@ -59,7 +60,9 @@ export class Coverage<S> {
     this.#covers = covering;
   }
 
-  /** Subscribes to a topic, or to all that match a pattern, unless it is covered. Calls add up. */
+  /**
+   * Subscribes to a topic or pattern, unless it is already covered. Calls are reference-counted.
+   */
   want(target: TopicPattern): void {
     const count = this.#wanted.get(target) ?? 0;
     this.#wanted.set(target, count + 1);
@@ -83,8 +86,8 @@ export class Coverage<S> {
     this.#wanted.delete(target);
     this.#wantedPatterns.delete(target);
     if (!this.#subscriptions.has(target)) return;
-    // Subscriptions that this one covered begin before it ends, so that nothing is missed in
-    // between.
+    // Subscribe to the covered targets before ending this subscription, so that no message is
+    // missed.
     let isReplaced = false;
     if (isPattern(target)) {
       for (const other of this.#wanted.keys()) {
@@ -97,8 +100,8 @@ export class Coverage<S> {
   }
 
   /**
-   * The subscription from which messages of a topic, or of all that match a pattern, are taken.
-   * Copies that arrive by others are ignored.
+   * The subscription from which messages of a topic or pattern are accepted. Copies that arrive
+   * through other subscriptions are ignored.
    */
   firstFor(target: TopicPattern): S | undefined {
     const own = this.#subscriptions.get(target);
@@ -111,7 +114,7 @@ export class Coverage<S> {
     return undefined;
   }
 
-  /** Whether to accept a message from `subscription`. It may arrive through others as well. */
+  /** Whether to accept a message from `subscription`. Other subscriptions may deliver it too. */
   isFirst(subscription: S, course: Course): boolean {
     if (course.viaVersion !== this.#version) {
       course.via = this.firstFor(course.topic);

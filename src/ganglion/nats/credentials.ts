@@ -1,4 +1,4 @@
-/** Credentials: logs in to a NATS server. No error shows any of them. */
+/** Checks NATS credentials and builds the authenticator. No error message contains a secret. */
 import type { Authenticator } from "@nats-io/transport-node";
 import { UsageError } from "../../errors.ts";
 import { readCredentialsFile } from "../../io/credentials-file.ts";
@@ -7,7 +7,7 @@ import type { NatsCredentials } from "./options.ts";
 
 const ways = ["user", "token", "nkeyFile", "credentialsFile"] as const;
 
-/** @throws {UsageError} if there are several ways to log in, or a password without a user. */
+/** @throws {UsageError} if several login methods are given, or a password without a user. */
 export function checkCredentials(given: NatsCredentials): void {
   const named = ways.filter((way) => given[way] !== undefined);
   if (named.length > 1) {
@@ -19,7 +19,9 @@ export function checkCredentials(given: NatsCredentials): void {
   throw new UsageError("a password is given without a user; give both, or a token");
 }
 
-/** Returns the function that logs in; undefined without credentials. Each call reads files anew. */
+/**
+ * Returns the authenticator, which rereads its file on each call; undefined without credentials.
+ */
 export function authenticatorOf(
   { user, password, token, nkeyFile, credentialsFile }: NatsCredentials,
   library: NatsLibrary,

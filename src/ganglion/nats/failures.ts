@@ -1,4 +1,4 @@
-/** Failures of a connection to NATS, with texts that say what to do and contain no credentials. */
+/** Builds the error for a failed NATS connection. It names a remedy and contains no credentials. */
 
 import { PlexoError, TransportError } from "../../errors.ts";
 import { judge } from "../../io/system-error.ts";
@@ -12,7 +12,7 @@ export function connectError(
   cause: unknown,
   library: NatsLibrary,
 ): PlexoError {
-  // Errors of credential files already say what is wrong. The library wraps some of them.
+  // Errors about credential files are already explicit. The library wraps some of them.
   const { cause: inner, code } = (cause ?? {}) as Readonly<Record<"cause" | "code", unknown>>;
   for (const each of [cause, inner]) if (each instanceof PlexoError) return each;
   const isRefused = isRefusal(cause, library);
@@ -22,11 +22,11 @@ export function connectError(
   return new TransportError(message, { cause, details: { servers, isRefused } });
 }
 
-/** Says more than the library's own words; undefined if those are better. */
+/** A clearer reason than the library's message; undefined if the library's message is better. */
 function reasonIn(cause: unknown): string | undefined {
   const { code, message } = (cause ?? {}) as Readonly<Record<"code" | "message", unknown>>;
   if (typeof code === "string" && /^E[A-Z]+$/.test(code)) return judge("connect", cause).text;
-  // A socket that closes without an error: for example, it has connected to itself.
+  // The socket closed without an error, for example because it connected to itself.
   const isMute = typeof message === "string" && message.includes("undefined error");
   return isMute ? "nobody listens there, or connections are closed at once" : undefined;
 }
@@ -34,7 +34,7 @@ function reasonIn(cause: unknown): string | undefined {
 /** Node's code for a certificate that does not name the server. */
 const otherNames = "ERR_TLS_CERT_ALTNAME_INVALID";
 
-/** The text before the reason, and what to do. */
+/** The text before the reason, and the remedy after it. */
 type Explanation = readonly [before: (where: string) => string, after: string];
 const wrongUser: Explanation = [
   (where) => `the NATS server at ${where} rejected the credentials`,
@@ -42,7 +42,7 @@ const wrongUser: Explanation = [
 ];
 const wrongServer: Explanation = [
   (where) => `the NATS server at ${where} has the certificate of another one`,
-  // Without the option, some versions of the client library compare "localhost" with it.
+  // Without `tls`, some versions of the client library check the certificate against "localhost".
   "connect to a name in its certificate, or to an address in it and with the option tls",
 ];
 const noServer: Explanation = [

@@ -1,4 +1,4 @@
-/** Writes and reads the headers of a message on NATS: its id, its trace and the time of sending. */
+/** Writes and reads the headers of a NATS message: its id, trace context and send time. */
 import type { DeliveryInfo } from "@nats-io/jetstream";
 import type { Match, MsgHdrs, PublishOptions } from "@nats-io/transport-node";
 import type { Delivery } from "../../delivery.ts";
@@ -21,8 +21,8 @@ import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at.ts";
 
 const utf8 = new TextEncoder();
 /**
- * The line `Nats-Msg-Id: TOPIC.ID` without the topic: the name, a dot, 32 digits and the end of the
- * line.
+ * The length of the `Nats-Msg-Id` line without the topic: the header name, 32 digits, a dot and the
+ * line ending.
  */
 const messageIdLineByteCount = 13 + 32 + 1 + 2;
 const slabBytes = 256 * idBlockByteCount;
@@ -30,10 +30,10 @@ const slabBytes = 256 * idBlockByteCount;
 /** Optional headers, which few messages have. */
 export type Marks = Pick<ArrivalNotes, "trace" | "sentAtMs" | "call">;
 
-/** Has the call mark of a request or a reply, in hexadecimal digits. */
+/** Carries the call mark of a request or a reply, in hexadecimal. */
 const callHeaderName = "Plexo-Call";
 
-/** Writes headers. Nearly all contain only an id, which costs no string and no headers object. */
+/** Writes header blocks. Most contain only an id, and need no string or headers object. */
 export class HeaderWriter {
   #slab = new Uint8Array(slabBytes);
   #at = 0;
@@ -57,7 +57,7 @@ export class HeaderWriter {
 
 interface Headers {
   readonly label?: Label | undefined;
-  /** Undefined if the message has no room for it. */
+  /** Undefined if the message has no room for this header. */
   readonly topicHash?: number | undefined;
   readonly marks: Marks | undefined;
   readonly messageId?: string | undefined;
@@ -91,7 +91,7 @@ function hexOf(bytes: Uint8Array): string {
   return text;
 }
 
-/** Undefined if there is no such header, or it is not hexadecimal. */
+/** Reads the call mark; undefined if the header is missing or not hexadecimal. */
 function callIn(headers: MsgHdrs | undefined): Uint8Array | undefined {
   const text = headerIn(headers, callHeaderName);
   if (text.length % 2 !== 0 || !/^[0-9a-f]+$/.test(text)) return undefined;
@@ -104,18 +104,20 @@ function callIn(headers: MsgHdrs | undefined): Uint8Array | undefined {
   return bytes;
 }
 
-/** The bytes that marks take in the headers, with their names. */
+/** The length of the optional headers in bytes, including their names. */
 export function marksByteCount(marks: Marks | undefined): number {
-  // All of it is ASCII, and each line ends with two characters.
+  // The lines are ASCII, and each ends with CRLF.
   return marks === undefined ? 0 : linesOf(marks).reduce((sum, { length }) => sum + length + 2, 0);
 }
 
-/** The id by which a stream recognises a message: without the hops, which depend on the path. */
+/**
+ * The id by which a stream deduplicates a message. It omits the hop count, which varies by path.
+ */
 export function messageIdOf(topic: string, label: Label): string {
   return `${idTextOf({ ...label, hops: 0 }).slice(0, -2)}.${topic}`;
 }
 
-/** The bytes for the two ids of a message: that for a plexus, and that for a stream. */
+/** The length in bytes of the two id headers: one for plexo, one for the stream. */
 export function idHeadersByteCount(topic: string): number {
   // A character of a topic may take several bytes.
   return bareIdBlockByteCount + utf8.encode(topic).length + messageIdLineByteCount;
@@ -130,7 +132,7 @@ export function deliveryOf(
 ): Delivery {
   const id = headers?.get("Nats-Msg-Id") ?? "";
   const isCopy = isCopied(headers, topicHash);
-  // The client that copied the headers may have set an id of its own.
+  // A client that copied the headers may have set its own id.
   const hasOwnId = id !== "" && !(isCopy && /^(?:[0-9a-f]{32}|dead-letter)\./.test(id));
   const cause = isCopy ? "" : headerIn(headers, "Plexo-Cause");
   return {
@@ -148,8 +150,8 @@ interface Headed {
 }
 
 /**
- * The options for `publish`, which only asks headers for their bytes (client library 3.3 to 3.5).
- * @param reply The subject for answers.
+ * The options for `publish`, which calls only `encode` on the headers (client library 3.3 to 3.5).
+ * @param reply The reply subject.
  */
 export function publishOptionsOf(headers: Uint8Array, reply?: string): PublishOptions {
   const options = reply === undefined ? {} : { reply };
@@ -157,13 +159,13 @@ export function publishOptionsOf(headers: Uint8Array, reply?: string): PublishOp
   return { ...options, headers: { encode: () => headers } as unknown as MsgHdrs };
 }
 
-/** An incoming message, read by the client library or by `ShortArrivals`. */
+/** An incoming message, parsed by the client library or by `ShortMessageParser`. */
 export interface Received extends Headed {
   readonly subject: string;
   readonly data: Uint8Array;
-  /** The subject on which the sender expects an answer. */
+  /** The subject on which the sender expects a reply. */
   readonly reply?: string;
-  /** Set by `ShortArrivals`, in which case there are no headers. */
+  /** Set by `ShortMessageParser`, in which case there are no headers. */
   readonly id?: BoundId;
 }
 
@@ -171,28 +173,28 @@ export interface Received extends Headed {
 const anyCase = "insensitive" as Match;
 
 /**
- * The first value of a header, whatever the case of its name; "" if there is none. The name
- * `Nats-Msg-Id` has to be exact, as for the server.
+ * The first value of a header, matched case-insensitively; "" if there is none. Not for
+ * `Nats-Msg-Id`, which the server matches exactly.
  */
 export function headerIn(headers: MsgHdrs | undefined, name: string): string {
   return headers?.get(name, anyCase) ?? "";
 }
 
-/** Several headers are one list. Source: W3C Trace Context, 3.3. */
+/** Joins repeated `tracestate` headers into one list. Source: W3C Trace Context, 3.3. */
 export function traceStateIn(headers: MsgHdrs | undefined): string {
   return headers?.values("tracestate", anyCase).join(",") ?? "";
 }
 
-/** Whether plexo's headers were made for a message of another topic, and copied to this one. */
+/** Whether a client copied plexo's headers from a message of another topic. */
 export function isCopied(headers: MsgHdrs | undefined, topicHash: number): boolean {
   const text = headerIn(headers, topicHashHeaderName);
   return text !== "" && text !== topicHashTextOf(topicHash);
 }
 
 /**
- * Reads a message. Of copied headers, only the trace counts.
- * @param topicHash That of the topic on which it arrived.
- * @param isRequest True if its sender wants a reply.
+ * Reads a message. If its headers were copied from another topic, only the trace context is used.
+ * @param topicHash The hash of the topic on which the message arrived.
+ * @param isRequest True if the sender expects a reply.
  * @throws {PeerError} if its id is invalid.
  */
 export function arrivalOf(

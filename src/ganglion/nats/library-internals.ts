@@ -1,13 +1,13 @@
 /**
- * Library internals: access to what the NATS client library keeps private, as it is in versions 3.3
- * to 3.5.
+ * Accesses private parts of the NATS client library, as of versions 3.3 to 3.5.
  *
- * The library's public interface lacks the following. If it is not found inside either, there is a
- * price:
- * - `unref` for the socket and the heartbeat timer: the process lives until the ganglion is closed.
- * - Sending and reading raw bytes: short messages cost more.
- * - Taking the messages that are on their way to a consumer when that closes: the server delivers
- *   them again after `ackWaitMs`.
+ * The library's public interface lacks the following features. If a version also lacks the private
+ * part, plexo degrades as described:
+ * - `unref` for the socket and the heartbeat timer: the process stays alive until the ganglion is
+ *   closed.
+ * - Sending and reading raw bytes: short messages are slower.
+ * - Draining the messages in flight to a closing consumer: the server redelivers them after
+ *   `ackWaitMs`.
  */
 import type { ConsumerMessages } from "@nats-io/jetstream";
 import type { NatsConnection, Subscription } from "@nats-io/transport-node";
@@ -33,7 +33,7 @@ interface Inside {
   };
 }
 
-/** Decides whether the current socket and timer of `connection` keep the process alive. */
+/** Sets whether the current socket and timer of `connection` keep the process alive. */
 export function holdProcess(connection: NatsConnection, isReferenced: boolean): void {
   const { protocol } = connection as unknown as Inside;
   for (const handle of [protocol?.transport?.socket, protocol?.heartbeats?.timer]) {
@@ -43,17 +43,17 @@ export function holdProcess(connection: NatsConnection, isReferenced: boolean): 
 }
 
 /**
- * Closes the socket of a connection that was closed while it was being renewed: the library forgets
- * it, and it would stay open as long as the server likes. A socket that no server has accepted yet
- * ends when the system gives up.
+ * Closes the socket of a connection that was closed during a reconnect. The library leaks that
+ * socket, which would stay open until the server closes it. A socket that is still connecting ends
+ * when the operating system times out.
  */
 export function discardSocket(connection: NatsConnection): void {
   (connection as unknown as Inside).protocol?.transport?.discard?.();
 }
 
 /**
- * Returns a function that sends raw bytes after all that was published before; undefined if that is
- * not possible.
+ * Returns a function that sends raw bytes after all earlier publishes; undefined if the library
+ * does not allow that.
  */
 export function senderOf(connection: NatsConnection): ((bytes: Uint8Array) => void) | undefined {
   const { protocol } = connection as unknown as Inside;
@@ -61,17 +61,17 @@ export function senderOf(connection: NatsConnection): ((bytes: Uint8Array) => vo
   return (bytes) => protocol.sendCommand?.(bytes);
 }
 
-/** The part of the client library that reads what a server sends. */
+/** The client library's protocol parser. */
 export interface LibraryReader {
-  /** Takes received bytes, which may begin and end anywhere. */
+  /** Parses received bytes, which need not be aligned with messages. */
   parse(received: Buffer): void;
-  /** True if it has read everything up to the end of a message. */
+  /** True if the parser is between two messages. */
   isBetween(): boolean;
-  /** The callback of a subscription; undefined once that has ended. */
+  /** The callback of a subscription; undefined once the subscription has ended. */
   callbackOf(subscription: number): Callback | undefined;
 }
 
-/** Lets another reader take the bytes received on the current connection, if that is possible. */
+/** Puts a custom parser in front of the library's on the current connection, if possible. */
 export function readBefore(
   connection: NatsConnection,
   readerOn: (library: LibraryReader) => { read(received: Buffer): void },
@@ -86,7 +86,7 @@ export function readBefore(
   parser.parse = (received) => reader.read(received);
 }
 
-/** Lets the timer that watches a consumer keep no process alive: the connection decides that. */
+/** Unrefs a consumer's heartbeat timer: only the connection should keep the process alive. */
 export function releaseTimer(messages: ConsumerMessages): void {
   const { monitor } = messages as {
     readonly monitor?: { readonly timer?: Partial<Handle> } | null;
@@ -95,7 +95,7 @@ export function releaseTimer(messages: ConsumerMessages): void {
   monitor?.timer?.unref?.();
 }
 
-/** Requests no further messages for a consumer. It still takes those that were sent already. */
+/** Stops pulling messages for a consumer. Messages already sent are still received. */
 export function drain(messages: ConsumerMessages): void {
   const { sub } = messages as { readonly sub?: Partial<Subscription> };
   sub?.drain?.().catch(() => {});

@@ -1,4 +1,4 @@
-/** Loads the client libraries of NATS when the first ganglion that needs them opens. */
+/** Loads the NATS client libraries when the first ganglion that needs them opens. */
 import { type LoadModule, loadOptional } from "../../codec/optional-package.ts";
 
 /** What `@nats-io/transport-node` exports. */
@@ -9,7 +9,7 @@ export type JetStreamLibrary = typeof import("@nats-io/jetstream");
 
 /** @throws {UsageError} if it is not installed. @param load Loads a module; for tests. */
 export function loadNats(load?: LoadModule): NatsLibrary {
-  // "as": the package's own types say so.
+  // "as": the package's own types declare this shape.
   return loadPackage("@nats-io/transport-node", "NatsGanglion", load) as NatsLibrary;
 }
 

@@ -1,8 +1,8 @@
 /**
- * NatsLink: the connection to a NATS server, or to one of a cluster.
+ * The connection to a NATS server, or to one server of a cluster.
  *
- * The client library reconnects and renews subscriptions itself. But it loses messages that it is
- * given meanwhile, so it gets none while there is no server.
+ * The client library reconnects and resubscribes by itself. But it loses messages that are
+ * published meanwhile, so the link accepts none while disconnected.
  */
 import type {
   ConnectionOptions,
@@ -27,7 +27,7 @@ import { ShortMessages, type ShortTopic, shortByteCountMax } from "./short-messa
 import { isAboutServices, isTalkOfPlexuses } from "./subjects.ts";
 
 export interface NatsLinkOptions {
-  /** `HOST:PORT` of each server, for messages to people. */
+  /** `HOST:PORT` of each server, for error messages. */
   readonly servers: readonly string[];
   readonly sendHighWaterBytes: number;
   readonly waitForServer: boolean;
@@ -39,33 +39,33 @@ export interface NatsLinkOptions {
 
 /** What a link needs from its ganglion. */
 export interface NatsLinkOwner {
-  /** The link is connected, for the first time or again. */
+  /** The link has connected or reconnected. */
   connected(): void;
-  /** The connection is lost, and perhaps this many messages with it. */
+  /** The connection is lost, and `unconfirmedCount` messages may be lost with it. */
   disconnected(server: string, unconfirmedCount: number): void;
   /** The link has room for messages again. */
   writable(): void;
-  /** The server has refused a message published to the subject. */
+  /** The server does not permit publishing to the subject. */
   refused(subject: string, cause: Error): void;
   /**
-   * Something has failed, and no caller can catch it.
-   * @param subject The subject that it is about, if there is one.
+   * Reports a failure that no caller can catch.
+   * @param subject The affected subject, if any.
    */
   failed(what: string, cause: unknown, subject?: string): void;
 }
 
-/** A subscription that outlasts connections. */
+/** A subscription that survives reconnects. */
 export interface Standing {
   readonly subject: string;
   readonly queue: string | undefined;
   readonly callback: (error: Error | null, message: Received) => void;
-  /** True if a refusal is not reported, because the program works without the subscription. */
+  /** True if the program works without the subscription, so a denial is not reported. */
   readonly isOptional?: boolean;
-  /** True if it is no longer wanted, and only its last messages are still taken. */
+  /** True while the subscription drains: it is no longer wanted, but still accepts messages. */
   isEnding?: boolean;
   /** The subscription on the current connection. */
   subscription?: Subscription;
-  /** Why the server does not permit it on the current connection. */
+  /** The permission error, if the server denied the subscription on the current connection. */
   refusal?: TransportError | undefined;
 }
 
@@ -75,22 +75,22 @@ export class NatsLink {
   readonly #window: SendWindow;
   readonly #backOff: BackOff;
   readonly #standing = new Set<Standing>();
-  /**
-   * Rejects the promises of callers that wait for the answer to a PING if the connection breaks.
-   */
+  /** The `reject` functions of callers that await a PONG; called if the connection breaks. */
   readonly #flushing = new Set<(cause: Error) => void>();
-  /** Closes sockets of failed attempts: the library leaves them open, and out of reach. */
+  /** Closes the sockets of failed attempts, which the library leaks and does not expose. */
   readonly #guard = new SocketGuard();
   #connection: NatsConnection | undefined;
-  /** For the current connection. */
+  /** The writer for the current connection. */
   #short: ShortMessages | undefined;
   #isConnected = false;
-  /** True if nothing more is sent on this connection, because another one will replace it. */
+  /** True while the link moves to another server, and sends nothing more on this connection. */
   #isLeaving = false;
   #isClosing = false;
   #closed: Promise<void> | undefined;
   #isReferenced = true;
-  /** When the last connection was lost; undefined while there is one, or before the first. */
+  /**
+   * When the last connection was lost; undefined while connected, and before the first connection.
+   */
   #lostMs: number | undefined;
   #pause: { readonly timer: ClockTimer; readonly end: () => void } | undefined;
 
@@ -165,7 +165,7 @@ export class NatsLink {
     throw new ClosedError("closed before there was a connection");
   }
 
-  /** Half of the time since the connection was lost, within the limits: attempts become rarer. */
+  /** Half the time since the connection was lost, within the limits, so attempts back off. */
   #retryDelayMs(): number {
     const { retryMinMs, retryMaxMs } = this.#options;
     const takenMs = this.#lostMs === undefined ? 0 : systemClock.nowMs() - this.#lostMs;
@@ -200,7 +200,7 @@ export class NatsLink {
     this.#connected(connection);
   }
 
-  /** The client library has given up, as it does if it cannot read credentials. */
+  /** Connects again after the client library gave up, for example on unreadable credentials. */
   async #ended(library: NatsLibrary, cause: unknown): Promise<void> {
     if (this.#isClosing) return;
     this.#disconnected();
@@ -221,17 +221,16 @@ export class NatsLink {
         return;
       case "reconnect":
         if (!this.#isReferenced) holdProcess(connection, false);
-        // The subscriptions have ended, and no message is accepted any more.
+        // While closing, the subscriptions have ended and no messages are accepted.
         if (this.#isClosing) return;
-        // The library does not renew a subscription that a server has refused, but it may be
-        // allowed by now.
+        // The library does not renew a denied subscription, but the server may permit it now.
         for (const each of this.#standing) {
           if (each.subscription?.isClosed()) begin(each, connection);
         }
         this.#connected(connection);
         return;
       case "ping":
-        // At each heartbeat, so that a few small messages are confirmed, too.
+        // Ask at each heartbeat, so that a few small messages get confirmed too.
         this.#window.askToConfirm();
         // The heartbeat has a new timer.
         if (!this.#isReferenced) holdProcess(connection, false);
@@ -253,14 +252,14 @@ export class NatsLink {
     else this.#refuse(refusal.subject, error);
   }
 
-  /** The server does not permit a subscription, perhaps one that the library needs itself. */
+  /** Handles a denied subscription, which may be one of the library's own. */
   #refuse(subject: string, cause: Error): void {
     const what = `the NATS server does not let this end subscribe to ${subject}`;
     const refusal = new TransportError(explain(what, cause), { cause, details: { subject } });
     const refused = [...this.#standing].filter((each) => each.subject === subject);
     for (const each of refused) each.refusal = refusal;
     const isOptional = refused.length > 0 && refused.every((each) => each.isOptional === true);
-    // A program works without it, too.
+    // A program works without optional, control and service discovery subscriptions.
     const isNeeded = !isOptional && !isTalkOfPlexuses(subject) && !isAboutServices(subject);
     if (isNeeded) this.#owner.failed(what, cause, subject);
   }
@@ -274,7 +273,7 @@ export class NatsLink {
     this.#owner.connected();
   }
 
-  /** @param why Rejects the promises of those who wait for the server. */
+  /** @param why The error for callers that await the server. */
   #disconnected(why: Error = new TransportError("it was lost")): void {
     if (!this.#isConnected) return;
     this.#isConnected = false;
@@ -287,7 +286,9 @@ export class NatsLink {
     this.#owner.disconnected(this.#connection?.getServer() ?? "", this.#window.giveUp());
   }
 
-  /** Moves to another server if there is one, because this one will shut down ("lame duck"). */
+  /**
+   * Moves to another server, if any, because the current one is in lame duck mode (shutting down).
+   */
   async #leave(connection: NatsConnection, server: string): Promise<void> {
     const others = new Set([...this.#options.servers, ...(connection.info?.connect_urls ?? [])]);
     others.delete(server);
@@ -296,15 +297,15 @@ export class NatsLink {
     const cause = new TransportError(`it is about to shut down, and ${next}`);
     this.#owner.failed(`the NATS server at ${server} is shutting down`, cause);
     if (isAlone) return;
-    // No new messages are sent until those under way have arrived.
+    // Send no new messages until those in flight have arrived.
     this.#isLeaving = true;
     await this.flushed().catch(() => {});
     if (!this.#isClosing) await connection.reconnect();
   }
 
   /**
-   * Sends a message with an id and no other header; only while `isWritable`.
-   * @returns False if it is too long for this, and was not sent.
+   * Sends a message whose only header is its id. Call it only while `isWritable`.
+   * @returns False if the message is too long for this fast path, and was not sent.
    */
   publishShort(topic: ShortTopic, label: Label, payload: Uint8Array): boolean {
     if (this.#short === undefined || payload.length > shortByteCountMax) return false;
@@ -313,7 +314,7 @@ export class NatsLink {
   }
 
   /**
-   * Sends a message; only while `isWritable`.
+   * Sends a message. Call it only while `isWritable`.
    * @throws {Error} if it is too long for the server.
    */
   publish(subject: string, payload: Uint8Array, options: PublishOptions, bytes: number): void {
@@ -323,8 +324,8 @@ export class NatsLink {
   }
 
   /**
-   * Sends a message that its sender repeats if necessary: it is not counted here, and lost without
-   * a connection.
+   * Sends a message that the caller retransmits if necessary. The send window does not count it,
+   * and it is dropped while disconnected.
    * @throws {Error} if it is too long for the server.
    */
   publishUncounted(subject: string, payload: Uint8Array, options: PublishOptions): void {
@@ -336,12 +337,12 @@ export class NatsLink {
   /** Subscribes on this connection and all later ones. */
   subscribe(standing: Standing): void {
     this.#standing.add(standing);
-    // Without a connection, the next one begins with all subscriptions.
+    // While disconnected, the next connection sends all subscriptions.
     if (this.#connection?.isClosed() === false && !this.#isClosing)
       begin(standing, this.#connection);
   }
 
-  /** Resolves when the messages under way have arrived. */
+  /** Drains the subscription: resolves when its messages in flight have arrived. */
   async unsubscribe(standing: Standing): Promise<void> {
     this.#standing.delete(standing);
     // Without a connection there is no subscription to end.
@@ -349,8 +350,8 @@ export class NatsLink {
   }
 
   /**
-   * Resolves when the server has everything sent before. Rejects if the connection breaks, or there
-   * is none.
+   * Resolves when the server has received all earlier messages. Rejects if the link is or becomes
+   * disconnected.
    */
   flushed(): Promise<void> {
     return this.#window.flushed();
@@ -360,7 +361,7 @@ export class NatsLink {
     const connection = this.#connection;
     if (connection === undefined || !this.#isConnected) throw new TransportError("there is none");
     this.#short?.flush();
-    // The library answers late while it reconnects, and never if it is closed before.
+    // The library's flush settles late during a reconnect, and never if the library closes first.
     await new Promise<void>((resolve, reject) => {
       this.#flushing.add(reject);
       const over = (): void => void this.#flushing.delete(reject);
@@ -369,8 +370,8 @@ export class NatsLink {
   }
 
   /**
-   * Waits for messages under way in both directions, until `lingerOver` at most, and closes.
-   * Further calls have the outcome of the first one.
+   * Drains both directions, at most until `lingerOver`, and closes. Repeated calls return the first
+   * call's promise.
    */
   close(lingerOver: Promise<void>): Promise<void> {
     this.#closed ??= this.#close(lingerOver);
@@ -386,7 +387,7 @@ export class NatsLink {
     this.#short?.flush();
     this.#window.askToConfirm();
     if (this.#isConnected) await Promise.race([connection.drain().catch(() => {}), lingerOver]);
-    // Closed already after a complete drain, in which case this does nothing.
+    // Does nothing after a complete drain, which closes the connection.
     await connection.close();
     discardSocket(connection);
     this.#disconnected(
@@ -394,7 +395,7 @@ export class NatsLink {
     );
   }
 
-  /** Decides whether the link keeps the process alive. */
+  /** Sets whether the link keeps the process alive. */
   hold(isReferenced: boolean): void {
     this.#isReferenced = isReferenced;
     if (this.#connection !== undefined) holdProcess(this.#connection, isReferenced);

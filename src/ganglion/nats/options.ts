@@ -1,5 +1,5 @@
 /**
- * The options of a NATS ganglion. They are in a file of their own because `nats.ts` loads sockets.
+ * The options of a NATS ganglion. They have their own file because `nats.ts` loads socket modules.
  */
 import type { OptionTable } from "../../checks/options.ts";
 import { type QueueOptions, queueOptionTable } from "../../queue.ts";
@@ -9,19 +9,19 @@ import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
 /** Paths of PEM files, which are read for each connection. */
 export interface NatsTlsOptions {
   /**
-   * The authority that signed the server's certificate, if the system does not trust it already.
+   * The certificate authority that signed the server's certificate, unless the system already
+   * trusts it.
    */
   readonly caFile?: string | undefined;
   /** The client certificate and its key, for a server that asks for them. */
   readonly certFile?: string | undefined;
   readonly keyFile?: string | undefined;
-  /** Starts with TLS before the server has said anything. The server must be configured for it. */
+  /** Starts the TLS handshake before the server's INFO. The server must be configured for this. */
   readonly handshakeFirst?: boolean | undefined;
 }
 
 /**
- * Credentials. Use one way at most: a user with a password, a token, an nkey, or a credentials
- * file.
+ * Credentials. Use at most one method: user and password, a token, an nkey, or a credentials file.
  */
 export interface NatsCredentials {
   readonly user?: string | undefined;
@@ -36,44 +36,47 @@ export interface NatsCredentials {
 /** Where a new consumer starts; see `from`. */
 export type NatsStart = "new" | "all" | "last" | (string & {});
 
-/** A JetStream stream, which stores messages, and how to receive them from it. */
+/** A JetStream stream, which stores messages, and how to consume from it. */
 export interface NatsStreamOptions {
   readonly name: string;
   /**
-   * The JetStream domain of the stream, if it is not that of the connected server: on a leaf node,
-   * that of the hub.
+   * The JetStream domain of the stream, if it differs from the connected server's. On a leaf node,
+   * give the hub's domain.
    */
   readonly domain?: string | undefined;
   /**
-   * The service that this program belongs to. The server remembers how far a service has got, even
-   * while none of its programs runs, and gives each message to one of its programs. Default: the
-   * ganglion gets every message while it is open.
+   * The service that this program belongs to. The programs of a service share durable consumers:
+   * the server remembers their position even while none of them runs, and gives each message to one
+   * of them. Default: the ganglion gets every message while it is open.
    */
   readonly service?: string | undefined;
   /**
-   * Where to start, if the server does not know the service yet or there is none: with `new`
-   * messages (the default), with `all` stored ones, with the `last` message of each type, at a time
-   * such as `2026-12-18T19:00:00Z`, or at a sequence number such as `4711`.
+   * Where a new consumer starts, that is, for a new service or without one: with `new` messages
+   * (the default), with `all` stored ones, with the `last` message of each type, at a time such as
+   * `2026-12-18T19:00:00Z`, or at a sequence number such as `4711`.
    */
   readonly from?: NatsStart | undefined;
-  /** Attempts before a message becomes a dead letter. Default: 5. */
+  /** Processing attempts before a message becomes a dead letter. Default: 5. */
   readonly attemptsMax?: number | undefined;
-  /** Wait before each further attempt. The last value applies to all that follow. */
+  /** The delay before each retry. The last value applies to all further retries. */
   readonly retryDelaysMs?: readonly number[] | undefined;
-  /** How long the server waits for a sign that a message is being processed. Default: 30,000. */
+  /**
+   * How long the server waits for an ack or an in-progress signal before it redelivers. Default:
+   * 30,000.
+   */
   readonly ackWaitMs?: number | undefined;
-  /** How many messages of a type or pattern may be processed or wait here at once. Default: 500. */
+  /** Maximum number of delivered but unacknowledged messages per type or pattern. Default: 500. */
   readonly inFlightMax?: number | undefined;
   /**
-   * How messages from this ganglion get into the stream. `strict`: a message is sent when the
-   * stream has the previous one of its topic, so that they are stored in the order in which they
-   * were sent. `loose`: all are sent at once, and if the stream refuses one for a moment, later
-   * ones may be stored before it. Default: `strict` if the stream may refuse one, because it is in
-   * a cluster or makes senders wait; otherwise `loose`.
+   * The order in which the stream stores this ganglion's messages. `strict`: a message is sent only
+   * after the stream has acknowledged the previous one of its topic, which preserves the order.
+   * `loose`: messages are sent without waiting; if the stream temporarily refuses one, later ones
+   * may be stored first. Default: `strict` if the stream may refuse messages, because it is in a
+   * cluster or blocks when full; otherwise `loose`.
    */
   readonly order?: "strict" | "loose" | undefined;
   /**
-   * How much a new stream can hold. An existing one must have the same limit if this is given.
+   * The size limit of a new stream. If this is given, an existing stream must have the same limit.
    * `Infinity` means no limit. Default: 1 GiB.
    */
   readonly bytesMax?: number | undefined;
@@ -82,12 +85,12 @@ export interface NatsStreamOptions {
   /** How many servers of a cluster store the stream. Default: 1. */
   readonly replicas?: number | undefined;
   /**
-   * Keeps messages within the limits above (`limits`, the default), or until every service has
-   * processed them (`interest`).
+   * The retention policy. The stream keeps messages within the limits above (`limits`, the
+   * default), or until every service has processed them (`interest`).
    */
   readonly keeps?: "limits" | "interest" | undefined;
   /**
-   * When the stream is full: removes the oldest messages (`drop-oldest`, the default), or makes
+   * What a full stream does: it removes the oldest messages (`drop-oldest`, the default), or makes
    * senders wait (`block`).
    */
   readonly whenFull?: "drop-oldest" | "block" | undefined;
@@ -96,11 +99,11 @@ export interface NatsStreamOptions {
 /** Options of a NATS ganglion. */
 export interface NatsOptions extends GanglionOptions, NatsCredentials {
   /**
-   * `HOST:PORT` or `HOST` of each server to try, in any order. The ganglion learns about others in
-   * their cluster. Default: `127.0.0.1:4222`.
+   * `HOST:PORT` or `HOST` of each server to try, in any order. The ganglion discovers the other
+   * servers of their cluster. Default: `127.0.0.1:4222`.
    */
   readonly servers?: readonly string[] | undefined;
-  /** Prefix of every topic on the server, without the dot after it: `plant7`. Default: none. */
+  /** Prefix of every subject, without the trailing dot: `plant7`. Default: none. */
   readonly prefix?: string | undefined;
   /**
    * The queue group. Ganglia with the same group share messages: each goes to one of them. Default:
@@ -108,23 +111,24 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
    */
   readonly group?: string | undefined;
   /**
-   * Prefix of the subjects on which answers of the server arrive, for a user who may subscribe only
-   * to certain ones. Default: `_INBOX`.
+   * Prefix of the inbox subjects on which replies arrive, for a user who may subscribe only to
+   * certain subjects. Default: `_INBOX`.
    */
   readonly inboxPrefix?: string | undefined;
   /**
-   * Requires TLS, even if this is an empty object. Without it TLS is used if the server offers it.
+   * Requires TLS, even if this is an empty object. Default: TLS is used if the server offers it.
    */
   readonly tls?: NatsTlsOptions | undefined;
-  /** Holds messages while the server is slow or away. Default: 1000 messages, policy `block`. */
+  /** Holds messages while the server is slow or offline. Default: 1000 messages, policy `block`. */
   readonly queue?: QueueOptions | undefined;
   /**
-   * Maximum number of bytes in that queue, and with `block` also of waiting senders. A single
-   * message is accepted whatever its length. Default: 64 MiB.
+   * Maximum number of bytes in `queue`. With `block`, the same limit applies to the messages of
+   * waiting senders. A single message is accepted whatever its length. Default: 64 MiB.
    */
   readonly queueBytesMax?: number | undefined;
   /**
-   * Sent bytes that the server has not confirmed, beyond which messages are queued. Default: 4 MiB.
+   * How many sent bytes may be unconfirmed by the server before messages are queued. Default: 4
+   * MiB.
    */
   readonly sendHighWaterBytes?: number | undefined;
   /**
@@ -132,21 +136,23 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
    * `opened` rejects.
    */
   readonly waitForServer?: boolean | undefined;
-  /** Time for a server to accept the connection. Default: 10,000. */
+  /** How long a server may take to accept the connection. Default: 10,000. */
   readonly connectTimeoutMs?: number | undefined;
-  /** First and longest wait before reconnecting. Default: 100 and 5,000 ms. */
+  /** Initial and maximum delay before reconnecting. Default: 100 and 5,000 ms. */
   readonly retryMinMs?: number | undefined;
   readonly retryMaxMs?: number | undefined;
-  /** Interval between heartbeats. A server that misses three is given up. Default: 5,000. */
+  /**
+   * Interval between heartbeats. The connection is dropped after three missed ones. Default: 5,000.
+   */
   readonly heartbeatMs?: number | undefined;
   /**
-   * Called for each message transmitted here. Returns the trace it belongs to, which is sent in the
-   * headers. Invalid trace contexts are omitted.
+   * Called for each message that this process transmits. Returns the message's trace context, which
+   * is sent in the headers. Invalid trace contexts are omitted.
    */
   readonly traceContext?: (() => Partial<TraceContext> | undefined) | undefined;
   /**
-   * Sends and receives through this stream. Default: messages reach only those who are connected,
-   * and none is stored.
+   * Sends and receives through this JetStream stream. Default: core NATS, where messages reach only
+   * connected subscribers and are not stored.
    */
   readonly stream?: NatsStreamOptions | undefined;
 }

@@ -1,9 +1,9 @@
 /**
- * Refusal: what a NATS server does not permit, read from the text of its error.
+ * Parses a permission violation from the text of a NATS server error.
  *
  * Source: nats-server, `server/client.go`: "Permissions Violation for", then "Publish to", "Publish
  * with Reply of" or "Subscription to", and the subject as Go's `%q` writes it. The client library
- * finds a subject only if that changes nothing.
+ * finds the subject only if `%q` escapes nothing in it.
  */
 export interface Refusal {
   readonly operation: "publish" | "subscribe";
@@ -13,7 +13,7 @@ export interface Refusal {
 const form =
   /permissions violation for (publish|subscription) (?:to|with reply of) "((?:[^"\\]|\\.)*)"/i;
 
-/** Undefined if the text is about something else. */
+/** Returns undefined if the text is not a permission violation. */
 export function refusalIn(text: string): Refusal | undefined {
   const [, operation, subject] = form.exec(text) ?? [];
   if (operation === undefined || subject === undefined) return undefined;
@@ -24,7 +24,7 @@ export function refusalIn(text: string): Refusal | undefined {
 }
 
 const escape = /\\(?:x([\da-f]{2})|u([\da-f]{4})|U([\da-f]{8})|(.))/g;
-/** Go's escapes of one letter that do not mean the letter itself. */
+/** Go's single-letter escapes for control characters. */
 const letters: Readonly<Record<string, string>> = {
   a: "\x07",
   b: "\b",
@@ -35,7 +35,10 @@ const letters: Readonly<Record<string, string>> = {
   v: "\v",
 };
 
-/** Source: Go, `strconv.Quote`. What Go cannot print, such as emoji newer than it, is a number. */
+/**
+ * Undoes Go's `strconv.Quote`, which writes unprintable characters, such as emoji newer than the Go
+ * release, as numbers.
+ */
 function unquoted(text: string): string {
   return text.replaceAll(
     escape,

@@ -1,4 +1,4 @@
-/** NatsReplies: the inbox for replies of NATS services, and of other clients without plexo. */
+/** The inbox for replies from NATS services and other non-plexo clients. */
 import { UsageError } from "../../errors.ts";
 import { type Label, Origin } from "../../identity.ts";
 import {
@@ -12,7 +12,7 @@ import { HeaderWriter, headerIn, type Marks, publishOptionsOf, type Received } f
 import type { NatsLink, Standing } from "./link.ts";
 import { inboxPrefixDefault } from "./subjects.ts";
 
-/** The server's status if nobody receives a request. Source: NATS ADR-35, "No responders". */
+/** The server's status if a request has no subscriber. Source: NATS ADR-35, "No responders". */
 const nobodyCode = 503;
 
 export class NatsReplies {
@@ -20,11 +20,11 @@ export class NatsReplies {
   readonly #inbox: string;
   #subscription: Standing | undefined;
   #count = 0;
-  /** By the last part of the reply subject. */
+  /** The reply handlers, by the last token of the reply subject. */
   readonly #takers = new Map<string, ReplyTaker>();
   /** The reply subjects of messages that are about to be sent. */
   readonly #expected = new Map<string, string>();
-  /** The connection on which the server is known to have processed the subscription. */
+  /** Resolves when the server has processed the inbox subscription on the current connection. */
   #confirmed: Promise<void> | undefined;
 
   constructor(link: NatsLink, inboxPrefix: string = inboxPrefixDefault) {
@@ -36,7 +36,7 @@ export class NatsReplies {
   async open(): Promise<"disconnected" | "denied" | undefined> {
     const subscription = this.#subscribe();
     try {
-      // The link reports a refusal some microtasks after it has arrived: hence two round trips.
+      // Two round trips, because the link reports a denial some microtasks after it arrives.
       this.#confirmed ??= this.#link.flushed().then(() => this.#link.flushed());
       await this.#confirmed;
     } catch {
@@ -62,7 +62,7 @@ export class NatsReplies {
     };
   }
 
-  /** The reply subject of a message; undefined for nearly all. */
+  /** The reply subject of a message; undefined for most messages, which expect no reply. */
   subjectFor(topic: string, label: Label | undefined): string | undefined {
     if (this.#expected.size === 0 || label === undefined || label.hops > 0) return undefined;
     return this.#expected.get(`${label.sequence} ${topic}`);

@@ -1,4 +1,6 @@
-/** The `Requests` of a NATS ganglion: its service, and its inbox. */
+/**
+ * Implements `Requests`, request/reply with non-plexo clients, with a NATS service and an inbox.
+ */
 import type { Requests } from "../requests.ts";
 import type { NatsLink } from "./link.ts";
 import type { NatsReplies } from "./replies.ts";
@@ -21,7 +23,7 @@ export function requestsOf({
   replies,
   hasStream,
 }: RequestsParts): Requests {
-  // A stream acknowledges each request, and the client would take that for the reply.
+  // A stream acknowledges each request, and the client would mistake that ack for the reply.
   const service = hasStream ? undefined : new NatsService(link, subjects);
   const hearAll = (topic: string): (() => void) => traffic.hearAll?.(topic) ?? ((): void => {});
   return {

@@ -1,18 +1,18 @@
 /**
- * SendWindow: limits the messages given to the client library that the server has not confirmed.
+ * Limits the bytes that were passed to the client library and that the server has not confirmed.
  *
  * The library accepts any number of messages, and loses them when the connection breaks. A server
  * answers PINGs in order, so a PONG confirms everything sent before its PING.
  */
 
-/** How many times the server is asked to confirm while the window fills up. */
+/** How many PINGs are sent while the window fills up. */
 const probesPerWindow = 4;
 
 export class SendWindow {
   readonly #bytesMax: number;
   readonly #probe: () => Promise<void>;
   readonly #confirmed: () => void;
-  // Numbers and bytes of all messages so far: sent, sent before the last PING, and confirmed.
+  // Running totals of messages and bytes: sent, sent before the last PING, and confirmed.
   #sentCount = 0;
   #sentBytes = 0;
   #probedCount = 0;
@@ -47,10 +47,10 @@ export class SendWindow {
     if (unprobedBytes * probesPerWindow >= this.#bytesMax) this.askToConfirm();
   }
 
-  /** Asks the server to confirm the messages sent since the last time. */
+  /** Sends a PING if messages were sent since the last one. */
   askToConfirm(): void {
     if (this.#sentCount === this.#probedCount) return;
-    // If the connection breaks, the owner learns that in other ways, and calls `giveUp`.
+    // If the connection breaks, the owner is notified separately, and calls `reset`.
     this.flushed().catch(() => {});
   }
 

@@ -1,9 +1,9 @@
-/** The header with the time of sending: `Plexo-Sent-At: 2026-05-04T11:22:33.444Z` (RFC 3339). */
+/** The header with the send time: `Plexo-Sent-At: 2026-05-04T11:22:33.444Z` (RFC 3339). */
 
 export const sentAtHeaderName = "Plexo-Sent-At";
 
-// `Date.parse` alone accepts much else, and takes times without a zone as local ones. Years after
-// 9999 have six digits in `toISOString`.
+// `Date.parse` alone accepts many other formats, and reads times without a zone as local. Years
+// after 9999 have six digits in `toISOString`.
 const form = /^(\d{4}|\+\d{6})-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 
 /** @param sentAtMs Milliseconds since 1970. */
@@ -11,7 +11,7 @@ export function sentAtText(sentAtMs: number): string {
   return new Date(sentAtMs).toISOString();
 }
 
-/** Undefined if the text is not a time, or one before 1970, which other transports cannot carry. */
+/** Undefined if the text is not a time, or is before 1970, which other transports cannot carry. */
 export function sentAtFrom(text: string): number | undefined {
   const sentAtMs = form.test(text) ? Date.parse(text) : Number.NaN;
   return sentAtMs >= 0 ? sentAtMs : undefined;

@@ -1,9 +1,9 @@
 /**
- * Judges the errors of NATS servers: whether waiting helps, who can fix them, and how.
+ * Classifies NATS server errors: whether a retry helps, who can fix the error, and how.
  *
  * Source: nats-server 2.9 to 2.15, `server/errors.json`, and the places where the server returns
- * them. An error passes if the same request may succeed without a change to this program, to the
- * stream or to the server's configuration. Its status alone does not tell that.
+ * these errors. An error is transient if the same request may succeed without a change to this
+ * program, the stream or the server's configuration. The status alone does not show that.
  */
 import { UsageError } from "../../errors.ts";
 import { reasonOf } from "../../text/cause.ts";
@@ -14,15 +14,15 @@ export interface Judgement {
   readonly isPassing: boolean;
   /** Who can fix it: the author of this program, or the operator of the server. */
   readonly fault: "program" | "server";
-  /** What to do, for the end of a message. Undefined if only the server's own words can tell. */
+  /** The remedy, for the end of an error message. Undefined if only the server's text can help. */
   readonly remedy: string | undefined;
 }
 
-/** An error as the server writes it into its answers. Nothing of it is certain. */
+/** An error as it appears in the server's replies. No field is guaranteed. */
 export interface ServerError {
   /** As in HTTP. */
   readonly code?: unknown;
-  /** A number of `errors.json`. */
+  /** An error code from `errors.json`. */
   readonly err_code?: unknown;
   readonly description?: unknown;
 }
@@ -32,7 +32,7 @@ export const streamNotFound = 10_059;
 export const consumerNotFound = 10_014;
 
 const storeFailed = 10_077;
-/** Statuses below 500 that pass: something may be created later, or the server was too slow. */
+/** Transient statuses below 500: the resource may be created later, or the server was too slow. */
 const passingStatuses: ReadonlySet<number> = new Set([404, 408, 409, 429]);
 
 const startJetStream =
@@ -47,9 +47,9 @@ const forbidden = final("server", "allow it in the user's permissions");
 const misused = final("program");
 const unknown = passing("server");
 
-/** Errors whose status misleads, and those with a remedy. */
+/** Errors whose status is misleading, and errors with a remedy. */
 const known: ReadonlyMap<unknown, Judgement> = new Map([
-  // The state of the cluster, of the account or of others, which changes by itself.
+  // Transient: the state of the cluster, the account or other clients can change by itself.
   [10_002, passing("server", moreStorage)],
   [10_005, passing("server", "start the servers that are missing, or ask for fewer replicas")],
   [10_013, passing("server")],
@@ -69,7 +69,7 @@ const known: ReadonlyMap<unknown, Judgement> = new Map([
   [10_149, passing("server")],
   [10_202, passing("server")],
   [10_226, passing("server")],
-  // What stays as it is until somebody changes it.
+  // Permanent: these last until the program or the configuration is changed.
   [10_027, final("server", "remove a stream, or raise the account's limit (max_streams)")],
   [10_052, final("program")],
   [10_054, final("program", smallerMessage)],
@@ -83,10 +83,10 @@ const known: ReadonlyMap<unknown, Judgement> = new Map([
   [10_122, final("program", "set a smaller bytesMax")],
 ]);
 
-/** Judges an error in an answer of the server. */
+/** Classifies an error in a reply from the server. */
 export function judgeAnswer({ code, err_code: errorCode, description }: ServerError): Judgement {
-  // One number for all errors of a store. This one is too long for any stream in files, and the
-  // others pass.
+  // All store errors share one code. This message is too long for any file-based stream; the other
+  // store errors are transient.
   if (errorCode === storeFailed && description === "message too large") {
     return final("program", smallerMessage);
   }
@@ -96,14 +96,16 @@ export function judgeAnswer({ code, err_code: errorCode, description }: ServerEr
   return isPassing ? unknown : misused;
 }
 
-/** Judges what a request has thrown: an error of the client library, or one of plexo around it. */
+/**
+ * Classifies what a request has thrown: a client library error, or a plexo error that wraps one.
+ */
 export function judge(cause: unknown): Judgement {
   return findJudgement(cause) ?? (cause instanceof UsageError ? misused : unknown);
 }
 
-/** Undefined if no server has said anything. */
+/** Undefined if the error did not come from a server. */
 function findJudgement(cause: unknown): Judgement | undefined {
-  // By shape, because the library may be loaded twice.
+  // Check by shape, not by class, because the library may be loaded twice.
   const {
     name,
     operation,
@@ -117,15 +119,15 @@ function findJudgement(cause: unknown): Judgement | undefined {
   if (typeof status === "number") {
     return judgeAnswer({ code: status, err_code: code, description: reasonOf(cause) });
   }
-  // The second is the cause of the first, which is missing if the two client libraries differ in
-  // version.
+  // `NoResponders` is the cause of `JetStreamNotEnabled`, which is missing if the two client
+  // libraries differ in version.
   if (name === "JetStreamNotEnabled" || name === "NoResponders") return missingJetStream;
   return inner === undefined ? undefined : findJudgement(inner);
 }
 
 /**
- * Whether the server does not know this user, so that trying again does not help. A server that is
- * too busy to hear the credentials in time gives an error of the same class.
+ * Whether the server rejects this user, so that a retry does not help. An authentication timeout of
+ * a busy server has the same error class, but does not count.
  */
 export function isRefusal(cause: unknown, library: NatsLibrary): boolean {
   const isAboutUser =
@@ -134,12 +136,12 @@ export function isRefusal(cause: unknown, library: NatsLibrary): boolean {
   return isAboutUser && !/authentication timeout/i.test(cause.message);
 }
 
-/** Whether the server has answered with this number of `errors.json`. */
+/** Whether the server has replied with this error code from `errors.json`. */
 export function isServerError(cause: unknown, errorCode: number): boolean {
   return (cause as { readonly code?: unknown } | null | undefined)?.code === errorCode;
 }
 
-/** `what` has failed because of `cause`, and what to do about it, as one sentence. */
+/** Builds an error message from what failed, its cause, and the remedy. */
 export function explain(what: string, cause: unknown): string {
   const { remedy } = judge(cause);
   const reason = `${what}: ${reasonOf(cause)}`;

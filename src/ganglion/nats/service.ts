@@ -1,6 +1,6 @@
 /**
- * NatsService: offers the questions that are answered here as a NATS service, and takes its
- * requests as questions; see `protocol/nats-services.ts`.
+ * Exposes this plexus's request handlers as a NATS service, and passes the service's requests to
+ * them; see `protocol/nats-services.ts`.
  */
 
 import { PeerError } from "../../errors.ts";
@@ -24,7 +24,7 @@ import type { Subjects } from "./subjects.ts";
 const utf8 = new TextEncoder();
 const noBytes = new Uint8Array(0);
 
-/** Sends an answer to the reply subject of a request. */
+/** Publishes a reply to the reply subject of a request. */
 type Respond = (payload: Uint8Array, headers: Uint8Array) => void;
 
 const failedStatus = 500;
@@ -35,7 +35,7 @@ export class NatsService {
   readonly #served = new Map<string, () => Endpoint>();
   readonly #identity: Omit<Service, "endpoints" | "plexusName">;
   #plexusName: string | undefined;
-  /** The subscriptions by which others find services, while anything is answered here. */
+  /** The service discovery subscriptions; empty while there is no endpoint. */
   #descriptions: readonly Standing[] = [];
 
   constructor(link: NatsLink, subjects: Subjects) {
@@ -90,7 +90,7 @@ export class NatsService {
       this.#link.publishUncounted(reply, payload, publishOptionsOf(headers));
       return;
     }
-    // A short error is sent instead.
+    // The reply is too long, so send a short error instead.
     const why = `the reply has ${byteCount} bytes, and the NATS server takes ${bytesMax} at most`;
     const errorOptions = publishOptionsOf(utf8.encode(errorHeaders(failedStatus, why)));
     this.#link.publishUncounted(reply, noBytes, errorOptions);
@@ -105,7 +105,7 @@ export class NatsService {
       subject,
       queue,
       callback: (error, message) => {
-        // The link reports errors. Without a reply subject it is a message like any other.
+        // The link reports errors. A message without a reply subject is not a request.
         if (error !== null || !message.reply) return;
         const { reply } = message;
         take(message, (payload, headers) => this.#respond(reply, payload, headers));
@@ -116,7 +116,7 @@ export class NatsService {
   }
 }
 
-/** Undefined for the request of a plexus that has chosen its responder, and for a malformed one. */
+/** Undefined for a malformed request, and for one from a plexus that has chosen its responder. */
 function requestOf(message: Received, topicHash: number, respond: Respond): Request | undefined {
   try {
     const { bytes: payload, label, notes } = arrivalOf(message, topicHash);
@@ -130,7 +130,7 @@ function requestOf(message: Received, topicHash: number, respond: Respond): Requ
         respond(data, utf8.encode(errorHeaders(status, text, refusal))),
     };
   } catch (cause) {
-    // The subscription to the type gets the same message, and reports it.
+    // The regular subscription to the type receives the same message, and reports the error.
     if (!(cause instanceof PeerError)) throw cause;
     return undefined;
   }

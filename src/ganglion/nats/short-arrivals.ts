@@ -1,11 +1,11 @@
 /**
- * ShortArrivals: reads short messages from the received bytes, before the client library does.
+ * A fast path that parses short incoming messages before the client library sees the bytes.
  *
- * For each message the library makes a view of every word in its first line, and more of the rest.
- * For a short message that costs more than everything else. This class reads messages that arrived
- * whole and have no header but their id, and leaves the rest to the library. Source: NATS client
- * protocol, "HMSG": subject, number of the subscription, length of the headers, length of headers
- * and payload, end of the line; then headers and payload, and another end of the line.
+ * For each message, the library allocates a view of every word in the first line, and more views
+ * for the rest. That dominates the cost of a short message. This parser handles messages that
+ * arrived whole and have only an id header, and leaves all others to the library. Source: NATS
+ * client protocol, "HMSG": subject, subscription id, header length, length of headers and payload,
+ * CRLF; then headers, payload and CRLF.
  */
 import { type BoundId, readIdBlock } from "../../protocol/nats-headers.ts";
 import type { Received } from "./headers.ts";
@@ -19,21 +19,21 @@ const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
 
 /**
- * A short message takes the library at most this many lines to finish. A long one may take more.
+ * The library needs at most this many lines to finish a short message. A long one may need more.
  */
 const linesMax = 8;
 
 export class ShortArrivals {
   readonly #library: LibraryReader;
   #chunk: Uint8Array = new Uint8Array(0);
-  /** The position up to which the chunk is read. */
+  /** The read position in the chunk. */
   #at = 0;
 
   constructor(library: LibraryReader) {
     this.#library = library;
   }
 
-  /** Takes received bytes, which may begin and end anywhere. */
+  /** Parses received bytes, which need not be aligned with messages. */
   read(received: Buffer): void {
     // Views of a Buffer cost twice as much.
     this.#chunk = new Uint8Array(received.buffer, received.byteOffset, received.length);
@@ -48,7 +48,7 @@ export class ShortArrivals {
   }
 
   /**
-   * Lets the library finish, line by line, a message that it has begun.
+   * Feeds the library line by line until it has finished a partly parsed message.
    * @returns The position after it.
    */
   #endBegun(received: Buffer): number {
@@ -74,7 +74,7 @@ export class ShortArrivals {
     this.#at += 1;
     const subscription = this.#readNumber(space);
     const headersByteCount = this.#readNumber(space);
-    // A reply subject would stand here, and is not a number.
+    // A reply subject would be in this position, and is not a number.
     if (headersByteCount < 0) return start;
     const byteCount = this.#readNumber(carriageReturn);
     const headersAt = this.#at + 1;
@@ -122,7 +122,7 @@ class ShortArrival implements Received {
     this.#subjectAt = subjectAt;
   }
 
-  /** Made only when read: a subscription to one topic never does. */
+  /** Decoded on demand: a subscription to a plain topic never reads it. */
   get subject(): string {
     const end = this.#chunk.indexOf(space, this.#subjectAt);
     return utf8.decode(this.#chunk.subarray(this.#subjectAt, end));

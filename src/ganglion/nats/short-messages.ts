@@ -1,10 +1,9 @@
 /**
- * ShortMessages: writes the messages of one tick into one buffer, in the format of the protocol.
+ * A fast path that writes the short messages of one tick into one buffer, in NATS wire format.
  *
- * The client library makes a text and several arrays for each message. For a short one that costs
- * more than everything else. Source: NATS client protocol, "HPUB": subject, length of the headers,
- * length of headers and payload, end of the line; then headers and payload, and another end of the
- * line.
+ * The client library allocates a string and several arrays for each message, which dominates the
+ * cost of a short message. Source: NATS client protocol, "HPUB": subject, header length, length of
+ * headers and payload, CRLF; then headers, payload and CRLF.
  */
 import type { Label } from "../../identity.ts";
 import { SendBuffer } from "../../io/send-buffer.ts";
@@ -25,7 +24,7 @@ export interface ShortTopic {
   readonly topicHash: number;
 }
 
-/** The beginning of each message of a subject, if it has no header but its id. */
+/** The common start of all messages on a subject whose only header is the id. */
 export function headOf(subject: string): Uint8Array {
   return utf8.encode(`HPUB ${subject} ${idBlockByteCount} `);
 }
@@ -33,20 +32,19 @@ export function headOf(subject: string): Uint8Array {
 export class ShortMessages {
   readonly #buffer: SendBuffer;
 
-  /** @param send Sends bytes to the server after everything given to it before. */
+  /** @param send Sends bytes to the server, in order. */
   constructor(send: (bytes: Uint8Array) => void) {
     this.#buffer = new SendBuffer(
       {
         write(pieces) {
-          // Copied, because the buffer is filled again, and the receiver of the bytes may keep them
-          // for a while.
+          // Copy, because the buffer is reused and the client library may hold on to the bytes.
           for (const piece of pieces) send(new Uint8Array(piece));
           return true;
         },
         writable() {},
         emptied() {},
       },
-      // `SendWindow` limits the bytes under way.
+      // `SendWindow` limits the bytes in flight.
       { highWater: Number.POSITIVE_INFINITY, turnMax: Number.POSITIVE_INFINITY },
     );
   }
@@ -79,7 +77,7 @@ export class ShortMessages {
     this.#buffer.flush();
   }
 
-  /** Drops everything that is written and not sent. */
+  /** Drops all unsent messages. */
   close(): void {
     this.#buffer.close();
   }

@@ -1,8 +1,8 @@
 /**
- * StreamTraffic: messages go through a JetStream stream, which stores them.
+ * The data plane for JetStream: messages go through a stream, which stores them.
  *
- * A sent message is safe when the stream has confirmed it. A received message is confirmed when all
- * its reactants are done.
+ * A sent message is safe once the stream has acknowledged it. A received message is acknowledged
+ * once all its reactants have finished.
  */
 
 import type { JsMsg } from "@nats-io/jetstream";
@@ -39,8 +39,8 @@ import type { Traffic, TrafficOwner } from "./traffic.ts";
 
 export interface StreamTrafficOwner extends TrafficOwner {
   /**
-   * True if a plexus delivers messages transmitted here to the reactants here, so that the stream
-   * need not.
+   * True if a plexus delivers locally transmitted messages to local reactants, so that the stream's
+   * copy is not needed.
    */
   readonly hearsItself: boolean;
 }
@@ -48,27 +48,27 @@ export interface StreamTrafficOwner extends TrafficOwner {
 export interface StreamParts {
   readonly options: CompleteStreamOptions;
   readonly subjects: Subjects;
-  /** The prefix of subjects for answers, without the dot after it. */
+  /** The prefix of reply subjects, without the trailing dot. */
   readonly inbox?: string | undefined;
   readonly link: NatsLink;
-  /** The largest number of bytes under way to the stream. */
+  /** Maximum number of bytes in flight to the stream. */
   readonly bytesMax: number;
   readonly owner: StreamTrafficOwner;
 }
 
 /**
- * How many ids are remembered of messages from other networks that were sent to the stream, and
- * come back.
+ * How many ids of messages forwarded from other networks are remembered, to skip them when the
+ * stream delivers them back.
  */
 const forwardedMax = 8_192;
 /**
- * The bytes that all consumers may request at once. Each may have four such requests open, and a
- * server disconnects a client for which 64 MB wait.
+ * The bytes that all consumers together may pull at once. Each may have four pull requests open,
+ * and a server disconnects a client with 64 MB pending.
  */
 const requestsBytesMax = 8 * 1024 * 1024;
-/** What the server adds to the length of a message: its subject, and that for its confirmation. */
+/** What the server adds to the length of a message: its subject and its ack subject. */
 const subjectsByteCountMax = 2_048;
-/** The longest wait before another attempt to begin a consumer. */
+/** The maximum delay between attempts to start a consumer. */
 const beginMsMax = 1_000;
 const nsPerMs = 1_000_000;
 
@@ -85,14 +85,14 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
   readonly #coverage: Coverage<StreamConsumer>;
   readonly #consumers = new Set<StreamConsumer>();
   readonly #beginnings = new Set<Promise<void>>();
-  /** Consumers that the server does not allow, and why. */
+  /** The consumers that the server has refused, with the errors. */
   readonly #refused = new Map<StreamConsumer, TransportError>();
   readonly #writer = new HeaderWriter();
-  /** The origins of messages transmitted here. There may be several: one for each plexus. */
+  /** The origins of locally transmitted messages: one for each plexus. */
   readonly #ownOrigins = new Set<string>();
   readonly #forwarded = new Set<string>();
   #consumerCount = 0;
-  /** Whether it was checked on this connection that somebody waits for what is sent. */
+  /** Whether `#warnIfNoConsumers` has run on this connection. */
   #hasLookedForServices = false;
   #connection: NatsConnection | undefined;
   #jetStream: JetStream | undefined;
@@ -150,7 +150,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
       const options = { checkAPI: false, ...where };
       const manager = await loadJetStream().jetstreamManager(connection, options);
       await this.#keeper.open(manager);
-      // If the connection broke meanwhile, a later call may have been faster.
+      // If the connection broke meanwhile, a later call may have finished first.
       if (connection !== this.#connection) this.#use(connection, manager);
     }
     this.#beginRefused();
@@ -165,7 +165,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     for (const consumer of this.#consumers) this.#begin(consumer);
   }
 
-  /** Tries consumers again that were refused, because they may be allowed by now. */
+  /** Retries the refused consumers, because the server may allow them now. */
   #beginRefused(): void {
     const refused = [...this.#refused.keys()];
     this.#refused.clear();
@@ -182,7 +182,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     return idHeadersByteCount(topic);
   }
 
-  /** @throws {UsageError} if the stream can never keep the message. */
+  /** @throws {UsageError} if the stream can never store the message. */
   checkSize(synapse: NatsSynapse, byteCount: number): void {
     this.#keeper.checkSize(synapse.subject, byteCount + this.headerByteCount(synapse));
   }
@@ -198,7 +198,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     const { subject, topicHash } = synapse;
     const roomBytes = this.#messageBytesMax(subject) - bytes.length;
     let headers = this.#writer.write({ label, topicHash, marks, messageId: id });
-    // Optional headers that do not fit are left out, so that the message can go.
+    // Omit optional headers that do not fit, so that the message can still be sent.
     if (headers.length > roomBytes) headers = this.#writer.write({ label, marks, messageId: id });
     if (headers.length > roomBytes) {
       const call = marks?.call;
@@ -218,7 +218,9 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     return Math.min(this.#link.messageBytesMax, this.#keeper.capacity.for(subject));
   }
 
-  /** A stream that keeps only what services wait for confirms everything, and forgets the rest. */
+  /**
+   * Warns if a stream with interest retention has no consumer: it acks and discards all messages.
+   */
   async #lookForServices(): Promise<void> {
     this.#hasLookedForServices = true;
     if (!(await this.#keeper.isIdle().catch(() => false))) return;
@@ -244,7 +246,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
 
   // Receiving.
 
-  /** Rejects if the server does not answer. */
+  /** Rejects if the server does not reply. */
   async last(topic: string): Promise<Impulse | undefined> {
     const query = { last_by_subj: this.#subjects.of(topic) };
     const { streams } = this.#jetStream?.manager ?? {};
@@ -270,8 +272,8 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     const { service } = this.#options;
     const subject = this.#subjects.of(target);
     this.#consumerCount += 1;
-    // Without a service each has a name of its own, because the server may still be removing the
-    // last one.
+    // Without a service, each consumer gets a new name, because the server may still be deleting
+    // the previous one.
     const owner = service ?? `plexo-${this.#id}-${this.#consumerCount}`;
     const consumer = new StreamConsumer({
       target,
@@ -292,7 +294,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     void consumer.over();
   }
 
-  /** Does nothing before the first connection, which begins all consumers. */
+  /** Does nothing before the first connection, which starts all consumers. */
   #begin(consumer: StreamConsumer): void {
     const jetStream = this.#jetStream;
     if (jetStream === undefined) return;
@@ -302,10 +304,10 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     this.#beginnings.add(beginning);
   }
 
-  /** Tries until it works, or the server refuses for good. */
+  /** Retries until the consumer starts, or the server refuses it permanently. */
   async #tryToBegin(consumer: StreamConsumer, jetStream: JetStream): Promise<void> {
     const backOff = new BackOff({ retryMaxMs: beginMsMax });
-    // Another connection begins the consumer anew.
+    // Stop if the connection was replaced: the new connection restarts the consumer.
     while (!consumer.isEnding && jetStream === this.#jetStream) {
       try {
         if (this.#link.isConnected) {
@@ -326,9 +328,9 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
   }
 
   /**
-   * The subject to filter by. If it begins with a wildcard, and the stream does not take every
-   * subject that matches it, nats-server 2.9 refuses it. Then everything in the stream is
-   * delivered, and `arrived` checks the topics.
+   * Returns the consumer's filter subject. nats-server 2.9 refuses a filter that begins with a
+   * wildcard, unless the stream captures every matching subject. In that case the consumer receives
+   * the whole stream, and `arrived` checks the topics.
    * @throws {UsageError} (rejects) if the stream stores these messages under other subjects.
    */
   async #filterOf(subject: string): Promise<string> {
@@ -358,7 +360,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     return this.#link.isConnected;
   }
 
-  /** For its consumers, which share what a server keeps for one client. */
+  /** For its consumers, which share the server's limit on pending bytes for one client. */
   get requestBytesMax(): number {
     const longest = this.#link.messageBytesMax + subjectsByteCountMax;
     return Math.max(longest, Math.floor(requestsBytesMax / this.#consumers.size));
@@ -367,7 +369,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
   /** For its consumers. */
   arrived(consumer: StreamConsumer, message: JsMsg): void {
     if (!this.#consumers.has(consumer)) {
-      // It was on its way when the last reactant ended.
+      // The message was in flight when the last reactant ended.
       this.#refuse(message, new ClosedError(`nobody reacts to ${consumer.target} any more`));
       return;
     }
@@ -392,14 +394,14 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     }
   }
 
-  /** Has a message delivered again that cannot be processed here. */
+  /** Asks the server to redeliver a message that cannot be processed here. */
   #refuse(message: JsMsg, cause: PlexoError): void {
     const receipt = this.#work.begin(message);
     receipt?.failed(cause);
     receipt?.release();
   }
 
-  /** Whether another consumer receives the message as well, and is the one to take it from. */
+  /** Whether another consumer also receives the message, and takes precedence. */
   #comesOtherwise(consumer: StreamConsumer, synapse: NatsSynapse, message: JsMsg): boolean {
     if (this.#coverage.isFirst(consumer, synapse)) return false;
     return this.#coverage.firstFor(synapse.topic)?.alsoGets(message) === true;
@@ -412,7 +414,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     const storedAt = new Date(info.timestampNanos / nsPerMs);
     const { messageId, ...delivery } = deliveryOf(headers, info, storedAt, synapse.topicHash);
     const isOwn = label !== undefined && this.#ownOrigins.has(originOf(label));
-    // A stream also returns the messages sent from here. With a service, this ganglion may be the
+    // A stream also delivers this ganglion's own messages. With a service, this ganglion may be the
     // one that has to process them.
     const isForOthers = this.#owner.hearsItself || this.#options.service === undefined;
     if ((isOwn && isForOthers) || this.#forwarded.has(messageId)) {
@@ -424,14 +426,13 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
       synapse.backlog.holdUp(this.#flushed());
       return;
     }
-    // If a message is delivered again, the program that had it may have crashed on it, or on the
-    // next one. To find out which, the server learns the outcome of this one before the next
-    // begins.
+    // After a redelivery, the previous program may have crashed on this message or on the next one.
+    // To tell which, the server gets the ack or NAK of this message before the next starts.
     const confirmed = message.redelivered ? receipt.ended().then(() => this.#flushed()) : undefined;
     synapse.backlog.take({
       confirmed,
       bytes,
-      // With its own id it would be taken for a duplicate.
+      // With its id, an own message would be dropped as a duplicate.
       label: isOwn ? undefined : label,
       notes: {
         ...notes,
@@ -442,7 +443,7 @@ export class StreamTraffic implements Traffic, ConsumerOwner {
     });
   }
 
-  /** Resolves when the server knows all confirmations, or cannot be reached. */
+  /** Resolves when the server has received all acks, or cannot be reached. */
   #flushed(): Promise<void> {
     return this.#link.flushed().catch(() => {});
   }

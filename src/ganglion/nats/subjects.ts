@@ -1,22 +1,24 @@
-/** Subjects: translates topics and patterns to subjects on a NATS server, and back. */
+/** Translates topics and patterns to NATS subjects, and back. */
 import { UsageError } from "../../errors.ts";
 import { checkTopic, type TopicPattern } from "../../topic.ts";
 
-/** The default prefix of the subjects for answers, as in all clients. */
+/** The default prefix of reply subjects, as in all NATS clients. */
 export const inboxPrefixDefault = "_INBOX";
 
-/** Subjects that clients and servers use among themselves, such as replies and JetStream. */
+/**
+ * Matches system subjects, which clients and servers use internally: inboxes, JetStream and so on.
+ */
 const talkOfServer = /^(?:\$|_INBOX(?:\.|$))/;
 
-/** The prefix of subjects for talk, before the subject of the topic that it is about. */
+/** The prefix of control subjects. The subject of the topic follows it. */
 const talkPrefix = "$plexo.";
 
-/** True for the subjects that `Subjects.ofTalk` returns. */
+/** True for the subjects that `Subjects.controlSubjectOf` returns. */
 export function isTalkOfPlexuses(subject: string): boolean {
   return subject.startsWith(talkPrefix);
 }
 
-/** True for the subjects for finding services, which a program can do without. */
+/** True for service discovery subjects, which a program can work without. */
 export function isAboutServices(subject: string): boolean {
   return subject.startsWith("$SRV.");
 }
@@ -27,8 +29,8 @@ export class Subjects {
 
   /**
    * @param prefix The prefix of every subject.
-   * @param inboxPrefix The prefix of the subjects for answers.
-   * @throws {UsageError} unless it consists of topic parts, and servers do not use it themselves.
+   * @param inboxPrefix The prefix of reply subjects.
+   * @throws {UsageError} if `prefix` is not a valid topic, or is reserved for system subjects.
    */
   constructor(prefix: string | undefined, inboxPrefix: string = inboxPrefixDefault) {
     if (prefix !== undefined) checkTopic(prefix);
@@ -48,7 +50,7 @@ export class Subjects {
     return this.#prefix === "" ? undefined : this.#prefix.slice(0, -1);
   }
 
-  /** Topics are valid subjects, and patterns have the same syntax. */
+  /** The subject of a topic or pattern. Both already have the syntax of subjects. */
   of(target: TopicPattern): string {
     return `${this.#prefix}${target}`;
   }
@@ -62,9 +64,9 @@ export class Subjects {
   }
 
   /**
-   * The subjects that are added to a stream for `subject`: its whole namespace. Undefined if
-   * `subject` begins with a wildcard, or belongs to clients and servers: a stream would take their
-   * messages away.
+   * The wildcard subject that is added to a stream to capture `subject`: its whole namespace.
+   * Undefined if `subject` begins with a wildcard or is a system subject, because the stream would
+   * intercept system messages.
    */
   familyOf(subject: string): string | undefined {
     if (this.all !== undefined) return this.all;
@@ -82,12 +84,12 @@ export class Subjects {
     return subject.slice(this.#prefix.length);
   }
 
-  /** The subject for talk about a topic. It contains the topic's, so permissions can be alike. */
+  /** The control subject of a topic. It contains the topic's subject, so permissions can match. */
   ofTalk(target: TopicPattern): string {
     return `${talkPrefix}${this.of(target)}`;
   }
 
-  /** Undoes `ofTalk`. */
+  /** The inverse of `controlSubjectOf`. */
   topicOfTalk(subject: string): string {
     return this.topicOf(subject.slice(talkPrefix.length));
   }
@@ -98,8 +100,7 @@ export class Subjects {
   }
 
   /**
-   * True if a subject of clients and servers matches a pattern only because that begins with a
-   * wildcard.
+   * True if `subject` is a system subject that matches `pattern` only through a leading wildcard.
    */
   isTalkOfServer(pattern: TopicPattern, subject: string): boolean {
     return this.#prefix === "" && /^[*>]/.test(pattern) && this.#isTalk(subject);

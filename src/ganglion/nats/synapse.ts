@@ -1,4 +1,4 @@
-/** NatsSynapse: a neuron on a NATS server. */
+/** The per-topic state of a NATS ganglion: the subject and the backlog of received messages. */
 
 import { ClosedError } from "../../errors.ts";
 import type { DropReason } from "../../incident.ts";
@@ -15,8 +15,8 @@ import { headOf } from "./short-messages.ts";
 /** What a synapse needs from its ganglion. */
 export interface NatsSynapseHome extends SynapseOwner {
   /**
-   * Maximum number of bytes that wait for a reactant; undefined if the server sends only what is
-   * requested.
+   * Maximum number of bytes that wait for a reactant; undefined with a stream, where the server
+   * sends only what the consumer pulls.
    */
   readonly backlogBytesMax: number | undefined;
   deliver(synapse: NatsSynapse, arrival: NatsArrival): Wait;
@@ -27,7 +27,7 @@ export class NatsSynapse extends WireSynapse implements Course {
   /** See `headOf`. */
   readonly head: Uint8Array;
   readonly topicHash: number;
-  /** The subscription to take its messages from, if there are several. Valid for `viaVersion`. */
+  /** Caches which of several subscriptions to accept messages from. Valid for `viaVersion`. */
   via: unknown;
   viaVersion = -1;
   readonly #home: NatsSynapseHome;
@@ -45,7 +45,7 @@ export class NatsSynapse extends WireSynapse implements Course {
     return super.isIdle && (this.#backlog?.depth ?? 0) === 0;
   }
 
-  /** Messages that wait for a slow reactant. Made with the first message. */
+  /** Messages that wait for a slow reactant. Created with the first message. */
   get backlog(): Backlog<NatsArrival> {
     this.#backlog ??= this.#makeBacklog();
     return this.#backlog;
@@ -62,7 +62,7 @@ export class NatsSynapse extends WireSynapse implements Course {
     });
   }
 
-  /** Waits for these messages until `lingerOver` at most. The rest is dropped and counted. */
+  /** Waits for the backlog to empty, at most until `lingerOver`. Drops and counts the rest. */
   async close(lingerOver: Promise<void>): Promise<void> {
     if (this.#backlog === undefined) return;
     await Promise.race([this.#backlog.empty(), lingerOver]);
@@ -82,7 +82,7 @@ export class NatsSynapse extends WireSynapse implements Course {
     return arrival.confirmed ?? wait;
   }
 
-  /** Counts lost messages. Those of a stream are not lost, but delivered again. */
+  /** Counts lost messages. Messages from a stream are not lost: the server redelivers them. */
   #lost(arrivals: readonly NatsArrival[], reason: DropReason): void {
     let count = 0;
     for (const { notes } of arrivals) {

@@ -1,6 +1,7 @@
 /**
- * NatsTalk: carries talk past streams and groups, on subjects of its own; see `Subjects.ofTalk`. A
- * plexus without permission for them is not heard, but works otherwise.
+ * Carries control messages over NATS on their own subjects, bypassing streams and queue groups; see
+ * `Subjects.controlSubjectOf`. A plexus without permission for these subjects exchanges no control
+ * messages, but otherwise works.
  */
 
 import { PeerError, UsageError } from "../../errors.ts";
@@ -16,15 +17,15 @@ import type { Received } from "./headers.ts";
 import type { NatsLink, Standing } from "./link.ts";
 import type { Subjects } from "./subjects.ts";
 
-/** After this many bytes the server has to catch up. */
+/** After sending this many bytes, the carrier waits for the server to catch up. */
 const aheadBytesMax = 1024 * 1024;
-/** Beyond this many topics, values that are too long are reported again. */
+/** How many topics with an oversized value are remembered. Beyond that, reports may repeat. */
 const reportedMax = 1_000;
 
-/** The end of a subject for one node: its name. */
+/** The suffix of a unicast subject: the name of the target peer. */
 const forOnePeer = /\.[0-9a-f]{16}$/;
 
-/** What talk needs from its ganglion. */
+/** What the carrier needs from its ganglion. */
 export interface NatsTalkOwner {
   /** True until there is a connection, or the first attempt has failed. */
   isOpening(): boolean;
@@ -40,7 +41,7 @@ export class NatsTalk implements Talk {
   readonly peers = undefined;
   readonly isShared = true;
   readonly isOverheard = false;
-  /** Messages wait in a backlog, so that talk is read even if a reactant is slow. */
+  /** Never: messages wait in a backlog, so a slow reactant does not block control messages. */
   readonly isHeld = false;
   readonly stored?: (topic: string) => Promise<Impulse | undefined>;
   readonly realm?: string;
@@ -50,9 +51,9 @@ export class NatsTalk implements Talk {
   readonly #link: NatsLink;
   readonly #subjects: Subjects;
   readonly #owner: NatsTalkOwner;
-  /** For each target, the subscriptions to talk for all and to talk for this node only. */
+  /** For each target, the subscriptions to its broadcast and unicast control subjects. */
   readonly #standings = new Map<TopicPattern, readonly Standing[]>();
-  /** The subjects that the server has refused on this connection. */
+  /** The subjects that the server has denied on this connection. */
   readonly #refused = new Set<string>();
   /** The topics with a message that was too long. */
   readonly #reported = new Set<string>();
@@ -89,8 +90,8 @@ export class NatsTalk implements Talk {
       return;
     }
     const subject = this.#subjects.ofTalk(target);
-    // A pattern matches both. Talk for one node has a subject of its own: otherwise, among a
-    // hundred that start together, each would get everything that the others are told.
+    // A pattern matches both subjects. Unicasts have their own subject: otherwise each of a hundred
+    // nodes that start together would receive the snapshots for all the others.
     const subjects = isPattern(target) ? [subject] : [subject, `${subject}.${this.name}`];
     const standings = subjects.map((each) => this.#standingOn(each, target));
     this.#standings.set(target, standings);
@@ -117,7 +118,7 @@ export class NatsTalk implements Talk {
     };
   }
 
-  /** Nobody here listens any more. */
+  /** Ends all subscriptions, because the plexus has detached. */
   leave(): void {
     this.#pinned.clear();
     for (const target of [...this.#standings.keys()]) this.attend(target, false);
@@ -139,7 +140,7 @@ export class NatsTalk implements Talk {
     this.#aheadBytes += frame.length;
     if (this.#aheadBytes < aheadBytesMax) return undefined;
     this.#aheadBytes = 0;
-    // If the connection breaks, what was lost will be asked for.
+    // If the connection breaks, the peers request what was lost.
     return this.#link.flushed().catch(() => {});
   }
 
@@ -148,7 +149,7 @@ export class NatsTalk implements Talk {
     this.#refused.clear();
   }
 
-  /** The server does not let this end publish to the subject. */
+  /** Records that the server does not permit publishing to the subject. */
   refused(subject: string): void {
     this.#refused.add(subject.replace(forOnePeer, ""));
   }
@@ -158,9 +159,9 @@ export class NatsTalk implements Talk {
     try {
       const heard = this.#frames.read(data);
       if (heard?.isForOne === true && isPattern(target)) topic = topic.replace(forOnePeer, "");
-      // The server sends it once for each subscription.
+      // The server sends a copy per subscription; use the one from the topic's own subscription.
       if (isPattern(target) && this.#standings.has(topic)) return;
-      // A request has to use the subject of its type, where the server checks its permission.
+      // Ignore requests: they must use their type's subject, where the server checks permissions.
       if (heard === undefined || heard.message[0] === callKinds.request) return;
       this.#owner.heard(heard.message, heard.from, topic);
     } catch (cause) {

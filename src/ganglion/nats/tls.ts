@@ -1,13 +1,13 @@
-/** TLS: turns the options of a ganglion into those that the NATS client library gives to Node. */
+/** Converts a ganglion's TLS options into those that the NATS client library passes to Node. */
 import type { TlsOptions } from "@nats-io/transport-node";
 import { readCertificateFile } from "../../io/credentials-file.ts";
 import { identityOptions } from "../../io/server-identity.ts";
 import type { NatsTlsOptions } from "./options.ts";
 
 /**
- * The files are read here, for each connection, when the library asks for their contents. If it
- * gets their names, it waits for them without listening for errors of its socket (until version
- * 3.5), and a server that resets the connection then would end the process.
+ * Getters read the files for each connection. Given file names, the library (until version 3.5)
+ * reads them without listening for socket errors, so a connection reset during the read would crash
+ * the process.
  */
 export function tlsOptionsOf({
   caFile,
@@ -28,7 +28,7 @@ export function tlsOptionsOf({
       return contentOf(keyFile);
     },
   };
-  // "as": the library treats undefined like absent, and has no types for what it only passes on.
+  // "as": the library treats undefined as absent, and has no types for options that it passes on.
   return options as TlsOptions;
 }
 

@@ -1,4 +1,4 @@
-/** Traces: finds what an outgoing message has besides its id: its trace and the time of sending. */
+/** Finds the optional headers of an outgoing message: trace context, send time and call mark. */
 import type { Impulse } from "../../impulse.ts";
 import { currentTrace, type TraceContext } from "../../trace-context.ts";
 import type { Marks } from "./headers.ts";
@@ -6,7 +6,7 @@ import type { Marks } from "./headers.ts";
 export class Traces {
   readonly #current: (() => Partial<TraceContext> | undefined) | undefined;
   readonly #failed: (cause: unknown) => void;
-  /** The traces of messages that were transmitted here, and may still wait. */
+  /** The trace contexts of locally transmitted messages, which may still be queued. */
   readonly #own = new WeakMap<Impulse, TraceContext>();
 
   /**
@@ -21,7 +21,7 @@ export class Traces {
     this.#failed = failed;
   }
 
-  /** Call this during `transmit`, while `current` still returns the caller's trace. */
+  /** Captures the caller's trace context. Call it during `transmit`, while `current` returns it. */
   note(impulse: Impulse): void {
     if (this.#current === undefined || impulse.source !== undefined) return;
     const trace = currentTrace(this.#current, this.#failed);
@@ -29,8 +29,8 @@ export class Traces {
   }
 
   /**
-   * The marks from its plexus or another ganglion; a trace that was noted here takes precedence.
-   * Undefined for most messages, which have none.
+   * The marks that the message got from its plexus or another ganglion; a captured trace context
+   * takes precedence. Undefined for most messages, which have none.
    */
   marksOf(impulse: Impulse): Marks | undefined {
     const own = this.#current === undefined ? undefined : this.#own.get(impulse);

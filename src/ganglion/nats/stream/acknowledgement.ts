@@ -1,10 +1,12 @@
-/** Acknowledgement: collects the outcome of one message from a stream, for the server. */
+/** Collects the reactants' results for one stream message, which decide between ack and NAK. */
 import type { JsMsg } from "@nats-io/jetstream";
 import type { Receipt } from "../../../delivery.ts";
 import { ClosedError } from "../../../errors.ts";
 import { type Gate, makeGate } from "../../../waiting/gate.ts";
 
-/** The outcome: processed by all reactants, failed, or returned because this end stops. */
+/**
+ * The outcome: processed by all reactants, failed, or returned because this program is stopping.
+ */
 export type Verdict =
   | { readonly kind: "taken" }
   | { readonly kind: "failed"; readonly cause: unknown }
@@ -12,11 +14,11 @@ export type Verdict =
 
 export class Acknowledgement implements Receipt {
   readonly message: JsMsg;
-  /** The number of this attempt to process the message, from 1 on. */
+  /** The number of this processing attempt, starting at 1. */
   readonly attempt: number;
   isRecalled = false;
   readonly #over: (acknowledgement: Acknowledgement, verdict: Verdict) => void;
-  /** Starts at 1 for the caller that made this. */
+  /** The reference count. It starts at 1 for the creator. */
   #holders = 1;
   #cause: unknown;
   #hasFailed = false;
@@ -33,7 +35,7 @@ export class Acknowledgement implements Receipt {
     this.#over = over;
   }
 
-  /** Resolves at the end. Call it before the end. */
+  /** Resolves once the outcome is reported. Call it before the last `release`. */
   ended(): Promise<void> {
     this.#end ??= makeGate();
     return this.#end.opened;
@@ -51,7 +53,10 @@ export class Acknowledgement implements Receipt {
     this.#end?.open();
   }
 
-  /** Keeps the first cause. If a reactant has ended, the message is returned instead. */
+  /**
+   * Records the first failure. A `ClosedError` (the reactant has ended) returns the message
+   * instead.
+   */
   failed(cause: unknown): void {
     if (cause instanceof ClosedError) {
       this.#wasReturned = true;

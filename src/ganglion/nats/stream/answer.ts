@@ -1,16 +1,16 @@
-/** Answer: the answer of a stream to a message that was sent to it. */
+/** Parses a stream's reply to a published message: a publish ack or an error. */
 import { PeerError } from "../../../errors.ts";
 import type { Received } from "../headers.ts";
 import { judgeAnswer } from "../server-errors.ts";
 import { isAnswerOf, type StreamIdentity } from "./found.ts";
 
-/** The stream has stored the message, refuses it for now, or will never take it. */
+/** The stream has stored the message, refuses it temporarily, or refuses it permanently. */
 export type Answer =
   | { readonly kind: "taken" }
   | { readonly kind: "not-now"; readonly why: string }
   | { readonly kind: "never"; readonly cause: PeerError };
 
-/** What an answer may contain. Nothing of it is certain. */
+/** The JSON body of the reply. No field is guaranteed. */
 interface Reply {
   readonly stream?: unknown;
   readonly domain?: unknown;
@@ -25,15 +25,15 @@ const taken: Answer = { kind: "taken" };
 const utf8 = new TextDecoder();
 
 /**
- * Reads an answer. Never throws.
- * @returns undefined if it is not from `stream`: other streams and subscribers get the message,
- *   too, and may answer it.
+ * Parses a reply. Never throws.
+ * @returns undefined if the reply is not from `stream`: other streams and subscribers also get the
+ *   message, and may reply.
  */
 export function answerOf(
   { data, headers }: Pick<Received, "data" | "headers">,
   stream: StreamIdentity,
 ): Answer | undefined {
-  // The server itself answers if no stream has the subject, or its leader is gone.
+  // The server itself replies if no stream captures the subject, or the stream's leader is gone.
   if (headers?.code === 503) return { kind: "not-now", why: "no stream answers" };
   const reply = replyIn(data) ?? {};
   if (!isAnswerOf(stream, reply)) return undefined;

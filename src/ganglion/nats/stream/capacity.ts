@@ -1,11 +1,11 @@
 /**
- * Capacity: the longest message that a stream can ever keep. It would refuse a longer one for ever,
- * or remove all others in vain to make room for it.
+ * Computes the longest message that a stream can ever store. The stream would always refuse a
+ * longer message, or evict all other messages and still have no room.
  */
 import type { StreamConfig } from "@nats-io/jetstream";
 
 /**
- * What a stream in files stores with subject, headers and payload; in memory it is less. Source:
+ * The per-message overhead of a file-based stream; a memory stream has less. Source:
  * `fileStoreMsgSize` of nats-server 2.9 and 2.15.
  */
 const recordHeadBytes = 34;
@@ -20,7 +20,7 @@ export class Capacity {
     this.#recordsBytesMax = limitOf(bytesMax);
   }
 
-  /** The bytes that headers and payload of a message can have. */
+  /** The maximum length in bytes of headers and payload for a subject. */
   for(subject: string): number {
     const rest = this.#recordsBytesMax - recordHeadBytes - utf8.encode(subject).length;
     return Math.min(this.#messageBytesMax, Math.max(0, rest));
@@ -28,7 +28,7 @@ export class Capacity {
 
   /** @param byteCount The bytes of headers and payload. */
   fits(subject: string, byteCount: number): boolean {
-    // Nearly always far from the limit. A character takes three bytes at most.
+    // Fast path: most messages are far below the limit. A character takes at most three bytes.
     const most = byteCount + recordHeadBytes + 3 * subject.length;
     if (most <= this.#recordsBytesMax && byteCount <= this.#messageBytesMax) return true;
     return byteCount <= this.for(subject);

@@ -1,6 +1,6 @@
 /**
- * Names consumers on a server. A name fits subjects and files, and ends in a digest that makes it
- * unique.
+ * Builds consumer names. A name is valid in subjects and as a file name, and ends in a digest that
+ * makes it unique.
  */
 import { fnv1a } from "../../../protocol/hash.ts";
 import type { TopicPattern } from "../../../topic.ts";

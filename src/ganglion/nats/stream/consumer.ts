@@ -1,8 +1,8 @@
 /**
- * StreamConsumer: receives the messages of one topic or pattern from a stream.
+ * A JetStream pull consumer, which receives the messages of one topic or pattern from a stream.
  *
- * The server stores its position under a name. All programs of a service share a name, made of the
- * service and the topic. Without a service, each ganglion has its own.
+ * The server stores the consumer's position under its name. All programs of a service share a name,
+ * made of the service and the topic. Without a service, each ganglion has its own.
  */
 import type {
   ConsumerConfig,
@@ -24,20 +24,20 @@ import { Position } from "./position.ts";
 import { type Discard, firstRequest, limitRequests } from "./requests.ts";
 
 const nsPerMs = 1_000_000;
-/** Time after which the server forgets the consumer of a single ganglion that has vanished. */
+/** How long the server keeps the consumer of a vanished ganglion that has no service. */
 const inactiveMsMax = 300_000;
 /**
- * A request for messages expires after this time. Twice in it the server that delivers them sends a
- * sign of life. This may be another server of the cluster than the connected one, and only missing
- * signs show that it is gone.
+ * A pull request expires after this time, in which the delivering server sends two heartbeats. That
+ * may be another server of the cluster than the connected one, and only missing heartbeats show
+ * that it is gone.
  */
 const pullMs = 5_000;
 /**
- * While messages arrive, the server is asked this often how many are processed. If it loses the
- * consumer, another program may get again what was processed since.
+ * How often the consumer's position is polled while messages arrive. If the server loses the
+ * consumer, messages processed since the last poll may be delivered again to another program.
  */
 const lookMs = 10_000;
-/** How the client library reports that the server no longer has a consumer. */
+/** The client library's statuses for a consumer that the server no longer has. */
 const vanishings: ReadonlySet<string> = new Set([
   "consumer_deleted",
   "consumer_not_found",
@@ -49,18 +49,18 @@ export interface ConsumerOwner {
   /** How many bytes a consumer may request at once. */
   readonly requestBytesMax: number;
   arrived(consumer: StreamConsumer, message: JsMsg): void;
-  /** The server has lost the consumer, or even its stream, so it has to begin again. */
+  /** The server has lost the consumer, or even its stream, so the consumer has to restart. */
   vanished(consumer: StreamConsumer): void;
 }
 
-/** What a consumer takes from a stream, and where the server keeps its position. */
+/** What a consumer receives, and the name under which the server stores its position. */
 export interface ConsumerParts {
   readonly target: TopicPattern;
   /** The subject of `target`. */
   readonly subject: string;
   /** The name on the server. */
   readonly name: string;
-  /** The name that plexo 0.1 gave it, if another; a consumer with that name stays in use. */
+  /** Its name in plexo 0.1, if different. An existing consumer with that name stays in use. */
   readonly formerName: string | undefined;
   readonly options: CompleteStreamOptions;
   readonly owner: ConsumerOwner;
@@ -88,7 +88,7 @@ export class StreamConsumer {
   /** The server's description of the consumer. */
   #info: ConsumerInfo | undefined;
   readonly #position = new Position();
-  /** The stream from which it received last. */
+  /** The stream that the consumer last received from. */
   #stream: StreamState | undefined;
   readonly #look = new Alarm(systemClock, () => void this.#lookHowFar());
   #isLookDue = false;
@@ -114,7 +114,7 @@ export class StreamConsumer {
     return this.#isEnding;
   }
 
-  /** Resolves after `delayMs`, or when the consumer ends. Keeps no process alive. */
+  /** Resolves after `delayMs`, or when the consumer ends. Does not keep the process alive. */
   pause(delayMs: number): Promise<void> {
     if (this.#isEnding) return Promise.resolve();
     return new Promise((resolve) => {
@@ -128,7 +128,7 @@ export class StreamConsumer {
   }
 
   /**
-   * Resolves when all messages that enter the stream from then on will arrive.
+   * Starts consuming. Every message that the stream stores after this resolves will arrive.
    * @param filter The subject for a new consumer to filter by. It may match more than is wanted.
    */
   async begin(jetStream: JetStream, filter: string, stream: StreamState): Promise<void> {
@@ -155,13 +155,13 @@ export class StreamConsumer {
     this.#messages = messages;
     const bytesMax = (): number => this.#owner.requestBytesMax;
     void this.#watch(messages, limitRequests(messages, { count, bytesMax }));
-    // It may have been ended during the last call.
+    // The consumer may have been ended during `consume`.
     if (this.#isEnding) await this.over();
   }
 
   /**
-   * Creates the consumer on the server. An existing one keeps its position, and gets the limits
-   * from the options.
+   * Creates the consumer on the server. An existing consumer keeps its position, and its limits are
+   * updated from the options.
    */
   async #ensure({ manager }: JetStream): Promise<void> {
     const { name: stream } = this.#options;
@@ -193,8 +193,8 @@ export class StreamConsumer {
     }
     if (this.#formerName === undefined) return undefined;
     const former = await this.#infoOf(manager, this.#formerName);
-    // If that name is free, a new consumer gets it, so that plexo 0.1 finds it, unless another
-    // prefix may need the name.
+    // If the legacy name is free, a new consumer takes it so that plexo 0.1 finds the consumer,
+    // unless another prefix may need that name.
     const isMeant =
       former === undefined
         ? this.#stream?.isForOnePrefix === true
@@ -224,7 +224,7 @@ export class StreamConsumer {
     if (info !== undefined) this.#position.note(info);
   }
 
-  /** Whether this consumer, too, receives a message that arrived through another one. */
+  /** Whether this consumer also receives a message that arrived through another consumer. */
   alsoGets({ seq, time }: JsMsg): boolean {
     if (this.#info === undefined) return false;
     const { created, config } = this.#info;
@@ -269,7 +269,7 @@ export class StreamConsumer {
   }
 
   /**
-   * Notices if the server loses the consumer, because it was removed or the server lost its store.
+   * Detects that the server has lost the consumer: it was deleted, or the server lost its store.
    */
   async #watch(messages: ConsumerMessages, discarded: (discard: Discard) => void): Promise<void> {
     releaseTimer(messages);
@@ -287,17 +287,17 @@ export class StreamConsumer {
   }
 
   /**
-   * Receives nothing more, except messages that are on their way. Resolves when they have arrived,
-   * and messages can be returned. Those being processed can still be confirmed.
+   * Stops pulling. Resolves when the messages in flight have arrived, so that it is safe to NAK
+   * messages. Messages being processed can still be acknowledged.
    */
   async end(): Promise<void> {
     const messages = this.#stop();
     if (messages === undefined) return;
     drain(messages);
-    // The messages on their way arrive before the answer.
+    // The messages in flight arrive before the server's reply.
     await this.#dropRequests();
     await messages.close();
-    // The client library may have made another request when they arrived.
+    // Their arrival may have made the client library send another pull request.
     await this.#dropRequests();
   }
 
@@ -311,25 +311,25 @@ export class StreamConsumer {
   }
 
   /**
-   * Lets the server drop the requests for messages that this end has left open. It does so when it
-   * is asked about the consumer. Otherwise a nats-server before 2.10.14 takes a returned message
-   * for such a request, finds nobody there, and forgets the message until `ackWaitMs` is over.
+   * Makes the server drop this client's open pull requests, which it does on a consumer info
+   * request. Otherwise nats-server before 2.10.14 assigns a NAKed message to such a request, finds
+   * no subscriber, and does not redeliver the message until `ackWaitMs` has passed.
    */
   async #dropRequests(): Promise<void> {
-    // Without a connection there would be no answer.
+    // While disconnected, no reply would come.
     if (!this.#owner.isConnected) return;
     await this.#jetStream?.manager.consumers.info(this.#options.name, this.#name).catch(() => {});
   }
 
-  /** Removes a consumer that belongs to this ganglion alone. */
+  /** Deletes the consumer if it belongs to this ganglion alone. */
   async #forget(): Promise<void> {
     if (this.#options.service !== undefined) return;
     await this.#jetStream?.manager.consumers.delete(this.#options.name, this.#name).catch(() => {});
   }
 
-  /** Ends the consumer for good. Call it after the last confirmation. */
+  /** Ends the consumer permanently. Call it after the last ack. */
   async over(): Promise<void> {
-    // Without a service nobody continues it.
+    // Without a service, no other program resumes the consumer, so skip the drain.
     if (this.#options.service === undefined) await this.#stop()?.close();
     else await this.end();
     await this.#forget();

@@ -1,6 +1,7 @@
 /**
- * DeadLetter: a message whose reactants have failed too often. It has the original payload, and
- * headers as far as there is room for them: the message itself may be as long as the server allows.
+ * Builds the headers of a dead letter: a message whose reactants have failed too often. It keeps
+ * the original payload, which may already have the maximum size, so it gets only the headers that
+ * fit.
  */
 import type { JsMsg } from "@nats-io/jetstream";
 import {
@@ -24,7 +25,7 @@ export interface DeadLetterNotes {
   readonly letterTopic: string;
   readonly cause: string;
   readonly attempts: number;
-  /** Lets the stream recognise a copy of the letter. */
+  /** Lets the stream deduplicate the dead letter. */
   readonly id: string;
 }
 

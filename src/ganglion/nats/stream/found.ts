@@ -1,6 +1,6 @@
 /**
- * Found: judges what a server has under a name. A stream, a consumer or an answer is used only if
- * it is the intended one, and fits.
+ * Validates existing streams, consumers and publish acks. plexo uses one only if it is the intended
+ * one and matches the options.
  */
 import type { ConsumerConfig, StreamConfig } from "@nats-io/jetstream";
 import { covers } from "../coverage.ts";
@@ -11,8 +11,8 @@ export const ownDescription = "made by plexo";
 const nsPerMs = 1_000_000;
 
 /**
- * Lists the settings of an existing stream that do not fit the options.
- * @param config From the answer to `STREAM.INFO`. It lacks `subjects` if the stream only has
+ * Lists the settings of an existing stream that conflict with the options.
+ * @param config From the reply to `STREAM.INFO`. It lacks `subjects` if the stream only has
  *   sources.
  * @param all The subject that matches all topics here, if there is one.
  */
@@ -45,7 +45,7 @@ export function misfitsOf(
   return misfits;
 }
 
-/** The subjects that a stream takes from senders. */
+/** The subjects that a stream captures from publishers. */
 export function subjectsOf({ subjects }: Partial<StreamConfig>): readonly string[] {
   return subjects ?? [];
 }
@@ -53,8 +53,9 @@ export function subjectsOf({ subjects }: Partial<StreamConfig>): readonly string
 /**
  * Whether a consumer delivers the messages of `subject`, and not those of a service with the same
  * name and another prefix.
- * @param config From the answer to `CONSUMER.INFO`. A pattern that begins with a wildcard may have
- *   no filter, or one that takes everything. With a prefix, no pattern begins like that.
+ * @param config From the reply to `CONSUMER.INFO`. The consumer of a pattern with a leading
+ *   wildcard may have no filter, or one that matches everything. With a prefix, no pattern has a
+ *   leading wildcard.
  */
 export function isConsumerOf(config: Partial<ConsumerConfig>, subject: string): boolean {
   const { filter_subject: filter = "", filter_subjects: filters = [] } = config;
@@ -64,19 +65,21 @@ export function isConsumerOf(config: Partial<ConsumerConfig>, subject: string): 
 
 /** The stream, as the server has described it. */
 export interface StreamState {
-  /** Another stream with the same name has another time. */
+  /** The creation time, which distinguishes a recreated stream with the same name. */
   readonly created: string;
   /**
-   * `limits`: it keeps messages within its limits. `interest`: it forgets what no consumer waits
-   * for. `workqueue`: it forgets what is processed, and all its consumers start with the first
-   * message.
+   * `limits`: the stream keeps messages within its limits. `interest`: it discards messages that no
+   * consumer waits for. `workqueue`: it discards processed messages, and all its consumers start
+   * with the first message.
    */
   readonly retention: StreamConfig["retention"];
-  /** True if all its topics have the prefix used here, so that no other one has services in it. */
+  /**
+   * True if all its subjects have this ganglion's prefix, so no other prefix has services in it.
+   */
   readonly isForOnePrefix: boolean;
 }
 
-/** What distinguishes streams, even those with the same name on a server beyond a leaf node. */
+/** Identifies a stream, even among streams with the same name on both sides of a leaf node. */
 export interface StreamIdentity {
   readonly name: string;
   /** The domain of its servers, if they have one. */
@@ -84,9 +87,9 @@ export interface StreamIdentity {
 }
 
 /**
- * Whether an answer to a sent message comes from `stream`. Other streams that take the subject
- * answer as well.
- * @param answer A confirmation names the stream and its domain; a refusal names at most the stream
+ * Whether the reply to a published message comes from `stream`. Other streams that capture the
+ * subject also reply.
+ * @param reply An ack names the stream and its domain; an error names at most the stream
  *   (nats-server 2.9 and 2.15).
  */
 export function isAnswerOf(

@@ -1,6 +1,6 @@
 /**
- * HeldLanes: topics whose messages the stream refuses for now. They are tried again at growing
- * intervals, after the stream itself has been repaired if necessary.
+ * Tracks the topic queues whose messages the stream temporarily refuses. Retries them with backoff,
+ * after repairing the stream if necessary.
  */
 
 import { TransportError } from "../../../errors.ts";
@@ -15,15 +15,15 @@ import type { Lane } from "./lane.ts";
 export interface HeldLanesParts<Letter> {
   readonly link: NatsLink;
   readonly keeper: StreamKeeper;
-  /** Sends the first message of a lane again. */
+  /** Resends the first message of a queue. */
   readonly retry: (lane: Lane<Letter>) => void;
-  /** The stream will never take the messages of a lane. */
+  /** The stream will never accept the messages of a queue. */
   readonly giveUp: (lane: Lane<Letter>, cause: Error) => void;
 }
 
 export class HeldLanes<Letter> {
   readonly #parts: HeldLanesParts<Letter>;
-  /** Lanes that stay here until the stream has taken all their messages. */
+  /** A queue stays here until the stream has accepted all its messages. */
   readonly #lanes = new Set<Lane<Letter>>();
   readonly #backOff = new BackOff({ retryMinMs: 20, retryMaxMs: 1_000 });
   readonly #pause = new Alarm(systemClock, () => this.#endPause());
@@ -39,19 +39,19 @@ export class HeldLanes<Letter> {
     return this.#lanes.size === 0;
   }
 
-  /** Adds a lane, because the stream has refused one of its messages. */
+  /** Adds a queue, because the stream has refused one of its messages. */
   add(lane: Lane<Letter>): void {
     this.#lanes.add(lane);
     this.#startPause();
   }
 
-  /** Adds a lane whose subject the stream may not take, and checks that at once. */
+  /** Adds a queue whose subject the stream may not capture, and checks that immediately. */
   addUnknown(lane: Lane<Letter>): void {
     this.#lanes.add(lane);
     void this.tryAll();
   }
 
-  /** A message of a lane, which may be one of these, is settled. */
+  /** Called when a message of any queue, blocked or not, has settled. */
   wentOn(lane: Lane<Letter>): void {
     if (!this.#lanes.has(lane)) return;
     this.#backOff.worked(Number.POSITIVE_INFINITY);
@@ -74,17 +74,17 @@ export class HeldLanes<Letter> {
     void this.tryAll();
   }
 
-  /** Tries one lane after the other: a change of the stream for one may help those after it. */
+  /** Retries the queues one by one: a stream update for one queue may also unblock later ones. */
   async tryAll(): Promise<void> {
     const { keeper, link, retry, giveUp } = this.#parts;
     let hasLooked = false;
     for (const lane of [...this.#lanes]) {
-      // The next connection tries all lanes.
+      // The next connection retries all queues.
       if (!link.isConnected) return;
       const isKnown = hasLooked && keeper.takes(lane.subject);
       const verdict = isKnown ? "taken" : await this.#verdictOn(lane.subject);
       hasLooked = true;
-      // The lane may have recovered, or been closed, meanwhile.
+      // The queue may have recovered, or been closed, meanwhile.
       if (!this.#lanes.has(lane)) continue;
       if (verdict === "taken") retry(lane);
       else if (verdict === "unknown") this.#startPause();
@@ -93,8 +93,8 @@ export class HeldLanes<Letter> {
   }
 
   /**
-   * Whether the stream takes a subject, which is added to it if allowed. An error says why it never
-   * will.
+   * Checks whether the stream captures a subject, and adds the subject if allowed. Returns an error
+   * if the stream will never capture it.
    */
   async #verdictOn(subject: string): Promise<"taken" | "unknown" | Error> {
     try {
@@ -104,7 +104,7 @@ export class HeldLanes<Letter> {
         { details: { subject } },
       );
     } catch (cause) {
-      // The server could not answer.
+      // The server could not reply; retry later.
       if (judge(cause).isPassing) return "unknown";
       return new TransportError(explain(`the stream cannot take ${subject}`, cause), { cause });
     }

@@ -1,9 +1,9 @@
 /**
- * StreamKeeper: creates the stream if it is missing, and uses an existing one if it fits.
+ * Creates the stream if it is missing, and uses an existing one if it matches the options.
  *
- * A stream takes the subjects in its configuration. A stream made by plexo gets more of them as new
- * topics are used, one namespace at a time. Streams of others are never changed. If a server has
- * lost its store, a stream made by plexo is created again.
+ * A stream captures the subjects in its configuration. If plexo created the stream, plexo adds
+ * subjects as new topics are used, one namespace at a time, and recreates the stream if the server
+ * loses its store. plexo never changes other streams.
  */
 
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
@@ -29,8 +29,8 @@ const bytesMaxDefault = 1024 ** 3;
 const ageMsMaxDefault = 7 * 24 * 3_600_000;
 const nsPerMs = 1_000_000;
 /**
- * Programs that change a stream at the same time undo each other's changes, so each checks after a
- * while whether its own has worked, and repeats it this many times at most.
+ * Concurrent stream updates overwrite each other. So each program checks after a while whether its
+ * update has survived, and tries at most this many times.
  */
 const triesMax = 10;
 const tryPauses = { retryMinMs: 10, retryMaxMs: 500 };
@@ -49,12 +49,14 @@ export class StreamKeeper {
   #capacity = new Capacity();
   #mayRefuse = false;
   #isOwn = false;
-  /** The subjects being added, one after the other, because they would undo each other, too. */
+  /**
+   * The subjects being added. They are added one by one, or the updates would overwrite each other.
+   */
   readonly #additions = new Map<string, Promise<void>>();
   #lastAddition: Promise<void> = Promise.resolve();
   readonly #madeAnew: () => void;
 
-  /** @param madeAnew Called when the stream was lost with its messages, and is there again. */
+  /** @param recreated Called when the stream was lost with its messages, and has been recreated. */
   constructor(options: CompleteStreamOptions, subjects: Subjects, madeAnew: () => void) {
     this.#options = options;
     this.#subjects = subjects;
@@ -71,8 +73,8 @@ export class StreamKeeper {
   }
 
   /**
-   * Whether the stream may refuse a message and then take the next one. It does so if it is full,
-   * or in a cluster, whose leader may be gone.
+   * Whether the stream may refuse one message and accept the next. That happens if it is full, or
+   * in a cluster that has lost its leader.
    */
   get mayRefuse(): boolean {
     return this.#mayRefuse;
@@ -98,14 +100,14 @@ export class StreamKeeper {
     );
   }
 
-  /** What the stream can keep, as far as is known. */
+  /** The stream's size limit for a message, as last known. */
   get capacity(): Capacity {
     return this.#capacity;
   }
 
   /**
    * @param byteCount The bytes of a message, headers included.
-   * @throws {UsageError} if the stream can never keep it.
+   * @throws {UsageError} if the stream can never store the message.
    */
   checkSize(subject: string, byteCount: number): void {
     if (this.#capacity.fits(subject, byteCount)) return;
@@ -131,14 +133,14 @@ export class StreamKeeper {
     );
   }
 
-  /** Whether the stream takes messages published to the subject. */
+  /** Whether the stream captures messages published to the subject. */
   takes(subject: string): boolean {
     return this.#taken.some((each) => covers(each, subject));
   }
 
   /**
-   * Makes the stream take a subject, or all that match a subject with wildcards.
-   * @returns False if the stream does not take it and may not be changed.
+   * Makes the stream capture a subject, which may contain wildcards.
+   * @returns False if the stream does not capture it, and plexo may not change the stream.
    * @throws {TransportError} (rejects) if this has failed, but may work later.
    */
   async cover(subject: string): Promise<boolean> {
@@ -151,15 +153,15 @@ export class StreamKeeper {
   }
 
   /**
-   * Makes sure that the stream does not forget a dead letter at once, because no service waits for
-   * it. A consumer that nobody uses prevents that.
-   * @throws {Error} (rejects) if the server does not allow it, or not now.
+   * Creates an unused consumer for dead letters. Without one, a stream with interest retention
+   * would discard them immediately.
+   * @throws {Error} (rejects) if the server refuses, temporarily or permanently.
    */
   async holdDeadLetters(): Promise<void> {
     if (this.#state.retention !== "interest") return;
     const { name } = this.#options;
     const subject = this.#subjects.of(`${deadLetterPart}.${name}.>`);
-    // Otherwise the letter is refused, and that is reported.
+    // If the stream cannot capture the subject, publishing the dead letter fails and is reported.
     if (!(await this.cover(subject))) return;
     await this.#manager?.consumers.add(name, {
       durable_name: consumerNameOf("plexo-holds", subject),
@@ -170,7 +172,9 @@ export class StreamKeeper {
     });
   }
 
-  /** Whether the stream forgets whatever is sent now, because there is no service yet. */
+  /**
+   * Whether the stream discards all messages, because it has interest retention and no consumer.
+   */
   async isIdle(): Promise<boolean> {
     if (this.#state.retention !== "interest") return false;
     const info = await this.#manager?.streams.info(this.#options.name);
@@ -229,15 +233,15 @@ export class StreamKeeper {
     this.#state = { created, retention: config.retention, isForOnePrefix };
     this.#domain = domain;
     this.#capacity = new Capacity(config);
-    // Newer servers describe a cluster even if they are alone, but then without a name.
+    // Newer standalone servers also describe a cluster, but without a name.
     this.#mayRefuse = config.discard === "new" || cluster?.name !== undefined;
     this.#isOwn = config.description === ownDescription;
     return config;
   }
 
   /**
-   * @throws {TransportError} (rejects) if the stream was not made by plexo, so that its owner has
-   *   to make it.
+   * @throws {TransportError} (rejects) if plexo did not create the stream, so that its owner has to
+   *   recreate it.
    */
   async #makeAnew(): Promise<StreamConfig> {
     const { name } = this.#options;
@@ -271,7 +275,7 @@ export class StreamKeeper {
       });
       return this.#note(info);
     } catch (cause) {
-      // Another program may have made it at the same moment.
+      // Another program may have created the stream concurrently.
       const found = await this.#find();
       if (found !== undefined) return found;
       const what = explain(`the stream ${name} cannot be made`, cause);

@@ -1,22 +1,24 @@
 /**
- * Lane: the messages of one topic on their way to a stream, and which of them may be sent now.
+ * Queues one topic's messages for a stream, and decides which may be sent without breaking the
+ * order.
  *
- * A stream that refuses a message for now may take the next one, and the order would be wrong for
- * ever. So at first, and after any trouble, a message is sent alone, and the next one only when the
- * stream has it.
+ * A stream that temporarily refuses a message may accept the next one, and store the two in the
+ * wrong order. So at first, and after any failure, the queue sends one message and waits for its
+ * ack.
  */
 
 export class Lane<Letter> {
   readonly subject: string;
   /** The messages, oldest first. */
   readonly #letters: Letter[] = [];
-  /** How many of them are under way. These are the first ones. */
+  /** How many messages, counted from the oldest, are in flight. */
   #sentCount = 0;
   /**
-   * `probing`: the first message is sent alone, to see whether the stream takes it. `free`: it did,
-   * and all may be sent. `held`: the stream has refused one, and none is sent. `narrow`: after
-   * that, one at a time until the lane is empty, because a full stream would refuse many again and
-   * again.
+   * - `probing`: the first message is sent alone, to see whether the stream accepts it.
+   * - `free`: the stream accepted it, so all messages may be sent.
+   * - `held`: the stream has refused a message, so none is sent.
+   * - `narrow`: after `held`, one at a time until the queue is empty, because a full stream would
+   *   refuse many messages repeatedly.
    */
   #state: "probing" | "free" | "held" | "narrow" = "probing";
   /** The first message at the last call of `markAwaited`. */
@@ -39,8 +41,8 @@ export class Lane<Letter> {
   }
 
   /**
-   * The next message that may be sent. It then counts as under way.
-   * @param isStrict Allows only one message under way in any case.
+   * Returns the next message that may be sent, and counts it as in flight.
+   * @param isStrict Allows only one message in flight, in any state.
    */
   next(isStrict: boolean): Letter | undefined {
     if (this.#state === "held") return undefined;
@@ -50,19 +52,19 @@ export class Lane<Letter> {
     return letter;
   }
 
-  /** Removes a message that the stream has taken, or that was given up. */
+  /** Removes a message that the stream has stored, or that was abandoned. */
   remove(letter: Letter, isTaken: boolean): void {
     const index = this.#letters.indexOf(letter);
     this.#letters.splice(index, 1);
-    // Otherwise an earlier copy was confirmed, which says nothing about the present.
+    // Not in flight: the ack is for an earlier copy, and says nothing about the stream now.
     if (index >= this.#sentCount) return;
     this.#sentCount -= 1;
     if (isTaken && this.#state === "probing") this.#state = "free";
   }
 
   /**
-   * Stops sending until `retry`, because the stream has refused a message for now.
-   * @returns Whether others were under way, which the stream may have taken.
+   * Stops sending until `retry`, because the stream has temporarily refused a message.
+   * @returns Whether other messages were in flight, which the stream may have stored.
    */
   hold(): boolean {
     const hadOthers = this.#sentCount > 1;
@@ -75,15 +77,15 @@ export class Lane<Letter> {
     if (this.#state === "held") this.#state = "narrow";
   }
 
-  /** Lets all messages under way be sent again, because they may be lost. */
+  /** Marks all messages in flight as unsent, because they may be lost. */
   doubt(): void {
     this.#sentCount = 0;
     if (this.#state === "free") this.#state = "probing";
   }
 
   /**
-   * Notes which message is the first under way, and so awaited.
-   * @returns Whether the same one was awaited at the last call, so that it is late.
+   * Records the oldest message in flight.
+   * @returns Whether it was also the oldest at the previous call, so that its ack is late.
    */
   markAwaited(): boolean {
     const first = this.#sentCount > 0 ? this.#letters[0] : undefined;

@@ -1,4 +1,4 @@
-/** Options of a stream, complete and checked. */
+/** Validates the stream options and fills in their defaults. */
 import type { ConsumerConfig } from "@nats-io/jetstream";
 import { checkChoice } from "../../../checks/choice.ts";
 import { checkCount, checkMilliseconds } from "../../../checks/ranges.ts";
@@ -14,7 +14,7 @@ export type StartPolicy = Pick<
 
 export interface CompleteStreamOptions {
   readonly name: string;
-  /** Undefined for that of the server connected to. */
+  /** Undefined for the domain of the connected server. */
   readonly domain: string | undefined;
   readonly service: string | undefined;
   readonly start: StartPolicy;
@@ -24,7 +24,7 @@ export interface CompleteStreamOptions {
   readonly inFlightMax: number;
   /** Undefined if the stream decides. */
   readonly order: NatsStreamOptions["order"];
-  /** The options for creating a stream, as far as given; no limit is as the server writes it. */
+  /** The stream creation options that the user gave. "No limit" is encoded as the server does. */
   readonly given: Pick<
     NatsStreamOptions,
     "bytesMax" | "ageMsMax" | "replicas" | "keeps" | "whenFull"
@@ -80,7 +80,7 @@ function checkFinite(name: string, value: number): number {
   throw new UsageError(`${name} is ${value}; give a finite number`, { details: { [name]: value } });
 }
 
-/** Checks the name of a stream or consumer: part of subjects, and a folder on the server. */
+/** Checks a stream or consumer name, which becomes a subject token and a folder on the server. */
 function checkName(what: string, name: string): void {
   checkTopicPart(name, `name of a ${what}`);
   if (!/[/\\]/.test(name)) return;

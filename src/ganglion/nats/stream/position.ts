@@ -1,8 +1,8 @@
 /**
- * Position: how far a consumer has got, so that it can go on from there if the server loses it.
+ * Tracks a consumer's position, so that it can resume there if the server loses the consumer.
  *
- * What counts is what any program of the service has processed. A message that was received may
- * still fail, or wait for its next attempt.
+ * The position is the ack floor of the whole service, not the last message received: a received
+ * message may still fail, or wait for a retry.
  */
 import type { ConsumerInfo } from "@nats-io/jetstream";
 import type { StartPolicy } from "./options.ts";
@@ -14,34 +14,36 @@ type Told = Pick<
 
 export class Position {
   #told: Told | undefined;
-  /** All messages before this one are processed; undefined while the server has not said so. */
+  /**
+   * All messages before this sequence number are processed; undefined until the server reports it.
+   */
   #next: number | undefined;
 
-  /** Notes what the server says about the consumer. */
+  /** Updates the position from the server's consumer info. */
   note(told: Told): void {
     this.#told = told;
     const { ack_floor: processed, delivered, num_ack_pending: pendingCount } = told;
-    // Until the first message is processed, nats-server 2.9 says 0 here, wherever the consumer
-    // began.
+    // Until the first ack, nats-server 2.9 reports an ack floor of 0, wherever the consumer
+    // started.
     if (pendingCount > 0 && processed.stream_seq === 0) return;
     const last = pendingCount > 0 ? processed.stream_seq : delivered.stream_seq;
     this.#next = Math.max(this.#next ?? 0, last + 1);
   }
 
-  /** The stream was replaced, and nothing of the new one has been received. */
+  /** Resets to the first message, because the stream was replaced. */
   restart(): void {
     this.#next = 1;
   }
 
-  /** Where to go on; undefined if there never was a consumer, so that the options decide. */
+  /** Where to resume; undefined if there never was a consumer, so that the options decide. */
   get start(): StartPolicy | undefined {
     if (this.#next !== undefined) {
       return { deliver_policy: "by_start_sequence", opt_start_seq: this.#next };
     }
     if (this.#told === undefined) return undefined;
     const { config, created } = this.#told;
-    // Too much is better than too little: the last message of a type may have been followed by
-    // others.
+    // Redeliver too much rather than too little: newer messages may have followed what was the last
+    // message of a type.
     return config.deliver_policy === "new"
       ? { deliver_policy: "by_start_time", opt_start_time: created }
       : { deliver_policy: "all" };

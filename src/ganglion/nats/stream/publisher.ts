@@ -1,10 +1,9 @@
 /**
- * StreamPublisher: sends messages to a stream, and repeats them until the stream has them.
+ * Publishes messages to a stream, and retransmits them until the stream acknowledges them.
  *
- * The stream recognises copies by a message's id. So everything unconfirmed is simply sent again:
- * on the next connection, if a confirmation does not come, or if the stream has refused a message
- * for now. The lane of a topic decides which of its messages may be sent, so that they stay in
- * order.
+ * The stream deduplicates by message id, so the publisher simply resends every unacknowledged
+ * message: after a reconnect, when an ack is late, or after a temporary refusal. Each topic's
+ * `OrderedQueue` decides which messages may be sent, to preserve their order.
  */
 import { ClosedError, TransportError } from "../../../errors.ts";
 import { Alarm } from "../../../io/alarm.ts";
@@ -23,9 +22,9 @@ import type { CompleteStreamOptions } from "./options.ts";
 export interface Letter {
   readonly subject: string;
   readonly payload: Uint8Array;
-  /** The whole block. It includes the id by which the stream recognises the message. */
+  /** The whole header block, including the id by which the stream deduplicates the message. */
   readonly headers: Uint8Array;
-  /** Called when the stream has the message, or with a cause if it will never take it. */
+  /** Called when the stream has stored the message, or with a cause if it never will. */
   readonly settled: (cause?: Error) => void;
 }
 
@@ -37,27 +36,27 @@ interface UnderWay extends Letter {
 export interface PublisherParts {
   readonly link: NatsLink;
   readonly keeper: StreamKeeper;
-  /** The subject for answers, which belongs to this client alone. */
+  /** The prefix of the reply subjects for acks, unique to this client. */
   readonly inbox: string;
   readonly bytesMax: number;
   readonly order: CompleteStreamOptions["order"];
   /** Called when there is room again. */
   readonly writable: () => void;
-  /** Called when something has failed, and no caller can catch it. */
+  /** Reports a failure that no caller can catch. */
   readonly failed: (what: string, cause: unknown) => void;
 }
 
 const underWayMax = 4_096;
-/** The interval between checks for messages without an answer. */
+/** The interval between checks for late acks. */
 const lookMs = 3_000;
 
 export class StreamPublisher {
   readonly #parts: PublisherParts;
-  /** Unconfirmed messages by number. The subject of an answer contains the number. */
+  /** Unacknowledged messages by number. The reply subject contains the number. */
   readonly #underWay = new Map<number, UnderWay>();
   #bytes = 0;
   #count = 0;
-  /** The lanes that have messages, by subject. */
+  /** The non-empty queues, by subject. */
   readonly #lanes = new Map<string, Lane<UnderWay>>();
   readonly #held: HeldLanes<UnderWay>;
   /** True if the stream has unexpectedly refused a message on this connection. */
@@ -97,7 +96,7 @@ export class StreamPublisher {
     return isShort && this.#held.isEmpty;
   }
 
-  /** Whether only one message of a topic may be under way. */
+  /** Whether only one message per topic may be in flight. */
   get #isStrict(): boolean {
     const { order, keeper, link } = this.#parts;
     if (order !== undefined) return order === "strict";
@@ -125,8 +124,8 @@ export class StreamPublisher {
   }
 
   /**
-   * The server has not allowed a message to this subject, so no answer will come.
-   * @returns Whether one was under way. The oldest is given up.
+   * Handles a permission violation for publishing to the subject, after which no ack will come.
+   * @returns Whether a message was in flight. The oldest one is abandoned.
    */
   refused(subject: string, cause: unknown): boolean {
     const first = this.#lanes.get(subject)?.letters[0];
@@ -136,7 +135,7 @@ export class StreamPublisher {
     return true;
   }
 
-  /** Sends everything unconfirmed again on a new connection, because it may be lost. */
+  /** Resends all unacknowledged messages after a reconnect, because they may be lost. */
   reconnected(): void {
     this.#isWary = false;
     for (const lane of this.#lanes.values()) this.#repeat(lane);
@@ -144,7 +143,7 @@ export class StreamPublisher {
   }
 
   /**
-   * Resolves when the stream has everything sent before, or will never take it.
+   * Resolves when the stream has stored, or permanently refused, all earlier messages.
    * @throws {ClosedError} (rejects) if `close` comes first.
    */
   flushed(signal?: AbortSignal): Promise<void> {
@@ -152,7 +151,7 @@ export class StreamPublisher {
     return this.#flushing.wait(this.#count, signal);
   }
 
-  /** Stops waiting for confirmations. @returns How many messages the stream may not have. */
+  /** Stops waiting for acks. @returns How many messages the stream may not have. */
   close(): number {
     this.#held.close();
     this.#look.set(undefined);
@@ -165,7 +164,7 @@ export class StreamPublisher {
     return size;
   }
 
-  /** Sends the messages of a lane that may go now. */
+  /** Sends as many messages as the queue allows now. */
   #go(lane: Lane<UnderWay>): void {
     for (;;) {
       const next = lane.next(this.#isStrict);
@@ -182,7 +181,7 @@ export class StreamPublisher {
     }
   }
 
-  /** Sends the unconfirmed messages of a lane again. */
+  /** Resends the unacknowledged messages of a queue. */
   #repeat(lane: Lane<UnderWay>): void {
     lane.doubt();
     this.#go(lane);
@@ -190,7 +189,7 @@ export class StreamPublisher {
 
   #answered(message: Received): void {
     const sent = this.#underWay.get(Number(message.subject.slice(this.#parts.inbox.length + 1)));
-    // An earlier copy was answered already.
+    // An earlier copy was already acknowledged or refused.
     if (sent === undefined) return;
     const answer = answerOf(message, this.#parts.keeper.identity);
     if (answer === undefined) return;
@@ -211,8 +210,8 @@ export class StreamPublisher {
   }
 
   /**
-   * Sends one message of a topic at a time from now on: the stream may have taken later ones before
-   * the one that it has refused.
+   * Sends one message per topic at a time from now on, because the stream may have stored later
+   * messages before the one that it refused.
    */
   #beWary(why: string): void {
     if (this.#isWary || this.#parts.order !== undefined) return;
@@ -229,7 +228,7 @@ export class StreamPublisher {
     this.#goOn(sent.lane);
   }
 
-  /** Sends the next messages of a lane, and tells the owner that there may be room. */
+  /** Sends the next messages of a queue, and notifies the owner that there may be room. */
   #goOn(lane: Lane<UnderWay>): void {
     this.#go(lane);
     this.#parts.writable();
@@ -246,7 +245,7 @@ export class StreamPublisher {
     if (this.#flushing.isAwaited) this.#tellFlushed();
   }
 
-  /** Sends messages again whose confirmation is late: it was lost, or the message was. */
+  /** Resends messages whose ack is late: either the message or its ack was lost. */
   #lookForLate(): void {
     const late = [...this.#lanes.values()].filter((lane) => lane.markAwaited());
     if (this.#parts.link.isConnected) void this.#repeatLate(late);
@@ -257,7 +256,8 @@ export class StreamPublisher {
     const { keeper } = this.#parts;
     const [first] = lanes;
     if (first === undefined) return;
-    // If another stream takes the subject, the server does not say that ours is gone, or lacks it.
+    // If another stream captures the subject, the server does not report that our stream is gone or
+    // lacks the subject. So check.
     await keeper.cover(first.subject).catch(() => {});
     for (const lane of lanes) {
       if (this.#lanes.get(lane.subject) !== lane) continue;

@@ -1,14 +1,14 @@
 /**
- * Limits the bytes that a consumer requests at once. A server disconnects a client that is busy
- * while too much waits for it (64 MB by default), and then delivers the messages late and in
- * another order.
+ * Limits the bytes that a consumer pulls at once. A server disconnects a busy client with too many
+ * pending bytes (64 MB by default), and then redelivers the messages late and out of order.
  *
  * The client library (version 3.3) can limit either the number of messages or their bytes, and
- * waits for seconds when a message exceeds the bytes that are left. So this changes its requests.
+ * stalls for seconds when a message exceeds the remaining bytes. So this file patches the library's
+ * pull requests.
  */
 import type { ConsumerMessages } from "@nats-io/jetstream";
 
-/** A request for messages, as the server takes it. */
+/** A pull request, in the server's format. */
 interface Request {
   readonly batch: number;
   readonly max_bytes?: number;
@@ -21,19 +21,19 @@ interface Inside {
   pullOptions?(): Request;
 }
 
-/** What the server says about a request that it has ended early. */
+/** The server's notice that it has ended a pull request early. */
 export interface Discard {
   readonly bytesLeft: number;
 }
 
 export interface RequestLimits {
-  /** How many messages may be requested and not have arrived. */
+  /** How many requested messages may be outstanding. */
   readonly count: number;
-  /** The bytes for each request; called every time. */
+  /** Returns the byte limit; called for each pull request. */
   readonly bytesMax: () => number;
 }
 
-/** The options for `consume`. Its first request cannot be changed, so it is for one message. */
+/** The options for `consume`. Its first pull cannot be patched, so it asks for one message. */
 export function firstRequest(count: number): {
   readonly max_messages: number;
   readonly threshold_messages: number;
@@ -47,8 +47,8 @@ function thresholdOf(count: number): number {
 }
 
 /**
- * Requests further messages within the limits.
- * @returns A function to call when the server has ended a request early.
+ * Applies the limits to all further pull requests.
+ * @returns A function to call when the server has ended a pull request early.
  */
 export function limitRequests(
   messages: ConsumerMessages,
@@ -67,9 +67,9 @@ export function limitRequests(
   inside.pullOptions = limited;
   if (pending.msgs < count) inside.pull?.(limited());
   return ({ bytesLeft }) => {
-    // The library itself replaces requests that were open for too long.
+    // The library itself replaces expired pull requests.
     if (pending.msgs > thresholdOf(count)) return;
-    // A message longer than any request allows was stored when the server took longer ones.
+    // A message may exceed every pull's limit if it was stored under a higher `max_payload`.
     const isTooLong = bytesLeft >= lastBytesMax;
     inside.pull?.(isTooLong ? { ...pullOptions(), batch: 1, max_bytes: 0 } : limited());
   };

@@ -1,7 +1,7 @@
 /**
- * Subject transforms: since nats-server 2.10, a stream can store messages under other subjects than
- * they were sent to. A consumer of the original subject then gets nothing.
- * Source: NATS ADR-30 and ADR-36.
+ * Detects subject transforms that divert a topic. Since nats-server 2.10, a stream can store a
+ * message under another subject than it was published to. A consumer of the original subject then
+ * gets nothing. Source: NATS ADR-30 and ADR-36.
  */
 import type { StreamConfig, SubjectTransformConfig } from "@nats-io/jetstream";
 import { covers, overlaps } from "../coverage.ts";
@@ -32,7 +32,7 @@ export function findDivertingTransform(
 
 /** A pattern that matches every subject that the transform can produce. */
 function targetOf({ src, dest }: SubjectTransformConfig): string {
-  // Without a destination it only filters.
+  // A transform without a destination only filters.
   if (!dest) return src || ">";
   const tokens: string[] = [];
   for (const token of dest.split(".")) {

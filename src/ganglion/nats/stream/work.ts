@@ -1,9 +1,9 @@
 /**
- * StreamWork: messages from a stream that are being processed.
+ * Tracks the stream messages that are being processed, and acks or NAKs them.
  *
- * The server gets signs that the work continues, and at the end the outcome: the message is
- * processed, or has to be delivered again, at growing intervals. A message that has failed too
- * often goes to a dead-letter topic, with the cause.
+ * While a message is processed, the server gets in-progress signals. Then it gets an ack, or a NAK
+ * with a growing redelivery delay. A message that has failed too often goes to a dead-letter topic,
+ * with the cause.
  */
 import type { JsMsg } from "@nats-io/jetstream";
 import { forgetOldest } from "../../../forget-oldest.ts";
@@ -19,15 +19,15 @@ import type { CompleteStreamOptions } from "./options.ts";
 import type { StreamPublisher } from "./publisher.ts";
 
 /**
- * How many messages are remembered that were processed, or have to be delivered again. The former
- * are delivered again if their confirmation was lost, and must not be processed twice.
+ * How many processed messages, and how many messages awaiting redelivery, are remembered. The
+ * server redelivers a processed message if its ack was lost, and it must not be processed twice.
  */
 const rememberedMax = 4_096;
-/** How many signs the server gets in the time it waits for one. */
+/** How many in-progress signals are sent per `ackWaitMs`. */
 const signsPerWait = 3;
 /**
- * After `attemptsMax` times this number of deliveries, a message is given up, because the programs
- * that get it seem to crash. The limit is higher than `attemptsMax` because the server also counts
+ * After `attemptsMax` times this many deliveries, a message is abandoned, because it seems to crash
+ * the programs that get it. The limit is higher than `attemptsMax` because the server also counts
  * messages that closing programs return untried.
  */
 const deliveriesPerAttempt = 2;
@@ -44,30 +44,30 @@ export interface WorkParts {
   readonly id: string;
   /** The longest message to a subject, headers included. */
   readonly messageBytesMax: (subject: string) => number;
-  /** Called when a message is given up, because its reactants have failed too often. */
+  /** Called when a message is abandoned, because its reactants have failed too often. */
   readonly gaveUp: (topic: string, cause: unknown) => void;
   readonly failed: (what: string, cause: unknown) => void;
 }
 
 export class StreamWork {
   readonly #parts: WorkParts;
-  /** Messages being processed, by `keyOf`: after an outage the server delivers them again. */
+  /** Messages being processed, by `keyOf`. After an outage, the server redelivers them. */
   readonly #underWay = new Map<string, Acknowledgement>();
   /**
-   * The time of each processed message by its number. A stream that was created again begins with
-   * 1, at another time.
+   * The timestamp of each processed message, by sequence number. A recreated stream reuses the
+   * numbers, with other timestamps.
    */
   readonly #taken = new Map<number, number>();
   /**
-   * How often work on a message has begun here, by `keyOf`, until it is processed. The server
-   * counts from 1 again if it has lost the consumer.
+   * The local attempts for each unprocessed message, by `keyOf`. The server's count restarts at 1
+   * if it loses the consumer.
    */
   readonly #attempts = new Map<string, number>();
-  /** Consumers with a message that was given up because programs crashed on it. */
+  /** The consumers for which a message was already abandoned because programs crashed on it. */
   readonly #blamed = new Set<string>();
   readonly #sign = new Alarm(systemClock, () => this.#giveSigns());
   #isClosing = false;
-  /** How many of the messages under way only wait for `close`, which returns them. */
+  /** How many messages in flight only wait for `close` to NAK them. */
   #leftCount = 0;
   readonly #idle = makeGate();
 
@@ -77,7 +77,7 @@ export class StreamWork {
     this.#sign.unref();
   }
 
-  /** Begins the work on a message. @returns Its receipt; undefined if there is nothing to do. */
+  /** Starts tracking a message. @returns Its receipt; undefined if it must not be processed. */
   begin(message: JsMsg): Acknowledgement | undefined {
     if (this.#taken.get(message.seq) === message.info.timestampNanos) {
       message.ack();
@@ -95,9 +95,9 @@ export class StreamWork {
     if (this.#underWay.size === 1) this.#setSign();
     const { deliveryCount, consumer } = message.info;
     if (!this.#seemsToCrash(message)) return acknowledgement;
-    // The programs that had this message before have crashed. They also had the messages after it,
-    // which have as many deliveries without being tried. So only the first message is given up, and
-    // these are tried. If one of them is at fault, it is the first next time.
+    // The programs that had this message have crashed. They also had the following messages, which
+    // have as many deliveries without being tried. So abandon only the first message, and try the
+    // others. If one of those causes the crashes, it will be the first next time.
     if (this.#blamed.has(consumer)) return acknowledgement;
     this.#blamed.add(consumer);
     acknowledgement.failed(new Error(`none of ${deliveryCount - 1} attempts has come to an end`));
@@ -105,13 +105,15 @@ export class StreamWork {
     return undefined;
   }
 
-  /** Whether programs have had the message this often, and never finished it. */
+  /**
+   * Whether the message was delivered so often without an outcome that it seems to crash programs.
+   */
   #seemsToCrash({ info }: JsMsg): boolean {
-    // Without a service, no other program has had it.
+    // Without a service, no other program has had the message.
     if (!this.#isShared) return false;
     const { attemptsMax, ackWaitMs } = this.#parts.options;
-    // The server notices a crash after `ackWaitMs`. Version 2.9 also counts deliveries that never
-    // left it, many of them in a moment.
+    // The server notices a crash after `ackWaitMs`. Version 2.9 also counts deliveries that it
+    // never sent, many in quick succession.
     const ageMs = (Number(wallClockNs()) - info.timestampNanos) / nsPerMs;
     const crashCountMax = Math.min(info.deliveryCount - 1, Math.floor(ageMs / ackWaitMs));
     return crashCountMax >= attemptsMax * deliveriesPerAttempt;
@@ -123,11 +125,11 @@ export class StreamWork {
     this.#attempts.delete(key);
     this.#attempts.set(key, count);
     forgetOldest(this.#attempts, rememberedMax);
-    // Only the server knows of other programs. But it also counts deliveries that never arrived.
+    // Only the server's count covers other programs, but it includes deliveries that never arrived.
     return this.#isShared ? Math.max(count, message.info.deliveryCount) : count;
   }
 
-  /** True if other programs process what this one returns. */
+  /** True if other programs of the service can process the messages that this program returns. */
   get #isShared(): boolean {
     return this.#parts.options.service !== undefined;
   }
@@ -148,7 +150,7 @@ export class StreamWork {
     if (this.#isClosing && this.#underWay.size === this.#leftCount) this.#idle.open();
   }
 
-  /** Returns all unfinished messages to the server, for other programs, in order of arrival. */
+  /** NAKs all unfinished messages in order of arrival, so that other programs get them. */
   close(): void {
     for (const { message } of this.#underWay.values()) message.nak();
     this.#underWay.clear();
@@ -194,7 +196,7 @@ export class StreamWork {
     forgetOldest(this.#taken, rememberedMax);
   }
 
-  /** Sends the dead letter of a message, which is confirmed when a stream has the letter. */
+  /** Publishes the dead letter of a message, and acks the message once the letter is stored. */
   async #giveUp(acknowledgement: Acknowledgement, cause: unknown): Promise<void> {
     const { options, subjects, keeper, publisher, id, gaveUp, failed } = this.#parts;
     const { message, attempt } = acknowledgement;
@@ -238,14 +240,14 @@ export class StreamWork {
     });
   }
 
-  /** Ends the work on a message that exists nowhere else. */
+  /** Finishes an abandoned message for which no dead letter is stored. */
   #letGo(acknowledgement: Acknowledgement): void {
     if (this.#parts.keeper.state.retention === "limits") {
-      // It stays in the stream.
+      // The stream keeps the message after the ack.
       this.#confirm(acknowledgement);
       return;
     }
-    // The stream would forget it.
+    // After an ack, the stream would discard the only copy.
     acknowledgement.message.nak(Math.max(returnDelayMs, ...this.#parts.options.retryDelaysMs));
     this.#done(acknowledgement);
   }
@@ -259,7 +261,7 @@ export class StreamWork {
     this.#sign.set(systemClock.nowMs() + this.#parts.options.ackWaitMs / signsPerWait);
   }
 
-  /** Without these signs the server would give the messages to another program. */
+  /** Sends in-progress signals, without which the server would redeliver the messages. */
   #giveSigns(): void {
     if (this.#underWay.size === 0) return;
     for (const { message } of this.#underWay.values()) message.working();
@@ -267,7 +269,7 @@ export class StreamWork {
   }
 }
 
-/** The key includes the time, because a stream that was created again begins with number 1. */
+/** The key includes the timestamp, because a recreated stream restarts at sequence number 1. */
 function keyOf({ seq, info }: JsMsg): string {
   return `${seq} ${info.timestampNanos}`;
 }
