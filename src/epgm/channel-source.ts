@@ -16,7 +16,7 @@ import { Milestones } from "../waiting/milestones.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { EpgmListener } from "./listener.ts";
 import type { ChannelCloseOptions, CompleteEpgmOptions } from "./options.ts";
-import type { Pace } from "./pace.ts";
+import type { SendPacer } from "./send-pacer.ts";
 
 /** Small, so that messages wait in the channel's queue, which has an overflow policy. */
 const sourceQueueBytesMax = 65_536;
@@ -27,7 +27,7 @@ const queueBytesMax = 64 * 2 ** 20;
 const lingerMsDefault = 10_000;
 
 /** What a source needs from its node. */
-export interface SourceHome {
+export interface SourceContext {
   /** The group's address, as text and as bytes. */
   readonly group: string;
   readonly groupBytes: Uint8Array;
@@ -35,12 +35,12 @@ export interface SourceHome {
   readonly options: CompleteEpgmOptions;
   readonly gsi: number;
   readonly pool: WindowPool;
-  readonly pace: Pace;
+  readonly pacer: SendPacer;
   /** Reserves a source port that no other channel of the process uses. */
-  takePort(): number;
+  reservePort(): number;
   /** Lets the source receive unicast datagrams. */
   openSource(port: number, receive: (datagram: IncomingDatagram) => void): Promise<void>;
-  forgetPort(port: number): void;
+  releasePort(port: number): void;
 }
 
 /** What a source needs from its channel. */
@@ -53,7 +53,7 @@ interface ChannelSourceOwner {
 }
 
 export class ChannelSource {
-  readonly #home: SourceHome;
+  readonly #context: SourceContext;
   readonly #owner: ChannelSourceOwner;
   readonly #queue: BoundedQueue<readonly Uint8Array[]>;
   readonly #turn = new Turn(() => this.#pump());
@@ -77,11 +77,11 @@ export class ChannelSource {
   #endsMs = Number.POSITIVE_INFINITY;
   #graceMs = Number.POSITIVE_INFINITY;
 
-  constructor(home: SourceHome, owner: ChannelSourceOwner) {
-    this.#home = home;
+  constructor(context: SourceContext, owner: ChannelSourceOwner) {
+    this.#context = context;
     this.#owner = owner;
     this.#queue = new BoundedQueue({
-      what: `queue of ${home.group}`,
+      what: `queue of ${context.group}`,
       ...completeQueueOptions(owner.queue),
       bytes: { max: queueBytesMax, countOf: byteCountOf },
       dropped: (parts, reason) => owner.listener.dropped?.(parts, reason),
@@ -170,9 +170,9 @@ export class ChannelSource {
   }
 
   async #open(): Promise<void> {
-    const { via, options, gsi, pool, groupBytes } = this.#home;
+    const { via, options, gsi, pool, groupBytes } = this.#context;
     const { port, bitsPerSecond, windowMs, windowBytesMax, graceMs } = options;
-    const tsi = { gsi, port: this.#home.takePort() };
+    const tsi = { gsi, port: this.#context.reservePort() };
     const source = new EpgmSource(
       {
         tsi,
@@ -185,7 +185,7 @@ export class ChannelSource {
         pool,
         window: { bytesMax: windowBytesMax, packetsMax: 2 ** 24, ageMsMax: windowMs },
         graceMs,
-        hasTurn: () => this.#home.pace.take(this.#resume),
+        hasTurn: () => this.#context.pacer.take(this.#resume),
       },
       systemClock.nowMs(),
     );
@@ -193,9 +193,9 @@ export class ChannelSource {
     const sending = new Drive(source, (output) => this.#perform(output));
     if (!this.#isReferenced) sending.unref();
     try {
-      await this.#home.openSource(tsi.port, (datagram) => sending.receive(datagram));
+      await this.#context.openSource(tsi.port, (datagram) => sending.receive(datagram));
     } catch (error) {
-      this.#home.forgetPort(tsi.port);
+      this.#context.releasePort(tsi.port);
       // A later attempt may succeed: the port may be free then.
       this.#opening = undefined;
       throw error;
@@ -245,7 +245,7 @@ export class ChannelSource {
    * total. With several calls, the earliest deadline wins.
    */
   close(options: ChannelCloseOptions): Promise<void> {
-    const { lingerMs = lingerMsDefault, graceMs = this.#home.options.graceMs } = options;
+    const { lingerMs = lingerMsDefault, graceMs = this.#context.options.graceMs } = options;
     this.#endsMs = Math.min(this.#endsMs, systemClock.nowMs() + lingerMs);
     this.#graceMs = Math.min(this.#graceMs, graceMs);
     this.#closing ??= this.#close();
@@ -275,7 +275,7 @@ export class ChannelSource {
       this.#lingerOver.set(undefined);
     }
     this.#turn.cancel();
-    this.#home.pace.forget(this.#resume);
+    this.#context.pacer.forget(this.#resume);
     const unsent = this.#source?.abandon(systemClock.nowMs()) ?? [];
     this.#sending?.settle();
     for (const parts of [...unsent, ...this.#queue.clear(this.#closedError())]) {
@@ -283,11 +283,11 @@ export class ChannelSource {
     }
     this.#flushing.giveUp(this.#closedError());
     this.#sending?.stop();
-    if (this.#tsi !== undefined) this.#home.forgetPort(this.#tsi.port);
+    if (this.#tsi !== undefined) this.#context.releasePort(this.#tsi.port);
   }
 
   #closedError(): ClosedError {
-    const { group } = this.#home;
+    const { group } = this.#context;
     return new ClosedError(`the channel of ${group} is closed`, { details: { group } });
   }
 }

@@ -21,16 +21,16 @@ import { formatTsi } from "../protocol/epgm/tsi.ts";
 import { formatIp } from "../protocol/ip.ts";
 import type { Patience } from "../queue.ts";
 import type { Wait } from "../waiting/wait.ts";
-import { ChannelSource, type SourceHome } from "./channel-source.ts";
+import { ChannelSource, type SourceContext } from "./channel-source.ts";
+import { checkMessage, partsMax } from "./check-message.ts";
 import type { EpgmListener, SourceId } from "./listener.ts";
-import { checkMessage, partsMax } from "./message.ts";
 import { type ChannelCloseOptions, checkClose, type EpgmChannelOptions } from "./options.ts";
 
 /** A full socket buffer is read within this many event-loop ticks. */
-const restTurnsMax = 128;
+const drainTicksMax = 128;
 
 /** What a channel needs from its node. */
-export interface ChannelHome extends SourceHome {
+export interface ChannelContext extends SourceContext {
   readonly networks: InterfaceNetworks;
   readonly random: () => number;
   readonly sender: DatagramSocket;
@@ -43,7 +43,7 @@ export interface ChannelHome extends SourceHome {
 export class EpgmChannel {
   /** The group's address. */
   readonly group: string;
-  readonly #home: ChannelHome;
+  readonly #home: ChannelContext;
   readonly #listener: EpgmListener;
   readonly #receiver: EpgmReceiver;
   readonly #receiving: Drive<IncomingDatagram, ReceiverOutput>;
@@ -57,30 +57,34 @@ export class EpgmChannel {
 
   /** Joins the group. Use `EpgmNode.join`. */
   static async open(
-    home: ChannelHome,
+    context: ChannelContext,
     listener: EpgmListener,
     options: EpgmChannelOptions,
   ): Promise<EpgmChannel> {
-    const channel = new EpgmChannel(home, listener, options);
+    const channel = new EpgmChannel(context, listener, options);
     await channel.#join();
     return channel;
   }
 
-  private constructor(home: ChannelHome, listener: EpgmListener, options: EpgmChannelOptions) {
-    this.group = home.group;
-    this.#home = home;
-    this.#seal = home.makeSeal();
+  private constructor(
+    context: ChannelContext,
+    listener: EpgmListener,
+    options: EpgmChannelOptions,
+  ) {
+    this.group = context.group;
+    this.#home = context;
+    this.#seal = context.makeSeal();
     this.#listener = listener;
-    const { port, datagramBytesMax, windowPacketsMax, heldBytesMax, sourcesMax } = home.options;
+    const { port, datagramBytesMax, windowPacketsMax, heldBytesMax, sourcesMax } = context.options;
     this.#messageBytesMax = checkCount(
       "messageBytesMax",
-      options.messageBytesMax ?? home.options.messageBytesMax,
+      options.messageBytesMax ?? context.options.messageBytesMax,
     );
     this.#receiver = new EpgmReceiver({
       port,
-      group: home.groupBytes,
-      random: home.random,
-      ownGsi: home.gsi,
+      group: context.groupBytes,
+      random: context.random,
+      ownGsi: context.gsi,
       limits: {
         packetsMax: windowPacketsMax,
         bytesMax: heldBytesMax,
@@ -93,7 +97,7 @@ export class EpgmChannel {
       },
     });
     this.#receiving = new Drive(this.#receiver, (output) => this.#attemptReceived(output));
-    this.#source = new ChannelSource(home, {
+    this.#source = new ChannelSource(context, {
       listener,
       queue: options.queue,
       payloadBytesMax: datagramBytesMax - dataPayloadAt - (this.#seal ? sealBytes : 0),
@@ -243,7 +247,7 @@ export class EpgmChannel {
   }
 
   #receive(given: IncomingDatagram): void {
-    this.#home.pace.read(this);
+    this.#home.pacer.read(this);
     this.#readCount += 1;
     const datagram = this.#opened(given);
     if (datagram === undefined) return;
@@ -313,7 +317,7 @@ export class EpgmChannel {
   /** Reads what is left in the socket buffer, which may be a lot if the process was busy. */
   async #readRest(): Promise<void> {
     let quietCount = 0;
-    for (let turn = 0; turn < restTurnsMax && quietCount < 2; turn += 1) {
+    for (let tick = 0; tick < drainTicksMax && quietCount < 2; tick += 1) {
       const before = this.#readCount;
       await new Promise<void>((resolve) => new Turn(resolve).ask());
       quietCount = this.#readCount === before ? quietCount + 1 : 0;

@@ -17,7 +17,7 @@ import { makeGsi } from "../protocol/epgm/tsi.ts";
 import { WindowPool } from "../protocol/epgm/window-pool.ts";
 import { formatIp, isMulticastIp, parseIp } from "../protocol/ip.ts";
 import { describe } from "../text/describe.ts";
-import { type ChannelHome, EpgmChannel } from "./channel.ts";
+import { type ChannelContext, EpgmChannel } from "./channel.ts";
 import { type EpgmListener, epgmListenerTable } from "./listener.ts";
 import {
   type ChannelCloseOptions,
@@ -29,7 +29,7 @@ import {
   epgmChannelOptionTable,
   epgmOptionTable,
 } from "./options.ts";
-import { Pace } from "./pace.ts";
+import { SendPacer } from "./send-pacer.ts";
 
 /** Used to find the interface if none is named. */
 export const sampleGroups = { IPv4: "239.255.0.1", IPv6: "ff15::1" } as const;
@@ -42,7 +42,7 @@ export class EpgmNode {
   readonly #options: CompleteEpgmOptions;
   readonly #gsi = makeGsi(randomUint32());
   readonly #pool: WindowPool;
-  readonly #pace = new Pace();
+  readonly #pace = new SendPacer();
   readonly #sender: DatagramSocket;
   readonly #seal: PacketSeal | undefined;
   readonly #relay = new NakRelay();
@@ -140,7 +140,7 @@ export class EpgmNode {
   ref(): void {
     this.#isReferenced = true;
     this.#sender.ref();
-    void this.#nakSocket?.then((socket) => socket.ref(), passOver);
+    void this.#nakSocket?.then((socket) => socket.ref(), ignoreError);
     for (const channel of this.#channels) channel.ref();
   }
 
@@ -150,7 +150,7 @@ export class EpgmNode {
   unref(): void {
     this.#isReferenced = false;
     this.#sender.unref();
-    void this.#nakSocket?.then((socket) => socket.unref(), passOver);
+    void this.#nakSocket?.then((socket) => socket.unref(), ignoreError);
     for (const channel of this.#channels) channel.unref();
   }
 
@@ -181,7 +181,7 @@ export class EpgmNode {
     await this.#sender.close();
   }
 
-  #home(group: string): ChannelHome {
+  #home(group: string): ChannelContext {
     return {
       group,
       groupBytes: this.#bytesOf(group),
@@ -190,16 +190,16 @@ export class EpgmNode {
       options: this.#options,
       gsi: this.#gsi,
       pool: this.#pool,
-      pace: this.#pace,
+      pacer: this.#pace,
       random: randomFraction,
       sender: this.#sender,
       makeSeal: () => makeSeal(this.#options),
-      takePort: () => this.#takePort(),
+      reservePort: () => this.#takePort(),
       openSource: async (port, receive) => {
         this.#sources.set(port, receive);
         await this.#openNakSocket();
       },
-      forgetPort: (port) => this.#sources.delete(port),
+      releasePort: (port) => this.#sources.delete(port),
       channelClosed: (channel) => this.#channels.delete(channel),
     };
   }
@@ -257,7 +257,7 @@ export class EpgmNode {
 }
 
 /** Ignores an error that the callers waiting for the socket already get. */
-function passOver(): void {}
+function ignoreError(): void {}
 
 function makeSeal({ groupKey }: CompleteEpgmOptions): PacketSeal | undefined {
   return groupKey === undefined ? undefined : new PacketSeal(sealCryptoOf(groupKey));

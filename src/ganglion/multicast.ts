@@ -24,15 +24,15 @@ import { callSafely } from "../waiting/call-safely.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { AdaptOptions } from "./ganglion.ts";
 import { closeWithin } from "./linger.ts";
+import { MulticastControlCarrier } from "./multicast/control-carrier.ts";
 import { type Assignment, ControlPlane, type MulticastPeer } from "./multicast/control-plane.ts";
+import { MulticastDataPlane } from "./multicast/data-plane.ts";
+import { IncidentReporter } from "./multicast/incident-reporter.ts";
 import { LoopbackCheck } from "./multicast/loopback-check.ts";
+import { NoSubscriberCheck } from "./multicast/no-subscriber-check.ts";
+import { epgmOptionsOf, NodeSockets } from "./multicast/node-sockets.ts";
 import { type MulticastOptions, multicastOptionTable } from "./multicast/options.ts";
 import { MulticastSynapse } from "./multicast/synapse.ts";
-import { MulticastTalk } from "./multicast/talk.ts";
-import { MulticastTraffic } from "./multicast/traffic.ts";
-import { Troubles } from "./multicast/troubles.ts";
-import { UnheardTypes } from "./multicast/unheard-types.ts";
-import { epgmOptionsOf, Uplink } from "./multicast/uplink.ts";
 import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
 
@@ -49,17 +49,17 @@ const portDefault = 5560;
  */
 export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   readonly #control: ControlPlane;
-  readonly #troubles = new Troubles(this, this.otherCounters, this.incidents.ration);
-  readonly #uplink: Uplink;
+  readonly #troubles = new IncidentReporter(this, this.otherCounters, this.incidents.ration);
+  readonly #uplink: NodeSockets;
   readonly #loopbackCheck: LoopbackCheck;
-  readonly #unheard = new UnheardTypes(
+  readonly #unheard = new NoSubscriberCheck(
     (topic) =>
       // Legacy peers do not announce their subscriptions.
       this.#control.hasLegacyPeers || (this.junction?.isHeard(topic) ?? this.receivers(topic) > 0),
     (topic) => this.tellNobodyListens(topic),
   );
-  readonly #traffic: MulticastTraffic;
-  readonly #talk: MulticastTalk;
+  readonly #traffic: MulticastDataPlane;
+  readonly #talk: MulticastControlCarrier;
   readonly #patterns = new Set<TopicPattern>();
   readonly #peerListeners = new Set<() => void>();
   #isOpen = false;
@@ -84,37 +84,37 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       failed: (cause) => this.#troubles.failed(cause),
       watches: () => this.junction?.watches !== undefined,
     });
-    this.#uplink = new Uplink(epgmOptionsOf(options, network, port), {
+    this.#uplink = new NodeSockets(epgmOptionsOf(options, network, port), {
       rejoin: () => this.#rejoin(),
       interfaceChanged: (cause) => this.#troubles.interfaceChanged(cause),
       loopbackOnly: (others) => this.#troubles.loopbackOnly(others),
       failed: (cause) => this.#troubles.failed(cause),
     });
-    this.#traffic = new MulticastTraffic(options, {
+    this.#traffic = new MulticastDataPlane(options, {
       space,
       control: this.#control,
-      uplink: this.#uplink,
-      troubles: this.#troubles,
+      sockets: this.#uplink,
+      reporter: this.#troubles,
       deliver: (...arrived) => this.arrivedAt(...arrived),
     });
-    this.#talk = new MulticastTalk({
+    this.#talk = new MulticastControlCarrier({
       space,
       control: this.#control,
-      uplink: this.#uplink,
-      troubles: this.#troubles,
+      sockets: this.#uplink,
+      reporter: this.#troubles,
       messageBytesMax: this.#traffic.messageBytesMax,
       groupKey: options.groupKey,
       host: this.carrierHost,
       willSend: (synapse) => this.#willSend(synapse),
-      heard: ({ message, from }) => this.junction?.heard?.(message, this, from),
+      received: ({ message, from }) => this.junction?.heard?.(message, this, from),
       changed: () => this.junction?.talkersChanged?.(this),
     });
     this.#loopbackCheck = new LoopbackCheck({
       traffic: () => this.#control.ownTraffic,
-      deaf: () => {
-        if (this.interface !== undefined) this.#troubles.deaf(this.interface, port, network);
+      neverReceived: () => {
+        if (this.interface !== undefined) this.#troubles.noLoopback(this.interface, port, network);
       },
-      silenced: () => this.#uplink.silenced(),
+      stoppedReceiving: () => this.#uplink.stoppedReceiving(),
     });
     this.opening.begin(this.#open());
   }
@@ -186,7 +186,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#nameInterface(node);
     this.#uplink.checkReach();
     this.#loopbackCheck.begin();
-    for (const pattern of this.#patterns) this.#control.listenToAll(pattern, true);
+    for (const pattern of this.#patterns) this.#control.subscribeToPattern(pattern, true);
     for (const synapse of this.synapses.values()) this.#update(synapse);
   }
 
@@ -251,7 +251,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     if (isWanted) this.#patterns.add(pattern);
     else this.#patterns.delete(pattern);
     if (!this.#isOpen) return;
-    this.#control.listenToAll(pattern, isWanted);
+    this.#control.subscribeToPattern(pattern, isWanted);
     if (wanted) for (const { topic } of this.#control.assignments) this.#obtainByPattern(topic);
   }
 
@@ -361,7 +361,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   }
 
   protected override wantedByPeers(): Iterable<TopicPattern> {
-    return this.#control.listenedTopics;
+    return this.#control.subscribedTopics;
   }
 
   protected override isReady(topic: string, receivers: number = 1 + this.watchers(topic)): boolean {
@@ -378,7 +378,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     const isInEffect = (): boolean => {
       if (this.isClosing) return true;
       this.opening.check();
-      if (!this.#isOpen || !this.#control.hasToldListened(target)) return false;
+      if (!this.#isOpen || !this.#control.hasAnnouncedSubscription(target)) return false;
       return this.synapses
         .matching(target)
         .every((each) => each.hasIncoming || !this.#listens(each));
@@ -402,7 +402,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
    */
   #changed(topics?: readonly string[]): void {
     this.#traffic.adaptToNodes(this.synapses.values());
-    this.#talk.look();
+    this.#talk.refresh();
     if (topics === undefined) this.readinessChanged();
     else for (const topic of topics) this.readinessChanged(topic);
     for (const watcher of this.#peerListeners) {

@@ -21,23 +21,23 @@ import { checkTopicPart, type TopicPattern } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
 import { closeWithin } from "./linger.ts";
 import type { NatsArrival } from "./nats/arrival.ts";
-import { NatsCalls } from "./nats/calls.ts";
+import { NatsCallCarrier } from "./nats/call-carrier.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
-import { CoreTraffic } from "./nats/core-traffic.ts";
+import { NatsControlCarrier } from "./nats/control-carrier.ts";
+import { CoreDataPlane } from "./nats/core-data-plane.ts";
+import type { DataPlane, DataPlaneOwner } from "./nats/data-plane.ts";
 import { marksByteCount } from "./nats/headers.ts";
-import { loadNats } from "./nats/library.ts";
 import { NatsLink } from "./nats/link.ts";
+import { loadNats } from "./nats/load-library.ts";
 import { type NatsOptions, natsOptionTable } from "./nats/options.ts";
-import { NatsReplies } from "./nats/replies.ts";
-import { requestsOf } from "./nats/requests.ts";
-import { judge } from "./nats/server-errors.ts";
+import { OutgoingTraces } from "./nats/outgoing-traces.ts";
+import { ReplyInbox } from "./nats/reply-inbox.ts";
+import { requestsOf } from "./nats/request-reply.ts";
+import { classifyError } from "./nats/server-errors.ts";
 import { completeStreamOptions } from "./nats/stream/options.ts";
-import { StreamTraffic } from "./nats/stream-traffic.ts";
-import { isAboutServices, isTalkOfPlexuses, Subjects } from "./nats/subjects.ts";
+import { StreamDataPlane } from "./nats/stream-data-plane.ts";
+import { isControlSubject, isDiscoverySubject, Subjects } from "./nats/subjects.ts";
 import { NatsSynapse } from "./nats/synapse.ts";
-import { NatsTalk } from "./nats/talk.ts";
-import { Traces } from "./nats/traces.ts";
-import type { Traffic, TrafficOwner } from "./nats/traffic.ts";
 import type { Requests } from "./requests.ts";
 import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
@@ -54,7 +54,7 @@ export type {
 } from "./nats/options.ts";
 
 const queueBytesMaxDefault = 64 * 1024 * 1024;
-const refusedRequestsMax = 1_000;
+const deniedSubjectsMax = 1_000;
 
 /**
  * The NATS transport: a client of a NATS server. It connects automatically. `opened` resolves when
@@ -66,12 +66,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly backlogBytesMax: number | undefined;
   readonly #subjects: Subjects;
   readonly #link: NatsLink;
-  readonly #traffic: Traffic;
+  readonly #traffic: DataPlane;
   readonly #outbox: Outbox<NatsSynapse>;
-  readonly #traces: Traces;
-  readonly #talk: NatsTalk;
-  readonly #calls: NatsCalls;
-  readonly #replies: NatsReplies;
+  readonly #traces: OutgoingTraces;
+  readonly #talk: NatsControlCarrier;
+  readonly #calls: NatsCallCarrier;
+  readonly #replies: ReplyInbox;
   readonly #hasStream: boolean;
   readonly #waitsForServer: boolean;
   /** These two settle the opening once it is clear whether the connection is usable. */
@@ -97,7 +97,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#subjects = new Subjects(prefix, inboxPrefix);
     checkCount("queueBytesMax", queueBytesMax);
     this.backlogBytesMax = options.stream === undefined ? queueBytesMax : undefined;
-    this.#traces = new Traces(options.traceContext, (cause) =>
+    this.#traces = new OutgoingTraces(options.traceContext, (cause) =>
       this.#failed("a message goes without its trace: traceContext has failed", cause),
     );
     this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
@@ -116,39 +116,39 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#traffic = this.#makeTraffic(options, linkOptions.sendHighWaterBytes);
     this.#talk = this.#makeTalk();
     this.#hasStream = options.stream !== undefined;
-    this.#replies = new NatsReplies(this.#link, inboxPrefix);
-    this.#calls = new NatsCalls({
+    this.#replies = new ReplyInbox(this.#link, inboxPrefix);
+    this.#calls = new NatsCallCarrier({
       host: this.carrierHost,
       link: this.#link,
-      talk: this.#talk,
+      control: this.#talk,
       outbox: this.#outbox,
       subjects: this.#subjects,
       traces: this.#traces,
       replies: this.#replies,
       hasStream: this.#hasStream,
       hasGroup: options.group !== undefined,
-      heard: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
+      frameReceived: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
     });
     this.#talk.calls = this.#calls;
     this.opening.begin(this.#open());
   }
 
-  #makeTraffic({ group, stream, inboxPrefix }: NatsOptions, bytesMax: number): Traffic {
-    const owner: TrafficOwner = {
+  #makeTraffic({ group, stream, inboxPrefix }: NatsOptions, bytesMax: number): DataPlane {
+    const owner: DataPlaneOwner = {
       synapseFor: (topic) => this.#synapseFor(topic),
-      called: (topic, payload, notes) => this.#calls.take(topic, payload, notes),
+      called: (topic, payload, notes) => this.#calls.receive(topic, payload, notes),
       writable: () => this.#outbox.flush(),
       failed: (what, cause) => this.#failed(what, cause),
     };
     if (stream === undefined) {
       if (group !== undefined) checkTopicPart(group, "group");
-      return new CoreTraffic(this.#link, this.#subjects, group, owner);
+      return new CoreDataPlane(this.#link, this.#subjects, group, owner);
     }
     if (group !== undefined) {
       throw new UsageError("with a stream, work is shared by its service; leave out the group");
     }
     const isJoined = (): boolean => this.junction !== undefined;
-    return new StreamTraffic({
+    return new StreamDataPlane({
       options: completeStreamOptions(stream),
       link: this.#link,
       subjects: this.#subjects,
@@ -156,18 +156,18 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       bytesMax,
       owner: {
         ...owner,
-        get hearsItself() {
+        get deliversLocally() {
           return isJoined();
         },
       },
     });
   }
 
-  #makeTalk(): NatsTalk {
-    return new NatsTalk(this.#link, this.#subjects, {
+  #makeTalk(): NatsControlCarrier {
+    return new NatsControlCarrier(this.#link, this.#subjects, {
       isOpening: () => !this.#hasTried,
       // Pass the topic: permission to publish on one topic does not extend to others.
-      heard: (message, peer, topic) => this.junction?.heard?.(message, this, peer, topic),
+      received: (message, peer, topic) => this.junction?.heard?.(message, this, peer, topic),
       malformed: (topic, cause) => this.droppedElsewhere("malformed", topic, cause),
       tooLong: (topic, cause) => {
         this.report({ topic, ganglion: this.name, ...dropIncident("unsendable", 1, cause) });
@@ -207,11 +207,11 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   async #open(): Promise<void> {
     try {
       const library = loadNats();
-      const use = new Promise<void>((resolve, reject) => {
+      const usable = new Promise<void>((resolve, reject) => {
         this.#isOfUse = resolve;
         this.#isUseless = reject;
       });
-      await Promise.all([this.#link.open(library), use]);
+      await Promise.all([this.#link.open(library), usable]);
     } catch (cause) {
       // Close an unusable connection, which would keep the process alive.
       await this.#link.close(Promise.resolve());
@@ -228,14 +228,14 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const { connection } = this.#link;
     if (connection === undefined) return;
     this.#tryCount += 1;
-    const number = this.#tryCount;
+    const attempt = this.#tryCount;
     try {
       await this.#traffic.connected(connection);
     } catch (cause) {
-      if (number === this.#tryCount) await this.#tryLater(cause);
+      if (attempt === this.#tryCount) await this.#tryLater(cause);
       return;
     }
-    if (number !== this.#tryCount) return;
+    if (attempt !== this.#tryCount) return;
     this.#backOff.worked(Number.POSITIVE_INFINITY);
     this.#isOpen = true;
     this.#isOfUse();
@@ -249,17 +249,17 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   /** Retries after a pause if the connection is not usable yet. Otherwise opening fails. */
   async #tryLater(cause: unknown): Promise<void> {
     // JetStream may start later than its server.
-    const mayCome = this.#waitsForServer && judge(cause).isPassing;
-    if (this.isClosing || !(this.#isOpen || mayCome)) {
+    const mayRecover = this.#waitsForServer && classifyError(cause).isTransient;
+    if (this.isClosing || !(this.#isOpen || mayRecover)) {
       this.#isUseless(cause);
       return;
     }
     // If disconnected, the next connection starts its own attempt.
     if (!this.#link.isConnected) return;
     this.#failed("the connection is of no use yet", cause);
-    const number = this.#tryCount;
+    const attempt = this.#tryCount;
     await this.#link.pause(this.#backOff.next());
-    if (number === this.#tryCount && this.#link.isConnected) void this.#connected();
+    if (attempt === this.#tryCount && this.#link.isConnected) void this.#connected();
   }
 
   /** Records that a connection attempt has finished. */
@@ -320,7 +320,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     impulse: Impulse,
     patience: Patience | undefined,
   ): Wait {
-    this.#traces.note(impulse);
+    this.#traces.capture(impulse);
     return this.#outbox.offer(synapse, impulse, patience);
   }
 
@@ -354,8 +354,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** Handles a permission violation for publishing to the subject. */
   #refused(subject: string, cause: Error): void {
-    if (this.#traffic.refused(subject, cause) || isAboutServices(subject)) return;
-    if (isTalkOfPlexuses(subject)) {
+    if (this.#traffic.refused(subject, cause) || isDiscoverySubject(subject)) return;
+    if (isControlSubject(subject)) {
       this.#talk.refused(subject);
       return;
     }
@@ -373,7 +373,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     // Each ack has its own subject, so report only the first.
     const [target = subject] = /^\$JS\.ACK\./.exec(subject) ?? [];
     if (this.#refusedRequests.has(target)) return;
-    if (this.#refusedRequests.size === refusedRequestsMax) this.#refusedRequests.clear();
+    if (this.#refusedRequests.size === deniedSubjectsMax) this.#refusedRequests.clear();
     this.#refusedRequests.add(target);
     this.#failed(`the NATS server does not let this end publish to ${subject}`, cause);
   }
@@ -386,7 +386,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   protected override get requests(): Requests | undefined {
     const parts = { link: this.#link, subjects: this.#subjects, replies: this.#replies };
-    return requestsOf({ ...parts, traffic: this.#traffic, hasStream: this.#hasStream });
+    return requestsOf({ ...parts, dataPlane: this.#traffic, hasStream: this.#hasStream });
   }
 
   protected override junctionChanged(): void {
@@ -413,13 +413,13 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   async #isToldOrCloses(): Promise<void> {
-    const over = new AbortController();
+    const done = new AbortController();
     // Once the client library is closed, it never settles promises that wait for the server.
-    const closing = this.untilReady(() => this.isClosing, over.signal);
+    const closing = this.untilReady(() => this.isClosing, done.signal);
     try {
       await Promise.race([this.#isTold(), closing]);
     } finally {
-      over.abort();
+      done.abort();
     }
   }
 

@@ -2,16 +2,20 @@
 import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
-import { holdProcess, readBefore, senderOf } from "../../src/ganglion/nats/library-internals.ts";
+import {
+  holdProcess,
+  interceptParser,
+  rawSenderOf,
+} from "../../src/ganglion/nats/library-internals.ts";
 import { startServer } from "./server.ts";
 
 test("a connection can send and read raw bytes, and need not keep the process alive", async () => {
   const server = await startServer();
   const connection = await connect({ servers: server.address });
   onTestFinished(() => connection.close());
-  expect(senderOf(connection)).toBeDefined();
+  expect(rawSenderOf(connection)).toBeDefined();
   let readCount = 0;
-  readBefore(connection, (library) => ({
+  interceptParser(connection, (library) => ({
     read: (received) => {
       readCount += 1;
       library.parse(received);

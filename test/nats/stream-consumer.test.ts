@@ -28,7 +28,7 @@ async function setScene(): Promise<Scene> {
     target: "a",
     subject: "a",
     name: "alone",
-    formerName: undefined,
+    legacyName: undefined,
     options: completeStreamOptions({ name }),
     owner: {
       isConnected: true,
@@ -40,9 +40,9 @@ async function setScene(): Promise<Scene> {
       vanished: () => {},
     },
   });
-  onTestFinished(() => consumer.end());
+  onTestFinished(() => consumer.drain());
   const begin = (): Promise<void> =>
-    consumer.begin({ manager, client }, "a", {
+    consumer.start({ manager, client }, "a", {
       created,
       retention: "limits",
       isForOnePrefix: false,
@@ -65,7 +65,7 @@ test("a consumer that ends during its start takes nothing, and is removed from t
   const get = consumers.get.bind(consumers);
   consumers.get = async (...args) => {
     const found = await get(...args);
-    await consumer.end();
+    await consumer.drain();
     return found;
   };
   await begin();

@@ -36,13 +36,13 @@ import { isSameBytes } from "./same-bytes.ts";
  * How long a close notice can be repaired. Short, because without the notice peers merely wait for
  * a few missed heartbeats.
  */
-export const goodbyeGraceMs = 100;
+export const closeNoticeGraceMs = 100;
 
 /** Older messages are not NAKed after an interruption: the agreement repeats what still matters. */
 const staleMs = 2_000;
 
 /** What the control plane needs of its ganglion. */
-export interface ControlOwner {
+export interface ControlPlaneOwner {
   /**
    * Joins and leaves groups. The node announces its subscription only once the promise resolves.
    */
@@ -86,11 +86,11 @@ export interface Assignment {
 
 export class ControlPlane {
   readonly instanceId: bigint = randomInstanceId();
-  readonly #owner: ControlOwner;
+  readonly #owner: ControlPlaneOwner;
   readonly #space: AddressSpace;
   readonly #codec: ControlMessageCodec;
   readonly #agreement: AddressAgreement;
-  readonly #drive: Drive<ControlMessage, AgreementOutput>;
+  readonly #driver: Drive<ControlMessage, AgreementOutput>;
   /**
    * Pauses while this process is blocked, so that no node counts as gone just because its
    * heartbeats were not read.
@@ -102,13 +102,17 @@ export class ControlPlane {
    * Settles when pending group joins, and the messages that wait for them, are done; undefined if
    * there are none.
    */
-  #underWay: Promise<unknown> | undefined;
-  #hearingChangeCount = 0;
-  #isCalled = false;
+  #pending: Promise<unknown> | undefined;
+  #receivingChangeCount = 0;
+  #isAskedToJoin = false;
   /** The `controlPeersVersion` for which `#isAskedToJoin` was computed. */
-  #calledVersion = 0;
+  #askedVersion = 0;
 
-  constructor(space: AddressSpace, heartbeatIntervalMs: number | undefined, owner: ControlOwner) {
+  constructor(
+    space: AddressSpace,
+    heartbeatIntervalMs: number | undefined,
+    owner: ControlPlaneOwner,
+  ) {
     this.#owner = owner;
     this.#space = space;
     this.#codec = new ControlMessageCodec(space);
@@ -121,14 +125,14 @@ export class ControlPlane {
       matches,
       watches: () => owner.watches(),
     });
-    this.#drive = new Drive(this.#agreement, (output) => this.#perform(output), this.#clock);
+    this.#driver = new Drive(this.#agreement, (output) => this.#perform(output), this.#clock);
   }
 
   /** Joins the control groups and announces this node. A repeated call switches to new sockets. */
   async open(node: EpgmNode): Promise<void> {
     await Promise.all(controlChannels.map((channel) => this.#join(node, channel)));
     this.#agreement.start(this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
   /** A string that changes whenever a node may have subscribed, or moved to another address. */
@@ -151,18 +155,18 @@ export class ControlPlane {
   }
 
   /** The other nodes that have joined the group for plexus control messages. */
-  get talkers(): bigint[] {
+  get controlPeers(): bigint[] {
     return [...this.#agreement.nodes].flatMap(({ talks, instanceId }) => (talks ? instanceId : []));
   }
 
   /** Whether some node supports the plexus control group, but has not joined it. */
-  get hasAbsentTalkers(): boolean {
+  get hasAbsentControlPeers(): boolean {
     for (const { talks, compact } of this.#agreement.nodes) if (compact && !talks) return true;
     return false;
   }
 
   /** Readable descriptions of the nodes that do not support the plexus control group. */
-  get strangers(): string[] {
+  get unsupportedPeers(): string[] {
     return [...this.#agreement.nodes].flatMap(({ legacy, compact }) => {
       if (compact) return [];
       return legacy ? "plexo for Python" : "plexo 0.1";
@@ -170,18 +174,18 @@ export class ControlPlane {
   }
 
   /** Whether another node asks this node to join the plexus control group. */
-  get isCalled(): boolean {
+  get isAskedToJoin(): boolean {
     // Cached, because this is read at each heartbeat and there may be a thousand nodes.
-    const { talkersVersion } = this;
-    if (talkersVersion !== this.#calledVersion) {
-      this.#calledVersion = talkersVersion;
-      this.#isCalled = [...this.#agreement.nodes].some(({ calls }) => calls);
+    const { controlPeersVersion } = this;
+    if (controlPeersVersion !== this.#askedVersion) {
+      this.#askedVersion = controlPeersVersion;
+      this.#isAskedToJoin = [...this.#agreement.nodes].some(({ calls }) => calls);
     }
-    return this.#isCalled;
+    return this.#isAskedToJoin;
   }
 
   /** Changes whenever `controlPeers` or `isAskedToJoin` does. */
-  get talkersVersion(): number {
+  get controlPeersVersion(): number {
     return this.#agreement.talkersVersion;
   }
 
@@ -190,7 +194,7 @@ export class ControlPlane {
     const channels = [...this.#channels.values()];
     return {
       sent: channels.reduce((sum, { sent }) => sum + (sent?.packets ?? 0), 0),
-      heard: channels.reduce((sum, { received }) => sum + received.ownPackets, 0),
+      received: channels.reduce((sum, { received }) => sum + received.ownPackets, 0),
     };
   }
 
@@ -207,8 +211,8 @@ export class ControlPlane {
   }
 
   /** Whether this node has announced its subscription to a topic or pattern. */
-  hasToldListened(topic: string): boolean {
-    return this.#agreement.hasToldListened(topic) && this.#underWay === undefined;
+  hasAnnouncedSubscription(topic: string): boolean {
+    return this.#agreement.hasToldListened(topic) && this.#pending === undefined;
   }
 
   /** The most recently agreed address. Senders may still be moving to it. */
@@ -226,7 +230,7 @@ export class ControlPlane {
   }
 
   /** The topics and patterns that other nodes have announced subscriptions to. */
-  get listenedTopics(): readonly string[] {
+  get subscribedTopics(): readonly string[] {
     return this.#agreement.listenedTypes;
   }
 
@@ -241,51 +245,51 @@ export class ControlPlane {
 
   use(topic: string, use: Use): void {
     this.#agreement.use(topic, use, this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
-  listenToAll(pattern: string, listens: boolean): void {
+  subscribeToPattern(pattern: string, listens: boolean): void {
     this.#agreement.listenToAll(pattern, listens, this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
   /** Records whether this node has joined the groups of a topic that it subscribes to. */
-  setHearing(topic: string, hears: boolean): void {
-    const isNews = this.#agreement.setHearing(topic, hears, this.#clock.nowMs());
-    if (isNews) this.#hearingChangeCount += 1;
-    this.#drive.settle();
+  setReceiving(topic: string, isReceiving: boolean): void {
+    const hasChanged = this.#agreement.setHearing(topic, isReceiving, this.#clock.nowMs());
+    if (hasChanged) this.#receivingChangeCount += 1;
+    this.#driver.settle();
   }
 
   /**
    * Records whether this node is in the plexus control group, and whether it asks others to join.
    */
-  setTalking(talks: boolean, calls: boolean): void {
+  setControlMembership(talks: boolean, calls: boolean): void {
     this.#agreement.setTalking(talks, calls, this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
   release(topic: string): void {
     this.#agreement.release(topic, this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
   /** Sends the close notice and leaves the control groups. */
   async close(lingerMs: number): Promise<void> {
     this.#agreement.close(this.#clock.nowMs());
-    this.#drive.settle();
-    this.#drive.stop();
-    await this.#underWay;
-    const graceMs = Math.min(lingerMs, this.peers.length > 0 ? goodbyeGraceMs : 0);
+    this.#driver.settle();
+    this.#driver.stop();
+    await this.#pending;
+    const graceMs = Math.min(lingerMs, this.peers.length > 0 ? closeNoticeGraceMs : 0);
     const channels = [...this.#channels.values()];
     await Promise.all(channels.map((channel) => channel.close({ lingerMs, graceMs })));
   }
 
   ref(): void {
-    this.#drive.ref();
+    this.#driver.ref();
   }
 
   unref(): void {
-    this.#drive.unref();
+    this.#driver.unref();
   }
 
   async #join(node: EpgmNode, channel: ControlChannel): Promise<void> {
@@ -316,7 +320,7 @@ export class ControlPlane {
       else this.#owner.malformed(error);
       return;
     }
-    this.#drive.receive(message);
+    this.#driver.receive(message);
     const hasOthers = this.#adaptToLegacy();
     // A heartbeat may show its sender's addresses and subscriptions.
     if (message.kind === "heartbeat" || hasOthers) this.#owner.changed();
@@ -339,7 +343,7 @@ export class ControlPlane {
   #perform(output: AgreementOutput): void {
     switch (output.kind) {
       case "send":
-        this.#sendInTurn(output.message);
+        this.#sendAfterJoins(output.message);
         break;
       case "route":
         this.#route(output);
@@ -363,20 +367,20 @@ export class ControlPlane {
   /**
    * Sends a message once pending groups are joined: a node that learns of a record may send at once.
    */
-  #sendInTurn(message: ControlMessage): void {
-    const changeCount = this.#hearingChangeCount;
-    if (this.#underWay === undefined) this.#send(message);
-    else this.#putUnderWay(this.#underWay.then(() => this.#sendIfTrue(message, changeCount)));
+  #sendAfterJoins(message: ControlMessage): void {
+    const changeCount = this.#receivingChangeCount;
+    if (this.#pending === undefined) this.#send(message);
+    else this.#setPending(this.#pending.then(() => this.#sendIfCurrent(message, changeCount)));
   }
 
   /**
    * Sends a delayed message unless it may be outdated: it could claim that this node receives a
    * type whose group it failed to join. The next heartbeat follows soon, and repeats the records.
    */
-  #sendIfTrue(message: ControlMessage, changeCount: number): void {
-    const tells = message.kind === "heartbeat" || message.kind === "assignment";
-    const isTrue = !tells || changeCount === this.#hearingChangeCount;
-    if (isTrue || (message.kind === "heartbeat" && message.leaving)) this.#send(message);
+  #sendIfCurrent(message: ControlMessage, changeCount: number): void {
+    const announcesState = message.kind === "heartbeat" || message.kind === "assignment";
+    const isCurrent = !announcesState || changeCount === this.#receivingChangeCount;
+    if (isCurrent || (message.kind === "heartbeat" && message.leaving)) this.#send(message);
   }
 
   #send(message: ControlMessage): void {
@@ -392,14 +396,14 @@ export class ControlPlane {
   }
 
   #route(route: RouteOutput): void {
-    this.#putUnderWay(Promise.all([this.#underWay, this.#owner.route(route)]));
+    this.#setPending(Promise.all([this.#pending, this.#owner.route(route)]));
   }
 
-  #putUnderWay(underWay: Promise<unknown>): void {
-    this.#underWay = underWay;
-    void underWay.then(() => {
-      if (this.#underWay !== underWay) return;
-      this.#underWay = undefined;
+  #setPending(pending: Promise<unknown>): void {
+    this.#pending = pending;
+    void pending.then(() => {
+      if (this.#pending !== pending) return;
+      this.#pending = undefined;
       this.#owner.changed();
     });
   }

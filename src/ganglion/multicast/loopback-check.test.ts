@@ -11,8 +11,8 @@ async function eventsOf(
   const events: string[] = [];
   const check = new LoopbackCheck({
     traffic: () => ({ ...traffic }),
-    deaf: () => events.push("deaf"),
-    silenced: () => events.push("silenced"),
+    neverReceived: () => events.push("deaf"),
+    stoppedReceiving: () => events.push("silenced"),
   });
   check.begin();
   for (const { sends, hears } of phases) {

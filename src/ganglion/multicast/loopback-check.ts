@@ -6,7 +6,7 @@
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 
 /** Packets come back immediately, if at all. */
-const patienceMs = 500;
+const firstCheckMs = 500;
 
 /** The interval between later checks. */
 const intervalMs = 2_000;
@@ -15,15 +15,15 @@ const intervalMs = 2_000;
 export interface OwnTraffic {
   readonly sent: number;
   /** How many packets have come back. */
-  readonly heard: number;
+  readonly received: number;
 }
 
 export interface LoopbackCheckOptions {
   readonly traffic: () => OwnTraffic;
   /** Called once if no packet has ever come back. */
-  readonly deaf: () => void;
+  readonly neverReceived: () => void;
   /** Called once if packets stop coming back. */
-  readonly silenced: () => void;
+  readonly stoppedReceiving: () => void;
 }
 
 export class LoopbackCheck {
@@ -38,11 +38,11 @@ export class LoopbackCheck {
   begin(): void {
     this.end();
     // Wait twice: a process that was busy during the first wait has read nothing yet.
-    this.#wait(patienceMs, () =>
-      this.#wait(patienceMs, () => {
+    this.#wait(firstCheckMs, () =>
+      this.#wait(firstCheckMs, () => {
         const traffic = this.#options.traffic();
-        if (traffic.heard > 0) this.#goOn(traffic, false);
-        else this.#options.deaf();
+        if (traffic.received > 0) this.#scheduleCheck(traffic, false);
+        else this.#options.neverReceived();
       }),
     );
   }
@@ -52,12 +52,12 @@ export class LoopbackCheck {
   }
 
   /** @param wasSilent Whether nothing had come back at the previous check either. */
-  #goOn(before: OwnTraffic, isDoubted: boolean): void {
+  #scheduleCheck(before: OwnTraffic, wasSilent: boolean): void {
     this.#wait(intervalMs, () => {
       const traffic = this.#options.traffic();
-      const isSilent = traffic.heard === before.heard && traffic.sent > before.sent;
-      if (isSilent && isDoubted) this.#options.silenced();
-      else this.#goOn(traffic, isSilent);
+      const isSilent = traffic.received === before.received && traffic.sent > before.sent;
+      if (isSilent && wasSilent) this.#options.stoppedReceiving();
+      else this.#scheduleCheck(traffic, isSilent);
     });
   }
 

@@ -6,15 +6,15 @@ import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { until } from "../../testing/until.ts";
 import { ControlPlane } from "./control-plane.ts";
-import { Uplink } from "./uplink.ts";
+import { NodeSockets } from "./node-sockets.ts";
 
 const Count = new Neuron("Count", new Namespace("dev.plexo.test"), jsonCodec<number>());
 
 test("types use a new address of the host, even while the control groups cannot be joined there", async () => {
-  const opened = vi.spyOn(Uplink.prototype, "open");
+  const opened = vi.spyOn(NodeSockets.prototype, "open");
   const nodes = new MulticastNodes();
   const sender = await nodes.open();
-  const [uplink] = opened.mock.contexts as Uplink[];
+  const [uplink] = opened.mock.contexts as NodeSockets[];
   opened.mockRestore();
   const receiver = await nodes.open();
   const got: number[] = [];

@@ -10,13 +10,13 @@ import { Impulse } from "../../impulse.ts";
 import type { Incident } from "../../incident.ts";
 import { completeQueueOptions } from "../../queue.ts";
 import { until } from "../../testing/until.ts";
-import { MulticastSynapse, type SynapseHome, type SynapseTraffic } from "./synapse.ts";
+import { MulticastSynapse, type MulticastSynapseOwner, type SynapseDataPlane } from "./synapse.ts";
 
 const topic = "dev.plexo.test.Count.json";
 const groupOf = (address: number): string => `239.255.7.${address}`;
 
 /** A home with real sockets, whose groups can be kept from being joined. */
-class Home implements SynapseHome, SynapseTraffic {
+class Home implements MulticastSynapseOwner, SynapseDataPlane {
   readonly name = "home";
   readonly repeatWindows = new RepeatWindowPool();
   readonly queue = completeQueueOptions();
@@ -54,7 +54,7 @@ class Home implements SynapseHome, SynapseTraffic {
     this.incidents.push(incident);
   }
 
-  setHearing(_synapse: MulticastSynapse, hears: boolean): void {
+  setReceiving(_synapse: MulticastSynapse, hears: boolean): void {
     this.hearing.push(hears);
   }
 

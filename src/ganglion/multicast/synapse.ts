@@ -20,13 +20,13 @@ import { WireSynapse } from "../transport.ts";
 const retryMs = 1_000;
 
 /** What a synapse needs of its ganglion. */
-export interface SynapseHome extends SynapseOwner {
+export interface MulticastSynapseOwner extends SynapseOwner {
   /** Something has changed that callers of `ready` may wait for. */
   readinessChanged(topic: string): void;
 }
 
 /** What a synapse needs to send and receive. */
-export interface SynapseTraffic {
+export interface SynapseDataPlane {
   readonly queue: CompleteQueueOptions;
   readonly queueBytesMax: number;
   /** Joins the group at this address offset, to send or, if `receive` is true, to receive. */
@@ -36,7 +36,7 @@ export interface SynapseTraffic {
   /** A group could not be joined. The synapse will try again. */
   joinFailed(cause: TransportError): void;
   /** Called after each change. `isReceiving` is true if all groups to receive from are joined. */
-  setHearing(synapse: MulticastSynapse, hears: boolean): void;
+  setReceiving(synapse: MulticastSynapse, isReceiving: boolean): void;
   /** How long a closing channel answers NAKs; undefined for the default. */
   graceMs(synapse: MulticastSynapse): number | undefined;
 }
@@ -54,8 +54,8 @@ export class MulticastSynapse extends WireSynapse {
   isAdapted = false;
   /** True if the address agreement knows that this node uses the type. */
   isUsed = false;
-  readonly #home: SynapseHome;
-  readonly #traffic: SynapseTraffic;
+  readonly #ganglion: MulticastSynapseOwner;
+  readonly #dataPlane: SynapseDataPlane;
   readonly #outgoing = new Map<number, EpgmChannel>();
   readonly #incoming = new Map<number, EpgmChannel>();
   /** Channels of old addresses that still have data to send, or still answer NAKs. */
@@ -72,16 +72,16 @@ export class MulticastSynapse extends WireSynapse {
   constructor(
     topic: string,
     neuron: Neuron | undefined,
-    home: SynapseHome,
-    traffic: SynapseTraffic,
+    ganglion: MulticastSynapseOwner,
+    dataPlane: SynapseDataPlane,
   ) {
-    super(topic, neuron, home);
-    this.#home = home;
-    this.#traffic = traffic;
+    super(topic, neuron, ganglion);
+    this.#ganglion = ganglion;
+    this.#dataPlane = dataPlane;
     this.#waiting = new BoundedQueue<Impulse>({
       what: `send queue of ${topic}`,
-      ...traffic.queue,
-      bytes: { max: traffic.queueBytesMax, countOf: ({ bytes }) => bytes.length },
+      ...dataPlane.queue,
+      bytes: { max: dataPlane.queueBytesMax, countOf: ({ bytes }) => bytes.length },
       dropped: (_impulse, reason, cause) => this.dropped(reason, 1, cause),
     });
   }
@@ -117,7 +117,7 @@ export class MulticastSynapse extends WireSynapse {
   }
 
   /** Whether one socket receives both sources. */
-  hearsTogether(one: SourceId, other: SourceId): boolean {
+  shareSocket(one: SourceId, other: SourceId): boolean {
     return [...this.#incoming.values()].some(
       ({ openSources }) => openSources.includes(one) && openSources.includes(other),
     );
@@ -133,8 +133,8 @@ export class MulticastSynapse extends WireSynapse {
   }
 
   /** Updates `queueDepth`, which also counts messages that wait for reactants. */
-  countDepth(waitingToBeHeard: number): void {
-    const depth = this.#waiting.depth + waitingToBeHeard;
+  countDepth(receiveBacklog: number): void {
+    const depth = this.#waiting.depth + receiveBacklog;
     this.queueDepth += depth - this.#countedDepth;
     this.#countedDepth = depth;
   }
@@ -153,7 +153,7 @@ export class MulticastSynapse extends WireSynapse {
       if (impulse === undefined) break;
       this.#send(impulse);
     }
-    if (this.isDrained) this.#home.readinessChanged(this.topic);
+    if (this.isDrained) this.#ganglion.readinessChanged(this.topic);
   }
 
   /**
@@ -214,7 +214,7 @@ export class MulticastSynapse extends WireSynapse {
     const channels = this.channels;
     this.#outgoing.clear();
     this.#incoming.clear();
-    const graceMs = this.#traffic.graceMs(this);
+    const graceMs = this.#dataPlane.graceMs(this);
     await Promise.all(channels.map((channel) => channel.close({ lingerMs, graceMs })));
   }
 
@@ -239,19 +239,19 @@ export class MulticastSynapse extends WireSynapse {
       // Clear this first: the calls below may set another route, which needs a new run.
       this.#reconciling = undefined;
     }
-    if (!this.#isClosed) this.#traffic.setHearing(this, this.#hearsAll);
+    if (!this.#isClosed) this.#dataPlane.setReceiving(this, this.#receivesAll);
     this.pump();
-    this.#home.readinessChanged(this.topic);
+    this.#ganglion.readinessChanged(this.topic);
   }
 
-  get #hearsAll(): boolean {
+  get #receivesAll(): boolean {
     return this.#wanted.listen.every((address) => this.#incoming.has(address));
   }
 
   #joinFailed(cause: unknown): void {
     if (this.#isClosed || cause instanceof ClosedError) return;
     if (!(cause instanceof TransportError)) throw cause;
-    this.#traffic.joinFailed(cause);
+    this.#dataPlane.joinFailed(cause);
     this.#retry?.cancel();
     this.#retry = systemClock.startTimer(retryMs, () => void this.route(this.#wanted));
     // The sockets decide whether the process stays alive.
@@ -265,7 +265,7 @@ export class MulticastSynapse extends WireSynapse {
   ): Promise<void> {
     for (const address of addresses) {
       if (channels.has(address)) continue;
-      const channel = await this.#traffic.join(this, address, receive);
+      const channel = await this.#dataPlane.join(this, address, receive);
       channels.set(address, channel);
       if (receive) continue;
       try {
@@ -285,7 +285,7 @@ export class MulticastSynapse extends WireSynapse {
     this.#leaving.add(channel);
     // If the channel is closed meanwhile, its owner counts the dropped messages.
     await channel.flush().catch(() => {});
-    const closed = channel.close({ graceMs: this.#traffic.graceMs(this) });
+    const closed = channel.close({ graceMs: this.#dataPlane.graceMs(this) });
     this.pump();
     await closed;
     this.#leaving.delete(channel);
@@ -301,7 +301,7 @@ export class MulticastSynapse extends WireSynapse {
 
   /** Call it only while there is room, so that nothing waits in a channel. */
   #send(impulse: Impulse): void {
-    const frames = this.#traffic.framesOf(this, impulse);
+    const frames = this.#dataPlane.framesOf(this, impulse);
     if (frames === undefined) return;
     for (const channel of this.#outgoing.values()) void channel.offer(frames);
   }

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { UsageError } from "../../errors.ts";
 import { timerMsMax } from "../../io/clock.ts";
 import { linkOptionsOf } from "./client-options.ts";
-import { loadNats } from "./library.ts";
+import { loadNats } from "./load-library.ts";
 import type { NatsOptions } from "./options.ts";
 
 /** What the error says that such options come to. */

@@ -7,8 +7,8 @@ import { completeBackOff } from "../../io/back-off.ts";
 import { timerMsMax } from "../../io/clock.ts";
 import { checkTopic } from "../../topic.ts";
 import { authenticatorOf, checkCredentials } from "./credentials.ts";
-import type { NatsLibrary } from "./library.ts";
 import type { NatsLinkOptions } from "./link.ts";
+import type { NatsLibrary } from "./load-library.ts";
 import type { NatsOptions } from "./options.ts";
 import { inboxPrefixDefault } from "./subjects.ts";
 import { tlsOptionsOf } from "./tls.ts";
@@ -18,7 +18,7 @@ const sendHighWaterBytesDefault = 4 * 1024 * 1024;
 const connectTimeoutMsDefault = 10_000;
 const heartbeatMsDefault = 5_000;
 /** How many PINGs may be unanswered. The next heartbeat then drops the connection. */
-const mutePingsMax = 2;
+const unansweredPingsMax = 2;
 
 /** @throws {UsageError} if an option is invalid. */
 export function linkOptionsOf(options: NatsOptions, name: string): NatsLinkOptions {
@@ -38,7 +38,7 @@ export function linkOptionsOf(options: NatsOptions, name: string): NatsLinkOptio
     // The client library passes these to timers unchecked.
     timeout: Math.min(checkMilliseconds("connectTimeoutMs", connectTimeoutMs), timerMsMax),
     pingInterval: Math.min(checkMilliseconds("heartbeatMs", heartbeatMs), timerMsMax),
-    maxPingOut: mutePingsMax,
+    maxPingOut: unansweredPingsMax,
     // Credential files may be renewed, so an authorization error is not final.
     ignoreAuthErrorAbort: true,
     noAsyncTraces: true,

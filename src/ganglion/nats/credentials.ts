@@ -2,14 +2,14 @@
 import type { Authenticator } from "@nats-io/transport-node";
 import { UsageError } from "../../errors.ts";
 import { readCredentialsFile } from "../../io/credentials-file.ts";
-import type { NatsLibrary } from "./library.ts";
+import type { NatsLibrary } from "./load-library.ts";
 import type { NatsCredentials } from "./options.ts";
 
-const ways = ["user", "token", "nkeyFile", "credentialsFile"] as const;
+const loginMethods = ["user", "token", "nkeyFile", "credentialsFile"] as const;
 
 /** @throws {UsageError} if several login methods are given, or a password without a user. */
 export function checkCredentials(given: NatsCredentials): void {
-  const named = ways.filter((way) => given[way] !== undefined);
+  const named = loginMethods.filter((method) => given[method] !== undefined);
   if (named.length > 1) {
     throw new UsageError(`${named.join(" and ")} are given, which are several ways to log in`, {
       details: { given: named },

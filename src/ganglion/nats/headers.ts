@@ -17,7 +17,7 @@ import {
 } from "../../protocol/nats-headers.ts";
 import { traceContextOf } from "../../trace-context.ts";
 import type { NatsArrival } from "./arrival.ts";
-import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at.ts";
+import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 
 const utf8 = new TextEncoder();
 /**
@@ -145,7 +145,7 @@ export function deliveryOf(
 }
 
 /** The part of a message that is needed to read its headers. */
-interface Headed {
+interface WithHeaders {
   readonly headers?: MsgHdrs | undefined;
 }
 
@@ -160,7 +160,7 @@ export function publishOptionsOf(headers: Uint8Array, reply?: string): PublishOp
 }
 
 /** An incoming message, parsed by the client library or by `ShortMessageParser`. */
-export interface Received extends Headed {
+export interface ReceivedMessage extends WithHeaders {
   readonly subject: string;
   readonly data: Uint8Array;
   /** The subject on which the sender expects a reply. */
@@ -198,7 +198,7 @@ export function isCopied(headers: MsgHdrs | undefined, topicHash: number): boole
  * @throws {PeerError} if its id is invalid.
  */
 export function arrivalOf(
-  { data: bytes, id, headers }: Received,
+  { data: bytes, id, headers }: ReceivedMessage,
   topicHash: number,
   isRequest = false,
 ): NatsArrival {

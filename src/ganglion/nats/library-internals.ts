@@ -11,7 +11,7 @@
  */
 import type { ConsumerMessages } from "@nats-io/jetstream";
 import type { NatsConnection, Subscription } from "@nats-io/transport-node";
-import type { Received } from "./headers.ts";
+import type { ReceivedMessage } from "./headers.ts";
 
 interface Handle {
   ref(): unknown;
@@ -19,9 +19,9 @@ interface Handle {
 }
 
 /** Receives the messages of a subscription. */
-type Callback = (error: null, message: Received) => void;
+type Callback = (error: null, message: ReceivedMessage) => void;
 
-interface Inside {
+interface ConnectionInternals {
   readonly protocol?: {
     readonly transport?: { readonly socket?: Handle; discard?(): void };
     readonly heartbeats?: { readonly timer?: Handle };
@@ -35,7 +35,7 @@ interface Inside {
 
 /** Sets whether the current socket and timer of `connection` keep the process alive. */
 export function holdProcess(connection: NatsConnection, isReferenced: boolean): void {
-  const { protocol } = connection as unknown as Inside;
+  const { protocol } = connection as unknown as ConnectionInternals;
   for (const handle of [protocol?.transport?.socket, protocol?.heartbeats?.timer]) {
     if (isReferenced) handle?.ref();
     else handle?.unref();
@@ -48,46 +48,46 @@ export function holdProcess(connection: NatsConnection, isReferenced: boolean): 
  * when the operating system times out.
  */
 export function discardSocket(connection: NatsConnection): void {
-  (connection as unknown as Inside).protocol?.transport?.discard?.();
+  (connection as unknown as ConnectionInternals).protocol?.transport?.discard?.();
 }
 
 /**
  * Returns a function that sends raw bytes after all earlier publishes; undefined if the library
  * does not allow that.
  */
-export function senderOf(connection: NatsConnection): ((bytes: Uint8Array) => void) | undefined {
-  const { protocol } = connection as unknown as Inside;
+export function rawSenderOf(connection: NatsConnection): ((bytes: Uint8Array) => void) | undefined {
+  const { protocol } = connection as unknown as ConnectionInternals;
   if (typeof protocol?.sendCommand !== "function") return undefined;
   return (bytes) => protocol.sendCommand?.(bytes);
 }
 
 /** The client library's protocol parser. */
-export interface LibraryReader {
+export interface LibraryParser {
   /** Parses received bytes, which need not be aligned with messages. */
   parse(received: Buffer): void;
   /** True if the parser is between two messages. */
-  isBetween(): boolean;
+  isBetweenMessages(): boolean;
   /** The callback of a subscription; undefined once the subscription has ended. */
   callbackOf(subscription: number): Callback | undefined;
 }
 
 /** Puts a custom parser in front of the library's on the current connection, if possible. */
-export function readBefore(
+export function interceptParser(
   connection: NatsConnection,
-  readerOn: (library: LibraryReader) => { read(received: Buffer): void },
+  readerOn: (library: LibraryParser) => { read(received: Buffer): void },
 ): void {
-  const { parser, subscriptions } = (connection as unknown as Inside).protocol ?? {};
+  const { parser, subscriptions } = (connection as unknown as ConnectionInternals).protocol ?? {};
   if (parser?.state === undefined || subscriptions === undefined) return;
   const reader = readerOn({
     parse: parser.parse.bind(parser),
-    isBetween: () => parser.state === 0,
+    isBetweenMessages: () => parser.state === 0,
     callbackOf: (subscription) => subscriptions.get(subscription)?.callback,
   });
   parser.parse = (received) => reader.read(received);
 }
 
 /** Unrefs a consumer's heartbeat timer: only the connection should keep the process alive. */
-export function releaseTimer(messages: ConsumerMessages): void {
+export function unrefConsumerTimer(messages: ConsumerMessages): void {
   const { monitor } = messages as {
     readonly monitor?: { readonly timer?: Partial<Handle> } | null;
   };

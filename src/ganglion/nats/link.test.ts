@@ -5,8 +5,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { until } from "../../testing/until.ts";
 import { NatsGanglion } from "../nats.ts";
 import { linkOptionsOf } from "./client-options.ts";
-import { loadNats } from "./library.ts";
 import { NatsLink } from "./link.ts";
+import { loadNats } from "./load-library.ts";
 
 /** A server that greets so many connections, and has nothing to say to those that come later. */
 class FallingSilentServer {

@@ -16,15 +16,15 @@ import type { Label } from "../../identity.ts";
 import { BackOff } from "../../io/back-off.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { SocketGuard } from "../../io/socket-guard.ts";
-import { connectError } from "./failures.ts";
-import type { Received } from "./headers.ts";
-import type { NatsLibrary } from "./library.ts";
-import { discardSocket, holdProcess, senderOf } from "./library-internals.ts";
-import { refusalIn } from "./refusal.ts";
+import { connectError } from "./connect-error.ts";
+import type { ReceivedMessage } from "./headers.ts";
+import { discardSocket, holdProcess, rawSenderOf } from "./library-internals.ts";
+import type { NatsLibrary } from "./load-library.ts";
+import { parsePermissionViolation } from "./permission-violation.ts";
 import { SendWindow } from "./send-window.ts";
-import { explain, isRefusal } from "./server-errors.ts";
-import { ShortMessages, type ShortTopic, shortByteCountMax } from "./short-messages.ts";
-import { isAboutServices, isTalkOfPlexuses } from "./subjects.ts";
+import { explain, isAuthRejection } from "./server-errors.ts";
+import { ShortMessageWriter, type ShortTopic, shortByteCountMax } from "./short-message-writer.ts";
+import { isControlSubject, isDiscoverySubject } from "./subjects.ts";
 
 export interface NatsLinkOptions {
   /** `HOST:PORT` of each server, for error messages. */
@@ -55,16 +55,16 @@ export interface NatsLinkOwner {
 }
 
 /** A subscription that survives reconnects. */
-export interface Standing {
+export interface NatsSubscription {
   readonly subject: string;
   readonly queue: string | undefined;
-  readonly callback: (error: Error | null, message: Received) => void;
+  readonly callback: (error: Error | null, message: ReceivedMessage) => void;
   /** True if the program works without the subscription, so a denial is not reported. */
   readonly isOptional?: boolean;
   /** True while the subscription drains: it is no longer wanted, but still accepts messages. */
   isEnding?: boolean;
   /** The subscription on the current connection. */
-  subscription?: Subscription;
+  current?: Subscription;
   /** The permission error, if the server denied the subscription on the current connection. */
   refusal?: TransportError | undefined;
 }
@@ -74,14 +74,14 @@ export class NatsLink {
   readonly #owner: NatsLinkOwner;
   readonly #window: SendWindow;
   readonly #backOff: BackOff;
-  readonly #standing = new Set<Standing>();
+  readonly #subscriptions = new Set<NatsSubscription>();
   /** The `reject` functions of callers that await a PONG; called if the connection breaks. */
   readonly #flushing = new Set<(cause: Error) => void>();
   /** Closes the sockets of failed attempts, which the library leaks and does not expose. */
   readonly #guard = new SocketGuard();
   #connection: NatsConnection | undefined;
   /** The writer for the current connection. */
-  #short: ShortMessages | undefined;
+  #shortWriter: ShortMessageWriter | undefined;
   #isConnected = false;
   /** True while the link moves to another server, and sends nothing more on this connection. */
   #isLeaving = false;
@@ -153,11 +153,11 @@ export class NatsLink {
           reconnectDelayHandler: () => this.#retryDelayMs(),
         };
         const connection = await this.#guard.during(() => library.connect(options));
-        await this.#use(connection, library);
+        await this.#adopt(connection, library);
         return;
       } catch (cause) {
         const error = connectError(this.#options.servers, cause, library);
-        if (this.#isClosing || isFinal({ isRefused: isRefusal(cause, library) })) throw error;
+        if (this.#isClosing || isFinal({ isRefused: isAuthRejection(cause, library) })) throw error;
         this.#owner.failed("there is no connection yet", error);
       }
       await this.pause(this.#backOff.next());
@@ -168,8 +168,8 @@ export class NatsLink {
   /** Half the time since the connection was lost, within the limits, so attempts back off. */
   #retryDelayMs(): number {
     const { retryMinMs, retryMaxMs } = this.#options;
-    const takenMs = this.#lostMs === undefined ? 0 : systemClock.nowMs() - this.#lostMs;
-    return Math.min(retryMaxMs, Math.max(retryMinMs, takenMs / 2));
+    const elapsedMs = this.#lostMs === undefined ? 0 : systemClock.nowMs() - this.#lostMs;
+    return Math.min(retryMaxMs, Math.max(retryMinMs, elapsedMs / 2));
   }
 
   /** Resolves after `delayMs`, at `close`, or when another pause begins. */
@@ -187,21 +187,21 @@ export class NatsLink {
     this.#pause?.end();
   }
 
-  async #use(connection: NatsConnection, library: NatsLibrary): Promise<void> {
+  async #adopt(connection: NatsConnection, library: NatsLibrary): Promise<void> {
     if (this.#isClosing) {
       await connection.close();
       return;
     }
     this.#connection = connection;
     if (!this.#isReferenced) holdProcess(connection, false);
-    for (const each of this.#standing) begin(each, connection);
+    for (const each of this.#subscriptions) subscribeOn(each, connection);
     void this.#watch(connection);
-    void connection.closed().then((cause) => this.#ended(library, cause));
+    void connection.closed().then((cause) => this.#reconnectAfterClose(library, cause));
     this.#connected(connection);
   }
 
   /** Connects again after the client library gave up, for example on unreadable credentials. */
-  async #ended(library: NatsLibrary, cause: unknown): Promise<void> {
+  async #reconnectAfterClose(library: NatsLibrary, cause: unknown): Promise<void> {
     if (this.#isClosing) return;
     this.#disconnected();
     this.#owner.failed("the connection was given up, and is made anew", cause);
@@ -211,10 +211,10 @@ export class NatsLink {
   }
 
   async #watch(connection: NatsConnection): Promise<void> {
-    for await (const status of connection.status()) this.#heed(connection, status);
+    for await (const status of connection.status()) this.#handleStatus(connection, status);
   }
 
-  #heed(connection: NatsConnection, status: Status): void {
+  #handleStatus(connection: NatsConnection, status: Status): void {
     switch (status.type) {
       case "disconnect":
         this.#disconnected();
@@ -224,49 +224,49 @@ export class NatsLink {
         // While closing, the subscriptions have ended and no messages are accepted.
         if (this.#isClosing) return;
         // The library does not renew a denied subscription, but the server may permit it now.
-        for (const each of this.#standing) {
-          if (each.subscription?.isClosed()) begin(each, connection);
+        for (const each of this.#subscriptions) {
+          if (each.current?.isClosed()) subscribeOn(each, connection);
         }
         this.#connected(connection);
         return;
       case "ping":
         // Ask at each heartbeat, so that a few small messages get confirmed too.
-        this.#window.askToConfirm();
+        this.#window.requestConfirmation();
         // The heartbeat has a new timer.
         if (!this.#isReferenced) holdProcess(connection, false);
         return;
       case "ldm":
-        void this.#leave(connection, status.server);
+        void this.#leaveLameDuck(connection, status.server);
         return;
       case "error":
-        this.#object(connection.getServer(), status.error);
+        this.#handleServerError(connection.getServer(), status.error);
         return;
       default:
     }
   }
 
-  #object(server: string, error: Error): void {
-    const refusal = refusalIn(error.message);
+  #handleServerError(server: string, error: Error): void {
+    const refusal = parsePermissionViolation(error.message);
     if (refusal === undefined) this.#owner.failed(`the NATS server at ${server} objects`, error);
     else if (refusal.operation === "publish") this.#owner.refused(refusal.subject, error);
-    else this.#refuse(refusal.subject, error);
+    else this.#subscriptionDenied(refusal.subject, error);
   }
 
   /** Handles a denied subscription, which may be one of the library's own. */
-  #refuse(subject: string, cause: Error): void {
+  #subscriptionDenied(subject: string, cause: Error): void {
     const what = `the NATS server does not let this end subscribe to ${subject}`;
     const refusal = new TransportError(explain(what, cause), { cause, details: { subject } });
-    const refused = [...this.#standing].filter((each) => each.subject === subject);
+    const refused = [...this.#subscriptions].filter((each) => each.subject === subject);
     for (const each of refused) each.refusal = refusal;
     const isOptional = refused.length > 0 && refused.every((each) => each.isOptional === true);
     // A program works without optional, control and service discovery subscriptions.
-    const isNeeded = !isOptional && !isTalkOfPlexuses(subject) && !isAboutServices(subject);
+    const isNeeded = !isOptional && !isControlSubject(subject) && !isDiscoverySubject(subject);
     if (isNeeded) this.#owner.failed(what, cause, subject);
   }
 
   #connected(connection: NatsConnection): void {
-    const send = senderOf(connection);
-    this.#short = send && new ShortMessages(send);
+    const send = rawSenderOf(connection);
+    this.#shortWriter = send && new ShortMessageWriter(send);
     this.#isConnected = true;
     this.#isLeaving = false;
     this.#lostMs = undefined;
@@ -277,19 +277,19 @@ export class NatsLink {
   #disconnected(why: Error = new TransportError("it was lost")): void {
     if (!this.#isConnected) return;
     this.#isConnected = false;
-    this.#short?.close();
-    this.#short = undefined;
+    this.#shortWriter?.close();
+    this.#shortWriter = undefined;
     this.#lostMs = systemClock.nowMs();
-    for (const each of this.#standing) each.refusal = undefined;
+    for (const each of this.#subscriptions) each.refusal = undefined;
     for (const fail of this.#flushing) fail(why);
     this.#flushing.clear();
-    this.#owner.disconnected(this.#connection?.getServer() ?? "", this.#window.giveUp());
+    this.#owner.disconnected(this.#connection?.getServer() ?? "", this.#window.reset());
   }
 
   /**
    * Moves to another server, if any, because the current one is in lame duck mode (shutting down).
    */
-  async #leave(connection: NatsConnection, server: string): Promise<void> {
+  async #leaveLameDuck(connection: NatsConnection, server: string): Promise<void> {
     const others = new Set([...this.#options.servers, ...(connection.info?.connect_urls ?? [])]);
     others.delete(server);
     const isAlone = others.size === 0;
@@ -308,8 +308,8 @@ export class NatsLink {
    * @returns False if the message is too long for this fast path, and was not sent.
    */
   publishShort(topic: ShortTopic, label: Label, payload: Uint8Array): boolean {
-    if (this.#short === undefined || payload.length > shortByteCountMax) return false;
-    this.#window.add(this.#short.write(topic, label, payload));
+    if (this.#shortWriter === undefined || payload.length > shortByteCountMax) return false;
+    this.#window.add(this.#shortWriter.write(topic, label, payload));
     return true;
   }
 
@@ -318,7 +318,7 @@ export class NatsLink {
    * @throws {Error} if it is too long for the server.
    */
   publish(subject: string, payload: Uint8Array, options: PublishOptions, bytes: number): void {
-    this.#short?.flush();
+    this.#shortWriter?.flush();
     this.#connection?.publish(subject, payload, options);
     this.#window.add(bytes);
   }
@@ -330,23 +330,23 @@ export class NatsLink {
    */
   publishUncounted(subject: string, payload: Uint8Array, options: PublishOptions): void {
     if (!this.#isConnected) return;
-    this.#short?.flush();
+    this.#shortWriter?.flush();
     this.#connection?.publish(subject, payload, options);
   }
 
   /** Subscribes on this connection and all later ones. */
-  subscribe(standing: Standing): void {
-    this.#standing.add(standing);
+  subscribe(subscription: NatsSubscription): void {
+    this.#subscriptions.add(subscription);
     // While disconnected, the next connection sends all subscriptions.
     if (this.#connection?.isClosed() === false && !this.#isClosing)
-      begin(standing, this.#connection);
+      subscribeOn(subscription, this.#connection);
   }
 
   /** Drains the subscription: resolves when its messages in flight have arrived. */
-  async unsubscribe(standing: Standing): Promise<void> {
-    this.#standing.delete(standing);
+  async unsubscribe(subscription: NatsSubscription): Promise<void> {
+    this.#subscriptions.delete(subscription);
     // Without a connection there is no subscription to end.
-    if (!this.#isClosing) await standing.subscription?.drain().catch(() => {});
+    if (!this.#isClosing) await subscription.current?.drain().catch(() => {});
   }
 
   /**
@@ -360,12 +360,12 @@ export class NatsLink {
   async #ping(): Promise<void> {
     const connection = this.#connection;
     if (connection === undefined || !this.#isConnected) throw new TransportError("there is none");
-    this.#short?.flush();
+    this.#shortWriter?.flush();
     // The library's flush settles late during a reconnect, and never if the library closes first.
     await new Promise<void>((resolve, reject) => {
       this.#flushing.add(reject);
-      const over = (): void => void this.#flushing.delete(reject);
-      connection.flush().then(resolve, reject).finally(over);
+      const forget = (): void => void this.#flushing.delete(reject);
+      connection.flush().then(resolve, reject).finally(forget);
     });
   }
 
@@ -384,8 +384,8 @@ export class NatsLink {
     this.#guard.close();
     const connection = this.#connection;
     if (connection === undefined) return;
-    this.#short?.flush();
-    this.#window.askToConfirm();
+    this.#shortWriter?.flush();
+    this.#window.requestConfirmation();
     if (this.#isConnected) await Promise.race([connection.drain().catch(() => {}), lingerOver]);
     // Does nothing after a complete drain, which closes the connection.
     await connection.close();
@@ -404,8 +404,8 @@ export class NatsLink {
   }
 }
 
-function begin(standing: Standing, connection: NatsConnection): void {
-  const { subject, queue, callback } = standing;
+function subscribeOn(subscription: NatsSubscription, connection: NatsConnection): void {
+  const { subject, queue, callback } = subscription;
   const options = queue === undefined ? { callback } : { callback, queue };
-  standing.subscription = connection.subscribe(subject, options);
+  subscription.current = connection.subscribe(subject, options);
 }

@@ -41,11 +41,11 @@ test("there is room until the maximum number of bytes is under way, and again wh
 
 test("a few bytes are confirmed only on request, and there is only one request at a time", async () => {
   const { window, probes } = makeWindow(1_000);
-  window.askToConfirm();
+  window.requestConfirmation();
   window.add(1);
   expect(probes).toHaveLength(0);
-  window.askToConfirm();
-  window.askToConfirm();
+  window.requestConfirmation();
+  window.requestConfirmation();
   expect(probes).toHaveLength(1);
   probes[0]?.answer();
   await microtasks();
@@ -55,8 +55,8 @@ test("a few bytes are confirmed only on request, and there is only one request a
 test("messages under way when the connection breaks are counted once", async () => {
   const { window, probes, confirmations } = makeWindow(100);
   for (const _ of [1, 2, 3]) window.add(50);
-  expect(window.giveUp()).toBe(3);
-  expect(window.giveUp()).toBe(0);
+  expect(window.reset()).toBe(3);
+  expect(window.reset()).toBe(0);
   expect(window.hasRoom).toBe(true);
   for (const probe of probes) probe.break();
   await microtasks();

@@ -44,11 +44,11 @@ export class SendWindow {
     this.#sentCount += 1;
     this.#sentBytes += bytes;
     const unprobedBytes = this.#sentBytes - this.#probedBytes;
-    if (unprobedBytes * probesPerWindow >= this.#bytesMax) this.askToConfirm();
+    if (unprobedBytes * probesPerWindow >= this.#bytesMax) this.requestConfirmation();
   }
 
   /** Sends a PING if messages were sent since the last one. */
-  askToConfirm(): void {
+  requestConfirmation(): void {
     if (this.#sentCount === this.#probedCount) return;
     // If the connection breaks, the owner is notified separately, and calls `reset`.
     this.flushed().catch(() => {});
@@ -70,7 +70,7 @@ export class SendWindow {
    * Forgets all messages, because the connection is gone.
    * @returns How many may not have arrived.
    */
-  giveUp(): number {
+  reset(): number {
     const count = this.unconfirmedCount;
     this.#probedCount = this.#confirmedCount = this.#sentCount;
     this.#probedBytes = this.#confirmedBytes = this.#sentBytes;

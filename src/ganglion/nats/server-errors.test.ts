@@ -3,13 +3,13 @@ import { jserrors } from "@nats-io/jetstream/internal";
 import { errors } from "@nats-io/transport-node";
 import { expect, test } from "vitest";
 import { TransportError, UsageError } from "../../errors.ts";
-import { loadNats } from "./library.ts";
+import { loadNats } from "./load-library.ts";
 import {
+  classifyError,
+  classifyReply,
   explain,
-  isRefusal,
+  isAuthRejection,
   isServerError,
-  judge,
-  judgeAnswer,
   streamNotFound,
 } from "./server-errors.ts";
 
@@ -60,15 +60,17 @@ const rows = [
 test.each(rows)("%s, up to the %s: %i, %i, %s", (outlook, fault, code, err_code, description) => {
   const expected = { isPassing: outlook === "passes", fault };
   const answer = { code, err_code, description };
-  expect(judgeAnswer(answer)).toMatchObject(expected);
+  expect(classifyReply(answer)).toMatchObject(expected);
   const thrown = new JetStreamApiError(answer);
-  expect(judge(thrown)).toMatchObject(expected);
-  expect(judge(new UsageError("it cannot be made", { cause: thrown }))).toMatchObject(expected);
+  expect(classifyError(thrown)).toMatchObject(expected);
+  expect(classifyError(new UsageError("it cannot be made", { cause: thrown }))).toMatchObject(
+    expected,
+  );
 });
 
 test("a missing permission stays until somebody allows it", () => {
   const cause = new errors.PermissionViolationError("no", "publish", "a");
-  expect(judge(cause)).toMatchObject({ isPassing: false, fault: "server" });
+  expect(classifyError(cause)).toMatchObject({ isPassing: false, fault: "server" });
   expect(explain("a is not sent", cause)).toBe(
     "a is not sent: no; allow it in the user's permissions",
   );
@@ -79,24 +81,26 @@ test.each([
   [true, "Account Authentication Expired"],
   [false, "Authentication Timeout"],
 ])("whether the server refuses the user for good: %s, %s", (isFinal, text) => {
-  expect(isRefusal(new errors.AuthorizationError(text), loadNats())).toBe(isFinal);
+  expect(isAuthRejection(new errors.AuthorizationError(text), loadNats())).toBe(isFinal);
 });
 
 test("JetStream may start later than its server", () => {
   const cause = new jserrors.JetStreamNotEnabled("jetstream is not enabled");
-  expect(judge(cause).isPassing).toBe(true);
+  expect(classifyError(cause).isTransient).toBe(true);
   expect(explain("there is no stream", cause)).toMatch(/ not enabled; start the server with -js/);
   const silence = new errors.RequestError("none", { cause: new errors.NoRespondersError("$JS") });
   expect(explain("there is no stream", silence)).toMatch(/: none; start the server with -js/);
 });
 
 test("what no server has said passes, unless this end was used wrongly", () => {
-  expect(judge(new errors.TimeoutError()).isPassing).toBe(true);
-  expect(judge(new TransportError("lost", { cause: new Error("ECONNRESET") })).isPassing).toBe(
-    true,
-  );
-  expect(judge(undefined).isPassing).toBe(true);
-  expect(judge(new UsageError("no package", { cause: new Error("not found") }))).toMatchObject({
+  expect(classifyError(new errors.TimeoutError()).isTransient).toBe(true);
+  expect(
+    classifyError(new TransportError("lost", { cause: new Error("ECONNRESET") })).isTransient,
+  ).toBe(true);
+  expect(classifyError(undefined).isTransient).toBe(true);
+  expect(
+    classifyError(new UsageError("no package", { cause: new Error("not found") })),
+  ).toMatchObject({
     isPassing: false,
     fault: "program",
   });

@@ -7,11 +7,11 @@
  */
 import { UsageError } from "../../errors.ts";
 import { reasonOf } from "../../text/cause.ts";
-import type { NatsLibrary } from "./library.ts";
+import type { NatsLibrary } from "./load-library.ts";
 
-export interface Judgement {
+export interface ErrorClassification {
   /** Whether the same request may succeed later. */
-  readonly isPassing: boolean;
+  readonly isTransient: boolean;
   /** Who can fix it: the author of this program, or the operator of the server. */
   readonly fault: "program" | "server";
   /** The remedy, for the end of an error message. Undefined if only the server's text can help. */
@@ -33,7 +33,7 @@ export const consumerNotFound = 10_014;
 
 const storeFailed = 10_077;
 /** Transient statuses below 500: the resource may be created later, or the server was too slow. */
-const passingStatuses: ReadonlySet<number> = new Set([404, 408, 409, 429]);
+const transientStatuses: ReadonlySet<number> = new Set([404, 408, 409, 429]);
 
 const startJetStream =
   "start the server with -js, and allow JetStream to the account; if another server has the stream, " +
@@ -42,69 +42,73 @@ const moreStorage = "give the server or the account more storage, or the stream 
 const shareService = "let the programs that share its messages use one service";
 const smallerMessage = "send it in parts, or raise the limit of the stream";
 
-const missingJetStream = passing("server", startJetStream);
-const forbidden = final("server", "allow it in the user's permissions");
-const misused = final("program");
-const unknown = passing("server");
+const missingJetStream = transient("server", startJetStream);
+const forbidden = permanent("server", "allow it in the user's permissions");
+const misused = permanent("program");
+const unknown = transient("server");
 
 /** Errors whose status is misleading, and errors with a remedy. */
-const known: ReadonlyMap<unknown, Judgement> = new Map([
+const known: ReadonlyMap<unknown, ErrorClassification> = new Map([
   // Transient: the state of the cluster, the account or other clients can change by itself.
-  [10_002, passing("server", moreStorage)],
-  [10_005, passing("server", "start the servers that are missing, or ask for fewer replicas")],
-  [10_013, passing("server")],
-  [10_023, passing("server", moreStorage)],
-  [10_026, passing("server", "end other consumers, or raise the limit (max_consumers)")],
-  [10_028, passing("server", moreStorage)],
+  [10_002, transient("server", moreStorage)],
+  [10_005, transient("server", "start the servers that are missing, or ask for fewer replicas")],
+  [10_013, transient("server")],
+  [10_023, transient("server", moreStorage)],
+  [10_026, transient("server", "end other consumers, or raise the limit (max_consumers)")],
+  [10_028, transient("server", moreStorage)],
   [10_039, missingJetStream],
-  [10_047, passing("server", moreStorage)],
-  [10_058, passing("server")],
+  [10_047, transient("server", moreStorage)],
+  [10_058, transient("server")],
   [10_076, missingJetStream],
-  [10_099, passing("program", shareService)],
-  [10_100, passing("program", shareService)],
-  [10_104, passing("server")],
-  [10_105, passing("server")],
-  [10_124, passing("server")],
-  [10_148, passing("server")],
-  [10_149, passing("server")],
-  [10_202, passing("server")],
-  [10_226, passing("server")],
+  [10_099, transient("program", shareService)],
+  [10_100, transient("program", shareService)],
+  [10_104, transient("server")],
+  [10_105, transient("server")],
+  [10_124, transient("server")],
+  [10_148, transient("server")],
+  [10_149, transient("server")],
+  [10_202, transient("server")],
+  [10_226, transient("server")],
   // Permanent: these last until the program or the configuration is changed.
-  [10_027, final("server", "remove a stream, or raise the account's limit (max_streams)")],
-  [10_052, final("program")],
-  [10_054, final("program", smallerMessage)],
-  [10_065, final("program", "use that stream, which has the topic already, or set a prefix")],
-  [10_074, final("program", "leave out replicas, or run the server in a cluster")],
-  [10_097, final("program", "use a shorter topic")],
-  [10_109, final("server", "use another stream")],
-  [10_113, final("program", "set bytesMax, which this account demands")],
-  [10_120, final("server", "give the account a limit for so many replicas")],
-  [10_121, final("program", "set a smaller inFlightMax")],
-  [10_122, final("program", "set a smaller bytesMax")],
+  [10_027, permanent("server", "remove a stream, or raise the account's limit (max_streams)")],
+  [10_052, permanent("program")],
+  [10_054, permanent("program", smallerMessage)],
+  [10_065, permanent("program", "use that stream, which has the topic already, or set a prefix")],
+  [10_074, permanent("program", "leave out replicas, or run the server in a cluster")],
+  [10_097, permanent("program", "use a shorter topic")],
+  [10_109, permanent("server", "use another stream")],
+  [10_113, permanent("program", "set bytesMax, which this account demands")],
+  [10_120, permanent("server", "give the account a limit for so many replicas")],
+  [10_121, permanent("program", "set a smaller inFlightMax")],
+  [10_122, permanent("program", "set a smaller bytesMax")],
 ]);
 
 /** Classifies an error in a reply from the server. */
-export function judgeAnswer({ code, err_code: errorCode, description }: ServerError): Judgement {
+export function classifyReply({
+  code,
+  err_code: errorCode,
+  description,
+}: ServerError): ErrorClassification {
   // All store errors share one code. This message is too long for any file-based stream; the other
   // store errors are transient.
   if (errorCode === storeFailed && description === "message too large") {
-    return final("program", smallerMessage);
+    return permanent("program", smallerMessage);
   }
-  const judgement = known.get(errorCode);
-  if (judgement !== undefined) return judgement;
-  const isPassing = typeof code !== "number" || code >= 500 || passingStatuses.has(code);
-  return isPassing ? unknown : misused;
+  const classification = known.get(errorCode);
+  if (classification !== undefined) return classification;
+  const isTransient = typeof code !== "number" || code >= 500 || transientStatuses.has(code);
+  return isTransient ? unknown : misused;
 }
 
 /**
  * Classifies what a request has thrown: a client library error, or a plexo error that wraps one.
  */
-export function judge(cause: unknown): Judgement {
-  return findJudgement(cause) ?? (cause instanceof UsageError ? misused : unknown);
+export function classifyError(cause: unknown): ErrorClassification {
+  return findClassification(cause) ?? (cause instanceof UsageError ? misused : unknown);
 }
 
 /** Undefined if the error did not come from a server. */
-function findJudgement(cause: unknown): Judgement | undefined {
+function findClassification(cause: unknown): ErrorClassification | undefined {
   // Check by shape, not by class, because the library may be loaded twice.
   const {
     name,
@@ -117,19 +121,19 @@ function findJudgement(cause: unknown): Judgement | undefined {
   >;
   if (typeof operation === "string") return forbidden;
   if (typeof status === "number") {
-    return judgeAnswer({ code: status, err_code: code, description: reasonOf(cause) });
+    return classifyReply({ code: status, err_code: code, description: reasonOf(cause) });
   }
   // `NoResponders` is the cause of `JetStreamNotEnabled`, which is missing if the two client
   // libraries differ in version.
   if (name === "JetStreamNotEnabled" || name === "NoResponders") return missingJetStream;
-  return inner === undefined ? undefined : findJudgement(inner);
+  return inner === undefined ? undefined : findClassification(inner);
 }
 
 /**
  * Whether the server rejects this user, so that a retry does not help. An authentication timeout of
  * a busy server has the same error class, but does not count.
  */
-export function isRefusal(cause: unknown, library: NatsLibrary): boolean {
+export function isAuthRejection(cause: unknown, library: NatsLibrary): boolean {
   const isAboutUser =
     cause instanceof library.AuthorizationError ||
     cause instanceof library.UserAuthenticationExpiredError;
@@ -143,15 +147,15 @@ export function isServerError(cause: unknown, errorCode: number): boolean {
 
 /** Builds an error message from what failed, its cause, and the remedy. */
 export function explain(what: string, cause: unknown): string {
-  const { remedy } = judge(cause);
+  const { remedy } = classifyError(cause);
   const reason = `${what}: ${reasonOf(cause)}`;
   return remedy === undefined ? reason : `${reason}; ${remedy}`;
 }
 
-function passing(fault: Judgement["fault"], remedy?: string): Judgement {
-  return { isPassing: true, fault, remedy };
+function transient(fault: ErrorClassification["fault"], remedy?: string): ErrorClassification {
+  return { isTransient: true, fault, remedy };
 }
 
-function final(fault: Judgement["fault"], remedy?: string): Judgement {
-  return { isPassing: false, fault, remedy };
+function permanent(fault: ErrorClassification["fault"], remedy?: string): ErrorClassification {
+  return { isTransient: false, fault, remedy };
 }

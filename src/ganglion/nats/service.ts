@@ -17,8 +17,8 @@ import {
 import { callRoles } from "../../protocol/questions/call-mark.ts";
 import { version } from "../../version.ts";
 import type { Request, ServiceEndpoint } from "../requests.ts";
-import { arrivalOf, publishOptionsOf, type Received } from "./headers.ts";
-import type { NatsLink, Standing } from "./link.ts";
+import { arrivalOf, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
+import type { NatsLink, NatsSubscription } from "./link.ts";
 import type { Subjects } from "./subjects.ts";
 
 const utf8 = new TextEncoder();
@@ -32,11 +32,11 @@ const failedStatus = 500;
 export class NatsService {
   readonly #link: NatsLink;
   readonly #subjects: Subjects;
-  readonly #served = new Map<string, () => Endpoint>();
+  readonly #endpoints = new Map<string, () => Endpoint>();
   readonly #identity: Omit<Service, "endpoints" | "plexusName">;
   #plexusName: string | undefined;
   /** The service discovery subscriptions; empty while there is no endpoint. */
-  #descriptions: readonly Standing[] = [];
+  #discovery: readonly NatsSubscription[] = [];
 
   constructor(link: NatsLink, subjects: Subjects) {
     this.#link = link;
@@ -49,30 +49,30 @@ export class NatsService {
     };
   }
 
-  take(topic: string, endpoint: ServiceEndpoint): () => Promise<void> {
+  addEndpoint(topic: string, endpoint: ServiceEndpoint): () => Promise<void> {
     const subject = this.#subjects.of(topic);
     const topicHash = topicHashOf(topic);
-    const standing = this.#subscribe(subject, serviceQueueGroup, (message, respond) => {
+    const subscription = this.#subscribe(subject, serviceQueueGroup, (message, respond) => {
       const request = requestOf(message, topicHash, respond);
       if (request !== undefined) endpoint.take(request);
     });
-    if (this.#served.size === 0) this.#descriptions = this.#describe();
+    if (this.#endpoints.size === 0) this.#discovery = this.#subscribeToDiscovery();
     const name = topic.replaceAll(/[^\w-]/g, "-");
-    this.#served.set(topic, () => ({ name, subject, ...endpoint.stats() }));
+    this.#endpoints.set(topic, () => ({ name, subject, ...endpoint.stats() }));
     this.#plexusName = endpoint.plexusName;
     return async () => {
-      this.#served.delete(topic);
-      const ended = [standing, ...(this.#served.size === 0 ? this.#descriptions : [])];
+      this.#endpoints.delete(topic);
+      const ended = [subscription, ...(this.#endpoints.size === 0 ? this.#discovery : [])];
       await Promise.all(ended.map((each) => this.#link.unsubscribe(each)));
     };
   }
 
   get #service(): Service {
-    const endpoints = [...this.#served.values()].map((describe) => describe());
+    const endpoints = [...this.#endpoints.values()].map((describe) => describe());
     return { ...this.#identity, plexusName: this.#plexusName, endpoints };
   }
 
-  #describe(): Standing[] {
+  #subscribeToDiscovery(): NatsSubscription[] {
     const { name, id } = this.#identity;
     return serviceVerbs.flatMap((verb) =>
       ["", `.${name}`, `.${name}.${id}`].map((which) =>
@@ -99,25 +99,29 @@ export class NatsService {
   #subscribe(
     subject: string,
     queue: string | undefined,
-    take: (message: Received, respond: Respond) => void,
-  ): Standing {
-    const standing: Standing = {
+    handle: (message: ReceivedMessage, respond: Respond) => void,
+  ): NatsSubscription {
+    const subscription: NatsSubscription = {
       subject,
       queue,
       callback: (error, message) => {
         // The link reports errors. A message without a reply subject is not a request.
         if (error !== null || !message.reply) return;
         const { reply } = message;
-        take(message, (payload, headers) => this.#respond(reply, payload, headers));
+        handle(message, (payload, headers) => this.#respond(reply, payload, headers));
       },
     };
-    this.#link.subscribe(standing);
-    return standing;
+    this.#link.subscribe(subscription);
+    return subscription;
   }
 }
 
 /** Undefined for a malformed request, and for one from a plexus that has chosen its responder. */
-function requestOf(message: Received, topicHash: number, respond: Respond): Request | undefined {
+function requestOf(
+  message: ReceivedMessage,
+  topicHash: number,
+  respond: Respond,
+): Request | undefined {
   try {
     const { bytes: payload, label, notes } = arrivalOf(message, topicHash);
     if (label !== undefined && notes?.call?.[0] !== callRoles.open) return undefined;

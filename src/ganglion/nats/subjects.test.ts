@@ -15,17 +15,17 @@ describe("the subject that a stream takes for a topic", () => {
     ["_INBOX.Ale.json", undefined],
     ["_INBOXES.Ale.json", "_INBOXES.>"],
   ])("%s: %s", (topic, family) => {
-    expect(new Subjects(undefined).familyOf(topic)).toBe(family);
+    expect(new Subjects(undefined).namespaceOf(topic)).toBe(family);
   });
 
   test("an own prefix for answers is taken like that of others", () => {
     const subjects = new Subjects(undefined, "_INBOX_brewer");
-    expect(subjects.familyOf("_INBOX_brewer.a.b")).toBeUndefined();
-    expect(subjects.isTalkOfServer(">", "_INBOX_brewer.a.b")).toBe(true);
+    expect(subjects.namespaceOf("_INBOX_brewer.a.b")).toBeUndefined();
+    expect(subjects.isSystemMatch(">", "_INBOX_brewer.a.b")).toBe(true);
   });
 
   test("with a prefix, it is everything below the prefix", () => {
-    expect(new Subjects("plant7").familyOf("plant7.$JS.Ale.json")).toBe("plant7.>");
+    expect(new Subjects("plant7").namespaceOf("plant7.$JS.Ale.json")).toBe("plant7.>");
   });
 });
 

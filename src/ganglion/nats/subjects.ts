@@ -8,18 +8,18 @@ export const inboxPrefixDefault = "_INBOX";
 /**
  * Matches system subjects, which clients and servers use internally: inboxes, JetStream and so on.
  */
-const talkOfServer = /^(?:\$|_INBOX(?:\.|$))/;
+const systemSubjects = /^(?:\$|_INBOX(?:\.|$))/;
 
 /** The prefix of control subjects. The subject of the topic follows it. */
-const talkPrefix = "$plexo.";
+const controlPrefix = "$plexo.";
 
 /** True for the subjects that `Subjects.controlSubjectOf` returns. */
-export function isTalkOfPlexuses(subject: string): boolean {
-  return subject.startsWith(talkPrefix);
+export function isControlSubject(subject: string): boolean {
+  return subject.startsWith(controlPrefix);
 }
 
 /** True for service discovery subjects, which a program can work without. */
-export function isAboutServices(subject: string): boolean {
+export function isDiscoverySubject(subject: string): boolean {
   return subject.startsWith("$SRV.");
 }
 
@@ -34,7 +34,7 @@ export class Subjects {
    */
   constructor(prefix: string | undefined, inboxPrefix: string = inboxPrefixDefault) {
     if (prefix !== undefined) checkTopic(prefix);
-    if (prefix !== undefined && talkOfServer.test(prefix)) {
+    if (prefix !== undefined && systemSubjects.test(prefix)) {
       throw new UsageError(
         `prefix ${JSON.stringify(prefix)} is for what clients say to their server; give one that does ` +
           "not begin with $ or _INBOX",
@@ -68,9 +68,9 @@ export class Subjects {
    * Undefined if `subject` begins with a wildcard or is a system subject, because the stream would
    * intercept system messages.
    */
-  familyOf(subject: string): string | undefined {
+  namespaceOf(subject: string): string | undefined {
     if (this.all !== undefined) return this.all;
-    if (this.#isTalk(subject)) return undefined;
+    if (this.#isSystemSubject(subject)) return undefined;
     const parts = subject.split(".");
     if (parts.length === 1 && subject !== ">" && subject !== "*") return subject;
     const wildcardAt = parts.findIndex((part) => part === "*" || part === ">");
@@ -85,13 +85,13 @@ export class Subjects {
   }
 
   /** The control subject of a topic. It contains the topic's subject, so permissions can match. */
-  ofTalk(target: TopicPattern): string {
-    return `${talkPrefix}${this.of(target)}`;
+  controlSubjectOf(target: TopicPattern): string {
+    return `${controlPrefix}${this.of(target)}`;
   }
 
   /** The inverse of `controlSubjectOf`. */
-  topicOfTalk(subject: string): string {
-    return this.topicOf(subject.slice(talkPrefix.length));
+  topicOfControl(subject: string): string {
+    return this.topicOf(subject.slice(controlPrefix.length));
   }
 
   /** The topic of any subject; undefined if it lacks the prefix. */
@@ -102,11 +102,11 @@ export class Subjects {
   /**
    * True if `subject` is a system subject that matches `pattern` only through a leading wildcard.
    */
-  isTalkOfServer(pattern: TopicPattern, subject: string): boolean {
-    return this.#prefix === "" && /^[*>]/.test(pattern) && this.#isTalk(subject);
+  isSystemMatch(pattern: TopicPattern, subject: string): boolean {
+    return this.#prefix === "" && /^[*>]/.test(pattern) && this.#isSystemSubject(subject);
   }
 
-  #isTalk(subject: string): boolean {
-    return talkOfServer.test(subject) || subject.startsWith(this.#inbox);
+  #isSystemSubject(subject: string): boolean {
+    return systemSubjects.test(subject) || subject.startsWith(this.#inbox);
   }
 }

@@ -9,11 +9,11 @@ import type { Wait } from "../../waiting/wait.ts";
 import { WireSynapse } from "../transport.ts";
 import { Backlog } from "../wire/backlog.ts";
 import type { NatsArrival } from "./arrival.ts";
-import type { Course } from "./coverage.ts";
-import { headOf } from "./short-messages.ts";
+import type { TopicRoute } from "./minimal-subscriptions.ts";
+import { headOf } from "./short-message-writer.ts";
 
 /** What a synapse needs from its ganglion. */
-export interface NatsSynapseHome extends SynapseOwner {
+export interface NatsSynapseOwner extends SynapseOwner {
   /**
    * Maximum number of bytes that wait for a reactant; undefined with a stream, where the server
    * sends only what the consumer pulls.
@@ -22,7 +22,7 @@ export interface NatsSynapseHome extends SynapseOwner {
   deliver(synapse: NatsSynapse, arrival: NatsArrival): Wait;
 }
 
-export class NatsSynapse extends WireSynapse implements Course {
+export class NatsSynapse extends WireSynapse implements TopicRoute {
   readonly subject: string;
   /** See `headOf`. */
   readonly head: Uint8Array;
@@ -30,15 +30,20 @@ export class NatsSynapse extends WireSynapse implements Course {
   /** Caches which of several subscriptions to accept messages from. Valid for `viaVersion`. */
   via: unknown;
   viaVersion = -1;
-  readonly #home: NatsSynapseHome;
+  readonly #ganglion: NatsSynapseOwner;
   #backlog: Backlog<NatsArrival> | undefined;
 
-  constructor(topic: string, neuron: Neuron | undefined, home: NatsSynapseHome, subject: string) {
-    super(topic, neuron, home);
+  constructor(
+    topic: string,
+    neuron: Neuron | undefined,
+    ganglion: NatsSynapseOwner,
+    subject: string,
+  ) {
+    super(topic, neuron, ganglion);
     this.subject = subject;
     this.head = headOf(subject);
     this.topicHash = topicHashOf(topic);
-    this.#home = home;
+    this.#ganglion = ganglion;
   }
 
   override get isIdle(): boolean {
@@ -52,7 +57,7 @@ export class NatsSynapse extends WireSynapse implements Course {
   }
 
   #makeBacklog(): Backlog<NatsArrival> {
-    const { backlogBytesMax: max } = this.#home;
+    const { backlogBytesMax: max } = this.#ganglion;
     return new Backlog<NatsArrival>({
       deliver: (arrival) => this.#deliver(arrival),
       overflowed: (arrival) => this.#lost([arrival], "queue-full"),
@@ -75,7 +80,7 @@ export class NatsSynapse extends WireSynapse implements Course {
       this.#lost([arrival], "closed");
       return undefined;
     }
-    const wait = this.#home.deliver(this, arrival);
+    const wait = this.#ganglion.deliver(this, arrival);
     if (receipt === undefined) return wait;
     if (wait === undefined) receipt.release();
     else void wait.then(() => receipt.release());

@@ -16,12 +16,12 @@ import { UsageError } from "../../../errors.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
 import type { TopicPattern } from "../../../topic.ts";
-import { drain, releaseTimer } from "../library-internals.ts";
+import { drain, unrefConsumerTimer } from "../library-internals.ts";
 import { consumerNotFound, isServerError } from "../server-errors.ts";
-import { isConsumerOf, type StreamState } from "./found.ts";
+import { ConsumerPosition } from "./consumer-position.ts";
 import type { CompleteStreamOptions, StartPolicy } from "./options.ts";
-import { Position } from "./position.ts";
-import { type Discard, firstRequest, limitRequests } from "./requests.ts";
+import { type Discard, firstPull, limitPulls } from "./pull-limits.ts";
+import { isConsumerOf, type StreamState } from "./validation.ts";
 
 const nsPerMs = 1_000_000;
 /** How long the server keeps the consumer of a vanished ganglion that has no service. */
@@ -36,9 +36,9 @@ const pullMs = 5_000;
  * How often the consumer's position is polled while messages arrive. If the server loses the
  * consumer, messages processed since the last poll may be delivered again to another program.
  */
-const lookMs = 10_000;
+const pollMs = 10_000;
 /** The client library's statuses for a consumer that the server no longer has. */
-const vanishings: ReadonlySet<string> = new Set([
+const lostStatuses: ReadonlySet<string> = new Set([
   "consumer_deleted",
   "consumer_not_found",
   "stream_not_found",
@@ -61,7 +61,7 @@ export interface ConsumerParts {
   /** The name on the server. */
   readonly name: string;
   /** Its name in plexo 0.1, if different. An existing consumer with that name stays in use. */
-  readonly formerName: string | undefined;
+  readonly legacyName: string | undefined;
   readonly options: CompleteStreamOptions;
   readonly owner: ConsumerOwner;
 }
@@ -77,7 +77,7 @@ export class StreamConsumer {
   readonly subject: string;
   readonly #ownName: string;
   #name: string;
-  readonly #formerName: string | undefined;
+  readonly #legacyName: string | undefined;
   #filter = "";
   readonly #options: CompleteStreamOptions;
   readonly #owner: ConsumerOwner;
@@ -87,22 +87,22 @@ export class StreamConsumer {
   #endPause = (): void => {};
   /** The server's description of the consumer. */
   #info: ConsumerInfo | undefined;
-  readonly #position = new Position();
+  readonly #position = new ConsumerPosition();
   /** The stream that the consumer last received from. */
   #stream: StreamState | undefined;
-  readonly #look = new Alarm(systemClock, () => void this.#lookHowFar());
-  #isLookDue = false;
+  readonly #pollAlarm = new Alarm(systemClock, () => void this.#pollPosition());
+  #isPollDue = false;
 
-  constructor({ target, subject, name, formerName, options, owner }: ConsumerParts) {
+  constructor({ target, subject, name, legacyName, options, owner }: ConsumerParts) {
     this.target = target;
     this.subject = subject;
     this.#ownName = name;
     this.#name = name;
-    this.#formerName = formerName;
+    this.#legacyName = legacyName;
     this.#options = options;
     this.#owner = owner;
     // The connection decides whether the process stays alive.
-    this.#look.unref();
+    this.#pollAlarm.unref();
   }
 
   /** The consumer's name on the server. */
@@ -131,32 +131,32 @@ export class StreamConsumer {
    * Starts consuming. Every message that the stream stores after this resolves will arrive.
    * @param filter The subject for a new consumer to filter by. It may match more than is wanted.
    */
-  async begin(jetStream: JetStream, filter: string, stream: StreamState): Promise<void> {
+  async start(jetStream: JetStream, filter: string, stream: StreamState): Promise<void> {
     this.#jetStream = jetStream;
     this.#filter = filter;
-    const isOther = this.#stream !== undefined && this.#stream.created !== stream.created;
-    if (isOther) this.#position.restart();
+    const isRecreated = this.#stream !== undefined && this.#stream.created !== stream.created;
+    if (isRecreated) this.#position.restart();
     this.#stream = stream;
     await this.#ensure(jetStream);
     const consumer = await jetStream.client.consumers.get(this.#options.name, this.#name);
     if (this.#isEnding) {
-      await this.#forget();
+      await this.#deleteIfUnshared();
       return;
     }
     const { inFlightMax: count } = this.#options;
     const messages = await consumer.consume({
-      ...firstRequest(count),
+      ...firstPull(count),
       expires: pullMs,
       callback: (message) => {
-        this.#lookLater();
+        this.#schedulePoll();
         this.#owner.arrived(this, message);
       },
     });
     this.#messages = messages;
     const bytesMax = (): number => this.#owner.requestBytesMax;
-    void this.#watch(messages, limitRequests(messages, { count, bytesMax }));
+    void this.#watch(messages, limitPulls(messages, { count, bytesMax }));
     // The consumer may have been ended during `consume`.
-    if (this.#isEnding) await this.over();
+    if (this.#isEnding) await this.close();
   }
 
   /**
@@ -175,7 +175,7 @@ export class StreamConsumer {
         known.config.max_ack_pending === limits.max_ack_pending;
       this.#info = isSame ? known : await manager.consumers.update(stream, this.#name, limits);
     }
-    this.#position.note(this.#info);
+    this.#position.update(this.#info);
   }
 
   /** @throws {UsageError} (rejects) if another consumer has the name. */
@@ -191,17 +191,17 @@ export class StreamConsumer {
         { details: { consumer: this.#name, subject: this.subject } },
       );
     }
-    if (this.#formerName === undefined) return undefined;
-    const former = await this.#infoOf(manager, this.#formerName);
+    if (this.#legacyName === undefined) return undefined;
+    const legacy = await this.#infoOf(manager, this.#legacyName);
     // If the legacy name is free, a new consumer takes it so that plexo 0.1 finds the consumer,
     // unless another prefix may need that name.
-    const isMeant =
-      former === undefined
+    const usesLegacyName =
+      legacy === undefined
         ? this.#stream?.isForOnePrefix === true
-        : isConsumerOf(former.config, this.subject);
-    if (!isMeant) return undefined;
-    this.#name = this.#formerName;
-    return former;
+        : isConsumerOf(legacy.config, this.subject);
+    if (!usesLegacyName) return undefined;
+    this.#name = this.#legacyName;
+    return legacy;
   }
 
   #infoOf(manager: JetStreamManager, name: string): Promise<ConsumerInfo | undefined> {
@@ -211,21 +211,21 @@ export class StreamConsumer {
     });
   }
 
-  #lookLater(): void {
-    if (this.#isLookDue || this.#isEnding) return;
-    this.#isLookDue = true;
-    this.#look.set(systemClock.nowMs() + lookMs);
+  #schedulePoll(): void {
+    if (this.#isPollDue || this.#isEnding) return;
+    this.#isPollDue = true;
+    this.#pollAlarm.set(systemClock.nowMs() + pollMs);
   }
 
-  async #lookHowFar(): Promise<void> {
-    this.#isLookDue = false;
+  async #pollPosition(): Promise<void> {
+    this.#isPollDue = false;
     if (this.#isEnding || !this.#owner.isConnected || this.#jetStream === undefined) return;
     const info = await this.#infoOf(this.#jetStream.manager, this.#name).catch(() => undefined);
-    if (info !== undefined) this.#position.note(info);
+    if (info !== undefined) this.#position.update(info);
   }
 
   /** Whether this consumer also receives a message that arrived through another consumer. */
-  alsoGets({ seq, time }: JsMsg): boolean {
+  alsoReceives({ seq, time }: JsMsg): boolean {
     if (this.#info === undefined) return false;
     const { created, config } = this.#info;
     switch (config.deliver_policy) {
@@ -257,13 +257,13 @@ export class StreamConsumer {
       description: `plexo: ${this.target}`,
       ack_policy: "explicit",
       ...this.#limits(),
-      ...this.#start(),
+      ...this.#startPolicy(),
       filter_subject: this.#filter,
       ...(service === undefined ? { inactive_threshold: inactiveMsMax * nsPerMs } : {}),
     };
   }
 
-  #start(): StartPolicy {
+  #startPolicy(): StartPolicy {
     if (this.#stream?.retention === "workqueue") return { deliver_policy: "all" };
     return this.#position.start ?? this.#options.start;
   }
@@ -272,12 +272,12 @@ export class StreamConsumer {
    * Detects that the server has lost the consumer: it was deleted, or the server lost its store.
    */
   async #watch(messages: ConsumerMessages, discarded: (discard: Discard) => void): Promise<void> {
-    releaseTimer(messages);
+    unrefConsumerTimer(messages);
     for await (const status of messages.status()) {
       // After a lost connection there is a new timer.
-      releaseTimer(messages);
+      unrefConsumerTimer(messages);
       if (status.type === "discard") discarded(status);
-      if (!vanishings.has(status.type)) continue;
+      if (!lostStatuses.has(status.type)) continue;
       if (this.#isEnding || this.#messages !== messages) return;
       this.#messages = undefined;
       await messages.close();
@@ -290,21 +290,21 @@ export class StreamConsumer {
    * Stops pulling. Resolves when the messages in flight have arrived, so that it is safe to NAK
    * messages. Messages being processed can still be acknowledged.
    */
-  async end(): Promise<void> {
+  async drain(): Promise<void> {
     const messages = this.#stop();
     if (messages === undefined) return;
     drain(messages);
     // The messages in flight arrive before the server's reply.
-    await this.#dropRequests();
+    await this.#dropPullRequests();
     await messages.close();
     // Their arrival may have made the client library send another pull request.
-    await this.#dropRequests();
+    await this.#dropPullRequests();
   }
 
   #stop(): ConsumerMessages | undefined {
     this.#isEnding = true;
     this.#endPause();
-    this.#look.set(undefined);
+    this.#pollAlarm.set(undefined);
     const messages = this.#messages;
     this.#messages = undefined;
     return messages;
@@ -315,23 +315,23 @@ export class StreamConsumer {
    * request. Otherwise nats-server before 2.10.14 assigns a NAKed message to such a request, finds
    * no subscriber, and does not redeliver the message until `ackWaitMs` has passed.
    */
-  async #dropRequests(): Promise<void> {
+  async #dropPullRequests(): Promise<void> {
     // While disconnected, no reply would come.
     if (!this.#owner.isConnected) return;
     await this.#jetStream?.manager.consumers.info(this.#options.name, this.#name).catch(() => {});
   }
 
   /** Deletes the consumer if it belongs to this ganglion alone. */
-  async #forget(): Promise<void> {
+  async #deleteIfUnshared(): Promise<void> {
     if (this.#options.service !== undefined) return;
     await this.#jetStream?.manager.consumers.delete(this.#options.name, this.#name).catch(() => {});
   }
 
   /** Ends the consumer permanently. Call it after the last ack. */
-  async over(): Promise<void> {
+  async close(): Promise<void> {
     // Without a service, no other program resumes the consumer, so skip the drain.
     if (this.#options.service === undefined) await this.#stop()?.close();
-    else await this.end();
-    await this.#forget();
+    else await this.drain();
+    await this.#deleteIfUnshared();
   }
 }

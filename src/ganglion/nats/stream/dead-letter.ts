@@ -12,14 +12,14 @@ import {
 } from "../../../protocol/nats-headers.ts";
 import { onOneLine } from "../../../text/one-line.ts";
 import { headerIn, isCopied, traceStateIn } from "../headers.ts";
-import { sentAtHeaderName } from "../sent-at.ts";
+import { sentAtHeaderName } from "../sent-at-header.ts";
 
 const causeBytesMax = 1_024;
 const begin = "NATS/1.0\r\n";
 const end = "\r\n";
 const utf8 = new TextEncoder();
 
-export interface DeadLetterNotes {
+export interface DeadLetterInfo {
   /** The topic of the message, and that of its dead letter. */
   readonly topic: string;
   readonly letterTopic: string;
@@ -32,7 +32,7 @@ export interface DeadLetterNotes {
 /** Returns the whole block of headers, at most `bytesMax` long; empty if there is room for none. */
 export function deadLetterHeaders(
   { headers }: Pick<JsMsg, "headers">,
-  { topic, letterTopic, cause, attempts, id }: DeadLetterNotes,
+  { topic, letterTopic, cause, attempts, id }: DeadLetterInfo,
   bytesMax: number,
 ): Uint8Array {
   let room = bytesMax - begin.length - end.length;

@@ -10,16 +10,16 @@ import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { because } from "../../../text/cause.ts";
 import { Milestones } from "../../../waiting/milestones.ts";
-import { publishOptionsOf, type Received } from "../headers.ts";
+import { publishOptionsOf, type ReceivedMessage } from "../headers.ts";
 import type { NatsLink } from "../link.ts";
-import { answerOf } from "./answer.ts";
-import { HeldLanes } from "./held-lanes.ts";
-import type { StreamKeeper } from "./keeper.ts";
-import { Lane } from "./lane.ts";
+import { BlockedQueues } from "./blocked-queues.ts";
 import type { CompleteStreamOptions } from "./options.ts";
+import { OrderedQueue } from "./ordered-queue.ts";
+import type { StreamProvisioner } from "./provisioner.ts";
+import { parsePublishAck } from "./publish-ack.ts";
 
 /** A message for the stream. */
-export interface Letter {
+export interface StreamMessage {
   readonly subject: string;
   readonly payload: Uint8Array;
   /** The whole header block, including the id by which the stream deduplicates the message. */
@@ -28,14 +28,14 @@ export interface Letter {
   readonly settled: (cause?: Error) => void;
 }
 
-interface UnderWay extends Letter {
+interface UnackedMessage extends StreamMessage {
   readonly number: number;
-  readonly lane: Lane<UnderWay>;
+  readonly queue: OrderedQueue<UnackedMessage>;
 }
 
 export interface PublisherParts {
   readonly link: NatsLink;
-  readonly keeper: StreamKeeper;
+  readonly provisioner: StreamProvisioner;
   /** The prefix of the reply subjects for acks, unique to this client. */
   readonly inbox: string;
   readonly bytesMax: number;
@@ -46,80 +46,80 @@ export interface PublisherParts {
   readonly failed: (what: string, cause: unknown) => void;
 }
 
-const underWayMax = 4_096;
+const unackedMax = 4_096;
 /** The interval between checks for late acks. */
-const lookMs = 3_000;
+const ackCheckMs = 3_000;
 
 export class StreamPublisher {
   readonly #parts: PublisherParts;
   /** Unacknowledged messages by number. The reply subject contains the number. */
-  readonly #underWay = new Map<number, UnderWay>();
+  readonly #unacked = new Map<number, UnackedMessage>();
   #bytes = 0;
   #count = 0;
   /** The non-empty queues, by subject. */
-  readonly #lanes = new Map<string, Lane<UnderWay>>();
-  readonly #held: HeldLanes<UnderWay>;
+  readonly #queues = new Map<string, OrderedQueue<UnackedMessage>>();
+  readonly #blocked: BlockedQueues<UnackedMessage>;
   /** True if the stream has unexpectedly refused a message on this connection. */
-  #isWary = false;
-  readonly #look = new Alarm(systemClock, () => this.#lookForLate());
+  #isForcedStrict = false;
+  readonly #ackCheck = new Alarm(systemClock, () => this.#checkLateAcks());
   /** Callers of `flushed`, by the number of the last message they wait for. */
   readonly #flushing = new Milestones();
 
   constructor(parts: PublisherParts) {
     this.#parts = parts;
-    this.#held = new HeldLanes<UnderWay>({
+    this.#blocked = new BlockedQueues<UnackedMessage>({
       link: parts.link,
-      keeper: parts.keeper,
-      retry: (lane) => {
-        lane.retry();
-        this.#goOn(lane);
+      provisioner: parts.provisioner,
+      retry: (queue) => {
+        queue.retry();
+        this.#resume(queue);
       },
-      giveUp: (lane, cause) => {
-        for (const letter of [...lane.letters]) this.#settle(letter, cause);
+      giveUp: (queue, cause) => {
+        for (const message of [...queue.messages]) this.#settle(message, cause);
         parts.writable();
       },
     });
     // The connection decides whether the process stays alive.
-    this.#look.unref();
+    this.#ackCheck.unref();
     parts.link.subscribe({
       subject: `${parts.inbox}.*`,
       queue: undefined,
       callback: (error, message) => {
-        if (error === null) this.#answered(message);
+        if (error === null) this.#handleReply(message);
       },
     });
   }
 
   /** False while the stream refuses a message of any topic. */
   get hasRoom(): boolean {
-    const isShort = this.#underWay.size < underWayMax && this.#bytes < this.#parts.bytesMax;
-    return isShort && this.#held.isEmpty;
+    const isBelowLimits = this.#unacked.size < unackedMax && this.#bytes < this.#parts.bytesMax;
+    return isBelowLimits && this.#blocked.isEmpty;
   }
 
   /** Whether only one message per topic may be in flight. */
   get #isStrict(): boolean {
-    const { order, keeper, link } = this.#parts;
+    const { order, provisioner, link } = this.#parts;
     if (order !== undefined) return order === "strict";
-    return this.#isWary || keeper.mayRefuse || !link.hasJetStream;
+    return this.#isForcedStrict || provisioner.mayRefuse || !link.hasJetStream;
   }
 
   /** Sends a message as soon as the earlier ones of its topic allow. */
-  send(letter: Letter): void {
-    const { subject } = letter;
-    const known = this.#lanes.get(subject);
-    const lane = known ?? new Lane<UnderWay>(subject);
-    this.#lanes.set(subject, lane);
+  send(message: StreamMessage): void {
+    const { subject } = message;
+    const known = this.#queues.get(subject);
+    const queue = known ?? new OrderedQueue<UnackedMessage>(subject);
+    this.#queues.set(subject, queue);
     this.#count += 1;
-    const sent: UnderWay = { ...letter, number: this.#count, lane };
-    this.#underWay.set(sent.number, sent);
-    this.#bytes += byteCountOf(letter);
-    if (this.#underWay.size === 1) this.#look.set(systemClock.nowMs() + lookMs);
-    lane.add(sent);
-    if (known === undefined && !this.#parts.keeper.takes(subject)) {
-      lane.hold();
-      this.#held.addUnknown(lane);
+    const sent: UnackedMessage = { ...message, number: this.#count, queue };
+    this.#unacked.set(sent.number, sent);
+    this.#bytes += byteCountOf(message);
+    if (this.#unacked.size === 1) this.#ackCheck.set(systemClock.nowMs() + ackCheckMs);
+    queue.add(sent);
+    if (known === undefined && !this.#parts.provisioner.captures(subject)) {
+      queue.hold();
+      this.#blocked.addUnknown(queue);
     } else {
-      this.#go(lane);
+      this.#sendQueued(queue);
     }
   }
 
@@ -128,18 +128,18 @@ export class StreamPublisher {
    * @returns Whether a message was in flight. The oldest one is abandoned.
    */
   refused(subject: string, cause: unknown): boolean {
-    const first = this.#lanes.get(subject)?.letters[0];
+    const first = this.#queues.get(subject)?.messages[0];
     if (first === undefined) return false;
     const what = `the NATS server does not let this end publish to ${subject}`;
-    this.#over(first, new TransportError(because(what, cause), { cause }));
+    this.#finish(first, new TransportError(because(what, cause), { cause }));
     return true;
   }
 
   /** Resends all unacknowledged messages after a reconnect, because they may be lost. */
   reconnected(): void {
-    this.#isWary = false;
-    for (const lane of this.#lanes.values()) this.#repeat(lane);
-    void this.#held.tryAll();
+    this.#isForcedStrict = false;
+    for (const queue of this.#queues.values()) this.#resend(queue);
+    void this.#blocked.retryAll();
   }
 
   /**
@@ -147,17 +147,17 @@ export class StreamPublisher {
    * @throws {ClosedError} (rejects) if `close` comes first.
    */
   flushed(signal?: AbortSignal): Promise<void> {
-    if (this.#underWay.size === 0) return Promise.resolve();
+    if (this.#unacked.size === 0) return Promise.resolve();
     return this.#flushing.wait(this.#count, signal);
   }
 
   /** Stops waiting for acks. @returns How many messages the stream may not have. */
   close(): number {
-    this.#held.close();
-    this.#look.set(undefined);
-    const { size } = this.#underWay;
-    this.#underWay.clear();
-    this.#lanes.clear();
+    this.#blocked.close();
+    this.#ackCheck.set(undefined);
+    const { size } = this.#unacked;
+    this.#unacked.clear();
+    this.#queues.clear();
     this.#flushing.giveUp(
       new ClosedError("the ganglion was closed before the stream had confirmed all"),
     );
@@ -165,14 +165,14 @@ export class StreamPublisher {
   }
 
   /** Sends as many messages as the queue allows now. */
-  #go(lane: Lane<UnderWay>): void {
+  #sendQueued(queue: OrderedQueue<UnackedMessage>): void {
     for (;;) {
-      const next = lane.next(this.#isStrict);
+      const next = queue.next(this.#isStrict);
       if (next === undefined) return;
       const { subject, payload, headers, number } = next;
       const options = { ...publishOptionsOf(headers), reply: `${this.#parts.inbox}.${number}` };
       try {
-        this.#parts.keeper.checkSize(subject, headers.length + payload.length);
+        this.#parts.provisioner.checkSize(subject, headers.length + payload.length);
         this.#parts.link.publishUncounted(subject, payload, options);
       } catch (cause) {
         // For example, the message is too long for the stream or this server.
@@ -182,30 +182,30 @@ export class StreamPublisher {
   }
 
   /** Resends the unacknowledged messages of a queue. */
-  #repeat(lane: Lane<UnderWay>): void {
-    lane.doubt();
-    this.#go(lane);
+  #resend(queue: OrderedQueue<UnackedMessage>): void {
+    queue.rewind();
+    this.#sendQueued(queue);
   }
 
-  #answered(message: Received): void {
-    const sent = this.#underWay.get(Number(message.subject.slice(this.#parts.inbox.length + 1)));
+  #handleReply(message: ReceivedMessage): void {
+    const sent = this.#unacked.get(Number(message.subject.slice(this.#parts.inbox.length + 1)));
     // An earlier copy was already acknowledged or refused.
     if (sent === undefined) return;
-    const answer = answerOf(message, this.#parts.keeper.identity);
-    if (answer === undefined) return;
-    switch (answer.kind) {
+    const result = parsePublishAck(message, this.#parts.provisioner.identity);
+    if (result === undefined) return;
+    switch (result.kind) {
       case "taken":
-        this.#over(sent);
+        this.#finish(sent);
         return;
       case "never":
-        this.#over(sent, answer.cause);
+        this.#finish(sent, result.cause);
         return;
       case "not-now":
-        if (sent.lane.hold()) this.#beWary(answer.why);
-        this.#held.add(sent.lane);
+        if (sent.queue.hold()) this.#forceStrict(result.why);
+        this.#blocked.add(sent.queue);
         return;
       default:
-        answer satisfies never;
+        result satisfies never;
     }
   }
 
@@ -213,9 +213,9 @@ export class StreamPublisher {
    * Sends one message per topic at a time from now on, because the stream may have stored later
    * messages before the one that it refused.
    */
-  #beWary(why: string): void {
-    if (this.#isWary || this.#parts.order !== undefined) return;
-    this.#isWary = true;
+  #forceStrict(why: string): void {
+    if (this.#isForcedStrict || this.#parts.order !== undefined) return;
+    this.#isForcedStrict = true;
     this.#parts.failed(
       "the stream has refused a message for now, and may have taken later ones before it; " +
         "on this connection one of a topic goes at a time from now on",
@@ -223,60 +223,60 @@ export class StreamPublisher {
     );
   }
 
-  #over(sent: UnderWay, cause?: Error): void {
+  #finish(sent: UnackedMessage, cause?: Error): void {
     this.#settle(sent, cause);
-    this.#goOn(sent.lane);
+    this.#resume(sent.queue);
   }
 
   /** Sends the next messages of a queue, and notifies the owner that there may be room. */
-  #goOn(lane: Lane<UnderWay>): void {
-    this.#go(lane);
+  #resume(queue: OrderedQueue<UnackedMessage>): void {
+    this.#sendQueued(queue);
     this.#parts.writable();
   }
 
-  #settle(sent: UnderWay, cause?: Error): void {
-    const { lane } = sent;
-    this.#underWay.delete(sent.number);
+  #settle(sent: UnackedMessage, cause?: Error): void {
+    const { queue } = sent;
+    this.#unacked.delete(sent.number);
     this.#bytes -= byteCountOf(sent);
-    lane.remove(sent, cause === undefined);
-    if (lane.isEmpty) this.#lanes.delete(lane.subject);
-    this.#held.wentOn(lane);
+    queue.remove(sent, cause === undefined);
+    if (queue.isEmpty) this.#queues.delete(queue.subject);
+    this.#blocked.settled(queue);
     sent.settled(cause);
-    if (this.#flushing.isAwaited) this.#tellFlushed();
+    if (this.#flushing.isAwaited) this.#notifyFlushed();
   }
 
   /** Resends messages whose ack is late: either the message or its ack was lost. */
-  #lookForLate(): void {
-    const late = [...this.#lanes.values()].filter((lane) => lane.markAwaited());
-    if (this.#parts.link.isConnected) void this.#repeatLate(late);
-    if (this.#underWay.size > 0) this.#look.set(systemClock.nowMs() + lookMs);
+  #checkLateAcks(): void {
+    const late = [...this.#queues.values()].filter((queue) => queue.markAwaited());
+    if (this.#parts.link.isConnected) void this.#resendLate(late);
+    if (this.#unacked.size > 0) this.#ackCheck.set(systemClock.nowMs() + ackCheckMs);
   }
 
-  async #repeatLate(lanes: readonly Lane<UnderWay>[]): Promise<void> {
-    const { keeper } = this.#parts;
-    const [first] = lanes;
+  async #resendLate(queues: readonly OrderedQueue<UnackedMessage>[]): Promise<void> {
+    const { provisioner } = this.#parts;
+    const [first] = queues;
     if (first === undefined) return;
     // If another stream captures the subject, the server does not report that our stream is gone or
     // lacks the subject. So check.
-    await keeper.cover(first.subject).catch(() => {});
-    for (const lane of lanes) {
-      if (this.#lanes.get(lane.subject) !== lane) continue;
-      if (keeper.takes(lane.subject)) {
-        this.#repeat(lane);
+    await provisioner.ensureCaptured(first.subject).catch(() => {});
+    for (const queue of queues) {
+      if (this.#queues.get(queue.subject) !== queue) continue;
+      if (provisioner.captures(queue.subject)) {
+        this.#resend(queue);
       } else {
-        lane.hold();
-        this.#held.addUnknown(lane);
+        queue.hold();
+        this.#blocked.addUnknown(queue);
       }
     }
   }
 
-  #tellFlushed(): void {
-    const [oldest = Number.POSITIVE_INFINITY] = this.#underWay.keys();
+  #notifyFlushed(): void {
+    const [oldest = Number.POSITIVE_INFINITY] = this.#unacked.keys();
     this.#flushing.reached(oldest - 1);
   }
 }
 
 /** Never 0, even for an empty payload: with a limit of 1, each message waits for the one before. */
-function byteCountOf({ subject, payload }: Letter): number {
+function byteCountOf({ subject, payload }: StreamMessage): number {
   return subject.length + payload.length;
 }

@@ -1,0 +1,143 @@
+/** Counts and reports the failures of a multicast node that no caller can catch. */
+
+import { canBindToGroup } from "../../epgm/channel.ts";
+import type { EpgmGap, RefusedReason } from "../../epgm/listener.ts";
+import { PeerError, TransportError } from "../../errors.ts";
+import { failureIncident } from "../../incident.ts";
+import type { MulticastInterface } from "../../io/multicast-interface.ts";
+import type { IncidentOutput } from "../../protocol/consensus/output.ts";
+import type { Counters } from "../../stats.ts";
+import { because } from "../../text/cause.ts";
+import type { IncidentRation } from "../incident-ration.ts";
+import type { MulticastSynapse } from "./synapse.ts";
+
+/** Error messages for datagrams whose encryption does not match this node's. */
+const refusals: Readonly<Partial<Record<RefusedReason, string>>> = {
+  sealed: "a datagram is encrypted with a group key, and this node has none; give it as groupKey",
+  unsealed: "a datagram is not encrypted, though this node has a group key; give it to all nodes",
+  forged: "a datagram was not encrypted with this node's group key; give all nodes the same",
+};
+
+/** The ganglion that the incidents name. */
+export interface NamedGanglion {
+  readonly name: string;
+}
+
+export class IncidentReporter {
+  readonly #ganglion: NamedGanglion;
+  readonly #counters: Counters;
+  readonly #rateLimiter: IncidentRation;
+  #isClosing = false;
+  #otherGroupCount = 0;
+
+  /** @param counters The counters for messages without a topic. */
+  constructor(ganglion: NamedGanglion, counters: Counters, rateLimiter: IncidentRation) {
+    this.#ganglion = ganglion;
+    this.#counters = counters;
+    this.#rateLimiter = rateLimiter;
+  }
+
+  /** How many messages were ignored because they seem to belong to another group. */
+  get otherGroupCount(): number {
+    return this.#otherGroupCount;
+  }
+
+  /** Suppresses socket errors from now on. */
+  closing(): void {
+    this.#isClosing = true;
+  }
+
+  /** Reports packets of a type that are unrecoverably lost. */
+  lost(synapse: MulticastSynapse, { reason, packetCount, source }: EpgmGap): void {
+    const cause = new PeerError(`packets of ${source} are lost: ${reason}`, {
+      details: { source, reason, packetCount },
+    });
+    synapse.dropped("lost", Math.max(1, packetCount), cause);
+  }
+
+  /** Reports an incident of the agreement on addresses. */
+  disagreed({ message, typeName }: IncidentOutput): void {
+    const incident = { kind: "disagreement", message, ganglion: this.#ganglion.name } as const;
+    this.#rateLimiter.take(typeName === undefined ? incident : { ...incident, topic: typeName });
+  }
+
+  /** Reports a datagram that is not valid EPGM for this network, or not encrypted with its key. */
+  refused(reason: RefusedReason): void {
+    const message = refusals[reason] ?? `a datagram is not an EPGM packet: ${reason}`;
+    this.malformed(new PeerError(message, { details: { reason } }));
+  }
+
+  /**
+   * Handles a message whose format does not fit its channel. That is no error if the channel's
+   * socket may receive groups that it has not joined.
+   */
+  misplaced(cause: PeerError): void {
+    if (canBindToGroup()) this.malformed(cause);
+    else this.#otherGroupCount += 1;
+  }
+
+  malformed(cause: PeerError): void {
+    this.#counters.countDropped("malformed", 1);
+    this.#rateLimiter.take({
+      kind: "dropped",
+      reason: "malformed",
+      message: because("a malformed multicast message was dropped", cause),
+      ganglion: this.#ganglion.name,
+      cause,
+    });
+  }
+
+  /** The operating system refused to join, send or receive. */
+  failed(cause: TransportError): void {
+    if (!this.#isClosing) this.#reportFailure(cause);
+  }
+
+  #reportFailure(cause: TransportError): void {
+    const what = "multicast does not work";
+    const incident = failureIncident("connection-failed", what, cause);
+    // Such a failure affects all datagrams, so only the first incident is reported individually.
+    this.#rateLimiter.take({ ganglion: this.#ganglion.name, ...incident }, undefined, 1);
+  }
+
+  /** A listener given to `watch` has thrown. */
+  watcherFailed(cause: unknown): void {
+    const incident = failureIncident("reactant-failed", "a listener given to watch failed", cause);
+    this.#rateLimiter.take({ ganglion: this.#ganglion.name, ...incident });
+  }
+
+  /** The network interface has changed, or is gone. */
+  interfaceChanged(cause: TransportError): void {
+    this.#rateLimiter.take({
+      kind: "connection-lost",
+      message: because("the network has changed", cause),
+      ganglion: this.#ganglion.name,
+      cause,
+    });
+  }
+
+  /** No route leads to the groups, so the node uses loopback and none of the `others`. */
+  loopbackOnly(others: readonly MulticastInterface[]): void {
+    const choices = others.map(({ name, address }) => {
+      return /^[\w.-]+$/.test(name) ? `?interface=${name}` : `?interface=${address} (${name})`;
+    });
+    this.#rateLimiter.take({
+      kind: "loopback-only",
+      message:
+        "multicast stays on this machine, because no route leads to its groups; to reach other " +
+        `machines, add ${[...new Set(choices)].join(" or ")} to the URL; to stay here without this warning, ` +
+        `add ?interface=${others[0]?.family === "IPv6" ? "::1" : "127.0.0.1"}`,
+      ganglion: this.#ganglion.name,
+    });
+  }
+
+  /** No packet sent to the groups has come back to this host, so multicast does not work. */
+  noLoopback({ name, address }: MulticastInterface, port: number, network: string): void {
+    this.#reportFailure(
+      new TransportError(
+        `nothing that is sent to groups by ${name} (${address}) comes back: a firewall blocks it, or ` +
+          `there is no multicast here; allow UDP port ${port} to ${network}, or name another interface`,
+        { details: { interface: name, port, network } },
+      ),
+    );
+  }
+}

@@ -1,0 +1,161 @@
+/** Decodes incoming messages into one reorder buffer per type, with one timer for all buffers. */
+import { canBindToGroup } from "../../epgm/channel.ts";
+import type { SourceId } from "../../epgm/listener.ts";
+import { PeerError } from "../../errors.ts";
+import { arrivedLabel, type Label } from "../../identity.ts";
+import type { ArrivalNotes } from "../../impulse.ts";
+import { notesOf } from "../../impulse-fields.ts";
+import { Alarm } from "../../io/alarm.ts";
+import { systemClock } from "../../io/clock.ts";
+import { WakingClock } from "../../io/waking-clock.ts";
+import { CompactReader } from "../../protocol/compact/reader.ts";
+import { noImpulseId, readImpulseId } from "../../protocol/impulse-id-frame.ts";
+import { Span } from "../../protocol/span.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import { ReorderBuffer } from "./reorder-buffer.ts";
+import { isSameBytes } from "./same-bytes.ts";
+import type { MulticastSynapse } from "./synapse.ts";
+
+interface Message {
+  readonly payload: Uint8Array;
+  readonly label: Label | undefined;
+  readonly notes?: ArrivalNotes | undefined;
+}
+
+/** Delivers the next message in order. */
+export type Deliver = (
+  synapse: MulticastSynapse,
+  payload: Uint8Array,
+  label: Label | undefined,
+  notes?: ArrivalNotes,
+) => Wait;
+
+export class ReorderBuffers {
+  readonly #queueBytesMax: number;
+  readonly #deliver: Deliver;
+  readonly #bySynapse = new Map<MulticastSynapse, ReorderBuffer<Message>>();
+  readonly #clock = new WakingClock(systemClock);
+  readonly #alarm = new Alarm(this.#clock, () => this.#wake());
+
+  /** @param queueBytesMax Limits the bytes of each type that wait for a reactant. */
+  constructor(queueBytesMax: number, deliver: Deliver) {
+    this.#queueBytesMax = queueBytesMax;
+    this.#deliver = deliver;
+    // The sockets decide whether the process stays alive.
+    this.#alarm.unref();
+  }
+
+  /**
+   * Accepts a message that arrived on a channel of the synapse.
+   * @throws {PeerError} if the frames are not a message.
+   */
+  receive(synapse: MulticastSynapse, frames: readonly Uint8Array[], source: SourceId): void {
+    const { topic, ...message } = frames.length === 1 ? readCompact(frames) : readFrames(frames);
+    const buffer = this.#bufferOf(synapse);
+    if (!isSameBytes(topic, synapse.topicBytes)) {
+      // Two types may temporarily share a group.
+      buffer.markOtherType(source);
+      return;
+    }
+    buffer.arrive(source, message, this.#clock.nowMs());
+    this.#reschedule(buffer);
+  }
+
+  /**
+   * Records that a source sends something other than the synapse's type.
+   * @returns False if the source has also sent messages of that type.
+   */
+  markOtherType(synapse: MulticastSynapse, source: SourceId): boolean {
+    const buffer = this.#bufferOf(synapse);
+    buffer.markOtherType(source);
+    return buffer.sendsAnotherType(source);
+  }
+
+  /** Records that everything from a source has arrived. */
+  finish(synapse: MulticastSynapse, source: SourceId): void {
+    this.#bySynapse.get(synapse)?.finish(source);
+  }
+
+  /** Whether the source sends another type than that of the synapse. */
+  sendsAnotherType(synapse: MulticastSynapse, source: SourceId): boolean {
+    return this.#bySynapse.get(synapse)?.sendsAnotherType(source) === true;
+  }
+
+  /** Messages of a type that wait for a reactant whose queue is full. */
+  depth(synapse: MulticastSynapse): number {
+    return this.#bySynapse.get(synapse)?.depth ?? 0;
+  }
+
+  /** Drops and counts the waiting messages. */
+  close(): void {
+    this.#alarm.set(undefined);
+    for (const [synapse, buffer] of this.#bySynapse) {
+      const left = buffer.close();
+      if (left > 0) synapse.dropped("closed", left);
+    }
+  }
+
+  #bufferOf(synapse: MulticastSynapse): ReorderBuffer<Message> {
+    let buffer = this.#bySynapse.get(synapse);
+    if (buffer === undefined) {
+      buffer = new ReorderBuffer({
+        deliver: ({ payload, label, notes }) => this.#deliver(synapse, payload, label, notes),
+        overflowed: () => synapse.dropped("queue-full"),
+        bytes: { max: this.#queueBytesMax, countOf: ({ payload }) => payload.length },
+        gap: () => synapse.dropped("lost"),
+        openSources: () => synapse.openSources(),
+        mayBeOfOtherGroup: (other, source) =>
+          !canBindToGroup() && synapse.shareSocket(other, source),
+      });
+      this.#bySynapse.set(synapse, buffer);
+    }
+    return buffer;
+  }
+
+  /** Most buffers have no deadline, and then the alarm need not be set. */
+  #reschedule({ deadlineMs }: ReorderBuffer<Message>): void {
+    if (deadlineMs !== undefined) this.#alarm.set(this.#deadlineMs());
+  }
+
+  #deadlineMs(): number | undefined {
+    const deadlines = [...this.#bySynapse.values()].flatMap(({ deadlineMs }) => deadlineMs ?? []);
+    return deadlines.length === 0 ? undefined : Math.min(...deadlines);
+  }
+
+  #wake(): void {
+    for (const buffer of this.#bySynapse.values()) buffer.wake(this.#clock.nowMs());
+    this.#alarm.set(this.#deadlineMs());
+  }
+}
+
+interface NamedMessage extends Message {
+  readonly topic: Uint8Array;
+}
+
+/** @throws {PeerError} if the frames are not topic, payload and perhaps an id. */
+function readFrames(frames: readonly Uint8Array[]): NamedMessage {
+  const [topic, payload, id] = frames;
+  if (topic === undefined || payload === undefined || frames.length > 3) {
+    throw new PeerError(`a message of ${frames.length} frames instead of 1 to 3`, {
+      details: { frameCount: frames.length },
+    });
+  }
+  return { topic, payload, label: id && labelOf(id) };
+}
+
+/** Reads the compact form. @throws {PeerError} if it is malformed. */
+function readCompact([frame = new Uint8Array()]: readonly Uint8Array[]): NamedMessage {
+  // Use a new reader for each message: on multicast, a topic number is valid for one message.
+  const message = new CompactReader();
+  message.read(Span.of(frame));
+  const { topic, payload, fields } = message;
+  const label = message.labelled ? arrivedLabel(message) : undefined;
+  return { topic: topic.bytes, payload, label, notes: fields && notesOf(fields) };
+}
+
+/** Reads the id and adds one hop. @throws {PeerError} */
+function labelOf(frame: Uint8Array): Label {
+  const id = noImpulseId();
+  readImpulseId(Span.of(frame), id);
+  return arrivedLabel(id);
+}

@@ -1,0 +1,70 @@
+/** The interface of a NATS data plane, which moves messages over core NATS or through a stream. */
+import type { NatsConnection } from "@nats-io/transport-node";
+import type { ArrivalNotes, Impulse } from "../../impulse.ts";
+import type { DropReason } from "../../incident.ts";
+import type { TopicPattern } from "../../topic.ts";
+import type { Marks } from "./headers.ts";
+import type { NatsSynapse } from "./synapse.ts";
+
+export interface DataPlane {
+  /**
+   * Called after each connect and reconnect, perhaps with the same connection object.
+   * @throws {PlexoError} (rejects) if the connection is not usable.
+   */
+  connected(connection: NatsConnection): Promise<void>;
+  readonly isWritable: boolean;
+  /** The length of a message's headers in bytes, without the optional ones. */
+  headerByteCount(synapse: NatsSynapse): number;
+  /**
+   * Checks the length of a payload against further limits than the server's, such as a stream's.
+   * @throws {UsageError} if the message can never be stored.
+   */
+  checkSize?(synapse: NatsSynapse, byteCount: number): void;
+  /**
+   * Sends a message. Call it only while `isWritable`.
+   * @param reply The reply subject; always undefined with a stream.
+   */
+  publish(
+    synapse: NatsSynapse,
+    impulse: Impulse,
+    marks: Marks | undefined,
+    reply: string | undefined,
+  ): void;
+  /**
+   * Handles a permission violation for publishing to the subject.
+   * @returns False if no such message is tracked here. The caller then counts the loss.
+   */
+  refused(subject: string, cause: unknown): boolean;
+  /** Subscribes to a topic or pattern. Calls are reference-counted. */
+  want(target: TopicPattern): void;
+  unwant(target: TopicPattern): void;
+  /** See `Requests`. */
+  hearAll?(topic: string): () => void;
+  /** Resolves when all earlier subscriptions are in effect. Rejects if the connection breaks. */
+  inEffect(): Promise<void>;
+  /** The error if the server has denied the subscription to `target`; otherwise undefined. */
+  refusalOf?(target: TopicPattern): Error | undefined;
+  /** The last stored message of a topic; undefined if there is none. Only with a stream. */
+  last?(topic: string): Promise<Impulse | undefined>;
+  /** Resolves when the server has everything sent before. Rejects if the connection breaks. */
+  flushed(signal?: AbortSignal): Promise<void>;
+  /** Called when closing begins: starts no further message that another program can process. */
+  recall(): void;
+  /**
+   * Waits for messages in flight in both directions, at most until `lingerOver`.
+   * @returns How many messages may not have arrived.
+   */
+  close(lingerOver: Promise<void>): Promise<number>;
+}
+
+/** What a data plane needs from its ganglion. */
+export interface DataPlaneOwner {
+  /** The synapse of a topic, or the reason why its message is dropped. Counts the drop. */
+  synapseFor(topic: string): NatsSynapse | DropReason;
+  /** A message with a call mark has arrived over core NATS. @throws {PeerError} */
+  called?(topic: string, payload: Uint8Array, notes: ArrivalNotes): void;
+  /** There is room for messages again. */
+  writable(): void;
+  /** Reports a failure that no caller can catch. */
+  failed(what: string, cause: unknown): void;
+}

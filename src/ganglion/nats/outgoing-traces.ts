@@ -1,0 +1,42 @@
+/** Finds the optional headers of an outgoing message: trace context, send time and call mark. */
+import type { Impulse } from "../../impulse.ts";
+import { currentTrace, type TraceContext } from "../../trace-context.ts";
+import type { Marks } from "./headers.ts";
+
+export class OutgoingTraces {
+  readonly #current: (() => Partial<TraceContext> | undefined) | undefined;
+  readonly #failed: (cause: unknown) => void;
+  /** The trace contexts of locally transmitted messages, which may still be queued. */
+  readonly #own = new WeakMap<Impulse, TraceContext>();
+
+  /**
+   * @param current Returns the trace of the code that is calling `transmit`, if there is one.
+   * @param failed Called when `current` throws. The message is then sent without a trace.
+   */
+  constructor(
+    current: (() => Partial<TraceContext> | undefined) | undefined,
+    failed: (cause: unknown) => void,
+  ) {
+    this.#current = current;
+    this.#failed = failed;
+  }
+
+  /** Captures the caller's trace context. Call it during `transmit`, while `current` returns it. */
+  capture(impulse: Impulse): void {
+    if (this.#current === undefined || impulse.source !== undefined) return;
+    const trace = currentTrace(this.#current, this.#failed);
+    if (trace !== undefined) this.#own.set(impulse, trace);
+  }
+
+  /**
+   * The marks that the message got from its plexus or another ganglion; a captured trace context
+   * takes precedence. Undefined for most messages, which have none.
+   */
+  marksOf(impulse: Impulse): Marks | undefined {
+    const own = this.#current === undefined ? undefined : this.#own.get(impulse);
+    const trace = own ?? impulse.trace;
+    const { sentAtMs, call } = impulse;
+    const isPlain = trace === undefined && sentAtMs === undefined && call === undefined;
+    return isPlain ? undefined : { trace, sentAtMs, call };
+  }
+}

@@ -1,0 +1,132 @@
+/** The inbox for replies from NATS services and other non-plexo clients. */
+import { UsageError } from "../../errors.ts";
+import { type Label, Origin } from "../../identity.ts";
+import {
+  errorCodeHeaderName,
+  errorHeaderName,
+  isStreamConfirmation,
+  refusalHeaderName,
+} from "../../protocol/nats-services.ts";
+import type { ReplyTaker } from "../requests.ts";
+import {
+  HeaderWriter,
+  headerIn,
+  type Marks,
+  publishOptionsOf,
+  type ReceivedMessage,
+} from "./headers.ts";
+import type { NatsLink, NatsSubscription } from "./link.ts";
+import { inboxPrefixDefault } from "./subjects.ts";
+
+/** The server's status if a request has no subscriber. Source: NATS ADR-35, "No responders". */
+const noRespondersCode = 503;
+
+export class ReplyInbox {
+  readonly #link: NatsLink;
+  readonly #inbox: string;
+  #subscription: NatsSubscription | undefined;
+  #count = 0;
+  /** The reply handlers, by the last token of the reply subject. */
+  readonly #handlers = new Map<string, ReplyTaker>();
+  /** The reply subjects of messages that are about to be sent. */
+  readonly #expected = new Map<string, string>();
+  /** Resolves when the server has processed the inbox subscription on the current connection. */
+  #confirmed: Promise<void> | undefined;
+
+  constructor(link: NatsLink, inboxPrefix: string = inboxPrefixDefault) {
+    this.#link = link;
+    this.#inbox = `${inboxPrefix}.${new Origin().text}`;
+  }
+
+  /** See `Requests.openInbox`. */
+  async open(): Promise<"disconnected" | "denied" | undefined> {
+    const subscription = this.#subscribe();
+    try {
+      // Two round trips, because the link reports a denial some microtasks after it arrives.
+      this.#confirmed ??= this.#link.flushed().then(() => this.#link.flushed());
+      await this.#confirmed;
+    } catch {
+      this.#confirmed = undefined;
+      return "disconnected";
+    }
+    if (!this.#link.isConnected) return "disconnected";
+    return subscription.refusal === undefined ? undefined : "denied";
+  }
+
+  /** The next connection may have other permissions. */
+  disconnected(): void {
+    this.#confirmed = undefined;
+  }
+
+  expect(topic: string, number: number, handler: ReplyTaker): () => void {
+    const key = `${number} ${topic}`;
+    const name = this.#add(handler);
+    this.#expected.set(key, `${this.#inbox}.${name}`);
+    return () => {
+      this.#expected.delete(key);
+      this.#handlers.delete(name);
+    };
+  }
+
+  /** The reply subject of a message; undefined for most messages, which expect no reply. */
+  subjectFor(topic: string, label: Label | undefined): string | undefined {
+    if (this.#expected.size === 0 || label === undefined || label.hops > 0) return undefined;
+    return this.#expected.get(`${label.sequence} ${topic}`);
+  }
+
+  /** See `Requests.request`. */
+  request(subject: string, payload: Uint8Array, marks: Marks, handler: ReplyTaker): () => void {
+    const isMarked = marks.trace !== undefined || marks.sentAtMs !== undefined;
+    const headers = new HeaderWriter().write({ marks: isMarked ? marks : undefined });
+    const byteCount = headers.length + payload.length;
+    const bytesMax = this.#link.messageBytesMax;
+    if (byteCount > bytesMax) {
+      throw new UsageError(
+        `a request of ${byteCount} bytes to ${subject}, and the NATS server takes ${bytesMax} at most; raise max_payload there`,
+        { details: { subject, byteCount, bytesMax } },
+      );
+    }
+    const name = this.#add(handler);
+    const options = publishOptionsOf(headers, `${this.#inbox}.${name}`);
+    this.#link.publishUncounted(subject, payload, options);
+    return () => void this.#handlers.delete(name);
+  }
+
+  #add(handler: ReplyTaker): string {
+    this.#subscribe();
+    const name = `${++this.#count}`;
+    this.#handlers.set(name, handler);
+    return name;
+  }
+
+  #subscribe(): NatsSubscription {
+    if (this.#subscription !== undefined) return this.#subscription;
+    this.#subscription = {
+      subject: `${this.#inbox}.*`,
+      queue: undefined,
+      isOptional: true,
+      callback: (error, message) => {
+        if (error !== null) return;
+        const handler = this.#handlers.get(message.subject.slice(this.#inbox.length + 1));
+        if (handler !== undefined) deliver(message, handler);
+      },
+    };
+    this.#link.subscribe(this.#subscription);
+    return this.#subscription;
+  }
+}
+
+function deliver({ data, headers }: ReceivedMessage, handler: ReplyTaker): void {
+  const text = headerIn(headers, errorHeaderName);
+  const code = headerIn(headers, errorCodeHeaderName);
+  if (data.length === 0 && headers?.code === noRespondersCode) handler.foundNobody();
+  else if (text !== "" || code !== "") {
+    const refusal = headerIn(headers, refusalHeaderName);
+    handler.failed({
+      status: /^[1-9]\d{0,8}$/.test(code) ? Number(code) : undefined,
+      message: text || `error ${code}`,
+      data,
+      refusal: refusal === "busy" || refusal === "handed-back" ? refusal : undefined,
+    });
+  } else if (!isStreamConfirmation(data)) handler.replied(data);
+}

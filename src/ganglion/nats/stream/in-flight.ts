@@ -1,0 +1,275 @@
+/**
+ * Tracks the stream messages that are being processed, and acks or NAKs them.
+ *
+ * While a message is processed, the server gets in-progress signals. Then it gets an ack, or a NAK
+ * with a growing redelivery delay. A message that has failed too often goes to a dead-letter topic,
+ * with the cause.
+ */
+import type { JsMsg } from "@nats-io/jetstream";
+import { forgetOldest } from "../../../forget-oldest.ts";
+import { Alarm } from "../../../io/alarm.ts";
+import { systemClock, wallClockNs } from "../../../io/clock.ts";
+import { reasonOf } from "../../../text/cause.ts";
+import { makeGate } from "../../../waiting/gate.ts";
+import type { Subjects } from "../subjects.ts";
+import { deadLetterHeaders } from "./dead-letter.ts";
+import type { CompleteStreamOptions } from "./options.ts";
+import { type Outcome, PendingAck } from "./pending-ack.ts";
+import { deadLetterPart, type StreamProvisioner } from "./provisioner.ts";
+import type { StreamPublisher } from "./publisher.ts";
+
+/**
+ * How many processed messages, and how many messages awaiting redelivery, are remembered. The
+ * server redelivers a processed message if its ack was lost, and it must not be processed twice.
+ */
+const rememberedMax = 4_096;
+/** How many in-progress signals are sent per `ackWaitMs`. */
+const signalsPerAckWait = 3;
+/**
+ * After `attemptsMax` times this many deliveries, a message is abandoned, because it seems to crash
+ * the programs that get it. The limit is higher than `attemptsMax` because the server also counts
+ * messages that closing programs return untried.
+ */
+const deliveriesPerAttempt = 2;
+const nsPerMs = 1_000_000;
+/** Time before a message without a reactant is delivered again. */
+const returnDelayMs = 1_000;
+
+export interface InFlightParts {
+  readonly options: CompleteStreamOptions;
+  readonly subjects: Subjects;
+  readonly provisioner: StreamProvisioner;
+  readonly publisher: StreamPublisher;
+  /** The name of this ganglion, used if it has no service. */
+  readonly id: string;
+  /** The longest message to a subject, headers included. */
+  readonly messageBytesMax: (subject: string) => number;
+  /** Called when a message is abandoned, because its reactants have failed too often. */
+  readonly gaveUp: (topic: string, cause: unknown) => void;
+  readonly failed: (what: string, cause: unknown) => void;
+}
+
+export class InFlight {
+  readonly #parts: InFlightParts;
+  /** Messages being processed, by `keyOf`. After an outage, the server redelivers them. */
+  readonly #pending = new Map<string, PendingAck>();
+  /**
+   * The timestamp of each processed message, by sequence number. A recreated stream reuses the
+   * numbers, with other timestamps.
+   */
+  readonly #processed = new Map<number, number>();
+  /**
+   * The local attempts for each unprocessed message, by `keyOf`. The server's count restarts at 1
+   * if it loses the consumer.
+   */
+  readonly #attempts = new Map<string, number>();
+  /** The consumers for which a message was already abandoned because programs crashed on it. */
+  readonly #blamed = new Set<string>();
+  readonly #progressAlarm = new Alarm(systemClock, () => this.#signalProgress());
+  #isClosing = false;
+  /** How many messages in flight only wait for `close` to NAK them. */
+  #returnedCount = 0;
+  readonly #idle = makeGate();
+
+  constructor(parts: InFlightParts) {
+    this.#parts = parts;
+    // The connection decides whether the process stays alive.
+    this.#progressAlarm.unref();
+  }
+
+  /** Starts tracking a message. @returns Its receipt; undefined if it must not be processed. */
+  begin(message: JsMsg): PendingAck | undefined {
+    if (this.#processed.get(message.seq) === message.info.timestampNanos) {
+      message.ack();
+      return undefined;
+    }
+    const key = keyOf(message);
+    if (this.#pending.has(key)) return undefined;
+    const pending = new PendingAck(message, this.#countAttempt(message), (ended, outcome) =>
+      this.#end(ended, outcome),
+    );
+    pending.isRecalled = this.#isClosing && this.#isShared;
+    this.#pending.set(key, pending);
+    if (this.#pending.size === 1) this.#scheduleProgress();
+    const { deliveryCount, consumer } = message.info;
+    if (!this.#seemsToCrash(message)) return pending;
+    // The programs that had this message have crashed. They also had the following messages, which
+    // have as many deliveries without being tried. So abandon only the first message, and try the
+    // others. If one of those causes the crashes, it will be the first next time.
+    if (this.#blamed.has(consumer)) return pending;
+    this.#blamed.add(consumer);
+    pending.failed(new Error(`none of ${deliveryCount - 1} attempts has come to an end`));
+    pending.release();
+    return undefined;
+  }
+
+  /**
+   * Whether the message was delivered so often without an outcome that it seems to crash programs.
+   */
+  #seemsToCrash({ info }: JsMsg): boolean {
+    // Without a service, no other program has had the message.
+    if (!this.#isShared) return false;
+    const { attemptsMax, ackWaitMs } = this.#parts.options;
+    // The server notices a crash after `ackWaitMs`. Version 2.9 also counts deliveries that it
+    // never sent, many in quick succession.
+    const ageMs = (Number(wallClockNs()) - info.timestampNanos) / nsPerMs;
+    const crashCountMax = Math.min(info.deliveryCount - 1, Math.floor(ageMs / ackWaitMs));
+    return crashCountMax >= attemptsMax * deliveriesPerAttempt;
+  }
+
+  #countAttempt(message: JsMsg): number {
+    const key = keyOf(message);
+    const count = (this.#attempts.get(key) ?? 0) + 1;
+    this.#attempts.delete(key);
+    this.#attempts.set(key, count);
+    forgetOldest(this.#attempts, rememberedMax);
+    // Only the server's count covers other programs, but it includes deliveries that never arrived.
+    return this.#isShared ? Math.max(count, message.info.deliveryCount) : count;
+  }
+
+  /** True if other programs of the service can process the messages that this program returns. */
+  get #isShared(): boolean {
+    return this.#parts.options.service !== undefined;
+  }
+
+  /** Starts no further message that another program can process. */
+  recall(): void {
+    this.#isClosing = true;
+    for (const each of this.#pending.values()) each.isRecalled = this.#isShared;
+  }
+
+  /** Resolves when no message is being processed. Call it after `recall`. */
+  idle(): Promise<void> {
+    this.#checkIdle();
+    return this.#idle.opened;
+  }
+
+  #checkIdle(): void {
+    if (this.#isClosing && this.#pending.size === this.#returnedCount) this.#idle.open();
+  }
+
+  /** NAKs all unfinished messages in order of arrival, so that other programs get them. */
+  close(): void {
+    for (const { message } of this.#pending.values()) message.nak();
+    this.#pending.clear();
+    this.#progressAlarm.set(undefined);
+  }
+
+  #end(pending: PendingAck, outcome: Outcome): void {
+    const { message } = pending;
+    switch (outcome.kind) {
+      case "taken":
+        this.#ack(pending);
+        return;
+      case "returned":
+        if (this.#isClosing) {
+          this.#returnedCount += 1;
+          this.#checkIdle();
+          return;
+        }
+        message.nak(returnDelayMs);
+        break;
+      case "failed":
+        if (pending.attempt >= this.#parts.options.attemptsMax) {
+          void this.#deadLetter(pending, outcome.cause);
+          return;
+        }
+        message.nak(this.#retryDelayMs(pending));
+        break;
+    }
+    this.#done(pending);
+  }
+
+  #retryDelayMs({ attempt }: PendingAck): number {
+    const { retryDelaysMs } = this.#parts.options;
+    return retryDelaysMs[attempt - 1] ?? retryDelaysMs.at(-1) ?? 0;
+  }
+
+  #ack(pending: PendingAck): void {
+    const { message } = pending;
+    message.ack();
+    this.#done(pending);
+    this.#attempts.delete(keyOf(message));
+    this.#processed.set(message.seq, message.info.timestampNanos);
+    forgetOldest(this.#processed, rememberedMax);
+  }
+
+  /** Publishes the dead letter of a message, and acks the message once the letter is stored. */
+  async #deadLetter(pending: PendingAck, cause: unknown): Promise<void> {
+    const { options, subjects, provisioner, publisher, id, gaveUp, failed } = this.#parts;
+    const { message, attempt } = pending;
+    const topic = subjects.topicOf(message.subject);
+    gaveUp(topic, cause);
+    if (topic.startsWith(`${deadLetterPart}.`)) {
+      this.#finishWithoutDeadLetter(pending);
+      return;
+    }
+    const notStored = (refusal: unknown): void => {
+      failed(`no stream stores the dead letter of ${topic}`, refusal);
+      this.#finishWithoutDeadLetter(pending);
+    };
+    try {
+      await provisioner.retainDeadLetters();
+    } catch (refusal) {
+      notStored(refusal);
+      return;
+    }
+    // After `close`, another program gets the message.
+    if (!this.#pending.has(keyOf(message))) return;
+    const { name, service = id } = options;
+    const letterTopic = `${deadLetterPart}.${name}.${topic}`;
+    const subject = subjects.of(letterTopic);
+    const info = {
+      topic,
+      letterTopic,
+      cause: reasonOf(cause),
+      attempts: attempt,
+      id: `${deadLetterPart}.${name}.${message.seq}.${service}`,
+    };
+    const room = this.#parts.messageBytesMax(subject) - message.data.length;
+    publisher.send({
+      subject,
+      payload: message.data,
+      headers: deadLetterHeaders(message, info, room),
+      settled: (refusal) => {
+        if (refusal === undefined) this.#ack(pending);
+        else notStored(refusal);
+      },
+    });
+  }
+
+  /** Finishes an abandoned message for which no dead letter is stored. */
+  #finishWithoutDeadLetter(pending: PendingAck): void {
+    if (this.#parts.provisioner.state.retention === "limits") {
+      // The stream keeps the message after the ack.
+      this.#ack(pending);
+      return;
+    }
+    // After an ack, the stream would discard the only copy.
+    pending.message.nak(Math.max(returnDelayMs, ...this.#parts.options.retryDelaysMs));
+    this.#done(pending);
+  }
+
+  #done(pending: PendingAck): void {
+    this.#pending.delete(keyOf(pending.message));
+    this.#checkIdle();
+  }
+
+  #scheduleProgress(): void {
+    this.#progressAlarm.set(
+      systemClock.nowMs() + this.#parts.options.ackWaitMs / signalsPerAckWait,
+    );
+  }
+
+  /** Sends in-progress signals, without which the server would redeliver the messages. */
+  #signalProgress(): void {
+    if (this.#pending.size === 0) return;
+    for (const { message } of this.#pending.values()) message.working();
+    this.#scheduleProgress();
+  }
+}
+
+/** The key includes the timestamp, because a recreated stream restarts at sequence number 1. */
+function keyOf({ seq, info }: JsMsg): string {
+  return `${seq} ${info.timestampNanos}`;
+}

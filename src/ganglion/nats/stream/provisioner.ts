@@ -1,0 +1,293 @@
+/**
+ * Creates the stream if it is missing, and uses an existing one if it matches the options.
+ *
+ * A stream captures the subjects in its configuration. If plexo created the stream, plexo adds
+ * subjects as new topics are used, one namespace at a time, and recreates the stream if the server
+ * loses its store. plexo never changes other streams.
+ */
+
+import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
+import { TransportError, UsageError } from "../../../errors.ts";
+import { BackOff } from "../../../io/back-off.ts";
+import { systemClock } from "../../../io/clock.ts";
+import { covers } from "../minimal-subscriptions.ts";
+import { classifyError, explain, isServerError, streamNotFound } from "../server-errors.ts";
+import type { Subjects } from "../subjects.ts";
+import { consumerNameOf } from "./consumer-name.ts";
+import { MessageSizeLimit } from "./message-size-limit.ts";
+import type { CompleteStreamOptions } from "./options.ts";
+import { findDivertingTransform, type SubjectRules } from "./subject-transforms.ts";
+import {
+  mismatchesOf,
+  ownDescription,
+  type StreamIdentity,
+  type StreamState,
+  subjectsOf,
+} from "./validation.ts";
+
+const bytesMaxDefault = 1024 ** 3;
+const ageMsMaxDefault = 7 * 24 * 3_600_000;
+const nsPerMs = 1_000_000;
+/**
+ * Concurrent stream updates overwrite each other. So each program checks after a while whether its
+ * update has survived, and tries at most this many times.
+ */
+const triesMax = 10;
+const tryPauses = { retryMinMs: 10, retryMaxMs: 500 };
+
+/** The part of a topic that marks messages whose reactants failed too often. */
+export const deadLetterPart = "dead-letter";
+
+export class StreamProvisioner {
+  readonly #options: CompleteStreamOptions;
+  readonly #subjects: Subjects;
+  #manager: JetStreamManager | undefined;
+  #captured: readonly string[] = [];
+  #state: StreamState = { created: "", retention: "limits", isForOnePrefix: false };
+  #rules: SubjectRules = {};
+  #domain: string | undefined;
+  #sizeLimit = new MessageSizeLimit();
+  #mayRefuse = false;
+  #isOwn = false;
+  /**
+   * The subjects being added. They are added one by one, or the updates would overwrite each other.
+   */
+  readonly #additions = new Map<string, Promise<void>>();
+  #lastAddition: Promise<void> = Promise.resolve();
+  readonly #recreated: () => void;
+
+  /** @param recreated Called when the stream was lost with its messages, and has been recreated. */
+  constructor(options: CompleteStreamOptions, subjects: Subjects, recreated: () => void) {
+    this.#options = options;
+    this.#subjects = subjects;
+    this.#recreated = recreated;
+  }
+
+  /** As the server last described it. */
+  get state(): StreamState {
+    return this.#state;
+  }
+
+  get identity(): StreamIdentity {
+    return { name: this.#options.name, domain: this.#domain };
+  }
+
+  /**
+   * Whether the stream may refuse one message and accept the next. That happens if it is full, or
+   * in a cluster that has lost its leader.
+   */
+  get mayRefuse(): boolean {
+    return this.#mayRefuse;
+  }
+
+  /**
+   * @throws {UsageError} (rejects) if the stream exists with other settings, or cannot be created.
+   * @throws {TransportError} (rejects) if the server cannot answer now.
+   */
+  async open(manager: JetStreamManager): Promise<void> {
+    this.#manager = manager;
+    const { name } = this.#options;
+    const config = (await this.#find()) ?? (await this.#create(manager));
+    const { all } = this.#subjects;
+    const faults = mismatchesOf(config, this.#options.given, all);
+    if (faults.length === 0) {
+      if (all !== undefined) await this.ensureCaptured(all);
+      return;
+    }
+    throw new UsageError(
+      `the stream ${name} exists with other settings: ${faults.join("; ")}. Change it, or the options`,
+      { details: { stream: name, faults } },
+    );
+  }
+
+  /** The stream's size limit for a message, as last known. */
+  get sizeLimit(): MessageSizeLimit {
+    return this.#sizeLimit;
+  }
+
+  /**
+   * @param byteCount The bytes of a message, headers included.
+   * @throws {UsageError} if the stream can never store the message.
+   */
+  checkSize(subject: string, byteCount: number): void {
+    if (this.#sizeLimit.fits(subject, byteCount)) return;
+    const { name } = this.#options;
+    const bytesMax = this.#sizeLimit.for(subject);
+    throw new UsageError(
+      `a message of ${byteCount} bytes with its headers to ${subject}, and the stream ${name} can keep ` +
+        `${bytesMax} at most; raise its limit (max_bytes or max_msg_size), or send it in parts`,
+      { details: { stream: name, subject, byteCount, bytesMax } },
+    );
+  }
+
+  /** @throws {UsageError} if the stream stores all messages of the subject under other subjects. */
+  checkStoredAs(subject: string): void {
+    const transform = findDivertingTransform(this.#rules, subject);
+    if (transform === undefined) return;
+    const { name } = this.#options;
+    const { src, dest } = transform;
+    throw new UsageError(
+      `the stream ${name} has a subject transform from ${src || ">"} to ${dest}, so it stores nothing ` +
+        `under ${subject}; remove the transform, or subscribe to the new subject`,
+      { details: { stream: name, subject, transform } },
+    );
+  }
+
+  /** Whether the stream captures messages published to the subject. */
+  captures(subject: string): boolean {
+    return this.#captured.some((each) => covers(each, subject));
+  }
+
+  /**
+   * Makes the stream capture a subject, which may contain wildcards.
+   * @returns False if the stream does not capture it, and plexo may not change the stream.
+   * @throws {TransportError} (rejects) if this has failed, but may work later.
+   */
+  async ensureCaptured(subject: string): Promise<boolean> {
+    const { description } = (await this.#find()) ?? (await this.#recreate());
+    if (this.captures(subject)) return true;
+    const namespace = this.#subjects.namespaceOf(subject);
+    if (description !== ownDescription || namespace === undefined) return false;
+    await this.#add(namespace);
+    return true;
+  }
+
+  /**
+   * Creates an unused consumer for dead letters. Without one, a stream with interest retention
+   * would discard them immediately.
+   * @throws {Error} (rejects) if the server refuses, temporarily or permanently.
+   */
+  async retainDeadLetters(): Promise<void> {
+    if (this.#state.retention !== "interest") return;
+    const { name } = this.#options;
+    const subject = this.#subjects.of(`${deadLetterPart}.${name}.>`);
+    // If the stream cannot capture the subject, publishing the dead letter fails and is reported.
+    if (!(await this.ensureCaptured(subject))) return;
+    await this.#manager?.consumers.add(name, {
+      durable_name: consumerNameOf("plexo-holds", subject),
+      description: "plexo: lets the stream keep dead letters within its limits",
+      ack_policy: "explicit",
+      deliver_policy: "all",
+      filter_subject: subject,
+    });
+  }
+
+  /**
+   * Whether the stream discards all messages, because it has interest retention and no consumer.
+   */
+  async discardsAll(): Promise<boolean> {
+    if (this.#state.retention !== "interest") return false;
+    const info = await this.#manager?.streams.info(this.#options.name);
+    return info?.state.consumer_count === 0;
+  }
+
+  /** Adds a subject once for all concurrent callers. */
+  #add(namespace: string): Promise<void> {
+    const known = this.#additions.get(namespace);
+    if (known !== undefined) return known;
+    const addition = this.#lastAddition
+      .then(() => this.#tryToAdd(namespace))
+      .finally(() => this.#additions.delete(namespace));
+    this.#additions.set(namespace, addition);
+    this.#lastAddition = addition.catch(() => {});
+    return addition;
+  }
+
+  async #tryToAdd(namespace: string): Promise<void> {
+    const { name } = this.#options;
+    const backOff = new BackOff(tryPauses);
+    for (let tries = 0; ; tries++) {
+      const subjects = subjectsOf((await this.#find()) ?? (await this.#recreate()));
+      if (this.captures(namespace)) return;
+      if (tries === triesMax) break;
+      const others = subjects.filter((each) => !covers(namespace, each));
+      await this.#manager?.streams.update(name, { subjects: [...others, namespace] });
+      await new Promise<void>((resolve) => {
+        systemClock.startTimer(backOff.next(), resolve).unref();
+      });
+    }
+    throw new TransportError(
+      `the stream ${name} does not take ${namespace} yet: others change it at the same time`,
+      { details: { stream: name, subject: namespace } },
+    );
+  }
+
+  async #find(): Promise<StreamConfig | undefined> {
+    try {
+      const info = await this.#manager?.streams.info(this.#options.name);
+      return info && this.#update(info);
+    } catch (cause) {
+      if (isServerError(cause, streamNotFound)) return undefined;
+      throw new TransportError(
+        explain(`the NATS server does not tell of the stream ${this.#options.name}`, cause),
+        { cause, details: { stream: this.#options.name } },
+      );
+    }
+  }
+
+  #update({
+    config,
+    created,
+    cluster,
+    domain,
+  }: StreamInfo & Partial<StreamIdentity>): StreamConfig {
+    this.#captured = subjectsOf(config);
+    this.#rules = config;
+    const { all } = this.#subjects;
+    const isForOnePrefix = all !== undefined && this.#captured.every((each) => covers(all, each));
+    this.#state = { created, retention: config.retention, isForOnePrefix };
+    this.#domain = domain;
+    this.#sizeLimit = new MessageSizeLimit(config);
+    // Newer standalone servers also describe a cluster, but without a name.
+    this.#mayRefuse = config.discard === "new" || cluster?.name !== undefined;
+    this.#isOwn = config.description === ownDescription;
+    return config;
+  }
+
+  /**
+   * @throws {TransportError} (rejects) if plexo did not create the stream, so that its owner has to
+   *   recreate it.
+   */
+  async #recreate(): Promise<StreamConfig> {
+    const { name } = this.#options;
+    if (this.#manager === undefined || !this.#isOwn) {
+      throw new TransportError(
+        `the stream ${name} is gone, which plexo has not made; make it again`,
+        {
+          details: { stream: name },
+        },
+      );
+    }
+    const config = await this.#create(this.#manager);
+    this.#recreated();
+    return config;
+  }
+
+  async #create(manager: JetStreamManager): Promise<StreamConfig> {
+    const { name, given } = this.#options;
+    const subjects = this.#subjects.all ?? this.#subjects.of(`${deadLetterPart}.${name}.>`);
+    try {
+      const info = await manager.streams.add({
+        name,
+        description: ownDescription,
+        subjects: [subjects],
+        storage: "file",
+        retention: given.keeps ?? "limits",
+        discard: given.whenFull === "block" ? "new" : "old",
+        max_bytes: given.bytesMax ?? bytesMaxDefault,
+        max_age: (given.ageMsMax ?? ageMsMaxDefault) * nsPerMs,
+        num_replicas: given.replicas ?? 1,
+      });
+      return this.#update(info);
+    } catch (cause) {
+      // Another program may have created the stream concurrently.
+      const found = await this.#find();
+      if (found !== undefined) return found;
+      const what = explain(`the stream ${name} cannot be made`, cause);
+      const options = { cause, details: { stream: name } };
+      const { isTransient, fault } = classifyError(cause);
+      const isMistake = !isTransient && fault === "program";
+      throw isMistake ? new UsageError(what, options) : new TransportError(what, options);
+    }
+  }
+}
