@@ -35,12 +35,12 @@ export interface SourceContext {
   readonly options: CompleteEpgmOptions;
   readonly gsi: number;
   readonly pool: WindowPool;
-  readonly pacer: SendPacer;
+  readonly pace: SendPacer;
   /** Reserves a source port that no other channel of the process uses. */
-  reservePort(): number;
+  takePort(): number;
   /** Lets the source receive unicast datagrams. */
   openSource(port: number, receive: (datagram: IncomingDatagram) => void): Promise<void>;
-  releasePort(port: number): void;
+  forgetPort(port: number): void;
 }
 
 /** What a source needs from its channel. */
@@ -172,7 +172,7 @@ export class ChannelSource {
   async #open(): Promise<void> {
     const { via, options, gsi, pool, groupBytes } = this.#context;
     const { port, bitsPerSecond, windowMs, windowBytesMax, graceMs } = options;
-    const tsi = { gsi, port: this.#context.reservePort() };
+    const tsi = { gsi, port: this.#context.takePort() };
     const source = new EpgmSource(
       {
         tsi,
@@ -185,7 +185,7 @@ export class ChannelSource {
         pool,
         window: { bytesMax: windowBytesMax, packetsMax: 2 ** 24, ageMsMax: windowMs },
         graceMs,
-        hasTurn: () => this.#context.pacer.take(this.#resume),
+        hasTurn: () => this.#context.pace.take(this.#resume),
       },
       systemClock.nowMs(),
     );
@@ -195,7 +195,7 @@ export class ChannelSource {
     try {
       await this.#context.openSource(tsi.port, (datagram) => sending.receive(datagram));
     } catch (error) {
-      this.#context.releasePort(tsi.port);
+      this.#context.forgetPort(tsi.port);
       // A later attempt may succeed: the port may be free then.
       this.#opening = undefined;
       throw error;
@@ -275,7 +275,7 @@ export class ChannelSource {
       this.#lingerOver.set(undefined);
     }
     this.#turn.cancel();
-    this.#context.pacer.forget(this.#resume);
+    this.#context.pace.forget(this.#resume);
     const unsent = this.#source?.abandon(systemClock.nowMs()) ?? [];
     this.#sending?.settle();
     for (const parts of [...unsent, ...this.#queue.clear(this.#closedError())]) {
@@ -283,7 +283,7 @@ export class ChannelSource {
     }
     this.#flushing.giveUp(this.#closedError());
     this.#sending?.stop();
-    if (this.#tsi !== undefined) this.#context.releasePort(this.#tsi.port);
+    if (this.#tsi !== undefined) this.#context.forgetPort(this.#tsi.port);
   }
 
   #closedError(): ClosedError {

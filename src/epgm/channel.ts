@@ -247,7 +247,7 @@ export class EpgmChannel {
   }
 
   #receive(given: IncomingDatagram): void {
-    this.#home.pacer.read(this);
+    this.#home.pace.read(this);
     this.#readCount += 1;
     const datagram = this.#opened(given);
     if (datagram === undefined) return;

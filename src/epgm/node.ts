@@ -190,16 +190,16 @@ export class EpgmNode {
       options: this.#options,
       gsi: this.#gsi,
       pool: this.#pool,
-      pacer: this.#pace,
+      pace: this.#pace,
       random: randomFraction,
       sender: this.#sender,
       makeSeal: () => makeSeal(this.#options),
-      reservePort: () => this.#takePort(),
+      takePort: () => this.#takePort(),
       openSource: async (port, receive) => {
         this.#sources.set(port, receive);
         await this.#openNakSocket();
       },
-      releasePort: (port) => this.#sources.delete(port),
+      forgetPort: (port) => this.#sources.delete(port),
       channelClosed: (channel) => this.#channels.delete(channel),
     };
   }
