@@ -57,7 +57,7 @@ export class MulticastCallCarrier implements CallCarrier {
     const isReply = role === callRoles.reply;
     // A responder subscribes to its requests. A requester does not subscribe to its replies.
     const hasOthers = control.receiverCount(synapse.topic) > (isReply ? 0 : peers.length);
-    // See `MulticastTraffic.framesOf`.
+    // See `MulticastDataPlane.framesOf`.
     if (control.hasLegacyPeers && !isReply && !hasOthers) return;
     // Before the type has an address, its subscribers may be unknown.
     if (!hasOthers && !control.hasLegacyPeers && synapse.hasOutgoing) return;

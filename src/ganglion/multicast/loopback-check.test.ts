@@ -7,7 +7,7 @@ async function eventsOf(
 ): Promise<string[]> {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const traffic = { sent: 0, heard: 0 };
+  const traffic = { sent: 0, received: 0 };
   const events: string[] = [];
   const check = new LoopbackCheck({
     traffic: () => ({ ...traffic }),
@@ -18,7 +18,7 @@ async function eventsOf(
   for (const { sends, hears } of phases) {
     for (let count = 0; count < 20; count += 1) {
       traffic.sent += sends;
-      traffic.heard += hears;
+      traffic.received += hears;
       await vi.advanceTimersByTimeAsync(500);
     }
   }

@@ -58,7 +58,7 @@ const rows = [
 ] as const;
 
 test.each(rows)("%s, up to the %s: %i, %i, %s", (outlook, fault, code, err_code, description) => {
-  const expected = { isPassing: outlook === "passes", fault };
+  const expected = { isTransient: outlook === "passes", fault };
   const answer = { code, err_code, description };
   expect(classifyReply(answer)).toMatchObject(expected);
   const thrown = new JetStreamApiError(answer);
@@ -70,7 +70,7 @@ test.each(rows)("%s, up to the %s: %i, %i, %s", (outlook, fault, code, err_code,
 
 test("a missing permission stays until somebody allows it", () => {
   const cause = new errors.PermissionViolationError("no", "publish", "a");
-  expect(classifyError(cause)).toMatchObject({ isPassing: false, fault: "server" });
+  expect(classifyError(cause)).toMatchObject({ isTransient: false, fault: "server" });
   expect(explain("a is not sent", cause)).toBe(
     "a is not sent: no; allow it in the user's permissions",
   );
@@ -101,7 +101,7 @@ test("what no server has said passes, unless this end was used wrongly", () => {
   expect(
     classifyError(new UsageError("no package", { cause: new Error("not found") })),
   ).toMatchObject({
-    isPassing: false,
+    isTransient: false,
     fault: "program",
   });
 });

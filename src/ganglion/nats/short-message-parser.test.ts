@@ -23,7 +23,7 @@ interface Read {
   readonly byLibrary: string[];
 }
 
-/** Has the client library read what comes in `pieces`, with ShortArrivals before it or without. */
+/** Has the client library read what comes in `pieces`, with the fast path before it or without. */
 function read(pieces: readonly string[], isBefore = true): Read {
   const got: unknown[] = [];
   const byLibrary: string[] = [];

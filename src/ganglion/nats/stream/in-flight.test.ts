@@ -17,7 +17,7 @@ function setScene(service?: string): Scene {
   const work = new InFlight({
     options: completeStreamOptions({ name: "BREWERY", service, ackWaitMs: 1_000, attemptsMax: 2 }),
     subjects: new Subjects(undefined),
-    provisioner: { holdDeadLetters: () => new Promise(() => {}) } as unknown as StreamProvisioner,
+    provisioner: { retainDeadLetters: () => new Promise(() => {}) } as unknown as StreamProvisioner,
     publisher: {} as StreamPublisher,
     id: "me",
     messageBytesMax: () => 1_000,
