@@ -346,7 +346,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     } catch (cause) {
       if (!timeout.aborted || options.signal?.aborted) throw cause;
       throw new ConsensusError(
-        `no address was agreed on for ${topic} within ${this.sendTimeoutMs} ms; do the nodes hear each other both ways?`,
+        `no address was agreed on for ${topic} within ${this.sendTimeoutMs} ms; can the nodes reach each other in both directions?`,
         { cause, details: { topic, timeoutMs: this.sendTimeoutMs } },
       );
     }

@@ -256,7 +256,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     }
     // If disconnected, the next connection starts its own attempt.
     if (!this.#link.isConnected) return;
-    this.#failed("the connection is of no use yet", cause);
+    this.#failed("the connection is not usable yet", cause);
     const attempt = this.#tryCount;
     await this.#link.pause(this.#backOff.next());
     if (attempt === this.#tryCount && this.#link.isConnected) void this.#connected();
@@ -309,7 +309,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     }
     const { topic } = synapse;
     throw new UsageError(
-      `a message of ${byteCount} bytes of ${topic}, and the NATS server takes ${bytesMax} at most; ` +
+      `a message of ${byteCount} bytes of ${topic} is too long: the NATS server takes ${bytesMax} at most; ` +
         "raise max_payload there, or send it in parts",
       { details: { topic, byteCount, bytesMax } },
     );
@@ -375,7 +375,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     if (this.#refusedRequests.has(target)) return;
     if (this.#refusedRequests.size === deniedSubjectsMax) this.#refusedRequests.clear();
     this.#refusedRequests.add(target);
-    this.#failed(`the NATS server does not let this end publish to ${subject}`, cause);
+    this.#failed(`the NATS server does not let this client publish to ${subject}`, cause);
   }
 
   // Control messages.

@@ -38,7 +38,7 @@ describe.each(["dev.Plain.json", ...oddNames])("%s", (topic) => {
     const { ganglion, incidents } = await connect(server, brewer);
     const refused = ganglion.reactRaw(topic, () => {});
     await ganglion.react(countNeuron, () => {}).ready;
-    await expect(refused.ready).rejects.toThrow(`does not let this end subscribe to ${topic}`);
+    await expect(refused.ready).rejects.toThrow(`does not let this client subscribe to ${topic}`);
     await expect(ganglion.ready(topic)).rejects.toThrow("allow it in the user's permissions");
     expect(incidents.map(({ message }) => message)).toEqual([expect.stringContaining(topic)]);
   });

@@ -109,7 +109,7 @@ test("TLS: a server's certificate has to name it as it was given", async () => {
     });
     await connect(server, { servers: [`${right}:${server.port}`], tls });
     const refusal = await refusalOf(server, { servers: [`${wrong}:${server.port}`], tls });
-    expect(refusal).toContain("has the certificate of another one");
+    expect(refusal).toContain("has a certificate for another host");
   }
 });
 
@@ -151,7 +151,9 @@ test("topics without permission are counted and reported, and all others work", 
   await sender.ganglion.transmit(countNeuron, 1);
   await until("both were told", () => sender.incidents.length + receiver.incidents.length >= 2);
   expect(sender.ganglion.stats().dropped).toEqual({ refused: 1 });
-  expect(receiver.incidents[0]?.message).toMatch(/does not let this end subscribe to dev.Secret/);
+  expect(receiver.incidents[0]?.message).toMatch(
+    /does not let this client subscribe to dev.Secret/,
+  );
   await until("the rest has come", () => got.length > 0);
 });
 
@@ -214,5 +216,5 @@ test("messages without permission to be sent to a stream are counted once, and f
   await ganglion.transmit(countNeuron, 2);
   await ganglion.flush();
   expect(ganglion.stats().dropped).toEqual({ refused: 2 });
-  expect(incidents[0]?.message).toMatch(/does not let this end publish to dev\.plexo/);
+  expect(incidents[0]?.message).toMatch(/does not let this client publish to dev\.plexo/);
 });

@@ -51,7 +51,7 @@ test("who sends to a stream that keeps only what services wait for is told if th
   const first = await join(server, { keeps: "interest" });
   await first.ganglion.transmit(countNeuron, 1);
   await until("it was told", () => first.incidents.length > 0);
-  expect(first.incidents[0]?.message).toMatch(/BREWERY forgets what is sent.*start the services/);
+  expect(first.incidents[0]?.message).toMatch(/BREWERY discards all messages.*start the services/);
   const service = await join(server, { service: "billing" });
   await service.ganglion.react(countNeuron, () => {}).ready;
   const second = await join(server);

@@ -41,7 +41,7 @@ test("a stream that plexo has not created is not created again, and messages wai
   await streams.delete(name);
   await sender.ganglion.transmit(countNeuron, 2);
   await until("it was told", () =>
-    receiver.incidents.some(({ message }) => message.includes("which plexo has not made")),
+    receiver.incidents.some(({ message }) => message.includes("plexo did not create it")),
   );
   await streams.add(config);
   await until("what was sent has come", () => got.length === 2);
@@ -96,7 +96,7 @@ test("a topic that belongs to another stream is refused, and delays nothing", as
   await ganglion.flush();
   expect(ganglion.stats().dropped).toEqual({ refused: 1 });
   expect(incidents.map(({ message }) => message).join("\n")).toMatch(
-    /cannot be taken from the stream OTHER: subjects overlap[^]*cannot take .*: subjects overlap/,
+    /cannot be consumed from the stream OTHER: subjects overlap[^]*cannot capture .*: subjects overlap/,
   );
 });
 
@@ -104,7 +104,7 @@ test("waitForServer also waits for JetStream", async () => {
   const server = await startServer();
   const options = { servers: [server.address], stream: { name }, waitForServer: true };
   const [client, closed] = [begin(options), begin(options)];
-  const isTold = ({ message }: Incident): boolean => message.includes("of no use");
+  const isTold = ({ message }: Incident): boolean => message.includes("not usable");
   await until("both were told", () =>
     [client, closed].every(({ incidents }) => incidents.some(isTold)),
   );

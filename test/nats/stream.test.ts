@@ -58,7 +58,7 @@ test("an existing stream is used unchanged, and refused if it does not fit", asy
   await ganglion.transmitRaw("dev.other.Note.json", new Uint8Array());
   await ganglion.flush();
   expect(ganglion.stats().dropped).toEqual({ refused: 1 });
-  expect(incidents[0]?.message).toMatch(/no stream takes dev.other.Note.json/);
+  expect(incidents[0]?.message).toMatch(/no stream captures dev.other.Note.json/);
   const refusalOf = async (options: Omit<NatsStreamOptions, "name">, prefix?: string) => {
     const client = begin({
       servers: [server.address],
@@ -69,10 +69,10 @@ test("an existing stream is used unchanged, and refused if it does not fit", asy
     return await client.ganglion.opened.catch(({ message }: Error) => message);
   };
   expect(await refusalOf({ bytesMax: 5 })).toMatch(/bytesMax \(max_bytes\) is -1, not 5/);
-  expect(await refusalOf({}, "plant7")).toMatch(/does not take plant7\.>, but dev\.plexo\.>/);
+  expect(await refusalOf({}, "plant7")).toMatch(/does not capture plant7\.>, but dev\.plexo\.>/);
   await streams.add({ name: "SILENT", subjects: ["silent.>"], no_ack: true });
   const silent = begin({ servers: [server.address], stream: { name: "SILENT" } });
-  await expect(silent.ganglion.opened).rejects.toThrow(/confirms nothing/);
+  await expect(silent.ganglion.opened).rejects.toThrow(/sends no acks/);
 });
 
 test("a ganglion whose stream does not fit leaves no connection behind, even if nobody closes it", async () => {

@@ -256,7 +256,7 @@ export class MulticastControlCarrier implements Talk {
     let received: HeardTalk | undefined;
     try {
       if (frame === undefined || others.length > 0) {
-        throw new PeerError(`talk of ${others.length + 1} frames instead of one`);
+        throw new PeerError(`a control message of ${others.length + 1} frames instead of one`);
       }
       received = this.#frames.read(frame);
     } catch (cause) {

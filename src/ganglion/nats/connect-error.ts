@@ -38,12 +38,12 @@ const wrongHostCode = "ERR_TLS_CERT_ALTNAME_INVALID";
 type Explanation = readonly [before: (where: string) => string, after: string];
 const wrongUser: Explanation = [
   (where) => `the NATS server at ${where} rejected the credentials`,
-  "give it the user, token, nkey or credentials that it knows",
+  "give a user, token, nkey or credentials that the server knows",
 ];
 const wrongServer: Explanation = [
-  (where) => `the NATS server at ${where} has the certificate of another one`,
+  (where) => `the NATS server at ${where} has a certificate for another host`,
   // Without `tls`, some versions of the client library check the certificate against "localhost".
-  "connect to a name in its certificate, or to an address in it and with the option tls",
+  "connect to a name in its certificate, or set the option tls to connect to an address in it",
 ];
 const noServer: Explanation = [
   (where) => `no NATS server can be reached at ${where}`,

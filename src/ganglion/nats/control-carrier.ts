@@ -175,7 +175,7 @@ export class NatsControlCarrier implements Talk {
     if (this.#reported.size === reportedMax) this.#reported.clear();
     this.#reported.add(topic);
     const cause = new UsageError(
-      `those who come later do not get a kept value of ${topic}: with what goes with it, it has ` +
+      `late subscribers do not get a kept value of ${topic}: with its metadata, it has ` +
         `${byteCount} bytes, and the NATS server takes ${bytesMax} at most; raise max_payload there, or ` +
         "keep shorter values",
       { details: { topic, byteCount, bytesMax } },

@@ -11,7 +11,7 @@ const loginMethods = ["user", "token", "nkeyFile", "credentialsFile"] as const;
 export function checkCredentials(given: NatsCredentials): void {
   const named = loginMethods.filter((method) => given[method] !== undefined);
   if (named.length > 1) {
-    throw new UsageError(`${named.join(" and ")} are given, which are several ways to log in`, {
+    throw new UsageError(`${named.join(" and ")} are several ways to log in; give only one`, {
       details: { given: named },
     });
   }

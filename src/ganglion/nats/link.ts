@@ -204,7 +204,7 @@ export class NatsLink {
   async #reconnectAfterClose(library: NatsLibrary, cause: unknown): Promise<void> {
     if (this.#isClosing) return;
     this.#disconnected();
-    this.#owner.failed("the connection was given up, and is made anew", cause);
+    this.#owner.failed("the client library gave up the connection, so plexo reconnects", cause);
     await this.pause(this.#backOff.longest());
     // This rejects only after `close`.
     await this.#connect(library, () => false).catch(() => {});
@@ -247,14 +247,15 @@ export class NatsLink {
 
   #handleServerError(server: string, error: Error): void {
     const refusal = parsePermissionViolation(error.message);
-    if (refusal === undefined) this.#owner.failed(`the NATS server at ${server} objects`, error);
+    if (refusal === undefined)
+      this.#owner.failed(`the NATS server at ${server} reports an error`, error);
     else if (refusal.operation === "publish") this.#owner.refused(refusal.subject, error);
     else this.#subscriptionDenied(refusal.subject, error);
   }
 
   /** Handles a denied subscription, which may be one of the library's own. */
   #subscriptionDenied(subject: string, cause: Error): void {
-    const what = `the NATS server does not let this end subscribe to ${subject}`;
+    const what = `the NATS server does not let this client subscribe to ${subject}`;
     const refusal = new TransportError(explain(what, cause), { cause, details: { subject } });
     const refused = [...this.#subscriptions].filter((each) => each.subject === subject);
     for (const each of refused) each.refusal = refusal;
@@ -293,7 +294,7 @@ export class NatsLink {
     const others = new Set([...this.#options.servers, ...(connection.info?.connect_urls ?? [])]);
     others.delete(server);
     const isAlone = others.size === 0;
-    const next = isAlone ? "there is no other one to go to" : "another one is taken";
+    const next = isAlone ? "no other server is known" : "this client moves to another server";
     const cause = new TransportError(`it is about to shut down, and ${next}`);
     this.#owner.failed(`the NATS server at ${server} is shutting down`, cause);
     if (isAlone) return;
@@ -359,7 +360,7 @@ export class NatsLink {
 
   async #ping(): Promise<void> {
     const connection = this.#connection;
-    if (connection === undefined || !this.#isConnected) throw new TransportError("there is none");
+    if (connection === undefined || !this.#isConnected) throw new TransportError("not connected");
     this.#shortWriter?.flush();
     // The library's flush settles late during a reconnect, and never if the library closes first.
     await new Promise<void>((resolve, reject) => {
@@ -391,7 +392,7 @@ export class NatsLink {
     await connection.close();
     discardSocket(connection);
     this.#disconnected(
-      new ClosedError("the ganglion was closed before the server had confirmed all"),
+      new ClosedError("the ganglion was closed before the server had confirmed all messages"),
     );
   }
 

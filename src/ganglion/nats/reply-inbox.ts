@@ -82,7 +82,7 @@ export class ReplyInbox {
     const bytesMax = this.#link.messageBytesMax;
     if (byteCount > bytesMax) {
       throw new UsageError(
-        `a request of ${byteCount} bytes to ${subject}, and the NATS server takes ${bytesMax} at most; raise max_payload there`,
+        `a request of ${byteCount} bytes to ${subject} is too long: the NATS server takes ${bytesMax} at most; raise max_payload there`,
         { details: { subject, byteCount, bytesMax } },
       );
     }

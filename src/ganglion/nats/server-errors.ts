@@ -38,7 +38,7 @@ const transientStatuses: ReadonlySet<number> = new Set([404, 408, 409, 429]);
 const startJetStream =
   "start the server with -js, and allow JetStream to the account; if another server has the stream, " +
   "name its domain";
-const moreStorage = "give the server or the account more storage, or the stream less";
+const moreStorage = "give the server or the account more storage, or lower the stream's limit";
 const shareService = "let the programs that share its messages use one service";
 const smallerMessage = "send it in parts, or raise the limit of the stream";
 
@@ -78,7 +78,7 @@ const known: ReadonlyMap<unknown, ErrorClassification> = new Map([
   [10_097, permanent("program", "use a shorter topic")],
   [10_109, permanent("server", "use another stream")],
   [10_113, permanent("program", "set bytesMax, which this account demands")],
-  [10_120, permanent("server", "give the account a limit for so many replicas")],
+  [10_120, permanent("server", "give the account a limit for this number of replicas")],
   [10_121, permanent("program", "set a smaller inFlightMax")],
   [10_122, permanent("program", "set a smaller bytesMax")],
 ]);

@@ -225,10 +225,10 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     this.#hasCheckedConsumers = true;
     if (!(await this.#provisioner.discardsAll().catch(() => false))) return;
     const cause = new TransportError(
-      "it keeps only what a service waits for, and none has reacted to anything yet; start the services " +
+      "it keeps only messages that a service waits for, and no service has subscribed yet; start the services " +
         "before the senders",
     );
-    this.#owner.failed(`the stream ${this.#options.name} forgets what is sent`, cause);
+    this.#owner.failed(`the stream ${this.#options.name} discards all messages`, cause);
   }
 
   #remember(id: string): void {
@@ -316,7 +316,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
           return;
         }
       } catch (cause) {
-        const what = `${consumer.target} cannot be taken from the stream ${this.#options.name}`;
+        const what = `${consumer.target} cannot be consumed from the stream ${this.#options.name}`;
         if (!consumer.isEnding) this.#owner.failed(what, cause);
         if (!classifyError(cause).isTransient) {
           this.#refused.set(consumer, new TransportError(explain(what, cause), { cause }));
@@ -350,8 +350,8 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
 
   /** For its consumers. */
   vanished(consumer: StreamConsumer): void {
-    const cause = new TransportError(`the NATS server has lost how far ${consumer.name} has got`);
-    this.#owner.failed(`${consumer.target} is taken from the stream anew`, cause);
+    const cause = new TransportError(`the NATS server has lost the position of ${consumer.name}`);
+    this.#owner.failed(`the consumer of ${consumer.target} is restarted`, cause);
     this.#start(consumer);
   }
 

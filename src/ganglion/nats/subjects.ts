@@ -36,7 +36,7 @@ export class Subjects {
     if (prefix !== undefined) checkTopic(prefix);
     if (prefix !== undefined && systemSubjects.test(prefix)) {
       throw new UsageError(
-        `prefix ${JSON.stringify(prefix)} is for what clients say to their server; give one that does ` +
+        `prefix ${JSON.stringify(prefix)} is reserved for NATS system subjects; give one that does ` +
           "not begin with $ or _INBOX",
         { details: { prefix } },
       );

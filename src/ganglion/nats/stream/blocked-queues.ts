@@ -100,13 +100,13 @@ export class BlockedQueues<Message> {
     try {
       if (await this.#parts.provisioner.ensureCaptured(subject)) return "taken";
       return new TransportError(
-        `no stream takes ${subject}; add it to the subjects of the stream, which plexo does not change`,
+        `no stream captures ${subject}; add it to the subjects of the stream, which plexo does not change`,
         { details: { subject } },
       );
     } catch (cause) {
       // The server could not reply; retry later.
       if (classifyError(cause).isTransient) return "unknown";
-      return new TransportError(explain(`the stream cannot take ${subject}`, cause), { cause });
+      return new TransportError(explain(`the stream cannot capture ${subject}`, cause), { cause });
     }
   }
 }

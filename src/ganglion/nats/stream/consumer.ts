@@ -186,7 +186,7 @@ export class StreamConsumer {
       if (isConsumerOf(known.config, this.subject)) return known;
       const { filter_subject: filter } = known.config;
       throw new UsageError(
-        `the consumer ${this.#name} is there, and takes ${filter}, not ${this.subject}; ` +
+        `the consumer ${this.#name} already exists for ${filter}, not ${this.subject}; ` +
           "give this service another name, or remove the consumer",
         { details: { consumer: this.#name, subject: this.subject } },
       );

@@ -107,7 +107,7 @@ function startOf(from: string): StartPolicy {
     return { deliver_policy: "by_start_time", opt_start_time: new Date(time).toISOString() };
   }
   throw new UsageError(
-    `from is ${JSON.stringify(from)}; give new, all, last, a time as 2026-12-18T19:00:00Z, or a number of the stream`,
+    `from is ${JSON.stringify(from)}; give new, all, last, a time such as 2026-12-18T19:00:00Z, or a sequence number`,
     { details: { from } },
   );
 }

@@ -114,7 +114,7 @@ export class StreamProvisioner {
     const { name } = this.#options;
     const bytesMax = this.#sizeLimit.for(subject);
     throw new UsageError(
-      `a message of ${byteCount} bytes with its headers to ${subject}, and the stream ${name} can keep ` +
+      `a message of ${byteCount} bytes with its headers to ${subject} is too long: the stream ${name} can keep ` +
         `${bytesMax} at most; raise its limit (max_bytes or max_msg_size), or send it in parts`,
       { details: { stream: name, subject, byteCount, bytesMax } },
     );
@@ -207,7 +207,7 @@ export class StreamProvisioner {
       });
     }
     throw new TransportError(
-      `the stream ${name} does not take ${namespace} yet: others change it at the same time`,
+      `the stream ${name} does not capture ${namespace} yet: other programs update it at the same time`,
       { details: { stream: name, subject: namespace } },
     );
   }
@@ -219,7 +219,7 @@ export class StreamProvisioner {
     } catch (cause) {
       if (isServerError(cause, streamNotFound)) return undefined;
       throw new TransportError(
-        explain(`the NATS server does not tell of the stream ${this.#options.name}`, cause),
+        explain(`the NATS server gives no information on the stream ${this.#options.name}`, cause),
         { cause, details: { stream: this.#options.name } },
       );
     }
@@ -252,7 +252,7 @@ export class StreamProvisioner {
     const { name } = this.#options;
     if (this.#manager === undefined || !this.#isOwn) {
       throw new TransportError(
-        `the stream ${name} is gone, which plexo has not made; make it again`,
+        `the stream ${name} is gone, and plexo did not create it; create it again`,
         {
           details: { stream: name },
         },
@@ -283,7 +283,7 @@ export class StreamProvisioner {
       // Another program may have created the stream concurrently.
       const found = await this.#find();
       if (found !== undefined) return found;
-      const what = explain(`the stream ${name} cannot be made`, cause);
+      const what = explain(`the stream ${name} cannot be created`, cause);
       const options = { cause, details: { stream: name } };
       const { isTransient, fault } = classifyError(cause);
       const isMistake = !isTransient && fault === "program";

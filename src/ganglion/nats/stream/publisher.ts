@@ -130,7 +130,7 @@ export class StreamPublisher {
   refused(subject: string, cause: unknown): boolean {
     const first = this.#queues.get(subject)?.messages[0];
     if (first === undefined) return false;
-    const what = `the NATS server does not let this end publish to ${subject}`;
+    const what = `the NATS server does not let this client publish to ${subject}`;
     this.#finish(first, new TransportError(because(what, cause), { cause }));
     return true;
   }
@@ -159,7 +159,7 @@ export class StreamPublisher {
     this.#unacked.clear();
     this.#queues.clear();
     this.#flushing.giveUp(
-      new ClosedError("the ganglion was closed before the stream had confirmed all"),
+      new ClosedError("the ganglion was closed before the stream had confirmed all messages"),
     );
     return size;
   }
@@ -217,8 +217,8 @@ export class StreamPublisher {
     if (this.#isForcedStrict || this.#parts.order !== undefined) return;
     this.#isForcedStrict = true;
     this.#parts.failed(
-      "the stream has refused a message for now, and may have taken later ones before it; " +
-        "on this connection one of a topic goes at a time from now on",
+      "the stream has temporarily refused a message, and may have stored later ones before it; " +
+        "this connection now sends one message per topic at a time",
       new TransportError(why),
     );
   }

@@ -32,7 +32,7 @@ test.each([
   ["only sources", { subjects: undefined, sources: [{ name: "A" }] }, {}, undefined, undefined],
   ["sources, here a prefix", { sources: [{ name: "A" }] }, {}, "plant7.>", undefined],
   ["the prefix", { subjects: ["plant7.>"] }, {}, "plant7.>", undefined],
-  ["another prefix", {}, {}, "plant7.>", /does not take plant7\.>, but dev\.>/],
+  ["another prefix", {}, {}, "plant7.>", /does not capture plant7\.>, but dev\.>/],
   ["made by plexo", { description: "made by plexo" }, {}, "plant7.>", undefined],
 ] as const)("whether a stream fits: %s", (_, changes, options, all, misfit) => {
   const found = { ...config, ...changes } as unknown as Parameters<typeof mismatchesOf>[0];

@@ -33,14 +33,14 @@ export function mismatchesOf(
   const mismatches = wanted.flatMap(([name, ours, theirs]) =>
     ours === undefined || ours === theirs ? [] : [`its ${name} is ${theirs}, not ${ours}`],
   );
-  if (config.no_ack === true) mismatches.push("it confirms nothing (no_ack)");
-  if (config.sealed) mismatches.push("it is sealed, so that it takes nothing more");
-  if (config.mirror !== undefined) mismatches.push("it is the mirror of another one");
+  if (config.no_ack === true) mismatches.push("it sends no acks (no_ack)");
+  if (config.sealed) mismatches.push("it is sealed, so it accepts no messages");
+  if (config.mirror !== undefined) mismatches.push("it is a mirror of another stream");
   const subjects = subjectsOf(config);
   // Messages from sources have subjects that the configuration does not list.
   const mayHave = config.sources !== undefined || config.description === ownDescription;
   if (all !== undefined && !mayHave && !subjects.some((each) => covers(each, all))) {
-    mismatches.push(`it does not take ${all}, but ${subjects.join(", ")}`);
+    mismatches.push(`it does not capture ${all}, but ${subjects.join(", ")}`);
   }
   return mismatches;
 }
