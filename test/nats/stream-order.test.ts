@@ -44,7 +44,7 @@ no_auth_user: a`;
   while (ends.length === 0) await streams.purge(name);
   expect(ganglion.stats().dropped).toEqual({});
   expect(incidents.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/one of a topic goes at a time.*resource limits exceeded for account/),
+    expect.stringMatching(/one message per topic at a time.*resource limits exceeded for account/),
   ]);
 });
 

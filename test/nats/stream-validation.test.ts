@@ -73,7 +73,7 @@ test("a consumer that belongs to somebody else is left alone, and reported", asy
   const filter_subject = "dead-letter.BREWERY.>";
   const durable_name = consumerNameOf("billing", topic);
   await consumers.add(name, { durable_name, ack_policy: "explicit", filter_subject });
-  const why = /takes dead-letter\.BREWERY\.>, not dev.*give this service another name/;
+  const why = /exists for dead-letter\.BREWERY\.>, not dev.*give this service another name/;
   await expect(ganglion.react(countNeuron, () => {}).ready).rejects.toThrow(why);
   expect(incidents[0]?.message).toMatch(why);
 });

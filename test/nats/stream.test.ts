@@ -429,7 +429,7 @@ test("a consumer that somebody removes is created again, and misses nothing", as
   await sender.ganglion.transmit(countNeuron, 3);
   await until("the next has come, too", () => got.length === 4);
   expect(got).toEqual(numbers(4));
-  expect(receiver.incidents[0]?.message).toContain("how far");
+  expect(receiver.incidents[0]?.message).toContain("lost the position");
 });
 
 test("a program of a service may also get messages that it has sent itself", async () => {
