@@ -1,4 +1,4 @@
-/** ChannelSource: the sending half of a channel, with its queue and its EPGM source. */
+/** The sending half of a channel: its queue and its PGM source. */
 
 import { ClosedError } from "../errors.ts";
 import { Alarm } from "../io/alarm.ts";
@@ -16,18 +16,18 @@ import { Milestones } from "../waiting/milestones.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { EpgmListener } from "./listener.ts";
 import type { ChannelCloseOptions, CompleteEpgmOptions } from "./options.ts";
-import type { Pace } from "./pace.ts";
+import type { SendPacer } from "./send-pacer.ts";
 
-/** Small, so that messages wait in the queue before the source, which has a policy. */
+/** Small, so that messages wait in the channel's queue, which has an overflow policy. */
 const sourceQueueBytesMax = 65_536;
 
-/** How many bytes may wait in the queue before it, and as many with senders that wait for a place. */
+/** The byte limit of the channel's queue, and also of the messages of blocked senders. */
 const queueBytesMax = 64 * 2 ** 20;
 
 const lingerMsDefault = 10_000;
 
-/** What a source needs of its node. */
-export interface SourceHome {
+/** What a source needs from its node. */
+export interface SourceContext {
   /** The group's address, as text and as bytes. */
   readonly group: string;
   readonly groupBytes: Uint8Array;
@@ -35,25 +35,25 @@ export interface SourceHome {
   readonly options: CompleteEpgmOptions;
   readonly gsi: number;
   readonly pool: WindowPool;
-  readonly pace: Pace;
-  /** Reserves a port for a source that no other channel of the process has. */
+  readonly pace: SendPacer;
+  /** Reserves a source port that no other channel of the process uses. */
   takePort(): number;
-  /** Lets the source receive datagrams sent to this host alone. */
+  /** Lets the source receive unicast datagrams. */
   openSource(port: number, receive: (datagram: IncomingDatagram) => void): Promise<void>;
   forgetPort(port: number): void;
 }
 
-/** What a source needs of its channel. */
+/** What a source needs from its channel. */
 interface ChannelSourceOwner {
   readonly listener: EpgmListener;
   readonly queue: QueueOptions | undefined;
-  /** The most bytes of messages in a packet. */
+  /** Maximum number of message bytes in a packet. */
   readonly payloadBytesMax: number;
   send(bytes: Uint8Array, to: Uint8Array | "group"): void;
 }
 
 export class ChannelSource {
-  readonly #home: SourceHome;
+  readonly #context: SourceContext;
   readonly #owner: ChannelSourceOwner;
   readonly #queue: BoundedQueue<readonly Uint8Array[]>;
   readonly #turn = new Turn(() => this.#pump());
@@ -63,13 +63,13 @@ export class ChannelSource {
   #sending: Drive<IncomingDatagram, SourceOutput> | undefined;
   #tsi: Tsi | undefined;
   #opening: Promise<void> | undefined;
-  /** Ends the wait for the source; defined only while it closes. */
+  /** Resolves the wait for the source to close; defined only while closing. */
   #closed: (() => void) | undefined;
   /** Callers of `flush`, by the number of bytes that the source has to send first. */
   readonly #flushing = new Milestones();
   #isForeign = false;
   #isReferenced = true;
-  /** True once nothing more comes into the queue. */
+  /** True once the queue accepts no more messages. */
   #isClosing = false;
   #closing: Promise<void> | undefined;
   readonly #lingerOver = new Alarm(systemClock, () => this.#closed?.());
@@ -77,11 +77,11 @@ export class ChannelSource {
   #endsMs = Number.POSITIVE_INFINITY;
   #graceMs = Number.POSITIVE_INFINITY;
 
-  constructor(home: SourceHome, owner: ChannelSourceOwner) {
-    this.#home = home;
+  constructor(context: SourceContext, owner: ChannelSourceOwner) {
+    this.#context = context;
     this.#owner = owner;
     this.#queue = new BoundedQueue({
-      what: `queue of ${home.group}`,
+      what: `queue of ${context.group}`,
       ...completeQueueOptions(owner.queue),
       bytes: { max: queueBytesMax, countOf: byteCountOf },
       dropped: (parts, reason) => owner.listener.dropped?.(parts, reason),
@@ -109,7 +109,10 @@ export class ChannelSource {
     return this.#queue.depth === 0 && (this.#source?.queuedBytes ?? 0) === 0;
   }
 
-  /** Resolves when all that waits now has been sent. @throws {ClosedError} (rejects) if `close` drops it. */
+  /**
+   * Resolves when all currently queued messages have been sent.
+   * @throws {ClosedError} (rejects) if `close` drops any of them.
+   */
   async flush(): Promise<void> {
     await this.#queue.passed();
     const source = this.#source;
@@ -132,8 +135,8 @@ export class ChannelSource {
   }
 
   /**
-   * @throws {ClosedError} after `close`, but not in the same turn: messages until then are still
-   *   sent.
+   * @throws {ClosedError} after `close`, except in the same event-loop tick, whose messages are
+   *   still sent.
    */
   offer(parts: readonly Uint8Array[], patience: Patience | undefined): Wait {
     if (this.#isClosing) throw this.#closedError();
@@ -142,7 +145,7 @@ export class ChannelSource {
     return this.#queue.offer(parts, patience);
   }
 
-  /** Takes a packet that a receiver has sent to sources. */
+  /** Handles a NAK or an SPM request from a receiver. */
   receive(datagram: IncomingDatagram): void {
     this.#sending?.receive(datagram);
   }
@@ -159,7 +162,7 @@ export class ChannelSource {
     this.#sending?.unref();
   }
 
-  /** Resolves when it can send. @throws {ClosedError} (rejects) after `close`. */
+  /** Resolves when the source can send. @throws {ClosedError} (rejects) after `close`. */
   open(): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(this.#closedError());
     this.#opening ??= this.#open();
@@ -167,9 +170,9 @@ export class ChannelSource {
   }
 
   async #open(): Promise<void> {
-    const { via, options, gsi, pool, groupBytes } = this.#home;
+    const { via, options, gsi, pool, groupBytes } = this.#context;
     const { port, bitsPerSecond, windowMs, windowBytesMax, graceMs } = options;
-    const tsi = { gsi, port: this.#home.takePort() };
+    const tsi = { gsi, port: this.#context.takePort() };
     const source = new EpgmSource(
       {
         tsi,
@@ -182,7 +185,7 @@ export class ChannelSource {
         pool,
         window: { bytesMax: windowBytesMax, packetsMax: 2 ** 24, ageMsMax: windowMs },
         graceMs,
-        hasTurn: () => this.#home.pace.take(this.#resume),
+        hasTurn: () => this.#context.pace.take(this.#resume),
       },
       systemClock.nowMs(),
     );
@@ -190,9 +193,9 @@ export class ChannelSource {
     const sending = new Drive(source, (output) => this.#perform(output));
     if (!this.#isReferenced) sending.unref();
     try {
-      await this.#home.openSource(tsi.port, (datagram) => sending.receive(datagram));
+      await this.#context.openSource(tsi.port, (datagram) => sending.receive(datagram));
     } catch (error) {
-      this.#home.forgetPort(tsi.port);
+      this.#context.forgetPort(tsi.port);
       // A later attempt may succeed: the port may be free then.
       this.#opening = undefined;
       throw error;
@@ -204,7 +207,7 @@ export class ChannelSource {
     sending.settle();
   }
 
-  /** Moves messages from the queue to the source while that has room. */
+  /** Moves messages from the queue to the source while the source has room. */
   #pump(): void {
     const source = this.#source;
     if (source === undefined) return;
@@ -238,11 +241,11 @@ export class ChannelSource {
   }
 
   /**
-   * Sends all queued messages, and then answers repair requests during the grace time: for `lingerMs`
-   * at most in all. Of several calls, the one that ends first decides.
+   * Sends all queued messages, then answers NAKs during the grace period, for at most `lingerMs` in
+   * total. With several calls, the earliest deadline wins.
    */
   close(options: ChannelCloseOptions): Promise<void> {
-    const { lingerMs = lingerMsDefault, graceMs = this.#home.options.graceMs } = options;
+    const { lingerMs = lingerMsDefault, graceMs = this.#context.options.graceMs } = options;
     this.#endsMs = Math.min(this.#endsMs, systemClock.nowMs() + lingerMs);
     this.#graceMs = Math.min(this.#graceMs, graceMs);
     this.#closing ??= this.#close();
@@ -258,7 +261,8 @@ export class ChannelSource {
   }
 
   async #close(): Promise<void> {
-    // Callers of `open` go on first, so that what they send is in the queue. It waits for no network.
+    // Let callers of `open` resume first and queue their messages. This does not wait for the
+    // network.
     await this.#opening?.catch(() => {});
     this.#isClosing = true;
     if (this.#source !== undefined) {
@@ -271,7 +275,7 @@ export class ChannelSource {
       this.#lingerOver.set(undefined);
     }
     this.#turn.cancel();
-    this.#home.pace.forget(this.#resume);
+    this.#context.pace.forget(this.#resume);
     const unsent = this.#source?.abandon(systemClock.nowMs()) ?? [];
     this.#sending?.settle();
     for (const parts of [...unsent, ...this.#queue.clear(this.#closedError())]) {
@@ -279,11 +283,11 @@ export class ChannelSource {
     }
     this.#flushing.giveUp(this.#closedError());
     this.#sending?.stop();
-    if (this.#tsi !== undefined) this.#home.forgetPort(this.#tsi.port);
+    if (this.#tsi !== undefined) this.#context.forgetPort(this.#tsi.port);
   }
 
   #closedError(): ClosedError {
-    const { group } = this.#home;
+    const { group } = this.#context;
     return new ClosedError(`the channel of ${group} is closed`, { details: { group } });
   }
 }

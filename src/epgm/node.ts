@@ -1,4 +1,4 @@
-/** Node: the parts that all channels on one interface and port share. */
+/** An EPGM node: the sockets and state that all channels on one interface and port share. */
 
 import { checkFunction } from "../checks/given.ts";
 import { checkOptions } from "../checks/options.ts";
@@ -17,7 +17,7 @@ import { makeGsi } from "../protocol/epgm/tsi.ts";
 import { WindowPool } from "../protocol/epgm/window-pool.ts";
 import { formatIp, isMulticastIp, parseIp } from "../protocol/ip.ts";
 import { describe } from "../text/describe.ts";
-import { type ChannelHome, EpgmChannel } from "./channel.ts";
+import { type ChannelContext, EpgmChannel } from "./channel.ts";
 import { type EpgmListener, epgmListenerTable } from "./listener.ts";
 import {
   type ChannelCloseOptions,
@@ -29,20 +29,20 @@ import {
   epgmChannelOptionTable,
   epgmOptionTable,
 } from "./options.ts";
-import { Pace } from "./pace.ts";
+import { SendPacer } from "./send-pacer.ts";
 
 /** Used to find the interface if none is named. */
 export const sampleGroups = { IPv4: "239.255.0.1", IPv6: "ff15::1" } as const;
 
 /** One network interface and one UDP port, shared by all channels of a program. */
 export class EpgmNode {
-  /** The network interface it uses. */
+  /** The network interface in use. */
   readonly interface: MulticastInterface;
   readonly #networks: InterfaceNetworks;
   readonly #options: CompleteEpgmOptions;
   readonly #gsi = makeGsi(randomUint32());
   readonly #pool: WindowPool;
-  readonly #pace = new Pace();
+  readonly #pace = new SendPacer();
   readonly #sender: DatagramSocket;
   readonly #seal: PacketSeal | undefined;
   readonly #relay = new NakRelay();
@@ -55,8 +55,8 @@ export class EpgmNode {
   #isReferenced = true;
 
   /**
-   * @param failed Called when the system refuses to send something that belongs to no channel.
-   * @param found The interface to use, if it is found already.
+   * @param failed Called for send errors that belong to no channel.
+   * @param found The interface to use, if it is already known.
    * @throws {UsageError} if an option is invalid, or the interface does not exist.
    * @throws {TransportError} if the system provides no socket, or does not list its interfaces.
    */
@@ -70,14 +70,15 @@ export class EpgmNode {
     const complete = completeEpgmOptions(options);
     const via =
       found ?? (await findMulticastInterface(options.interface, sampleGroups[complete.family]));
-    // Made before the socket, which nobody would close if this throws.
+    // Create this before the socket, which would leak if this throws.
     const networks = new InterfaceNetworks(via);
     const { hops } = complete;
     const open = (): Promise<DatagramSocket> =>
       DatagramSocket.open({ via, address: via.address, port: 0, hops, failed });
     let sender = await open();
     if (sender.port === complete.port) {
-      // Where others send requests for repairs. It is given back only when there is another one.
+      // The socket got the NAK port. Close it only after opening another, which cannot get that
+      // port.
       const first = sender;
       sender = await open().finally(() => void first.close());
     }
@@ -139,15 +140,17 @@ export class EpgmNode {
   ref(): void {
     this.#isReferenced = true;
     this.#sender.ref();
-    void this.#nakSocket?.then((socket) => socket.ref(), passOver);
+    void this.#nakSocket?.then((socket) => socket.ref(), ignoreError);
     for (const channel of this.#channels) channel.ref();
   }
 
-  /** Lets the process end while the node is open. This includes its channels, also future ones. */
+  /**
+   * Lets the process exit while the node is open. Applies to all its channels, also future ones.
+   */
   unref(): void {
     this.#isReferenced = false;
     this.#sender.unref();
-    void this.#nakSocket?.then((socket) => socket.unref(), passOver);
+    void this.#nakSocket?.then((socket) => socket.unref(), ignoreError);
     for (const channel of this.#channels) channel.unref();
   }
 
@@ -178,7 +181,7 @@ export class EpgmNode {
     await this.#sender.close();
   }
 
-  #home(group: string): ChannelHome {
+  #home(group: string): ChannelContext {
     return {
       group,
       groupBytes: this.#bytesOf(group),
@@ -201,7 +204,7 @@ export class EpgmNode {
     };
   }
 
-  /** Never the UDP port: receivers tell the two directions of packets apart by it. */
+  /** Never returns the UDP port: receivers use that to tell upstream from downstream packets. */
   #takePort(): number {
     for (;;) {
       const port = 1 + (randomUint32() % 65_535);
@@ -254,7 +257,7 @@ export class EpgmNode {
 }
 
 /** Ignores an error that the callers waiting for the socket already get. */
-function passOver(): void {}
+function ignoreError(): void {}
 
 function makeSeal({ groupKey }: CompleteEpgmOptions): PacketSeal | undefined {
   return groupKey === undefined ? undefined : new PacketSeal(sealCryptoOf(groupKey));

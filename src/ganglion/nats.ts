@@ -3,9 +3,9 @@
  * through a NATS server or cluster.
  *
  * A topic is a subject, a pattern is a subject with wildcards, and a message is the bare payload,
- * so the peer can be any NATS client. The id, the trace context and the time of sending are in
- * headers. The ganglion subscribes only to what somebody here wants. With a stream, the server
- * stores messages until they are processed.
+ * so the peer can be any NATS client. Headers carry the message id, the trace context and the send
+ * time. The ganglion subscribes only to the topics that this process wants. With a JetStream
+ * stream, the server stores messages until they are processed.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -21,23 +21,23 @@ import { checkTopicPart, type TopicPattern } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
 import { closeWithin } from "./linger.ts";
 import type { NatsArrival } from "./nats/arrival.ts";
-import { NatsCalls } from "./nats/calls.ts";
+import { NatsCallCarrier } from "./nats/call-carrier.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
-import { CoreTraffic } from "./nats/core-traffic.ts";
+import { NatsControlCarrier } from "./nats/control-carrier.ts";
+import { CoreDataPlane } from "./nats/core-data-plane.ts";
+import type { DataPlane, DataPlaneOwner } from "./nats/data-plane.ts";
 import { marksByteCount } from "./nats/headers.ts";
-import { loadNats } from "./nats/library.ts";
 import { NatsLink } from "./nats/link.ts";
+import { loadNats } from "./nats/load-library.ts";
 import { type NatsOptions, natsOptionTable } from "./nats/options.ts";
-import { NatsReplies } from "./nats/replies.ts";
-import { requestsOf } from "./nats/requests.ts";
-import { judge } from "./nats/server-errors.ts";
+import { OutgoingTraces } from "./nats/outgoing-traces.ts";
+import { ReplyInbox } from "./nats/reply-inbox.ts";
+import { requestsOf } from "./nats/request-reply.ts";
+import { classifyError } from "./nats/server-errors.ts";
 import { completeStreamOptions } from "./nats/stream/options.ts";
-import { StreamTraffic } from "./nats/stream-traffic.ts";
-import { isAboutServices, isTalkOfPlexuses, Subjects } from "./nats/subjects.ts";
+import { StreamDataPlane } from "./nats/stream-data-plane.ts";
+import { isControlSubject, isDiscoverySubject, Subjects } from "./nats/subjects.ts";
 import { NatsSynapse } from "./nats/synapse.ts";
-import { NatsTalk } from "./nats/talk.ts";
-import { Traces } from "./nats/traces.ts";
-import type { Traffic, TrafficOwner } from "./nats/traffic.ts";
 import type { Requests } from "./requests.ts";
 import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
@@ -54,38 +54,38 @@ export type {
 } from "./nats/options.ts";
 
 const queueBytesMaxDefault = 64 * 1024 * 1024;
-const refusedRequestsMax = 1_000;
+const deniedSubjectsMax = 1_000;
 
 /**
- * A client of a NATS server. It connects by itself: `opened` resolves when it is connected, and
- * rejects if the server refuses the credentials, or if no server can be reached and `waitForServer`
- * is not set.
+ * The NATS transport: a client of a NATS server. It connects automatically. `opened` resolves when
+ * it is connected, and rejects if the server refuses the credentials, or if no server can be
+ * reached and `waitForServer` is not set.
  */
 export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   /** @internal For its synapses. */
   readonly backlogBytesMax: number | undefined;
   readonly #subjects: Subjects;
   readonly #link: NatsLink;
-  readonly #traffic: Traffic;
+  readonly #traffic: DataPlane;
   readonly #outbox: Outbox<NatsSynapse>;
-  readonly #traces: Traces;
-  readonly #talk: NatsTalk;
-  readonly #calls: NatsCalls;
-  readonly #replies: NatsReplies;
+  readonly #traces: OutgoingTraces;
+  readonly #talk: NatsControlCarrier;
+  readonly #calls: NatsCallCarrier;
+  readonly #replies: ReplyInbox;
   readonly #hasStream: boolean;
   readonly #waitsForServer: boolean;
-  /** These two settle the opening once it is clear whether a connection can be used. */
+  /** These two settle the opening once it is clear whether the connection is usable. */
   #isOfUse = (): void => {};
   #isUseless = (_cause: unknown): void => {};
   #isOpen = false;
-  /** True once there was a connection, or an attempt has failed. */
+  /** True after the first connection, or the first failed attempt. */
   #hasTried = false;
-  /** The number of attempts to use a connection. Results of any but the last are ignored. */
+  /** Counts attempts to set up a connection. Only the result of the latest attempt is used. */
   #tryCount = 0;
   readonly #backOff: BackOff;
-  /** Shared by all callers of the same moment. */
+  /** The wait for subscriptions to take effect, shared by callers in the same microtask. */
   #inEffect: Promise<void> | undefined;
-  /** Refusals of the server on this connection that were reported. */
+  /** The subjects whose permission violations were already reported on this connection. */
   readonly #refusedRequests = new Set<string>();
 
   /** @throws {UsageError} if an option is invalid. */
@@ -97,7 +97,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#subjects = new Subjects(prefix, inboxPrefix);
     checkCount("queueBytesMax", queueBytesMax);
     this.backlogBytesMax = options.stream === undefined ? queueBytesMax : undefined;
-    this.#traces = new Traces(options.traceContext, (cause) =>
+    this.#traces = new OutgoingTraces(options.traceContext, (cause) =>
       this.#failed("a message goes without its trace: traceContext has failed", cause),
     );
     this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
@@ -116,39 +116,39 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#traffic = this.#makeTraffic(options, linkOptions.sendHighWaterBytes);
     this.#talk = this.#makeTalk();
     this.#hasStream = options.stream !== undefined;
-    this.#replies = new NatsReplies(this.#link, inboxPrefix);
-    this.#calls = new NatsCalls({
+    this.#replies = new ReplyInbox(this.#link, inboxPrefix);
+    this.#calls = new NatsCallCarrier({
       host: this.carrierHost,
       link: this.#link,
-      talk: this.#talk,
+      control: this.#talk,
       outbox: this.#outbox,
       subjects: this.#subjects,
       traces: this.#traces,
       replies: this.#replies,
       hasStream: this.#hasStream,
       hasGroup: options.group !== undefined,
-      heard: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
+      frameReceived: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
     });
     this.#talk.calls = this.#calls;
     this.opening.begin(this.#open());
   }
 
-  #makeTraffic({ group, stream, inboxPrefix }: NatsOptions, bytesMax: number): Traffic {
-    const owner: TrafficOwner = {
+  #makeTraffic({ group, stream, inboxPrefix }: NatsOptions, bytesMax: number): DataPlane {
+    const owner: DataPlaneOwner = {
       synapseFor: (topic) => this.#synapseFor(topic),
-      called: (topic, payload, notes) => this.#calls.take(topic, payload, notes),
+      called: (topic, payload, notes) => this.#calls.receive(topic, payload, notes),
       writable: () => this.#outbox.flush(),
       failed: (what, cause) => this.#failed(what, cause),
     };
     if (stream === undefined) {
       if (group !== undefined) checkTopicPart(group, "group");
-      return new CoreTraffic(this.#link, this.#subjects, group, owner);
+      return new CoreDataPlane(this.#link, this.#subjects, group, owner);
     }
     if (group !== undefined) {
       throw new UsageError("with a stream, work is shared by its service; leave out the group");
     }
     const isJoined = (): boolean => this.junction !== undefined;
-    return new StreamTraffic({
+    return new StreamDataPlane({
       options: completeStreamOptions(stream),
       link: this.#link,
       subjects: this.#subjects,
@@ -156,18 +156,18 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       bytesMax,
       owner: {
         ...owner,
-        get hearsItself() {
+        get deliversLocally() {
           return isJoined();
         },
       },
     });
   }
 
-  #makeTalk(): NatsTalk {
-    return new NatsTalk(this.#link, this.#subjects, {
+  #makeTalk(): NatsControlCarrier {
+    return new NatsControlCarrier(this.#link, this.#subjects, {
       isOpening: () => !this.#hasTried,
-      // With the topic, because permission to speak about one topic does not extend to others.
-      heard: (message, peer, topic) => this.junction?.heard?.(message, this, peer, topic),
+      // Pass the topic: permission to publish on one topic does not extend to others.
+      received: (message, peer, topic) => this.junction?.heard?.(message, this, peer, topic),
       malformed: (topic, cause) => this.droppedElsewhere("malformed", topic, cause),
       tooLong: (topic, cause) => {
         this.report({ topic, ganglion: this.name, ...dropIncident("unsendable", 1, cause) });
@@ -177,21 +177,21 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   async #lastOf(topic: string): Promise<Impulse | undefined> {
-    // If the server does not answer, live senders are heard all the same.
+    // If the server does not reply, live publishers still deliver their values.
     return await this.#traffic.last?.(topic).catch(() => undefined);
   }
 
-  /** `HOST:PORT` of the server it is connected to; undefined if there is none. */
+  /** `HOST:PORT` of the connected server; undefined while disconnected. */
   get server(): string | undefined {
     return this.#link.isConnected ? this.#link.connection?.getServer() : undefined;
   }
 
   /**
-   * Resolves when the server has everything that was transmitted before, and a stream has stored
-   * it. This does not tell whether anyone received it, nor what was lost with an earlier
-   * connection: that is counted as `unconfirmed`.
-   * @throws {TransportError} (rejects) if the connection breaks meanwhile, or there can be none.
-   * @throws {ClosedError} (rejects) if it is closed before that.
+   * Resolves when the server has received all earlier messages, and the stream, if any, has stored
+   * them. This does not mean that a subscriber received them. Messages lost with an earlier
+   * connection do not fail the call; they are counted as `unconfirmed`.
+   * @throws {TransportError} (rejects) if the connection breaks meanwhile, or cannot be made.
+   * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     this.opening.check();
@@ -207,15 +207,15 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   async #open(): Promise<void> {
     try {
       const library = loadNats();
-      const use = new Promise<void>((resolve, reject) => {
+      const usable = new Promise<void>((resolve, reject) => {
         this.#isOfUse = resolve;
         this.#isUseless = reject;
       });
-      await Promise.all([this.#link.open(library), use]);
+      await Promise.all([this.#link.open(library), usable]);
     } catch (cause) {
-      // There may be a connection that cannot be used. It would keep the process alive.
+      // Close an unusable connection, which would keep the process alive.
       await this.#link.close(Promise.resolve());
-      // Last, because messages are accepted until then. "as": only errors are thrown here.
+      // Close the outbox last: it accepts messages until then. "as": only errors are thrown here.
       this.#outbox.close(cause as Error);
       this.#tried();
       throw cause;
@@ -228,14 +228,14 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const { connection } = this.#link;
     if (connection === undefined) return;
     this.#tryCount += 1;
-    const number = this.#tryCount;
+    const attempt = this.#tryCount;
     try {
       await this.#traffic.connected(connection);
     } catch (cause) {
-      if (number === this.#tryCount) await this.#tryLater(cause);
+      if (attempt === this.#tryCount) await this.#tryLater(cause);
       return;
     }
-    if (number !== this.#tryCount) return;
+    if (attempt !== this.#tryCount) return;
     this.#backOff.worked(Number.POSITIVE_INFINITY);
     this.#isOpen = true;
     this.#isOfUse();
@@ -246,23 +246,23 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.junction?.talkersChanged?.(this);
   }
 
-  /** Tries again after a pause if the connection cannot be used yet; else the opening fails. */
+  /** Retries after a pause if the connection is not usable yet. Otherwise opening fails. */
   async #tryLater(cause: unknown): Promise<void> {
     // JetStream may start later than its server.
-    const mayCome = this.#waitsForServer && judge(cause).isPassing;
-    if (this.isClosing || !(this.#isOpen || mayCome)) {
+    const mayRecover = this.#waitsForServer && classifyError(cause).isTransient;
+    if (this.isClosing || !(this.#isOpen || mayRecover)) {
       this.#isUseless(cause);
       return;
     }
-    // The next connection is tried as soon as it is there.
+    // If disconnected, the next connection starts its own attempt.
     if (!this.#link.isConnected) return;
-    this.#failed("the connection is of no use yet", cause);
-    const number = this.#tryCount;
+    this.#failed("the connection is not usable yet", cause);
+    const attempt = this.#tryCount;
     await this.#link.pause(this.#backOff.next());
-    if (number === this.#tryCount && this.#link.isConnected) void this.#connected();
+    if (attempt === this.#tryCount && this.#link.isConnected) void this.#connected();
   }
 
-  /** An attempt to connect is over. */
+  /** Records that a connection attempt has finished. */
   #tried(): void {
     if (this.#hasTried) return;
     this.#hasTried = true;
@@ -309,7 +309,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     }
     const { topic } = synapse;
     throw new UsageError(
-      `a message of ${byteCount} bytes of ${topic}, and the NATS server takes ${bytesMax} at most; ` +
+      `a message of ${byteCount} bytes of ${topic} is too long: the NATS server takes ${bytesMax} at most; ` +
         "raise max_payload there, or send it in parts",
       { details: { topic, byteCount, bytesMax } },
     );
@@ -320,7 +320,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     impulse: Impulse,
     patience: Patience | undefined,
   ): Wait {
-    this.#traces.note(impulse);
+    this.#traces.capture(impulse);
     return this.#outbox.offer(synapse, impulse, patience);
   }
 
@@ -333,7 +333,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   carry(synapse: NatsSynapse, impulse: Impulse): void {
     const { length } = impulse.bytes;
     try {
-      // The message may have been meant for another server, which takes longer ones.
+      // The message was checked before it was queued, perhaps for a server with a higher limit.
       this.checkSize(synapse, length);
     } catch (cause) {
       synapse.dropped("unsendable", 1, cause);
@@ -341,7 +341,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     }
     const marks = this.#traces.marksOf(impulse);
     const byteCount = length + this.#traffic.headerByteCount(synapse) + marksByteCount(marks);
-    // Marks that do not fit are left out, so that the message can go.
+    // Omit optional headers that do not fit, so that the message can still be sent.
     const hasRoom = byteCount <= this.#link.messageBytesMax;
     // Without its call mark, every responder would execute the copy of a request.
     if (!hasRoom && marks?.call !== undefined) {
@@ -352,10 +352,10 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#traffic.publish(synapse, impulse, hasRoom ? marks : undefined, reply);
   }
 
-  /** The server has refused a message published to the subject. */
+  /** Handles a permission violation for publishing to the subject. */
   #refused(subject: string, cause: Error): void {
-    if (this.#traffic.refused(subject, cause) || isAboutServices(subject)) return;
-    if (isTalkOfPlexuses(subject)) {
+    if (this.#traffic.refused(subject, cause) || isDiscoverySubject(subject)) return;
+    if (isControlSubject(subject)) {
       this.#talk.refused(subject);
       return;
     }
@@ -366,19 +366,19 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   /**
-   * Reports a refused message that is not one of the user's, but needed by a stream, and whose
-   * answer nobody awaits.
+   * Reports a permission violation for an internal JetStream message, such as an ack, for which no
+   * caller awaits a reply.
    */
   #refusedRequest(subject: string, cause: Error): void {
-    // Each confirmation has a subject of its own.
+    // Each ack has its own subject, so report only the first.
     const [target = subject] = /^\$JS\.ACK\./.exec(subject) ?? [];
     if (this.#refusedRequests.has(target)) return;
-    if (this.#refusedRequests.size === refusedRequestsMax) this.#refusedRequests.clear();
+    if (this.#refusedRequests.size === deniedSubjectsMax) this.#refusedRequests.clear();
     this.#refusedRequests.add(target);
-    this.#failed(`the NATS server does not let this end publish to ${subject}`, cause);
+    this.#failed(`the NATS server does not let this client publish to ${subject}`, cause);
   }
 
-  // Talk.
+  // Control messages.
 
   protected override get plexusTalk(): Talk {
     return this.#talk;
@@ -386,7 +386,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   protected override get requests(): Requests | undefined {
     const parts = { link: this.#link, subjects: this.#subjects, replies: this.#replies };
-    return requestsOf({ ...parts, traffic: this.#traffic, hasStream: this.#hasStream });
+    return requestsOf({ ...parts, dataPlane: this.#traffic, hasStream: this.#hasStream });
   }
 
   protected override junctionChanged(): void {
@@ -401,7 +401,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     else this.#traffic.unwant(target);
   }
 
-  /** @throws {TransportError} (rejects) if the server does not permit it. */
+  /** @throws {TransportError} (rejects) if the server does not permit the subscription. */
   protected override async inEffect(target: TopicPattern): Promise<void> {
     this.#inEffect ??= Promise.resolve().then(() => {
       this.#inEffect = undefined;
@@ -413,13 +413,13 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   async #isToldOrCloses(): Promise<void> {
-    const over = new AbortController();
+    const done = new AbortController();
     // Once the client library is closed, it never settles promises that wait for the server.
-    const closing = this.untilReady(() => this.isClosing, over.signal);
+    const closing = this.untilReady(() => this.isClosing, done.signal);
     try {
       await Promise.race([this.#isTold(), closing]);
     } finally {
-      over.abort();
+      done.abort();
     }
   }
 
@@ -435,7 +435,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
         await this.#traffic.inEffect();
         return;
       } catch {
-        // The connection broke. On the next one all subscriptions are sent again.
+        // The connection broke. The next connection sends all subscriptions again.
       }
     }
   }
@@ -451,9 +451,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     return this.arrivedAt(synapse, bytes, label, notes);
   }
 
-  // Readiness and life.
+  // Readiness and lifecycle.
 
-  /** A server does not tell who listens. */
+  /** A NATS server does not report its subscribers. */
   protected override receivers(): undefined {
     return undefined;
   }
@@ -488,9 +488,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   /**
-   * Lets the process end while the ganglion is open, except while a lost connection is being
-   * renewed: the client library waits between its attempts with a timer that it gives no access to.
-   * `close` ends that.
+   * Lets the process exit while the ganglion is open, except during a reconnect: between attempts,
+   * the client library waits on a timer that it does not expose. `close` ends that wait.
    */
   override unref(): void {
     this.#outbox.unref();

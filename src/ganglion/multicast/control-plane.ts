@@ -1,6 +1,6 @@
 /**
- * Control plane: connects the agreement on addresses to its channels, and tells the ganglion the
- * results.
+ * Runs the address agreement (heartbeats, and which type has which group) on its multicast
+ * channels, and reports the results to the ganglion.
  */
 
 import type { EpgmChannel } from "../../epgm/channel.ts";
@@ -32,20 +32,25 @@ import { matches } from "../../topic.ts";
 import type { OwnTraffic } from "./loopback-check.ts";
 import { isSameBytes } from "./same-bytes.ts";
 
-/** Short, because little is lost with a goodbye: without it the others wait for some heartbeats. */
-export const goodbyeGraceMs = 100;
+/**
+ * How long a close notice can be repaired. Short, because without the notice peers merely wait for
+ * a few missed heartbeats.
+ */
+export const closeNoticeGraceMs = 100;
 
-/** Messages older than this are not asked for after an interruption: what still matters is repeated. */
+/** Older messages are not NAKed after an interruption: the agreement repeats what still matters. */
 const staleMs = 2_000;
 
 /** What the control plane needs of its ganglion. */
-export interface ControlOwner {
-  /** Joins and leaves groups. This node announces that it listens only when the promise resolves. */
+export interface ControlPlaneOwner {
+  /**
+   * Joins and leaves groups. The node announces its subscription only once the promise resolves.
+   */
   route(route: RouteOutput): Promise<void>;
   recorded(record: RecordOutput["record"]): void;
   /**
-   * Nodes have joined or left, or announced what they hold, or this node has announced what it
-   * listens to: for these topics, or for all.
+   * Nodes have joined, left or announced their state, or this node has announced its subscriptions.
+   * The change affects `topics`, or all topics if undefined.
    */
   changed(topics?: readonly string[]): void;
   incident(incident: IncidentOutput): void;
@@ -54,26 +59,26 @@ export interface ControlOwner {
   misplaced(cause: PeerError): void;
   refused(reason: RefusedReason): void;
   failed(cause: TransportError): void;
-  /** Whether this node only watches, so that others need not wait for it. */
+  /** Whether this node is a passive subscriber, which other nodes need not wait for. */
   watches(): boolean;
 }
 
-/** A node of the network as this one hears it. */
+/** Another node of the multicast network, as this node sees it. */
 export interface MulticastPeer {
-  /** A new one at each start. */
+  /** Changes each time the node starts. */
   readonly instanceId: bigint;
-  /** True for a node of pyplexo, which does not support the agreement. */
+  /** True for a pyplexo node, which does not support the address agreement. */
   readonly legacy: boolean;
   readonly voter: boolean;
   readonly heartbeatIntervalMs: number;
 }
 
-/** The address that the nodes have agreed on for a type. */
+/** The multicast group address that the nodes have agreed on for a type. */
 export interface Assignment {
   readonly topic: string;
   /** In the usual notation: `239.255.0.77`. */
   readonly address: string;
-  /** How many times the type has moved. */
+  /** How many times the type has moved to another address. */
   readonly epoch: bigint;
   /** True if a pyplexo node holds the address, so that the type cannot move. */
   readonly legacy: boolean;
@@ -81,29 +86,33 @@ export interface Assignment {
 
 export class ControlPlane {
   readonly instanceId: bigint = randomInstanceId();
-  readonly #owner: ControlOwner;
+  readonly #owner: ControlPlaneOwner;
   readonly #space: AddressSpace;
   readonly #codec: ControlMessageCodec;
   readonly #agreement: AddressAgreement;
-  readonly #drive: Drive<ControlMessage, AgreementOutput>;
+  readonly #driver: Drive<ControlMessage, AgreementOutput>;
   /**
-   * Stops while this process stands still, so that no node counts as gone only because nothing was
-   * read.
+   * Pauses while this process is blocked, so that no node counts as gone just because its
+   * heartbeats were not read.
    */
   readonly #clock = new WakingClock(systemClock);
   readonly #channels = new Map<ControlChannel, EpgmChannel>();
   #isForeign = false;
   /**
-   * Settles when groups being joined, and messages waiting for that, are done; undefined if there are
-   * none.
+   * Settles when pending group joins, and the messages that wait for them, are done; undefined if
+   * there are none.
    */
-  #underWay: Promise<unknown> | undefined;
-  #hearingChangeCount = 0;
-  #isCalled = false;
-  /** The `talkersVersion` for which `#isCalled` was found. */
-  #calledVersion = 0;
+  #pending: Promise<unknown> | undefined;
+  #receivingChangeCount = 0;
+  #isAskedToJoin = false;
+  /** The `controlPeersVersion` for which `#isAskedToJoin` was computed. */
+  #askedVersion = 0;
 
-  constructor(space: AddressSpace, heartbeatIntervalMs: number | undefined, owner: ControlOwner) {
+  constructor(
+    space: AddressSpace,
+    heartbeatIntervalMs: number | undefined,
+    owner: ControlPlaneOwner,
+  ) {
     this.#owner = owner;
     this.#space = space;
     this.#codec = new ControlMessageCodec(space);
@@ -116,17 +125,17 @@ export class ControlPlane {
       matches,
       watches: () => owner.watches(),
     });
-    this.#drive = new Drive(this.#agreement, (output) => this.#perform(output), this.#clock);
+    this.#driver = new Drive(this.#agreement, (output) => this.#perform(output), this.#clock);
   }
 
-  /** Joins the control groups and says hello. Called again, it continues with other sockets. */
+  /** Joins the control groups and announces this node. A repeated call switches to new sockets. */
   async open(node: EpgmNode): Promise<void> {
     await Promise.all(controlChannels.map((channel) => this.#join(node, channel)));
     this.#agreement.start(this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
-  /** A text that changes whenever a node may begin to listen, or to listen on another address. */
+  /** A string that changes whenever a node may have subscribed, or moved to another address. */
   get audience(): string {
     return this.#agreement.audience;
   }
@@ -140,52 +149,52 @@ export class ControlPlane {
     return this.#agreement.isCompact;
   }
 
-  /** True until it knows which nodes there are. */
+  /** True until this node has discovered the other nodes. */
   get isJoining(): boolean {
     return this.#agreement.state === "idle" || this.#agreement.state === "joining";
   }
 
-  /** The other nodes that have joined the group for talk. */
-  get talkers(): bigint[] {
+  /** The other nodes that have joined the group for plexus control messages. */
+  get controlPeers(): bigint[] {
     return [...this.#agreement.nodes].flatMap(({ talks, instanceId }) => (talks ? instanceId : []));
   }
 
-  /** Whether others know that group and have not joined it. */
-  get hasAbsentTalkers(): boolean {
+  /** Whether some node supports the plexus control group, but has not joined it. */
+  get hasAbsentControlPeers(): boolean {
     for (const { talks, compact } of this.#agreement.nodes) if (compact && !talks) return true;
     return false;
   }
 
-  /** Nodes that do not know that group, described for people. */
-  get strangers(): string[] {
+  /** Readable descriptions of the nodes that do not support the plexus control group. */
+  get unsupportedPeers(): string[] {
     return [...this.#agreement.nodes].flatMap(({ legacy, compact }) => {
       if (compact) return [];
       return legacy ? "plexo for Python" : "plexo 0.1";
     });
   }
 
-  /** Whether another node wants this one in that group. */
-  get isCalled(): boolean {
-    // It is asked at each heartbeat, and there may be a thousand nodes.
-    const { talkersVersion } = this;
-    if (talkersVersion !== this.#calledVersion) {
-      this.#calledVersion = talkersVersion;
-      this.#isCalled = [...this.#agreement.nodes].some(({ calls }) => calls);
+  /** Whether another node asks this node to join the plexus control group. */
+  get isAskedToJoin(): boolean {
+    // Cached, because this is read at each heartbeat and there may be a thousand nodes.
+    const { controlPeersVersion } = this;
+    if (controlPeersVersion !== this.#askedVersion) {
+      this.#askedVersion = controlPeersVersion;
+      this.#isAskedToJoin = [...this.#agreement.nodes].some(({ calls }) => calls);
     }
-    return this.#isCalled;
+    return this.#isAskedToJoin;
   }
 
-  /** Changes whenever `talkers` or `isCalled` does. */
-  get talkersVersion(): number {
+  /** Changes whenever `controlPeers` or `isAskedToJoin` does. */
+  get controlPeersVersion(): number {
     return this.#agreement.talkersVersion;
   }
 
-  /** How much was sent to the control groups, and how much of it has come back. */
+  /** How many packets were sent to the control groups, and how many of them were looped back. */
   get ownTraffic(): OwnTraffic {
     const channels = [...this.#channels.values()];
     return {
       sent: channels.reduce((sum, { sent }) => sum + (sent?.packets ?? 0), 0),
-      heard: channels.reduce((sum, { received }) => sum + received.ownPackets, 0),
+      received: channels.reduce((sum, { received }) => sum + received.ownPackets, 0),
     };
   }
 
@@ -201,12 +210,12 @@ export class ControlPlane {
     });
   }
 
-  /** Whether this node has announced that it listens to a topic or pattern. */
-  hasToldListened(topic: string): boolean {
-    return this.#agreement.hasToldListened(topic) && this.#underWay === undefined;
+  /** Whether this node has announced its subscription to a topic or pattern. */
+  hasAnnouncedSubscription(topic: string): boolean {
+    return this.#agreement.hasToldListened(topic) && this.#pending === undefined;
   }
 
-  /** The address agreed on last. Senders may still be moving to it. */
+  /** The most recently agreed address. Senders may still be moving to it. */
   addressOf(topic: string): number | undefined {
     return this.#agreement.record(topic)?.address;
   }
@@ -215,13 +224,13 @@ export class ControlPlane {
     return this.#agreement.record(topic) !== undefined;
   }
 
-  /** How many control messages were refused, by reason. */
+  /** How many control messages were rejected, by reason. */
   get refusals(): Readonly<Record<string, number>> {
     return this.#agreement.refusals;
   }
 
-  /** The topics and patterns that other nodes have announced to listen to. */
-  get listenedTopics(): readonly string[] {
+  /** The topics and patterns that other nodes have announced subscriptions to. */
+  get subscribedTopics(): readonly string[] {
     return this.#agreement.listenedTypes;
   }
 
@@ -229,56 +238,58 @@ export class ControlPlane {
     return this.#agreement.receiverCount(topic);
   }
 
-  /** How many of the receivers only watch. */
+  /** How many of the subscribers are passive. */
   watcherCount(topic: string): number {
     return this.#agreement.watcherCount(topic);
   }
 
   use(topic: string, use: Use): void {
     this.#agreement.use(topic, use, this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
-  listenToAll(pattern: string, listens: boolean): void {
+  subscribeToPattern(pattern: string, listens: boolean): void {
     this.#agreement.listenToAll(pattern, listens, this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
-  /** Notes whether a topic that this node listens to can be heard. */
-  setHearing(topic: string, hears: boolean): void {
-    const isNews = this.#agreement.setHearing(topic, hears, this.#clock.nowMs());
-    if (isNews) this.#hearingChangeCount += 1;
-    this.#drive.settle();
+  /** Records whether this node has joined the groups of a topic that it subscribes to. */
+  setReceiving(topic: string, isReceiving: boolean): void {
+    const hasChanged = this.#agreement.setHearing(topic, isReceiving, this.#clock.nowMs());
+    if (hasChanged) this.#receivingChangeCount += 1;
+    this.#driver.settle();
   }
 
-  /** Notes whether this node has joined the group for talk, and calls others there. */
-  setTalking(talks: boolean, calls: boolean): void {
+  /**
+   * Records whether this node is in the plexus control group, and whether it asks others to join.
+   */
+  setControlMembership(talks: boolean, calls: boolean): void {
     this.#agreement.setTalking(talks, calls, this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
   release(topic: string): void {
     this.#agreement.release(topic, this.#clock.nowMs());
-    this.#drive.settle();
+    this.#driver.settle();
   }
 
-  /** Says goodbye. */
+  /** Sends the close notice and leaves the control groups. */
   async close(lingerMs: number): Promise<void> {
     this.#agreement.close(this.#clock.nowMs());
-    this.#drive.settle();
-    this.#drive.stop();
-    await this.#underWay;
-    const graceMs = Math.min(lingerMs, this.peers.length > 0 ? goodbyeGraceMs : 0);
+    this.#driver.settle();
+    this.#driver.stop();
+    await this.#pending;
+    const graceMs = Math.min(lingerMs, this.peers.length > 0 ? closeNoticeGraceMs : 0);
     const channels = [...this.#channels.values()];
     await Promise.all(channels.map((channel) => channel.close({ lingerMs, graceMs })));
   }
 
   ref(): void {
-    this.#drive.ref();
+    this.#driver.ref();
   }
 
   unref(): void {
-    this.#drive.unref();
+    this.#driver.unref();
   }
 
   async #join(node: EpgmNode, channel: ControlChannel): Promise<void> {
@@ -289,7 +300,7 @@ export class ControlPlane {
     };
     const joined = await node.join(this.#space.textAt(channel.offset), listener, {
       staleMs,
-      // The application's own limit for messages does not apply here.
+      // The application's message size limit does not apply here.
       messageBytesMax: utf8.encode(channel.topic).length + controlLimits.messageBytesMax,
     });
     joined.setForeign(this.#isForeign);
@@ -309,9 +320,9 @@ export class ControlPlane {
       else this.#owner.malformed(error);
       return;
     }
-    this.#drive.receive(message);
+    this.#driver.receive(message);
     const hasOthers = this.#adaptToLegacy();
-    // A heartbeat may show what its sender holds and listens to.
+    // A heartbeat may show its sender's addresses and subscriptions.
     if (message.kind === "heartbeat" || hasOthers) this.#owner.changed();
     if (message.kind === "assignment") {
       this.#owner.changed(message.records.map(({ typeName }) => typeName));
@@ -319,7 +330,7 @@ export class ControlPlane {
   }
 
   /**
-   * Limits the rate to what libzmq can handle while a pyplexo node is heard.
+   * Limits the rate to what libzmq can handle while a pyplexo node is present.
    * @returns True if this has changed.
    */
   #adaptToLegacy(): boolean {
@@ -332,7 +343,7 @@ export class ControlPlane {
   #perform(output: AgreementOutput): void {
     switch (output.kind) {
       case "send":
-        this.#sendInTurn(output.message);
+        this.#sendAfterJoins(output.message);
         break;
       case "route":
         this.#route(output);
@@ -356,20 +367,20 @@ export class ControlPlane {
   /**
    * Sends a message once pending groups are joined: a node that learns of a record may send at once.
    */
-  #sendInTurn(message: ControlMessage): void {
-    const changeCount = this.#hearingChangeCount;
-    if (this.#underWay === undefined) this.#send(message);
-    else this.#putUnderWay(this.#underWay.then(() => this.#sendIfTrue(message, changeCount)));
+  #sendAfterJoins(message: ControlMessage): void {
+    const changeCount = this.#receivingChangeCount;
+    if (this.#pending === undefined) this.#send(message);
+    else this.#setPending(this.#pending.then(() => this.#sendIfCurrent(message, changeCount)));
   }
 
   /**
-   * Drops a delayed message that may no longer be true, because it says that this node hears a type
-   * whose group could not be joined. The next heartbeat follows soon, and repeats the records.
+   * Sends a delayed message unless it may be outdated: it could claim that this node receives a
+   * type whose group it failed to join. The next heartbeat follows soon, and repeats the records.
    */
-  #sendIfTrue(message: ControlMessage, changeCount: number): void {
-    const tells = message.kind === "heartbeat" || message.kind === "assignment";
-    const isTrue = !tells || changeCount === this.#hearingChangeCount;
-    if (isTrue || (message.kind === "heartbeat" && message.leaving)) this.#send(message);
+  #sendIfCurrent(message: ControlMessage, changeCount: number): void {
+    const announcesState = message.kind === "heartbeat" || message.kind === "assignment";
+    const isCurrent = !announcesState || changeCount === this.#receivingChangeCount;
+    if (isCurrent || (message.kind === "heartbeat" && message.leaving)) this.#send(message);
   }
 
   #send(message: ControlMessage): void {
@@ -378,21 +389,21 @@ export class ControlPlane {
     const sending = this.#channels.get(channel)?.send([topic, this.#codec.encode(message)]);
     sending?.catch((cause: unknown) => {
       if (cause instanceof TransportError) this.#owner.failed(cause);
-      // After `close` nobody needs the message.
+      // After `close`, the message is no longer needed.
       else if (!(cause instanceof ClosedError)) throw cause;
     });
     if (message.kind === "heartbeat") this.#owner.changed(message.listening);
   }
 
   #route(route: RouteOutput): void {
-    this.#putUnderWay(Promise.all([this.#underWay, this.#owner.route(route)]));
+    this.#setPending(Promise.all([this.#pending, this.#owner.route(route)]));
   }
 
-  #putUnderWay(underWay: Promise<unknown>): void {
-    this.#underWay = underWay;
-    void underWay.then(() => {
-      if (this.#underWay !== underWay) return;
-      this.#underWay = undefined;
+  #setPending(pending: Promise<unknown>): void {
+    this.#pending = pending;
+    void pending.then(() => {
+      if (this.#pending !== pending) return;
+      this.#pending = undefined;
       this.#owner.changed();
     });
   }

@@ -1,29 +1,29 @@
 /**
- * Loopback check: finds out whether packets a node sends to groups come back to it, as they do if
- * multicast works. If they stop coming back, the system has forgotten which groups the node has joined. It
- * does so when an interface loses its address or is removed, even if both are back at once.
+ * Checks that a node receives its own multicast packets, as it does if multicast works. If they
+ * stop coming back, the operating system has dropped the node's group memberships. That happens
+ * when an interface loses its address or is removed, even if both return immediately.
  */
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 
-/** Packets come back at once, if at all. */
-const patienceMs = 500;
+/** Packets come back immediately, if at all. */
+const firstCheckMs = 500;
 
 /** The interval between later checks. */
 const intervalMs = 2_000;
 
-/** Counts of packets to the groups of all nodes. */
+/** Counts of this node's packets to the control groups. */
 export interface OwnTraffic {
   readonly sent: number;
   /** How many packets have come back. */
-  readonly heard: number;
+  readonly received: number;
 }
 
 export interface LoopbackCheckOptions {
   readonly traffic: () => OwnTraffic;
-  /** Called once if nothing has ever come back. */
-  readonly deaf: () => void;
-  /** Called once if nothing comes back any more. */
-  readonly silenced: () => void;
+  /** Called once if no packet has ever come back. */
+  readonly neverReceived: () => void;
+  /** Called once if packets stop coming back. */
+  readonly stoppedReceiving: () => void;
 }
 
 export class LoopbackCheck {
@@ -34,15 +34,15 @@ export class LoopbackCheck {
     this.#options = options;
   }
 
-  /** Begins, or begins anew with other sockets. */
+  /** Starts the checks, or restarts them for new sockets. */
   begin(): void {
     this.end();
-    // Waits twice: a process that was busy the first time has read nothing yet.
-    this.#wait(patienceMs, () =>
-      this.#wait(patienceMs, () => {
+    // Wait twice: a process that was busy during the first wait has read nothing yet.
+    this.#wait(firstCheckMs, () =>
+      this.#wait(firstCheckMs, () => {
         const traffic = this.#options.traffic();
-        if (traffic.heard > 0) this.#goOn(traffic, false);
-        else this.#options.deaf();
+        if (traffic.received > 0) this.#scheduleCheck(traffic, false);
+        else this.#options.neverReceived();
       }),
     );
   }
@@ -51,13 +51,13 @@ export class LoopbackCheck {
     this.#timer?.cancel();
   }
 
-  /** @param isDoubted Whether nothing had come back at the last check either. */
-  #goOn(before: OwnTraffic, isDoubted: boolean): void {
+  /** @param wasSilent Whether nothing had come back at the previous check either. */
+  #scheduleCheck(before: OwnTraffic, wasSilent: boolean): void {
     this.#wait(intervalMs, () => {
       const traffic = this.#options.traffic();
-      const isSilent = traffic.heard === before.heard && traffic.sent > before.sent;
-      if (isSilent && isDoubted) this.#options.silenced();
-      else this.#goOn(traffic, isSilent);
+      const isSilent = traffic.received === before.received && traffic.sent > before.sent;
+      if (isSilent && wasSilent) this.#options.stoppedReceiving();
+      else this.#scheduleCheck(traffic, isSilent);
     });
   }
 

@@ -1,8 +1,9 @@
 /**
- * MulticastSynapse: a neuron on multicast, with the channels on which it is sent and heard now.
+ * The per-topic state of a multicast ganglion: the send queue, and the channels on which the topic
+ * is currently sent and received.
  *
- * Messages wait here, not in a channel, so that they can move to another address. Everything the old
- * channel has taken is on the network before anything goes to the new one.
+ * Messages wait here, not in a channel, so that they can move to another address. The old channel
+ * sends everything it has accepted before the new channel gets a message.
  */
 import type { EpgmChannel } from "../../epgm/channel.ts";
 import type { SourceId } from "../../epgm/listener.ts";
@@ -19,24 +20,24 @@ import { WireSynapse } from "../transport.ts";
 const retryMs = 1_000;
 
 /** What a synapse needs of its ganglion. */
-export interface SynapseHome extends SynapseOwner {
+export interface MulticastSynapseOwner extends SynapseOwner {
   /** Something has changed that callers of `ready` may wait for. */
   readinessChanged(topic: string): void;
 }
 
-/** What a synapse needs to send and to hear. */
-export interface SynapseTraffic {
+/** What a synapse needs to send and receive. */
+export interface SynapseDataPlane {
   readonly queue: CompleteQueueOptions;
   readonly queueBytesMax: number;
-  /** Joins the group at this offset to send to it, or, with `receive`, to hear it. */
+  /** Joins the group at this address offset, to send or, if `receive` is true, to receive. */
   join(synapse: MulticastSynapse, address: number, receive: boolean): Promise<EpgmChannel>;
   /** The frames of a message; undefined if it was dropped. */
   framesOf(synapse: MulticastSynapse, impulse: Impulse): Uint8Array[] | undefined;
   /** A group could not be joined. The synapse will try again. */
   joinFailed(cause: TransportError): void;
-  /** Called after each change; `hears` is true if every group to listen to is joined. */
-  setHearing(synapse: MulticastSynapse, hears: boolean): void;
-  /** How long a channel answers repair requests when it is left; undefined for the default. */
+  /** Called after each change. `isReceiving` is true if all groups to receive from are joined. */
+  setReceiving(synapse: MulticastSynapse, isReceiving: boolean): void;
+  /** How long a closing channel answers NAKs; undefined for the default. */
   graceMs(synapse: MulticastSynapse): number | undefined;
 }
 
@@ -47,17 +48,17 @@ export interface Route {
 }
 
 export class MulticastSynapse extends WireSynapse {
-  /** True if something is sent from here, or about to be. */
+  /** True if this node sends the type, or is about to. */
   sends = false;
-  /** True if somebody wants an address for it, though nothing is sent or heard yet. */
+  /** True if `adapt` has asked for an address, even if nothing is sent or received yet. */
   isAdapted = false;
-  /** True if the agreement knows that the type is used here. */
+  /** True if the address agreement knows that this node uses the type. */
   isUsed = false;
-  readonly #home: SynapseHome;
-  readonly #traffic: SynapseTraffic;
+  readonly #ganglion: MulticastSynapseOwner;
+  readonly #dataPlane: SynapseDataPlane;
   readonly #outgoing = new Map<number, EpgmChannel>();
   readonly #incoming = new Map<number, EpgmChannel>();
-  /** Channels of old addresses that still have something to send, or answer repair requests. */
+  /** Channels of old addresses that still have data to send, or still answer NAKs. */
   readonly #leaving = new Set<EpgmChannel>();
   /** Messages that wait for an address, or for room in the channels. */
   readonly #waiting: BoundedQueue<Impulse>;
@@ -65,27 +66,27 @@ export class MulticastSynapse extends WireSynapse {
   #reconciling: Promise<void> | undefined;
   #retry: ClockTimer | undefined;
   #isClosed = false;
-  /** The part of `queueDepth` that `countDepth` has put there. */
+  /** The part of `queueDepth` that `countDepth` has added. */
   #countedDepth = 0;
 
   constructor(
     topic: string,
     neuron: Neuron | undefined,
-    home: SynapseHome,
-    traffic: SynapseTraffic,
+    ganglion: MulticastSynapseOwner,
+    dataPlane: SynapseDataPlane,
   ) {
-    super(topic, neuron, home);
-    this.#home = home;
-    this.#traffic = traffic;
+    super(topic, neuron, ganglion);
+    this.#ganglion = ganglion;
+    this.#dataPlane = dataPlane;
     this.#waiting = new BoundedQueue<Impulse>({
       what: `send queue of ${topic}`,
-      ...traffic.queue,
-      bytes: { max: traffic.queueBytesMax, countOf: ({ bytes }) => bytes.length },
+      ...dataPlane.queue,
+      bytes: { max: dataPlane.queueBytesMax, countOf: ({ bytes }) => bytes.length },
       dropped: (_impulse, reason, cause) => this.dropped(reason, 1, cause),
     });
   }
 
-  /** Never: the network knows its address, and this node shares in keeping it. */
+  /** Never idle: the network knows the type's address, and this node helps to maintain it. */
   override get isIdle(): boolean {
     return false;
   }
@@ -110,13 +111,13 @@ export class MulticastSynapse extends WireSynapse {
     return this.#waiting.depth === 0;
   }
 
-  /** The open sources that are heard on any of its addresses. */
+  /** The open sources on all addresses of the type. */
   *openSources(): Generator<SourceId> {
     for (const channel of this.#incoming.values()) yield* channel.openSources;
   }
 
   /** Whether one socket receives both sources. */
-  hearsTogether(one: SourceId, other: SourceId): boolean {
+  shareSocket(one: SourceId, other: SourceId): boolean {
     return [...this.#incoming.values()].some(
       ({ openSources }) => openSources.includes(one) && openSources.includes(other),
     );
@@ -126,14 +127,14 @@ export class MulticastSynapse extends WireSynapse {
     return [...this.#outgoing.values(), ...this.#leaving, ...this.#incoming.values()];
   }
 
-  /** Announces the next messages, because there may be new listeners. */
+  /** Announces the next messages, because there may be new subscribers. */
   introduce(): void {
     for (const channel of this.#outgoing.values()) channel.introduce();
   }
 
   /** Updates `queueDepth`, which also counts messages that wait for reactants. */
-  countDepth(waitingToBeHeard: number): void {
-    const depth = this.#waiting.depth + waitingToBeHeard;
+  countDepth(receiveBacklog: number): void {
+    const depth = this.#waiting.depth + receiveBacklog;
     this.queueDepth += depth - this.#countedDepth;
     this.#countedDepth = depth;
   }
@@ -152,7 +153,7 @@ export class MulticastSynapse extends WireSynapse {
       if (impulse === undefined) break;
       this.#send(impulse);
     }
-    if (this.isDrained) this.#home.readinessChanged(this.topic);
+    if (this.isDrained) this.#ganglion.readinessChanged(this.topic);
   }
 
   /**
@@ -173,7 +174,7 @@ export class MulticastSynapse extends WireSynapse {
     }
   }
 
-  /** Lets senders that wait here keep the process alive until their patience is over; the default. */
+  /** Lets blocked senders keep the process alive until they time out; the default. */
   ref(): void {
     this.#waiting.ref();
   }
@@ -190,7 +191,7 @@ export class MulticastSynapse extends WireSynapse {
     return this.#reconciling;
   }
 
-  /** Leaves all groups and joins them anew, because the sockets have changed. */
+  /** Leaves and rejoins all groups, because the sockets have changed. */
   async rejoin(): Promise<void> {
     await this.#reconciling;
     const channels = this.channels;
@@ -213,7 +214,7 @@ export class MulticastSynapse extends WireSynapse {
     const channels = this.channels;
     this.#outgoing.clear();
     this.#incoming.clear();
-    const graceMs = this.#traffic.graceMs(this);
+    const graceMs = this.#dataPlane.graceMs(this);
     await Promise.all(channels.map((channel) => channel.close({ lingerMs, graceMs })));
   }
 
@@ -235,22 +236,22 @@ export class MulticastSynapse extends WireSynapse {
     } catch (cause) {
       this.#joinFailed(cause);
     } finally {
-      // Before the calls below, which may set another route: it needs a new run.
+      // Clear this first: the calls below may set another route, which needs a new run.
       this.#reconciling = undefined;
     }
-    if (!this.#isClosed) this.#traffic.setHearing(this, this.#hearsAll);
+    if (!this.#isClosed) this.#dataPlane.setReceiving(this, this.#receivesAll);
     this.pump();
-    this.#home.readinessChanged(this.topic);
+    this.#ganglion.readinessChanged(this.topic);
   }
 
-  get #hearsAll(): boolean {
+  get #receivesAll(): boolean {
     return this.#wanted.listen.every((address) => this.#incoming.has(address));
   }
 
   #joinFailed(cause: unknown): void {
     if (this.#isClosed || cause instanceof ClosedError) return;
     if (!(cause instanceof TransportError)) throw cause;
-    this.#traffic.joinFailed(cause);
+    this.#dataPlane.joinFailed(cause);
     this.#retry?.cancel();
     this.#retry = systemClock.startTimer(retryMs, () => void this.route(this.#wanted));
     // The sockets decide whether the process stays alive.
@@ -264,7 +265,7 @@ export class MulticastSynapse extends WireSynapse {
   ): Promise<void> {
     for (const address of addresses) {
       if (channels.has(address)) continue;
-      const channel = await this.#traffic.join(this, address, receive);
+      const channel = await this.#dataPlane.join(this, address, receive);
       channels.set(address, channel);
       if (receive) continue;
       try {
@@ -278,20 +279,19 @@ export class MulticastSynapse extends WireSynapse {
   }
 
   /**
-   * Closes a channel once all its messages are on the network. It answers repair requests for some
-   * time.
+   * Closes a channel once it has sent all its messages. It answers NAKs during the grace period.
    */
   async #leave(channel: EpgmChannel): Promise<void> {
     this.#leaving.add(channel);
     // If the channel is closed meanwhile, its owner counts the dropped messages.
     await channel.flush().catch(() => {});
-    const closed = channel.close({ graceMs: this.#traffic.graceMs(this) });
+    const closed = channel.close({ graceMs: this.#dataPlane.graceMs(this) });
     this.pump();
     await closed;
     this.#leaving.delete(channel);
   }
 
-  /** Whether a message can be sent now: on all its addresses, and after everything sent to old ones. */
+  /** Whether a message can be sent now: all current channels have room, and old ones are idle. */
   get #hasRoom(): boolean {
     if (this.#outgoing.size === 0) return false;
     for (const channel of this.#leaving) if (!channel.isIdle) return false;
@@ -301,13 +301,13 @@ export class MulticastSynapse extends WireSynapse {
 
   /** Call it only while there is room, so that nothing waits in a channel. */
   #send(impulse: Impulse): void {
-    const frames = this.#traffic.framesOf(this, impulse);
+    const frames = this.#dataPlane.framesOf(this, impulse);
     if (frames === undefined) return;
     for (const channel of this.#outgoing.values()) void channel.offer(frames);
   }
 }
 
-/** Removes and returns the channels of all other addresses. */
+/** Removes and returns the channels whose address is not in `addresses`. */
 function takeOthers(
   channels: Map<number, EpgmChannel>,
   addresses: readonly number[],

@@ -1,8 +1,8 @@
 /**
- * NatsLink: the connection to a NATS server, or to one of a cluster.
+ * The connection to a NATS server, or to one server of a cluster.
  *
- * The client library reconnects and renews subscriptions itself. But it loses messages that it is
- * given meanwhile, so it gets none while there is no server.
+ * The client library reconnects and resubscribes by itself. But it loses messages that are
+ * published meanwhile, so the link accepts none while disconnected.
  */
 import type {
   ConnectionOptions,
@@ -16,18 +16,18 @@ import type { Label } from "../../identity.ts";
 import { BackOff } from "../../io/back-off.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { SocketGuard } from "../../io/socket-guard.ts";
-import { connectError } from "./failures.ts";
-import type { Received } from "./headers.ts";
-import type { NatsLibrary } from "./library.ts";
-import { discardSocket, holdProcess, senderOf } from "./library-internals.ts";
-import { refusalIn } from "./refusal.ts";
+import { connectError } from "./connect-error.ts";
+import type { ReceivedMessage } from "./headers.ts";
+import { discardSocket, holdProcess, rawSenderOf } from "./library-internals.ts";
+import type { NatsLibrary } from "./load-library.ts";
+import { parsePermissionViolation } from "./permission-violation.ts";
 import { SendWindow } from "./send-window.ts";
-import { explain, isRefusal } from "./server-errors.ts";
-import { ShortMessages, type ShortTopic, shortByteCountMax } from "./short-messages.ts";
-import { isAboutServices, isTalkOfPlexuses } from "./subjects.ts";
+import { explain, isAuthRejection } from "./server-errors.ts";
+import { ShortMessageWriter, type ShortTopic, shortByteCountMax } from "./short-message-writer.ts";
+import { isControlSubject, isDiscoverySubject } from "./subjects.ts";
 
 export interface NatsLinkOptions {
-  /** `HOST:PORT` of each server, for messages to people. */
+  /** `HOST:PORT` of each server, for error messages. */
   readonly servers: readonly string[];
   readonly sendHighWaterBytes: number;
   readonly waitForServer: boolean;
@@ -39,33 +39,33 @@ export interface NatsLinkOptions {
 
 /** What a link needs from its ganglion. */
 export interface NatsLinkOwner {
-  /** The link is connected, for the first time or again. */
+  /** The link has connected or reconnected. */
   connected(): void;
-  /** The connection is lost, and perhaps this many messages with it. */
+  /** The connection is lost, and `unconfirmedCount` messages may be lost with it. */
   disconnected(server: string, unconfirmedCount: number): void;
   /** The link has room for messages again. */
   writable(): void;
-  /** The server has refused a message published to the subject. */
+  /** The server does not permit publishing to the subject. */
   refused(subject: string, cause: Error): void;
   /**
-   * Something has failed, and no caller can catch it.
-   * @param subject The subject that it is about, if there is one.
+   * Reports a failure that no caller can catch.
+   * @param subject The affected subject, if any.
    */
   failed(what: string, cause: unknown, subject?: string): void;
 }
 
-/** A subscription that outlasts connections. */
-export interface Standing {
+/** A subscription that survives reconnects. */
+export interface NatsSubscription {
   readonly subject: string;
   readonly queue: string | undefined;
-  readonly callback: (error: Error | null, message: Received) => void;
-  /** True if a refusal is not reported, because the program works without the subscription. */
+  readonly callback: (error: Error | null, message: ReceivedMessage) => void;
+  /** True if the program works without the subscription, so a denial is not reported. */
   readonly isOptional?: boolean;
-  /** True if it is no longer wanted, and only its last messages are still taken. */
+  /** True while the subscription drains: it is no longer wanted, but still accepts messages. */
   isEnding?: boolean;
   /** The subscription on the current connection. */
-  subscription?: Subscription;
-  /** Why the server does not permit it on the current connection. */
+  current?: Subscription;
+  /** The permission error, if the server denied the subscription on the current connection. */
   refusal?: TransportError | undefined;
 }
 
@@ -74,23 +74,23 @@ export class NatsLink {
   readonly #owner: NatsLinkOwner;
   readonly #window: SendWindow;
   readonly #backOff: BackOff;
-  readonly #standing = new Set<Standing>();
-  /**
-   * Rejects the promises of callers that wait for the answer to a PING if the connection breaks.
-   */
+  readonly #subscriptions = new Set<NatsSubscription>();
+  /** The `reject` functions of callers that await a PONG; called if the connection breaks. */
   readonly #flushing = new Set<(cause: Error) => void>();
-  /** Closes sockets of failed attempts: the library leaves them open, and out of reach. */
+  /** Closes the sockets of failed attempts, which the library leaks and does not expose. */
   readonly #guard = new SocketGuard();
   #connection: NatsConnection | undefined;
-  /** For the current connection. */
-  #short: ShortMessages | undefined;
+  /** The writer for the current connection. */
+  #shortWriter: ShortMessageWriter | undefined;
   #isConnected = false;
-  /** True if nothing more is sent on this connection, because another one will replace it. */
+  /** True while the link moves to another server, and sends nothing more on this connection. */
   #isLeaving = false;
   #isClosing = false;
   #closed: Promise<void> | undefined;
   #isReferenced = true;
-  /** When the last connection was lost; undefined while there is one, or before the first. */
+  /**
+   * When the last connection was lost; undefined while connected, and before the first connection.
+   */
   #lostMs: number | undefined;
   #pause: { readonly timer: ClockTimer; readonly end: () => void } | undefined;
 
@@ -153,11 +153,11 @@ export class NatsLink {
           reconnectDelayHandler: () => this.#retryDelayMs(),
         };
         const connection = await this.#guard.during(() => library.connect(options));
-        await this.#use(connection, library);
+        await this.#adopt(connection, library);
         return;
       } catch (cause) {
         const error = connectError(this.#options.servers, cause, library);
-        if (this.#isClosing || isFinal({ isRefused: isRefusal(cause, library) })) throw error;
+        if (this.#isClosing || isFinal({ isRefused: isAuthRejection(cause, library) })) throw error;
         this.#owner.failed("there is no connection yet", error);
       }
       await this.pause(this.#backOff.next());
@@ -165,11 +165,11 @@ export class NatsLink {
     throw new ClosedError("closed before there was a connection");
   }
 
-  /** Half of the time since the connection was lost, within the limits: attempts become rarer. */
+  /** Half the time since the connection was lost, within the limits, so attempts back off. */
   #retryDelayMs(): number {
     const { retryMinMs, retryMaxMs } = this.#options;
-    const takenMs = this.#lostMs === undefined ? 0 : systemClock.nowMs() - this.#lostMs;
-    return Math.min(retryMaxMs, Math.max(retryMinMs, takenMs / 2));
+    const elapsedMs = this.#lostMs === undefined ? 0 : systemClock.nowMs() - this.#lostMs;
+    return Math.min(retryMaxMs, Math.max(retryMinMs, elapsedMs / 2));
   }
 
   /** Resolves after `delayMs`, at `close`, or when another pause begins. */
@@ -187,170 +187,172 @@ export class NatsLink {
     this.#pause?.end();
   }
 
-  async #use(connection: NatsConnection, library: NatsLibrary): Promise<void> {
+  async #adopt(connection: NatsConnection, library: NatsLibrary): Promise<void> {
     if (this.#isClosing) {
       await connection.close();
       return;
     }
     this.#connection = connection;
     if (!this.#isReferenced) holdProcess(connection, false);
-    for (const each of this.#standing) begin(each, connection);
+    for (const each of this.#subscriptions) subscribeOn(each, connection);
     void this.#watch(connection);
-    void connection.closed().then((cause) => this.#ended(library, cause));
+    void connection.closed().then((cause) => this.#reconnectAfterClose(library, cause));
     this.#connected(connection);
   }
 
-  /** The client library has given up, as it does if it cannot read credentials. */
-  async #ended(library: NatsLibrary, cause: unknown): Promise<void> {
+  /** Connects again after the client library gave up, for example on unreadable credentials. */
+  async #reconnectAfterClose(library: NatsLibrary, cause: unknown): Promise<void> {
     if (this.#isClosing) return;
     this.#disconnected();
-    this.#owner.failed("the connection was given up, and is made anew", cause);
+    this.#owner.failed("the client library gave up the connection, so plexo reconnects", cause);
     await this.pause(this.#backOff.longest());
     // This rejects only after `close`.
     await this.#connect(library, () => false).catch(() => {});
   }
 
   async #watch(connection: NatsConnection): Promise<void> {
-    for await (const status of connection.status()) this.#heed(connection, status);
+    for await (const status of connection.status()) this.#handleStatus(connection, status);
   }
 
-  #heed(connection: NatsConnection, status: Status): void {
+  #handleStatus(connection: NatsConnection, status: Status): void {
     switch (status.type) {
       case "disconnect":
         this.#disconnected();
         return;
       case "reconnect":
         if (!this.#isReferenced) holdProcess(connection, false);
-        // The subscriptions have ended, and no message is accepted any more.
+        // While closing, the subscriptions have ended and no messages are accepted.
         if (this.#isClosing) return;
-        // The library does not renew a subscription that a server has refused, but it may be
-        // allowed by now.
-        for (const each of this.#standing) {
-          if (each.subscription?.isClosed()) begin(each, connection);
+        // The library does not renew a denied subscription, but the server may permit it now.
+        for (const each of this.#subscriptions) {
+          if (each.current?.isClosed()) subscribeOn(each, connection);
         }
         this.#connected(connection);
         return;
       case "ping":
-        // At each heartbeat, so that a few small messages are confirmed, too.
-        this.#window.askToConfirm();
+        // Ask at each heartbeat, so that a few small messages get confirmed too.
+        this.#window.requestConfirmation();
         // The heartbeat has a new timer.
         if (!this.#isReferenced) holdProcess(connection, false);
         return;
       case "ldm":
-        void this.#leave(connection, status.server);
+        void this.#leaveLameDuck(connection, status.server);
         return;
       case "error":
-        this.#object(connection.getServer(), status.error);
+        this.#handleServerError(connection.getServer(), status.error);
         return;
       default:
     }
   }
 
-  #object(server: string, error: Error): void {
-    const refusal = refusalIn(error.message);
-    if (refusal === undefined) this.#owner.failed(`the NATS server at ${server} objects`, error);
+  #handleServerError(server: string, error: Error): void {
+    const refusal = parsePermissionViolation(error.message);
+    if (refusal === undefined)
+      this.#owner.failed(`the NATS server at ${server} reports an error`, error);
     else if (refusal.operation === "publish") this.#owner.refused(refusal.subject, error);
-    else this.#refuse(refusal.subject, error);
+    else this.#subscriptionDenied(refusal.subject, error);
   }
 
-  /** The server does not permit a subscription, perhaps one that the library needs itself. */
-  #refuse(subject: string, cause: Error): void {
-    const what = `the NATS server does not let this end subscribe to ${subject}`;
+  /** Handles a denied subscription, which may be one of the library's own. */
+  #subscriptionDenied(subject: string, cause: Error): void {
+    const what = `the NATS server does not let this client subscribe to ${subject}`;
     const refusal = new TransportError(explain(what, cause), { cause, details: { subject } });
-    const refused = [...this.#standing].filter((each) => each.subject === subject);
+    const refused = [...this.#subscriptions].filter((each) => each.subject === subject);
     for (const each of refused) each.refusal = refusal;
     const isOptional = refused.length > 0 && refused.every((each) => each.isOptional === true);
-    // A program works without it, too.
-    const isNeeded = !isOptional && !isTalkOfPlexuses(subject) && !isAboutServices(subject);
+    // A program works without optional, control and service discovery subscriptions.
+    const isNeeded = !isOptional && !isControlSubject(subject) && !isDiscoverySubject(subject);
     if (isNeeded) this.#owner.failed(what, cause, subject);
   }
 
   #connected(connection: NatsConnection): void {
-    const send = senderOf(connection);
-    this.#short = send && new ShortMessages(send);
+    const send = rawSenderOf(connection);
+    this.#shortWriter = send && new ShortMessageWriter(send);
     this.#isConnected = true;
     this.#isLeaving = false;
     this.#lostMs = undefined;
     this.#owner.connected();
   }
 
-  /** @param why Rejects the promises of those who wait for the server. */
+  /** @param why The error for callers that await the server. */
   #disconnected(why: Error = new TransportError("it was lost")): void {
     if (!this.#isConnected) return;
     this.#isConnected = false;
-    this.#short?.close();
-    this.#short = undefined;
+    this.#shortWriter?.close();
+    this.#shortWriter = undefined;
     this.#lostMs = systemClock.nowMs();
-    for (const each of this.#standing) each.refusal = undefined;
+    for (const each of this.#subscriptions) each.refusal = undefined;
     for (const fail of this.#flushing) fail(why);
     this.#flushing.clear();
-    this.#owner.disconnected(this.#connection?.getServer() ?? "", this.#window.giveUp());
+    this.#owner.disconnected(this.#connection?.getServer() ?? "", this.#window.reset());
   }
 
-  /** Moves to another server if there is one, because this one will shut down ("lame duck"). */
-  async #leave(connection: NatsConnection, server: string): Promise<void> {
+  /**
+   * Moves to another server, if any, because the current one is in lame duck mode (shutting down).
+   */
+  async #leaveLameDuck(connection: NatsConnection, server: string): Promise<void> {
     const others = new Set([...this.#options.servers, ...(connection.info?.connect_urls ?? [])]);
     others.delete(server);
     const isAlone = others.size === 0;
-    const next = isAlone ? "there is no other one to go to" : "another one is taken";
+    const next = isAlone ? "no other server is known" : "this client moves to another server";
     const cause = new TransportError(`it is about to shut down, and ${next}`);
     this.#owner.failed(`the NATS server at ${server} is shutting down`, cause);
     if (isAlone) return;
-    // No new messages are sent until those under way have arrived.
+    // Send no new messages until those in flight have arrived.
     this.#isLeaving = true;
     await this.flushed().catch(() => {});
     if (!this.#isClosing) await connection.reconnect();
   }
 
   /**
-   * Sends a message with an id and no other header; only while `isWritable`.
-   * @returns False if it is too long for this, and was not sent.
+   * Sends a message whose only header is its id. Call it only while `isWritable`.
+   * @returns False if the message is too long for this fast path, and was not sent.
    */
   publishShort(topic: ShortTopic, label: Label, payload: Uint8Array): boolean {
-    if (this.#short === undefined || payload.length > shortByteCountMax) return false;
-    this.#window.add(this.#short.write(topic, label, payload));
+    if (this.#shortWriter === undefined || payload.length > shortByteCountMax) return false;
+    this.#window.add(this.#shortWriter.write(topic, label, payload));
     return true;
   }
 
   /**
-   * Sends a message; only while `isWritable`.
+   * Sends a message. Call it only while `isWritable`.
    * @throws {Error} if it is too long for the server.
    */
   publish(subject: string, payload: Uint8Array, options: PublishOptions, bytes: number): void {
-    this.#short?.flush();
+    this.#shortWriter?.flush();
     this.#connection?.publish(subject, payload, options);
     this.#window.add(bytes);
   }
 
   /**
-   * Sends a message that its sender repeats if necessary: it is not counted here, and lost without
-   * a connection.
+   * Sends a message that the caller retransmits if necessary. The send window does not count it,
+   * and it is dropped while disconnected.
    * @throws {Error} if it is too long for the server.
    */
   publishUncounted(subject: string, payload: Uint8Array, options: PublishOptions): void {
     if (!this.#isConnected) return;
-    this.#short?.flush();
+    this.#shortWriter?.flush();
     this.#connection?.publish(subject, payload, options);
   }
 
   /** Subscribes on this connection and all later ones. */
-  subscribe(standing: Standing): void {
-    this.#standing.add(standing);
-    // Without a connection, the next one begins with all subscriptions.
+  subscribe(subscription: NatsSubscription): void {
+    this.#subscriptions.add(subscription);
+    // While disconnected, the next connection sends all subscriptions.
     if (this.#connection?.isClosed() === false && !this.#isClosing)
-      begin(standing, this.#connection);
+      subscribeOn(subscription, this.#connection);
   }
 
-  /** Resolves when the messages under way have arrived. */
-  async unsubscribe(standing: Standing): Promise<void> {
-    this.#standing.delete(standing);
+  /** Drains the subscription: resolves when its messages in flight have arrived. */
+  async unsubscribe(subscription: NatsSubscription): Promise<void> {
+    this.#subscriptions.delete(subscription);
     // Without a connection there is no subscription to end.
-    if (!this.#isClosing) await standing.subscription?.drain().catch(() => {});
+    if (!this.#isClosing) await subscription.current?.drain().catch(() => {});
   }
 
   /**
-   * Resolves when the server has everything sent before. Rejects if the connection breaks, or there
-   * is none.
+   * Resolves when the server has received all earlier messages. Rejects if the link is or becomes
+   * disconnected.
    */
   flushed(): Promise<void> {
     return this.#window.flushed();
@@ -358,19 +360,19 @@ export class NatsLink {
 
   async #ping(): Promise<void> {
     const connection = this.#connection;
-    if (connection === undefined || !this.#isConnected) throw new TransportError("there is none");
-    this.#short?.flush();
-    // The library answers late while it reconnects, and never if it is closed before.
+    if (connection === undefined || !this.#isConnected) throw new TransportError("not connected");
+    this.#shortWriter?.flush();
+    // The library's flush settles late during a reconnect, and never if the library closes first.
     await new Promise<void>((resolve, reject) => {
       this.#flushing.add(reject);
-      const over = (): void => void this.#flushing.delete(reject);
-      connection.flush().then(resolve, reject).finally(over);
+      const forget = (): void => void this.#flushing.delete(reject);
+      connection.flush().then(resolve, reject).finally(forget);
     });
   }
 
   /**
-   * Waits for messages under way in both directions, until `lingerOver` at most, and closes.
-   * Further calls have the outcome of the first one.
+   * Drains both directions, at most until `lingerOver`, and closes. Repeated calls return the first
+   * call's promise.
    */
   close(lingerOver: Promise<void>): Promise<void> {
     this.#closed ??= this.#close(lingerOver);
@@ -383,18 +385,18 @@ export class NatsLink {
     this.#guard.close();
     const connection = this.#connection;
     if (connection === undefined) return;
-    this.#short?.flush();
-    this.#window.askToConfirm();
+    this.#shortWriter?.flush();
+    this.#window.requestConfirmation();
     if (this.#isConnected) await Promise.race([connection.drain().catch(() => {}), lingerOver]);
-    // Closed already after a complete drain, in which case this does nothing.
+    // Does nothing after a complete drain, which closes the connection.
     await connection.close();
     discardSocket(connection);
     this.#disconnected(
-      new ClosedError("the ganglion was closed before the server had confirmed all"),
+      new ClosedError("the ganglion was closed before the server had confirmed all messages"),
     );
   }
 
-  /** Decides whether the link keeps the process alive. */
+  /** Sets whether the link keeps the process alive. */
   hold(isReferenced: boolean): void {
     this.#isReferenced = isReferenced;
     if (this.#connection !== undefined) holdProcess(this.#connection, isReferenced);
@@ -403,8 +405,8 @@ export class NatsLink {
   }
 }
 
-function begin(standing: Standing, connection: NatsConnection): void {
-  const { subject, queue, callback } = standing;
+function subscribeOn(subscription: NatsSubscription, connection: NatsConnection): void {
+  const { subject, queue, callback } = subscription;
   const options = queue === undefined ? { callback } : { callback, queue };
-  standing.subscription = connection.subscribe(subject, options);
+  subscription.current = connection.subscribe(subject, options);
 }

@@ -1,23 +1,25 @@
-/** Subjects: translates topics and patterns to subjects on a NATS server, and back. */
+/** Translates topics and patterns to NATS subjects, and back. */
 import { UsageError } from "../../errors.ts";
 import { checkTopic, type TopicPattern } from "../../topic.ts";
 
-/** The default prefix of the subjects for answers, as in all clients. */
+/** The default prefix of reply subjects, as in all NATS clients. */
 export const inboxPrefixDefault = "_INBOX";
 
-/** Subjects that clients and servers use among themselves, such as replies and JetStream. */
-const talkOfServer = /^(?:\$|_INBOX(?:\.|$))/;
+/**
+ * Matches system subjects, which clients and servers use internally: inboxes, JetStream and so on.
+ */
+const systemSubjects = /^(?:\$|_INBOX(?:\.|$))/;
 
-/** The prefix of subjects for talk, before the subject of the topic that it is about. */
-const talkPrefix = "$plexo.";
+/** The prefix of control subjects. The subject of the topic follows it. */
+const controlPrefix = "$plexo.";
 
-/** True for the subjects that `Subjects.ofTalk` returns. */
-export function isTalkOfPlexuses(subject: string): boolean {
-  return subject.startsWith(talkPrefix);
+/** True for the subjects that `Subjects.controlSubjectOf` returns. */
+export function isControlSubject(subject: string): boolean {
+  return subject.startsWith(controlPrefix);
 }
 
-/** True for the subjects for finding services, which a program can do without. */
-export function isAboutServices(subject: string): boolean {
+/** True for service discovery subjects, which a program can work without. */
+export function isDiscoverySubject(subject: string): boolean {
   return subject.startsWith("$SRV.");
 }
 
@@ -27,14 +29,14 @@ export class Subjects {
 
   /**
    * @param prefix The prefix of every subject.
-   * @param inboxPrefix The prefix of the subjects for answers.
-   * @throws {UsageError} unless it consists of topic parts, and servers do not use it themselves.
+   * @param inboxPrefix The prefix of reply subjects.
+   * @throws {UsageError} if `prefix` is not a valid topic, or is reserved for system subjects.
    */
   constructor(prefix: string | undefined, inboxPrefix: string = inboxPrefixDefault) {
     if (prefix !== undefined) checkTopic(prefix);
-    if (prefix !== undefined && talkOfServer.test(prefix)) {
+    if (prefix !== undefined && systemSubjects.test(prefix)) {
       throw new UsageError(
-        `prefix ${JSON.stringify(prefix)} is for what clients say to their server; give one that does ` +
+        `prefix ${JSON.stringify(prefix)} is reserved for NATS system subjects; give one that does ` +
           "not begin with $ or _INBOX",
         { details: { prefix } },
       );
@@ -48,7 +50,7 @@ export class Subjects {
     return this.#prefix === "" ? undefined : this.#prefix.slice(0, -1);
   }
 
-  /** Topics are valid subjects, and patterns have the same syntax. */
+  /** The subject of a topic or pattern. Both already have the syntax of subjects. */
   of(target: TopicPattern): string {
     return `${this.#prefix}${target}`;
   }
@@ -62,13 +64,13 @@ export class Subjects {
   }
 
   /**
-   * The subjects that are added to a stream for `subject`: its whole namespace. Undefined if
-   * `subject` begins with a wildcard, or belongs to clients and servers: a stream would take their
-   * messages away.
+   * The wildcard subject that is added to a stream to capture `subject`: its whole namespace.
+   * Undefined if `subject` begins with a wildcard or is a system subject, because the stream would
+   * intercept system messages.
    */
-  familyOf(subject: string): string | undefined {
+  namespaceOf(subject: string): string | undefined {
     if (this.all !== undefined) return this.all;
-    if (this.#isTalk(subject)) return undefined;
+    if (this.#isSystemSubject(subject)) return undefined;
     const parts = subject.split(".");
     if (parts.length === 1 && subject !== ">" && subject !== "*") return subject;
     const wildcardAt = parts.findIndex((part) => part === "*" || part === ">");
@@ -82,14 +84,14 @@ export class Subjects {
     return subject.slice(this.#prefix.length);
   }
 
-  /** The subject for talk about a topic. It contains the topic's, so permissions can be alike. */
-  ofTalk(target: TopicPattern): string {
-    return `${talkPrefix}${this.of(target)}`;
+  /** The control subject of a topic. It contains the topic's subject, so permissions can match. */
+  controlSubjectOf(target: TopicPattern): string {
+    return `${controlPrefix}${this.of(target)}`;
   }
 
-  /** Undoes `ofTalk`. */
-  topicOfTalk(subject: string): string {
-    return this.topicOf(subject.slice(talkPrefix.length));
+  /** The inverse of `controlSubjectOf`. */
+  topicOfControl(subject: string): string {
+    return this.topicOf(subject.slice(controlPrefix.length));
   }
 
   /** The topic of any subject; undefined if it lacks the prefix. */
@@ -98,14 +100,13 @@ export class Subjects {
   }
 
   /**
-   * True if a subject of clients and servers matches a pattern only because that begins with a
-   * wildcard.
+   * True if `subject` is a system subject that matches `pattern` only through a leading wildcard.
    */
-  isTalkOfServer(pattern: TopicPattern, subject: string): boolean {
-    return this.#prefix === "" && /^[*>]/.test(pattern) && this.#isTalk(subject);
+  isSystemMatch(pattern: TopicPattern, subject: string): boolean {
+    return this.#prefix === "" && /^[*>]/.test(pattern) && this.#isSystemSubject(subject);
   }
 
-  #isTalk(subject: string): boolean {
-    return talkOfServer.test(subject) || subject.startsWith(this.#inbox);
+  #isSystemSubject(subject: string): boolean {
+    return systemSubjects.test(subject) || subject.startsWith(this.#inbox);
   }
 }

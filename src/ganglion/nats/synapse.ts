@@ -1,4 +1,4 @@
-/** NatsSynapse: a neuron on a NATS server. */
+/** The per-topic state of a NATS ganglion: the subject and the backlog of received messages. */
 
 import { ClosedError } from "../../errors.ts";
 import type { DropReason } from "../../incident.ts";
@@ -9,50 +9,55 @@ import type { Wait } from "../../waiting/wait.ts";
 import { WireSynapse } from "../transport.ts";
 import { Backlog } from "../wire/backlog.ts";
 import type { NatsArrival } from "./arrival.ts";
-import type { Course } from "./coverage.ts";
-import { headOf } from "./short-messages.ts";
+import type { TopicRoute } from "./minimal-subscriptions.ts";
+import { headOf } from "./short-message-writer.ts";
 
 /** What a synapse needs from its ganglion. */
-export interface NatsSynapseHome extends SynapseOwner {
+export interface NatsSynapseOwner extends SynapseOwner {
   /**
-   * Maximum number of bytes that wait for a reactant; undefined if the server sends only what is
-   * requested.
+   * Maximum number of bytes that wait for a reactant; undefined with a stream, where the server
+   * sends only what the consumer pulls.
    */
   readonly backlogBytesMax: number | undefined;
   deliver(synapse: NatsSynapse, arrival: NatsArrival): Wait;
 }
 
-export class NatsSynapse extends WireSynapse implements Course {
+export class NatsSynapse extends WireSynapse implements TopicRoute {
   readonly subject: string;
   /** See `headOf`. */
   readonly head: Uint8Array;
   readonly topicHash: number;
-  /** The subscription to take its messages from, if there are several. Valid for `viaVersion`. */
+  /** Caches which of several subscriptions to accept messages from. Valid for `viaVersion`. */
   via: unknown;
   viaVersion = -1;
-  readonly #home: NatsSynapseHome;
+  readonly #ganglion: NatsSynapseOwner;
   #backlog: Backlog<NatsArrival> | undefined;
 
-  constructor(topic: string, neuron: Neuron | undefined, home: NatsSynapseHome, subject: string) {
-    super(topic, neuron, home);
+  constructor(
+    topic: string,
+    neuron: Neuron | undefined,
+    ganglion: NatsSynapseOwner,
+    subject: string,
+  ) {
+    super(topic, neuron, ganglion);
     this.subject = subject;
     this.head = headOf(subject);
     this.topicHash = topicHashOf(topic);
-    this.#home = home;
+    this.#ganglion = ganglion;
   }
 
   override get isIdle(): boolean {
     return super.isIdle && (this.#backlog?.depth ?? 0) === 0;
   }
 
-  /** Messages that wait for a slow reactant. Made with the first message. */
+  /** Messages that wait for a slow reactant. Created with the first message. */
   get backlog(): Backlog<NatsArrival> {
     this.#backlog ??= this.#makeBacklog();
     return this.#backlog;
   }
 
   #makeBacklog(): Backlog<NatsArrival> {
-    const { backlogBytesMax: max } = this.#home;
+    const { backlogBytesMax: max } = this.#ganglion;
     return new Backlog<NatsArrival>({
       deliver: (arrival) => this.#deliver(arrival),
       overflowed: (arrival) => this.#lost([arrival], "queue-full"),
@@ -62,7 +67,7 @@ export class NatsSynapse extends WireSynapse implements Course {
     });
   }
 
-  /** Waits for these messages until `lingerOver` at most. The rest is dropped and counted. */
+  /** Waits for the backlog to empty, at most until `lingerOver`. Drops and counts the rest. */
   async close(lingerOver: Promise<void>): Promise<void> {
     if (this.#backlog === undefined) return;
     await Promise.race([this.#backlog.empty(), lingerOver]);
@@ -75,14 +80,14 @@ export class NatsSynapse extends WireSynapse implements Course {
       this.#lost([arrival], "closed");
       return undefined;
     }
-    const wait = this.#home.deliver(this, arrival);
+    const wait = this.#ganglion.deliver(this, arrival);
     if (receipt === undefined) return wait;
     if (wait === undefined) receipt.release();
     else void wait.then(() => receipt.release());
     return arrival.confirmed ?? wait;
   }
 
-  /** Counts lost messages. Those of a stream are not lost, but delivered again. */
+  /** Counts lost messages. Messages from a stream are not lost: the server redelivers them. */
   #lost(arrivals: readonly NatsArrival[], reason: DropReason): void {
     let count = 0;
     for (const { notes } of arrivals) {

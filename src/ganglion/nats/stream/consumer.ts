@@ -1,8 +1,8 @@
 /**
- * StreamConsumer: receives the messages of one topic or pattern from a stream.
+ * A JetStream pull consumer, which receives the messages of one topic or pattern from a stream.
  *
- * The server stores its position under a name. All programs of a service share a name, made of the
- * service and the topic. Without a service, each ganglion has its own.
+ * The server stores the consumer's position under its name. All programs of a service share a name,
+ * made of the service and the topic. Without a service, each ganglion has its own.
  */
 import type {
   ConsumerConfig,
@@ -16,29 +16,29 @@ import { UsageError } from "../../../errors.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
 import type { TopicPattern } from "../../../topic.ts";
-import { drain, releaseTimer } from "../library-internals.ts";
+import { drain, unrefConsumerTimer } from "../library-internals.ts";
 import { consumerNotFound, isServerError } from "../server-errors.ts";
-import { isConsumerOf, type StreamState } from "./found.ts";
+import { ConsumerPosition } from "./consumer-position.ts";
 import type { CompleteStreamOptions, StartPolicy } from "./options.ts";
-import { Position } from "./position.ts";
-import { type Discard, firstRequest, limitRequests } from "./requests.ts";
+import { type Discard, firstPull, limitPulls } from "./pull-limits.ts";
+import { isConsumerOf, type StreamState } from "./validation.ts";
 
 const nsPerMs = 1_000_000;
-/** Time after which the server forgets the consumer of a single ganglion that has vanished. */
+/** How long the server keeps the consumer of a vanished ganglion that has no service. */
 const inactiveMsMax = 300_000;
 /**
- * A request for messages expires after this time. Twice in it the server that delivers them sends a
- * sign of life. This may be another server of the cluster than the connected one, and only missing
- * signs show that it is gone.
+ * A pull request expires after this time, in which the delivering server sends two heartbeats. That
+ * may be another server of the cluster than the connected one, and only missing heartbeats show
+ * that it is gone.
  */
 const pullMs = 5_000;
 /**
- * While messages arrive, the server is asked this often how many are processed. If it loses the
- * consumer, another program may get again what was processed since.
+ * How often the consumer's position is polled while messages arrive. If the server loses the
+ * consumer, messages processed since the last poll may be delivered again to another program.
  */
-const lookMs = 10_000;
-/** How the client library reports that the server no longer has a consumer. */
-const vanishings: ReadonlySet<string> = new Set([
+const pollMs = 10_000;
+/** The client library's statuses for a consumer that the server no longer has. */
+const lostStatuses: ReadonlySet<string> = new Set([
   "consumer_deleted",
   "consumer_not_found",
   "stream_not_found",
@@ -49,19 +49,19 @@ export interface ConsumerOwner {
   /** How many bytes a consumer may request at once. */
   readonly requestBytesMax: number;
   arrived(consumer: StreamConsumer, message: JsMsg): void;
-  /** The server has lost the consumer, or even its stream, so it has to begin again. */
+  /** The server has lost the consumer, or even its stream, so the consumer has to restart. */
   vanished(consumer: StreamConsumer): void;
 }
 
-/** What a consumer takes from a stream, and where the server keeps its position. */
+/** What a consumer receives, and the name under which the server stores its position. */
 export interface ConsumerParts {
   readonly target: TopicPattern;
   /** The subject of `target`. */
   readonly subject: string;
   /** The name on the server. */
   readonly name: string;
-  /** The name that plexo 0.1 gave it, if another; a consumer with that name stays in use. */
-  readonly formerName: string | undefined;
+  /** Its name in plexo 0.1, if different. An existing consumer with that name stays in use. */
+  readonly legacyName: string | undefined;
   readonly options: CompleteStreamOptions;
   readonly owner: ConsumerOwner;
 }
@@ -77,7 +77,7 @@ export class StreamConsumer {
   readonly subject: string;
   readonly #ownName: string;
   #name: string;
-  readonly #formerName: string | undefined;
+  readonly #legacyName: string | undefined;
   #filter = "";
   readonly #options: CompleteStreamOptions;
   readonly #owner: ConsumerOwner;
@@ -87,22 +87,22 @@ export class StreamConsumer {
   #endPause = (): void => {};
   /** The server's description of the consumer. */
   #info: ConsumerInfo | undefined;
-  readonly #position = new Position();
-  /** The stream from which it received last. */
+  readonly #position = new ConsumerPosition();
+  /** The stream that the consumer last received from. */
   #stream: StreamState | undefined;
-  readonly #look = new Alarm(systemClock, () => void this.#lookHowFar());
-  #isLookDue = false;
+  readonly #pollAlarm = new Alarm(systemClock, () => void this.#pollPosition());
+  #isPollDue = false;
 
-  constructor({ target, subject, name, formerName, options, owner }: ConsumerParts) {
+  constructor({ target, subject, name, legacyName, options, owner }: ConsumerParts) {
     this.target = target;
     this.subject = subject;
     this.#ownName = name;
     this.#name = name;
-    this.#formerName = formerName;
+    this.#legacyName = legacyName;
     this.#options = options;
     this.#owner = owner;
     // The connection decides whether the process stays alive.
-    this.#look.unref();
+    this.#pollAlarm.unref();
   }
 
   /** The consumer's name on the server. */
@@ -114,7 +114,7 @@ export class StreamConsumer {
     return this.#isEnding;
   }
 
-  /** Resolves after `delayMs`, or when the consumer ends. Keeps no process alive. */
+  /** Resolves after `delayMs`, or when the consumer ends. Does not keep the process alive. */
   pause(delayMs: number): Promise<void> {
     if (this.#isEnding) return Promise.resolve();
     return new Promise((resolve) => {
@@ -128,40 +128,40 @@ export class StreamConsumer {
   }
 
   /**
-   * Resolves when all messages that enter the stream from then on will arrive.
+   * Starts consuming. Every message that the stream stores after this resolves will arrive.
    * @param filter The subject for a new consumer to filter by. It may match more than is wanted.
    */
-  async begin(jetStream: JetStream, filter: string, stream: StreamState): Promise<void> {
+  async start(jetStream: JetStream, filter: string, stream: StreamState): Promise<void> {
     this.#jetStream = jetStream;
     this.#filter = filter;
-    const isOther = this.#stream !== undefined && this.#stream.created !== stream.created;
-    if (isOther) this.#position.restart();
+    const isRecreated = this.#stream !== undefined && this.#stream.created !== stream.created;
+    if (isRecreated) this.#position.restart();
     this.#stream = stream;
     await this.#ensure(jetStream);
     const consumer = await jetStream.client.consumers.get(this.#options.name, this.#name);
     if (this.#isEnding) {
-      await this.#forget();
+      await this.#deleteIfUnshared();
       return;
     }
     const { inFlightMax: count } = this.#options;
     const messages = await consumer.consume({
-      ...firstRequest(count),
+      ...firstPull(count),
       expires: pullMs,
       callback: (message) => {
-        this.#lookLater();
+        this.#schedulePoll();
         this.#owner.arrived(this, message);
       },
     });
     this.#messages = messages;
     const bytesMax = (): number => this.#owner.requestBytesMax;
-    void this.#watch(messages, limitRequests(messages, { count, bytesMax }));
-    // It may have been ended during the last call.
-    if (this.#isEnding) await this.over();
+    void this.#watch(messages, limitPulls(messages, { count, bytesMax }));
+    // The consumer may have been ended during `consume`.
+    if (this.#isEnding) await this.close();
   }
 
   /**
-   * Creates the consumer on the server. An existing one keeps its position, and gets the limits
-   * from the options.
+   * Creates the consumer on the server. An existing consumer keeps its position, and its limits are
+   * updated from the options.
    */
   async #ensure({ manager }: JetStream): Promise<void> {
     const { name: stream } = this.#options;
@@ -175,7 +175,7 @@ export class StreamConsumer {
         known.config.max_ack_pending === limits.max_ack_pending;
       this.#info = isSame ? known : await manager.consumers.update(stream, this.#name, limits);
     }
-    this.#position.note(this.#info);
+    this.#position.update(this.#info);
   }
 
   /** @throws {UsageError} (rejects) if another consumer has the name. */
@@ -186,22 +186,22 @@ export class StreamConsumer {
       if (isConsumerOf(known.config, this.subject)) return known;
       const { filter_subject: filter } = known.config;
       throw new UsageError(
-        `the consumer ${this.#name} is there, and takes ${filter}, not ${this.subject}; ` +
+        `the consumer ${this.#name} already exists for ${filter}, not ${this.subject}; ` +
           "give this service another name, or remove the consumer",
         { details: { consumer: this.#name, subject: this.subject } },
       );
     }
-    if (this.#formerName === undefined) return undefined;
-    const former = await this.#infoOf(manager, this.#formerName);
-    // If that name is free, a new consumer gets it, so that plexo 0.1 finds it, unless another
-    // prefix may need the name.
-    const isMeant =
-      former === undefined
+    if (this.#legacyName === undefined) return undefined;
+    const legacy = await this.#infoOf(manager, this.#legacyName);
+    // If the legacy name is free, a new consumer takes it so that plexo 0.1 finds the consumer,
+    // unless another prefix may need that name.
+    const usesLegacyName =
+      legacy === undefined
         ? this.#stream?.isForOnePrefix === true
-        : isConsumerOf(former.config, this.subject);
-    if (!isMeant) return undefined;
-    this.#name = this.#formerName;
-    return former;
+        : isConsumerOf(legacy.config, this.subject);
+    if (!usesLegacyName) return undefined;
+    this.#name = this.#legacyName;
+    return legacy;
   }
 
   #infoOf(manager: JetStreamManager, name: string): Promise<ConsumerInfo | undefined> {
@@ -211,21 +211,21 @@ export class StreamConsumer {
     });
   }
 
-  #lookLater(): void {
-    if (this.#isLookDue || this.#isEnding) return;
-    this.#isLookDue = true;
-    this.#look.set(systemClock.nowMs() + lookMs);
+  #schedulePoll(): void {
+    if (this.#isPollDue || this.#isEnding) return;
+    this.#isPollDue = true;
+    this.#pollAlarm.set(systemClock.nowMs() + pollMs);
   }
 
-  async #lookHowFar(): Promise<void> {
-    this.#isLookDue = false;
+  async #pollPosition(): Promise<void> {
+    this.#isPollDue = false;
     if (this.#isEnding || !this.#owner.isConnected || this.#jetStream === undefined) return;
     const info = await this.#infoOf(this.#jetStream.manager, this.#name).catch(() => undefined);
-    if (info !== undefined) this.#position.note(info);
+    if (info !== undefined) this.#position.update(info);
   }
 
-  /** Whether this consumer, too, receives a message that arrived through another one. */
-  alsoGets({ seq, time }: JsMsg): boolean {
+  /** Whether this consumer also receives a message that arrived through another consumer. */
+  alsoReceives({ seq, time }: JsMsg): boolean {
     if (this.#info === undefined) return false;
     const { created, config } = this.#info;
     switch (config.deliver_policy) {
@@ -257,27 +257,27 @@ export class StreamConsumer {
       description: `plexo: ${this.target}`,
       ack_policy: "explicit",
       ...this.#limits(),
-      ...this.#start(),
+      ...this.#startPolicy(),
       filter_subject: this.#filter,
       ...(service === undefined ? { inactive_threshold: inactiveMsMax * nsPerMs } : {}),
     };
   }
 
-  #start(): StartPolicy {
+  #startPolicy(): StartPolicy {
     if (this.#stream?.retention === "workqueue") return { deliver_policy: "all" };
     return this.#position.start ?? this.#options.start;
   }
 
   /**
-   * Notices if the server loses the consumer, because it was removed or the server lost its store.
+   * Detects that the server has lost the consumer: it was deleted, or the server lost its store.
    */
   async #watch(messages: ConsumerMessages, discarded: (discard: Discard) => void): Promise<void> {
-    releaseTimer(messages);
+    unrefConsumerTimer(messages);
     for await (const status of messages.status()) {
       // After a lost connection there is a new timer.
-      releaseTimer(messages);
+      unrefConsumerTimer(messages);
       if (status.type === "discard") discarded(status);
-      if (!vanishings.has(status.type)) continue;
+      if (!lostStatuses.has(status.type)) continue;
       if (this.#isEnding || this.#messages !== messages) return;
       this.#messages = undefined;
       await messages.close();
@@ -287,51 +287,51 @@ export class StreamConsumer {
   }
 
   /**
-   * Receives nothing more, except messages that are on their way. Resolves when they have arrived,
-   * and messages can be returned. Those being processed can still be confirmed.
+   * Stops pulling. Resolves when the messages in flight have arrived, so that it is safe to NAK
+   * messages. Messages being processed can still be acknowledged.
    */
-  async end(): Promise<void> {
+  async drain(): Promise<void> {
     const messages = this.#stop();
     if (messages === undefined) return;
     drain(messages);
-    // The messages on their way arrive before the answer.
-    await this.#dropRequests();
+    // The messages in flight arrive before the server's reply.
+    await this.#dropPullRequests();
     await messages.close();
-    // The client library may have made another request when they arrived.
-    await this.#dropRequests();
+    // Their arrival may have made the client library send another pull request.
+    await this.#dropPullRequests();
   }
 
   #stop(): ConsumerMessages | undefined {
     this.#isEnding = true;
     this.#endPause();
-    this.#look.set(undefined);
+    this.#pollAlarm.set(undefined);
     const messages = this.#messages;
     this.#messages = undefined;
     return messages;
   }
 
   /**
-   * Lets the server drop the requests for messages that this end has left open. It does so when it
-   * is asked about the consumer. Otherwise a nats-server before 2.10.14 takes a returned message
-   * for such a request, finds nobody there, and forgets the message until `ackWaitMs` is over.
+   * Makes the server drop this client's open pull requests, which it does on a consumer info
+   * request. Otherwise nats-server before 2.10.14 assigns a NAKed message to such a request, finds
+   * no subscriber, and does not redeliver the message until `ackWaitMs` has passed.
    */
-  async #dropRequests(): Promise<void> {
-    // Without a connection there would be no answer.
+  async #dropPullRequests(): Promise<void> {
+    // While disconnected, no reply would come.
     if (!this.#owner.isConnected) return;
     await this.#jetStream?.manager.consumers.info(this.#options.name, this.#name).catch(() => {});
   }
 
-  /** Removes a consumer that belongs to this ganglion alone. */
-  async #forget(): Promise<void> {
+  /** Deletes the consumer if it belongs to this ganglion alone. */
+  async #deleteIfUnshared(): Promise<void> {
     if (this.#options.service !== undefined) return;
     await this.#jetStream?.manager.consumers.delete(this.#options.name, this.#name).catch(() => {});
   }
 
-  /** Ends the consumer for good. Call it after the last confirmation. */
-  async over(): Promise<void> {
-    // Without a service nobody continues it.
+  /** Ends the consumer permanently. Call it after the last ack. */
+  async close(): Promise<void> {
+    // Without a service, no other program resumes the consumer, so skip the drain.
     if (this.#options.service === undefined) await this.#stop()?.close();
-    else await this.end();
-    await this.#forget();
+    else await this.drain();
+    await this.#deleteIfUnshared();
   }
 }

@@ -1,6 +1,7 @@
 /**
- * DeadLetter: a message whose reactants have failed too often. It has the original payload, and
- * headers as far as there is room for them: the message itself may be as long as the server allows.
+ * Builds the headers of a dead letter: a message whose reactants have failed too often. It keeps
+ * the original payload, which may already have the maximum size, so it gets only the headers that
+ * fit.
  */
 import type { JsMsg } from "@nats-io/jetstream";
 import {
@@ -11,27 +12,27 @@ import {
 } from "../../../protocol/nats-headers.ts";
 import { onOneLine } from "../../../text/one-line.ts";
 import { headerIn, isCopied, traceStateIn } from "../headers.ts";
-import { sentAtHeaderName } from "../sent-at.ts";
+import { sentAtHeaderName } from "../sent-at-header.ts";
 
 const causeBytesMax = 1_024;
 const begin = "NATS/1.0\r\n";
 const end = "\r\n";
 const utf8 = new TextEncoder();
 
-export interface DeadLetterNotes {
+export interface DeadLetterInfo {
   /** The topic of the message, and that of its dead letter. */
   readonly topic: string;
   readonly letterTopic: string;
   readonly cause: string;
   readonly attempts: number;
-  /** Lets the stream recognise a copy of the letter. */
+  /** Lets the stream deduplicate the dead letter. */
   readonly id: string;
 }
 
 /** Returns the whole block of headers, at most `bytesMax` long; empty if there is room for none. */
 export function deadLetterHeaders(
   { headers }: Pick<JsMsg, "headers">,
-  { topic, letterTopic, cause, attempts, id }: DeadLetterNotes,
+  { topic, letterTopic, cause, attempts, id }: DeadLetterInfo,
   bytesMax: number,
 ): Uint8Array {
   let room = bytesMax - begin.length - end.length;
