@@ -20,7 +20,7 @@ import type { DropReason, Incident } from "./incident.ts";
 import { systemClock } from "./io/clock.ts";
 import { type Neuron, topicOf } from "./neuron.ts";
 import { Admission } from "./plexus/admission.ts";
-import { type PlexusBaseOptions, plexusBaseOptionTable } from "./plexus/base.ts";
+import { PlexusBase } from "./plexus/base.ts";
 import { isCopy } from "./plexus/calls/copies.ts";
 import { Crossing } from "./plexus/crossing.ts";
 import type { Joint } from "./plexus/joint.ts";
@@ -31,7 +31,7 @@ import { mayCircle } from "./plexus/loops/loop-guard.ts";
 import type { Network } from "./plexus/loops/network.ts";
 import type { Round } from "./plexus/loops/round.ts";
 import type { WantedPattern } from "./plexus/network/sitter.ts";
-import { PlexusQuestions } from "./plexus/questions.ts";
+import { type PlexusBaseOptions, plexusBaseOptionTable } from "./plexus/options.ts";
 import { Reach } from "./plexus/reach.ts";
 import type { Patience } from "./queue.ts";
 import { addUp, type Counts, type Stats, sumOf } from "./stats.ts";
@@ -60,7 +60,7 @@ const plexusOptionTable: OptionTable<PlexusOptions> = {
  * await plexus.close();
  * ```
  */
-export class Plexus extends PlexusQuestions {
+export class Plexus extends PlexusBase {
   static {
     inspectAs<Plexus>(this, (plexus) => ({
       name: plexus.name,

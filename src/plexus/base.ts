@@ -4,85 +4,50 @@
  */
 
 import { checkChoice } from "../checks/choice.ts";
-import type { OptionTable } from "../checks/options.ts";
-import { ClosedError, UsageError } from "../errors.ts";
+import { UsageError } from "../errors.ts";
 import { forgetOldest } from "../forget-oldest.ts";
 import { GanglionBase } from "../ganglion/base.ts";
 import type { Ganglion, ReadyOptions } from "../ganglion/ganglion.ts";
-import { type GanglionOptions, ganglionOptionTable } from "../ganglion/options.ts";
 import type { Talk } from "../ganglion/talk.ts";
 import { Origin } from "../identity.ts";
-import type { ArrivalNotes, Impulse } from "../impulse.ts";
+import type { Impulse } from "../impulse.ts";
 import { failureIncident } from "../incident.ts";
-import { systemClock } from "../io/clock.ts";
 import { checkNeuron, type Neuron, topicOf } from "../neuron.ts";
 import type { KeptLimits } from "../protocol/kept/shelf.ts";
-import { isCallFrame } from "../protocol/questions/call-kinds.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
+import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../question.ts";
 import type { Reactant, ReactOptions } from "../reactant.ts";
 import { Receptor } from "../receptor.ts";
 import { checkedKey, State } from "../state.ts";
 import type { RequestStats } from "../stats.ts";
 import type { Subscription } from "../subscription.ts";
-import type { Wait } from "../waiting/wait.ts";
-import type { CallHost } from "./calls/host.ts";
-import type { CallRouter } from "./calls/router.ts";
+import { stoppable } from "../waiting/stoppable.ts";
+import { both, type Wait } from "../waiting/wait.ts";
+import { ControlLoader } from "./control/loader.ts";
+import { isReserved, networkTopic } from "./control/reserved-topics.ts";
+import type * as controlCode from "./control-services.ts";
 import type { Crossing } from "./crossing.ts";
+import type { PlexusHost } from "./host.ts";
 import type { Joint } from "./joint.ts";
 import { ComingSource } from "./kept/coming-source.ts";
 import { Keeper } from "./kept/keeper.ts";
-import type * as keptCode from "./kept/kept-values.ts";
-import type { EarlyMessage, KeptOwner, KeptValues } from "./kept/kept-values.ts";
+import type { EarlyMessage } from "./kept/kept-values.ts";
 import { NewestOnly } from "./kept/newest-only.ts";
-import { completeKeptOptions, type KeptOptions, keptOptionTable } from "./kept/options.ts";
-import { Passage } from "./kept/passage.ts";
+import { completeKeptOptions } from "./kept/options.ts";
 import { Marking, type MarkingOptions } from "./marking.ts";
 import { Activity } from "./network/activity.ts";
 import type { Awaited, SitterParts, WantedPattern } from "./network/sitter.ts";
-import { isOnlyTalk, networkTopic } from "./network/topic.ts";
 import { Troubles } from "./network/troubles.ts";
+import { type PlexusBaseOptions, type Visibility, visibilities, watchings } from "./options.ts";
+import { RequestLoader } from "./questions/loader.ts";
 
 /** How many messages a state remembers while its code is loaded. */
 const earlyMax = 10_000;
-
-export interface PlexusBaseOptions extends GanglionOptions, MarkingOptions {
-  /** How much it keeps of neurons with `keep`, all together. */
-  readonly kept?: KeptOptions | undefined;
-  /**
-   * What it tells programs that look at the network (`plexo/network`): everything, all but the
-   * schemas of its types, or nothing. Default: `full`.
-   */
-  readonly visibility?: Visibility | undefined;
-  /**
-   * For a program that only watches: `ready` of others does not wait for it. `messages` suits a
-   * logger: it gets everything that it reacts to. `network` is for looking only at who is there and
-   * at kept values: messages that wait in a pair for its peer stay queued. NATS and programs with
-   * plexo 0.1 ignore this option.
-   */
-  readonly watches?: Watching | undefined;
-}
-
-/** How much a plexus says about itself. */
-export type Visibility = "full" | "no-schemas" | "hidden";
-
-const visibilities: readonly Visibility[] = ["full", "no-schemas", "hidden"];
-const watchings: readonly Watching[] = ["messages", "network"];
-
-export const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
-  ...ganglionOptionTable,
-  kept: keptOptionTable,
-  traceContext: "a function",
-  timestamps: "a boolean",
-  visibility: "a string",
-  watches: "a string",
-};
 
 export abstract class PlexusBase extends GanglionBase<Crossing> {
   /** @internal The sender of what is transmitted here. */
   protected readonly impulseOrigin: Origin = new Origin();
   readonly #keptLimits: KeptLimits;
-  /** @internal */
-  protected readonly givenName: string | undefined;
   readonly #visibility: Visibility;
   readonly #watches: Watching | undefined;
   readonly #troubles = new Troubles((topic) => {
@@ -99,21 +64,23 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   readonly #waits = new Set<Awaited>();
   /** Made with the first message that is kept, or when somebody follows. */
   #keeper: Keeper | undefined;
-  /** Loaded when somebody follows kept values, here or elsewhere. */
-  #keptValues: KeptValues | undefined;
-  /** @internal Created together with the kept values, whose routes it uses. */
-  protected callRouter: CallRouter | undefined;
-  #loading: Promise<KeptValues> | undefined;
-  /** The way to the plexus around this one, for what is said about kept values. */
-  #above: Talk | undefined;
+  readonly #host: PlexusHost;
+  readonly #control: ControlLoader<typeof controlCode, controlCode.ControlServices>;
+  readonly #requests: RequestLoader;
   #marking: Marking | undefined;
 
   constructor(options: PlexusBaseOptions) {
     super(options, "plexus");
     this.#keptLimits = completeKeptOptions(options.kept);
-    this.givenName = options.name;
     this.#visibility = checkChoice("visibility", options.visibility ?? "full", visibilities);
     this.#watches = options.watches && checkChoice("watches", options.watches, watchings);
+    this.#host = this.#createHost(options.name);
+    this.#control = new ControlLoader(
+      this.#host,
+      () => import("./control-services.ts"),
+      (code) => new code.ControlServices(this.#host, this.#obtainKeeper(), this.#sitterParts),
+    );
+    this.#requests = new RequestLoader(this.#host, () => this.#control.load());
     this.incidents.noted = (incident) => this.#troubles.add(incident);
     if (options.traceContext !== undefined || options.timestamps) this.#markAll(options);
   }
@@ -128,8 +95,6 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   protected abstract get hasPatterns(): boolean;
   /** @internal */
   protected abstract get wantedPatterns(): readonly WantedPattern[];
-  /** @internal */
-  protected abstract get requestStats(): Record<string, RequestStats> | undefined;
 
   override async ready(target: Neuron | string, options?: ReadyOptions): Promise<void> {
     const topic = topicOf(target, "the target given to ready");
@@ -166,12 +131,6 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     };
   }
 
-  /** @internal Adds the trace and the time to the marks of a request or a reply. */
-  protected markCall(impulse: Impulse, marks: ArrivalNotes): void {
-    if (this.#marking === undefined) impulse.mark(marks);
-    else this.#marking.mark(impulse, marks.call);
-  }
-
   // Kept values.
 
   /**
@@ -184,15 +143,16 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     // Foreign senders do not repeat what comes while the code is loaded.
     const early = new Set<EarlyMessage>();
     const hear = (value: T, impulse: Impulse): void => {
-      if (this.#keptValues?.isFollowing(neuron.name) === true) return;
+      if (this.#control.services?.kept.isFollowing(neuron.name) === true) return;
       early.add({ value, impulse });
       forgetOldest(early, earlyMax);
     };
-    const hearing = isOnlyTalk(neuron.name)
+    const hearing = isReserved(neuron.name)
       ? undefined
       : this.addReceptor(neuron, new Receptor(neuron, hear, {}), undefined);
-    const coming = this.loadKept()
-      .then((kept) => kept.sourceOf(neuron, early))
+    const coming = this.#control
+      .load()
+      .then(({ kept }) => kept.sourceOf(neuron, early))
       .finally(() => hearing?.unsubscribe());
     return new State<T>(neuron, new ComingSource(coming));
   }
@@ -222,7 +182,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     };
     const receptor = new Receptor(neuron, call, options);
     const subscription = this.addReceptor(neuron, receptor, options.signal);
-    void this.#withKept((kept) => kept.feed(neuron, receptor, subscription));
+    void this.#control.whenLoaded(({ kept }) => kept.feed(neuron, receptor, subscription));
     return subscription;
   }
 
@@ -248,122 +208,153 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   /** Keeps a message of a topic that is kept. @throws as `transmit` does. */
   protected keepImpulse(crossing: Crossing, impulse: Impulse): void {
     const isFirst = this.#obtainKeeper().keep(crossing, impulse);
-    if (isFirst && this.#loading === undefined) this.#listen();
+    if (isFirst) this.#control.loadIfNeeded(true);
   }
 
-  get #talks(): Talk[] {
-    const talks = this.allJoints.flatMap(({ talk }) => talk ?? []);
-    return this.#above ? [...talks, this.#above] : talks;
+  /** True once this plexus has sent a kept value. */
+  get #isPublisher(): boolean {
+    return (this.#keeper?.shelves.size ?? 0) > 0;
   }
+
+  // Request/reply.
 
   /**
-   * Loads the code that receives questions, if it must first join a group or subscribe. Otherwise the
-   * first question loads it.
+   * Handles the requests of other programs, and of this one, until the subscription ends. Each
+   * request of `ask` starts at most one handler in the whole network.
+   * @throws {UsageError} if this plexus answers the type already. @throws {ClosedError}
    */
-  #listen(): void {
-    const talking = this.#talks;
-    // As a bridge, or as a sender.
-    const isAsked = talking.length > 1 || (this.#keeper?.shelves.size ?? 0) > 0;
-    if (isAsked && talking.some(({ isShared }) => isShared)) void this.#withKept(() => {});
+  answer<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    answerer: Answerer<Asked, NoInfer<Answered>>,
+    options: AnswerOptions = {},
+  ): Subscription {
+    // "as": messages of the neurons' topics have their types.
+    return this.#requests.answer(question, answerer as Answerer<unknown, unknown>, options);
   }
 
   /**
-   * Tells the others that the values kept here, and in the plexuses inside, are no longer valid.
-   * @returns A promise if that cannot be said at once.
+   * Sends a request to one of its responders, round-robin.
+   * @returns The reply; its last part if the handler returns a stream.
+   * @throws {AnswerError} (rejects) if the handler has failed.
+   * @throws {NoAnswerError} (rejects) if there is no responder, or no reply in time.
+   * @throws {CodecError | ClosedError} (rejects) as `transmit` does.
+   */
+  ask<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    value: NoInfer<Asked>,
+    options: AskOptions<NoInfer<Asked>, NoInfer<Answered>> = {},
+  ): Promise<Answered> {
+    // "as": messages of the reply topic have its type.
+    return this.#requests.ask(question, value, options as AskOptions) as Promise<Answered>;
+  }
+
+  /**
+   * Sends a request to all its responders, and yields each part of each reply. If one responder
+   * fails, the others continue. A reply stream waits while the loop is busy.
+   *
+   * ```ts
+   * for await (const { sender, value, error } of plexus.askAll(Count, { tank: "A" })) {
+   *   console.log(sender, value ?? error);
+   * }
+   * ```
+   * @throws {NoAnswerError} (rejects) if there is no responder. @throws {CodecError | ClosedError}
+   */
+  askAll<Asked, Answered, Failure>(
+    question: Question<Asked, Answered, Failure>,
+    value: NoInfer<Asked>,
+    options: AskOptions<NoInfer<Asked>, NoInfer<Answered>> = {},
+  ): AsyncGenerator<Answer<Answered, Failure>, void, undefined> {
+    const replies = stoppable((stop) =>
+      this.#requests.askAll(question, value, options as AskOptions, stop),
+    );
+    // "as": see `ask`.
+    return replies as AsyncGenerator<Answer<Answered, Failure>, void, undefined>;
+  }
+
+  /** The reply topic for a request topic; undefined if this plexus has no handler for it. */
+  protected answerTopicOf(topic: string): string | undefined {
+    return this.#requests.replyTopicOf(topic);
+  }
+
+  /** @internal Undefined until the plexus sends or handles requests. */
+  protected get requestStats(): Record<string, RequestStats> | undefined {
+    return this.#requests.service?.stats();
+  }
+
+  // Closing.
+
+  /** @internal Lets the running request handlers finish, here and in the nested plexuses. */
+  protected override drain(endsMs: number): Wait {
+    let wait = this.#requests.drain(endsMs);
+    for (const nested of this.#nested) wait = both(wait, nested.drain(endsMs));
+    return wait;
+  }
+
+  /** Ends all requests, and notifies the requesters of the handlers that still run. */
+  protected closeQuestions(): void {
+    for (const nested of this.#nested) nested.#requests.service?.responder.close();
+    this.#requests.close();
+  }
+
+  /**
+   * Notifies the subscribers that the values kept here, and in the nested plexuses, are stale.
+   * @returns A promise if the close notice cannot be sent immediately.
    */
   protected forgetKept(endsMs: number): Wait {
-    const plexuses = this.#withInner();
-    if (!this.#isGoodbyeSlow(plexuses) || systemClock.nowMs() >= endsMs) {
-      this.#keptValues?.close();
-      return undefined;
-    }
-    return import("./kept/kept-values.ts").then(
-      async (code) => {
-        await code.sayGoodbye(
-          plexuses.map((each) => each.#startKept(code)),
-          endsMs,
-        );
-        this.#keptValues?.close();
-      },
-      (cause: unknown) => this.#keptFailed(cause),
-    );
-  }
-
-  /** Whether values were sent, and a goodbye has to wait for code, a transport or another plexus. */
-  #isGoodbyeSlow(plexuses: readonly PlexusBase[]): boolean {
-    const hasSent = plexuses.some((each) => (each.#keeper?.shelves.size ?? 0) > 0);
-    if (!hasSent || this.#talks.length === 0) return false;
-    const kept = this.#keptValues;
-    return kept === undefined || plexuses.length > 1 || (kept.isNewSender && kept.isOpening);
+    const plexuses = this.#closingTogether();
+    const loaders = plexuses.map((each) => each.#control);
+    const hasPublisher = plexuses.some((each) => each.#isPublisher);
+    return this.#control.close(loaders, hasPublisher, endsMs);
   }
 
   /** This plexus, and all that close with it. */
-  #withInner(): PlexusBase[] {
-    const inner = this.allJoints.flatMap(({ ganglion }) =>
-      ganglion instanceof PlexusBase && !ganglion.isClosing ? ganglion.#withInner() : [],
+  #closingTogether(): PlexusBase[] {
+    const open = this.#nested.filter((each) => !each.isClosing);
+    return [this, ...open.flatMap((each) => each.#closingTogether())];
+  }
+
+  get #nested(): PlexusBase[] {
+    return this.allJoints.flatMap(({ ganglion }) =>
+      ganglion instanceof PlexusBase ? ganglion : [],
     );
-    return [this, ...inner];
   }
 
-  /** Does something once the code is loaded, unless the plexus is closed meanwhile. */
-  async #withKept(action: (kept: KeptValues) => void): Promise<void> {
-    try {
-      action(await this.loadKept());
-    } catch (cause) {
-      if (!(cause instanceof ClosedError)) this.#keptFailed(cause);
-    }
-  }
+  // What the features get from the plexus.
 
-  /** A bundle may lack the module. Then a request from outside must not end the program. */
-  #keptFailed(cause: unknown): void {
-    const incident = failureIncident("reactant-failed", "kept values do not work here", cause);
-    this.report({ ganglion: this.name, ...incident });
-  }
-
-  /** @internal @throws {ClosedError} (rejects) if the plexus is closed meanwhile. */
-  protected loadKept(): Promise<KeptValues> {
-    this.#loading ??= import("./kept/kept-values.ts").then((code) => {
-      this.checkOpen();
-      return this.#startKept(code);
-    });
-    return this.#loading;
-  }
-
-  #startKept({ KeptValues: Loaded, CallRouter: Router, sitterOf }: typeof keptCode): KeptValues {
-    if (this.#keptValues !== undefined) return this.#keptValues;
-    const owner: KeptOwner = {
-      origin: this.impulseOrigin,
-      name: this.name,
-      capable: (topic) => this.capable(topic),
-      report: (incident) => this.report(incident),
-      addReceptor: (neuron, receptor) => this.addReceptor(neuron, receptor, undefined),
-      ledgerOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
-      sitter: this.#visibility === "hidden" ? undefined : sitterOf(this.#sitterParts),
-    };
-    this.#keptValues = new Loaded(owner, this.#obtainKeeper());
-    this.callRouter = new Router(this.#callHost, this.#keptValues);
-    this.#keptValues.setJoints(this.allJoints, this.#above);
-    return this.#keptValues;
-  }
-
-  get #callHost(): CallHost {
+  #createHost(givenName: string | undefined): PlexusHost {
+    const patience = { timeoutMs: this.sendTimeoutMs };
     return {
       plexus: this,
       origin: this.impulseOrigin,
-      patience: { timeoutMs: this.sendTimeoutMs },
+      givenName,
+      patience,
       joints: () => this.allJoints,
       junction: () => this.junction,
+      outermost: () =>
+        this.junction instanceof PlexusBase ? this.junction.#host.outermost() : this.#host,
+      isClosing: () => this.isClosing,
+      checkOpen: () => this.checkOpen(),
+      closedError: () => this.closedError(),
+      crossingOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
       findCrossing: (topic) => {
         const crossing = this.synapseForArrival(topic);
         return typeof crossing === "string" ? undefined : crossing;
       },
+      addReceptor: (neuron, receptor) => this.addReceptor(neuron, receptor, undefined),
+      stampCall: (impulse, marks) => {
+        if (this.#marking === undefined) impulse.mark(marks);
+        else this.#marking.mark(impulse, marks.call);
+      },
+      keep: (crossing, impulse) => this.keepImpulse(crossing, impulse),
+      transmit: (crossing, impulse) => this.conduct(crossing, impulse, patience),
       report: (incident) => this.report(incident),
     };
   }
 
-  get #sitterParts(): SitterParts {
+  get #sitterParts(): SitterParts | undefined {
+    if (this.#visibility === "hidden") return undefined;
     return {
-      name: this.givenName,
+      name: this.#host.givenName,
       tellsSchemas: this.#visibility === "full",
       joints: () => this.allJoints,
       crossings: () => this.synapses.values(),
@@ -372,7 +363,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
         const count = this.receivers(topic);
         return count === undefined ? undefined : count - this.watchers(topic);
       },
-      keptCount: (topic) => this.#keptValues?.keptCount(topic) ?? 0,
+      keptCount: (topic) => this.#control.services?.kept.keptCount(topic) ?? 0,
       answerTopic: (topic) => this.answerTopicOf(topic),
       hasPatterns: () => this.hasPatterns,
       patterns: () => this.wantedPatterns,
@@ -386,53 +377,26 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     this.#troubles.recount((topic) => this.statsOf(topic));
   }
 
-  /** The topic under which questions of this one are answered here; undefined if they are not. */
-  protected abstract answerTopicOf(topic: string): string | undefined;
-
   // What plexuses say to each other.
 
   /** @internal */
   heard(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): unknown {
-    return this.#hear(message, from, peer, topic);
+    return this.#control.receive(message, from, peer, topic);
   }
 
-  /** While it closes, it still passes on what others say: perhaps that they close. */
-  #hear(
-    message: Uint8Array,
-    from: Ganglion | undefined,
-    peer: string | undefined,
-    topic?: string,
-  ): Wait {
-    if (this.#keptValues !== undefined) {
-      if (isCallFrame(message)) return this.callRouter?.receive(message, from, peer, topic);
-      this.#keptValues.heard(message, from, peer, topic);
-    } else if (!this.isClosing) {
-      // A copy, because the bytes may be a part of a buffer that is used again.
-      const copy = message.slice();
-      void this.#withKept(() => void this.#hear(copy, from, peer, topic));
-    }
-    return undefined;
-  }
-
-  /** @internal */
+  /** Called by the ganglia of this plexus when their peers have changed. */
   talkersChanged(): void {
-    this.#keptValues?.peersChanged();
+    this.#control.services?.router.peersChanged();
+    this.#requests.service?.peersChanged();
   }
 
-  /** For the plexus around this one. */
+  /** Carries control messages from the parent plexus to this one. */
   protected override get plexusTalk(): Talk {
-    return new Passage("outer", this.impulseOrigin.text, (message, peer) => {
-      void this.#hear(message, undefined, peer);
-    });
+    return this.#control.carrierForParent();
   }
 
   protected override junctionChanged(): void {
-    const { junction } = this;
-    this.#above =
-      junction?.heard &&
-      new Passage("inner", this.impulseOrigin.text, (message, peer) => {
-        junction.heard?.(message, this, peer);
-      });
+    this.#control.parentChanged();
   }
 
   /** The plexus has other ganglia, or they take other topics. */
@@ -442,8 +406,9 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
       const isSeen = this.allJoints.some(({ ganglion }) => ganglion.external);
       if (isSeen && !this.isClosing) this.activity.start();
     }
-    this.#keptValues?.setJoints(this.allJoints, this.#above);
-    if (this.#loading === undefined) this.#listen();
+    this.#control.gangliaChanged();
+    this.#control.loadIfNeeded(this.#isPublisher);
+    this.#requests.service?.gangliaChanged();
   }
 }
 

@@ -3,7 +3,7 @@ import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { Talk } from "../../ganglion/talk.ts";
 import type { Line } from "../../protocol/kept/line.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import { isOnlyTalk } from "../network/topic.ts";
+import { isReserved } from "../control/reserved-topics.ts";
 
 export class PlexusLine implements Line {
   /** Undefined for the way to the plexus around this one. */
@@ -50,6 +50,6 @@ export class PlexusLine implements Line {
 
   takes(topic: string): boolean {
     // Filters apply to the types that are described; see `onlyPermitted`.
-    return (isOnlyTalk(topic) || this.ganglion?.capable(topic)) ?? true;
+    return (isReserved(topic) || this.ganglion?.capable(topic)) ?? true;
   }
 }

@@ -8,8 +8,8 @@ import { PairGanglion } from "../../ganglion/pair.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { decodeKeptMessage, encodeKeptMessage } from "../../protocol/kept/codec.ts";
+import { answersTopic } from "../../protocol/questions/overtaking.ts";
 import { Question } from "../../question.ts";
-import { answersTopic } from "../network/topic.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });

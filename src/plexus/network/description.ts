@@ -2,6 +2,7 @@
 import { CodecError } from "../../errors.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
+import { isObject, readObject } from "../control/json-object.ts";
 import type { Trouble } from "./troubles.ts";
 
 export type Description =
@@ -270,10 +271,6 @@ const troublesChecks: Checks<TroublesDescription> = {
 
 type Checks<T> = Readonly<Record<keyof T, Check>>;
 
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
-}
-
 /** Unknown fields are ignored: a later version may have more. */
 function passes(value: Readonly<Record<string, unknown>>, checks: Record<string, Check>): boolean {
   // Without an array of entries: this runs for each of thousands of descriptions a second.
@@ -297,25 +294,6 @@ function readDescription(bytes: Uint8Array): Description | undefined {
   }
   // "as": the checks are made of the same interfaces.
   return passes(value, checksOf[kind] ?? {}) ? (value as unknown as Description) : undefined;
-}
-
-function readObject(bytes: Uint8Array): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return isObject(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/**
- * Whether a description may go where these topics may go. Descriptions of later versions, with other
- * members, must also name the topic that they are about.
- */
-export function isPermitted(bytes: Uint8Array, takes: (topic: string) => boolean): boolean {
-  const { kind, topic } = readObject(bytes) ?? {};
-  if (topic === undefined) return kind === "node" || kind === "troubles";
-  return typeof topic === "string" && takes(topic);
 }
 
 /** The key of a description. A topic has a dot in it, and no space. */

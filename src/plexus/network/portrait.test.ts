@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { isPermitted, networkNeuron } from "./description.ts";
+import { isPermitted } from "../control/snapshot-filter.ts";
+import { networkNeuron } from "./description.ts";
 import { Portrait } from "./portrait.ts";
 import { Troubles } from "./troubles.ts";
 

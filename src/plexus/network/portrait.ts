@@ -4,10 +4,10 @@
  */
 import { systemClock } from "../../io/clock.ts";
 import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
+import { networkTopic } from "../control/reserved-topics.ts";
 import { announcedSchemaOf, lengthOf } from "./announced-schema.ts";
 import { type Description, keyOf, type NodeDescription, networkNeuron } from "./description.ts";
 import { SchemaRoom } from "./schema-room.ts";
-import { networkTopic } from "./topic.ts";
 import { isAboutValue, type Trouble, type Troubles } from "./troubles.ts";
 import { type Sight, TypePortrait } from "./type-portrait.ts";
 

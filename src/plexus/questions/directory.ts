@@ -1,9 +1,10 @@
 /** Directory: announces the requests that this plexus handles, and finds the responders of others. */
 import { systemClock } from "../../io/clock.ts";
 import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
+import { answersTopic } from "../../protocol/questions/overtaking.ts";
 import type { StateSource } from "../../state.ts";
+import type { ControlRouter } from "../control/router.ts";
 import type { KeptValues } from "../kept/kept-values.ts";
-import { answersTopic } from "../network/topic.ts";
 import { type Offer, offersNeuron } from "./offer.ts";
 
 export interface Listing extends Offer {
@@ -31,6 +32,7 @@ export class Directory {
   peersChangedMs: number = Number.NEGATIVE_INFINITY;
   /** Grows with each change of the listings. */
   version = 0;
+  readonly #router: ControlRouter;
   readonly #kept: KeptValues;
   readonly #id: string;
   readonly #changed: () => void;
@@ -48,7 +50,8 @@ export class Directory {
   readonly #listings = new Map<string, readonly Listing[]>();
   readonly #losses = new Map<string, Loss>();
 
-  constructor(kept: KeptValues, id: string, changed: () => void) {
+  constructor(router: ControlRouter, kept: KeptValues, id: string, changed: () => void) {
+    this.#router = router;
     this.#kept = kept;
     this.#id = id;
     this.#changed = changed;
@@ -65,14 +68,14 @@ export class Directory {
     const { latest } = this.#shelf;
     const payload = offersNeuron.codec.encode(offer);
     this.#shelf.keep(offer.topic, { sequence: this.#sequence++, payload, fields: noFields });
-    if (latest < 0) this.#kept.keepsFrom(answersTopic, this.#shelf);
-    this.#kept.tellNews(answersTopic, latest);
+    if (latest < 0) this.#router.publish(answersTopic, this.#shelf);
+    this.#router.publishChanges(answersTopic, latest);
   }
 
   withdraw(topic: string): void {
     this.#own.delete(topic);
     const withdrawn = this.#shelf.has(topic) && this.#shelf.withdraw(topic, this.#sequence++);
-    if (typeof withdrawn === "number") this.#kept.withdrew(answersTopic, withdrawn);
+    if (typeof withdrawn === "number") this.#router.publishWithdrawal(answersTopic, withdrawn);
     this.#change();
   }
 
@@ -93,7 +96,7 @@ export class Directory {
 
   /** Looks for new routes to responders that have fallen silent: a bridge may have restarted. */
   renew(): void {
-    this.#kept.renew(answersTopic);
+    this.#router.renew(answersTopic);
   }
 
   /**

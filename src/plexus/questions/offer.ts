@@ -2,7 +2,7 @@
 import { CodecError } from "../../errors.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
-import { answersTopic } from "../network/topic.ts";
+import { answersTopic } from "../../protocol/questions/overtaking.ts";
 
 /** The member names are those on the wire. */
 export interface Offer {

@@ -5,15 +5,17 @@
 import type { Impulse } from "../../impulse.ts";
 import { type CallFrame, isRequesterFrame } from "../../protocol/questions/call-frame.ts";
 import { decodeNote, encodeNote, type Note } from "../../protocol/questions/notes/note.ts";
+import { answersTopic } from "../../protocol/questions/overtaking.ts";
 import type { Answer, AskOptions, Question } from "../../question.ts";
 import type { RequestStats } from "../../stats.ts";
 import type { Hop } from "../calls/next-hop.ts";
-import type { CallEndpoint, CallRouter } from "../calls/router.ts";
-import type { KeptValues } from "../kept/kept-values.ts";
+import type { CallEndpoint } from "../calls/router.ts";
+import type { ControlServices } from "../control-services.ts";
+import type { PlexusHost } from "../host.ts";
 import { AllReplies, LastReply } from "./collectors.ts";
 import { RequestCounters } from "./counters.ts";
 import { Directory } from "./directory.ts";
-import type { RequestHost } from "./host.ts";
+import { RequestHost } from "./host.ts";
 import { Requester } from "./requester.ts";
 import { Responder } from "./responder.ts";
 import type { ServiceParts } from "./service-parts.ts";
@@ -23,13 +25,14 @@ export class RequestService implements CallEndpoint {
   readonly #requester: Requester;
   readonly #counters = new Map<string, RequestCounters>();
 
-  constructor(host: RequestHost, kept: KeptValues, router: CallRouter) {
+  constructor(plexus: PlexusHost, { router: control, kept, calls }: ControlServices) {
+    const host = new RequestHost(plexus);
     const parts: ServiceParts = {
       host,
-      router,
-      directory: new Directory(kept, host.id, () => this.#requester.changed()),
-      sendNote: (to, note) => kept.write(to, encodeNote(note)),
-      isRequester: (id) => kept.isAsker(id),
+      router: calls,
+      directory: new Directory(control, kept, host.id, () => this.#requester.changed()),
+      sendNote: (to, note) => control.unicast(answersTopic, to, encodeNote(note)),
+      isRequester: (id) => control.hasSubscriber(answersTopic, id),
       countersOf: (topic) => {
         const counters = this.#counters.get(topic) ?? new RequestCounters();
         this.#counters.set(topic, counters);
@@ -38,11 +41,13 @@ export class RequestService implements CallEndpoint {
     };
     this.#requester = new Requester(parts);
     this.responder = new Responder(parts);
-    router.endpoint = this;
-    kept.lettered = (sender, content) => {
-      const note = decodeNote(content);
-      if (note !== undefined) this.#receiveNote(sender, note, parts);
-    };
+    calls.endpoint = this;
+    control.register({
+      unicastReceived: (sender, content) => {
+        const note = decodeNote(content);
+        if (note !== undefined) this.#receiveNote(sender, note, parts);
+      },
+    });
   }
 
   /** @throws {CodecError | UsageError | ClosedError} as `transmit` does. */

@@ -6,7 +6,7 @@ import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { Plexus } from "../../plexus.ts";
 import { until } from "../../testing/until.ts";
-import { sayGoodbye } from "./goodbye.ts";
+import { sayGoodbye } from "./close-notice.ts";
 
 const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), {
   keep: ({ name }) => name,

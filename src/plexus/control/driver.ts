@@ -3,7 +3,7 @@ import type { Clock } from "../../io/clock.ts";
 import { Drive } from "../../io/drive.ts";
 import type { PlexusId } from "../../protocol/kept/message.ts";
 import { type Heard, type KeptOutput, KeptTalk } from "../../protocol/kept/talk.ts";
-import type { PlexusLine } from "./plexus-line.ts";
+import type { PlexusLine } from "../kept/plexus-line.ts";
 
 export class Conversation {
   lines: readonly PlexusLine[] = [];

@@ -3,10 +3,10 @@
 import { encodeKeptMessage } from "../../protocol/kept/codec.ts";
 import type { KeptMessage } from "../../protocol/kept/message.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import { onlyPermitted } from "../network/permitted.ts";
-import { networkTopic } from "../network/topic.ts";
-import type { PlexusLine } from "./plexus-line.ts";
-import { toldParts } from "./told-parts.ts";
+import type { PlexusLine } from "../kept/plexus-line.ts";
+import { reservedTopicOf } from "./reserved-topics.ts";
+import { onlyPermitted } from "./snapshot-filter.ts";
+import { toldParts } from "./split-snapshot.ts";
 
 /** A way of the protocol. In a plexus all lines are of this class. */
 export interface LineWay {
@@ -17,7 +17,7 @@ export interface LineWay {
 /** @returns A promise while there is no room for more. */
 export function say({ line, peer }: LineWay, given: KeptMessage): Wait {
   const { talk } = line;
-  if (given.topic === networkTopic && given.kind === "follow") talk.call?.();
+  if (given.kind === "follow" && reservedTopicOf(given.topic)?.invitesPeers) talk.call?.();
   const message = onlyPermitted(given, (topic) => line.takes(topic));
   const messageBytesMax = message.kind === "told" ? talk.messageBytesMax?.(peer) : undefined;
   if (message.kind !== "told" || messageBytesMax === undefined) {

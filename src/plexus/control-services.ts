@@ -1,0 +1,56 @@
+/**
+ * Connects the control router to the features that any peer may use at any time: kept values, the
+ * network description and the forwarding of call frames. They are loaded on demand, as one chunk.
+ */
+import type { Ganglion } from "../ganglion/ganglion.ts";
+import { isCallFrame } from "../protocol/questions/call-kinds.ts";
+import { answersTopic } from "../protocol/questions/overtaking.ts";
+import type { Wait } from "../waiting/wait.ts";
+import { CallRouter } from "./calls/router.ts";
+import { ControlRouter } from "./control/router.ts";
+import type { PlexusHost } from "./host.ts";
+import type { Keeper } from "./kept/keeper.ts";
+import { KeptValues } from "./kept/kept-values.ts";
+import { Presence } from "./network/presence.ts";
+import { type SitterParts, sitterOf } from "./network/sitter.ts";
+
+export { sayGoodbye } from "./control/close-notice.ts";
+
+export class ControlServices {
+  readonly router: ControlRouter;
+  readonly kept: KeptValues;
+  readonly calls: CallRouter;
+
+  /**
+   * @param cache The kept values that this plexus has sent.
+   * @param sources The data for its network description; undefined if the plexus is hidden.
+   */
+  constructor(host: PlexusHost, cache: Keeper, sources: SitterParts | undefined) {
+    const router = new ControlRouter(host);
+    this.router = router;
+    if (sources !== undefined) router.register(new Presence(sitterOf(sources), router));
+    this.kept = new KeptValues(host, router);
+    router.register(this.kept);
+    cache.watcher = {
+      keepsFrom: (topic, shelf) => router.publish(topic, shelf),
+      withdrew: (topic, sequence) => router.publishWithdrawal(topic, sequence),
+    };
+    for (const [topic, shelf] of cache.shelves) router.publish(topic, shelf);
+    this.calls = new CallRouter(host, {
+      lineOf: (ganglion) => router.channelOf(ganglion),
+      wayTo: (id) => router.routeTo(answersTopic, id),
+    });
+  }
+
+  /** Passes a call frame to the call router, and any other message to the control router. */
+  receive(
+    message: Uint8Array,
+    from: Ganglion | undefined,
+    peer: string | undefined,
+    topic?: string,
+  ): Wait {
+    if (isCallFrame(message)) return this.calls.receive(message, from, peer, topic);
+    this.router.receive(message, from, peer, topic);
+    return undefined;
+  }
+}

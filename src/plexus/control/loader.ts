@@ -1,0 +1,171 @@
+/**
+ * Loads the code for control messages on demand, so that a program that never needs it does not pay
+ * for it. Control messages that arrive earlier wait until it is loaded.
+ */
+import { ClosedError } from "../../errors.ts";
+import type { Ganglion } from "../../ganglion/ganglion.ts";
+import type { Talk } from "../../ganglion/talk.ts";
+import { failureIncident } from "../../incident.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { PlexusHost } from "../host.ts";
+import type { sayGoodbye } from "./close-notice.ts";
+import { Passage } from "./nested-control.ts";
+import type { ControlRouter } from "./router.ts";
+
+/** What the loader needs from the lazily loaded module. */
+interface LoadedModule {
+  readonly sayGoodbye: typeof sayGoodbye;
+}
+
+/** What the loader needs from the services that it starts. */
+interface LoadedServices {
+  readonly router: ControlRouter;
+  receive(
+    message: Uint8Array,
+    from: Ganglion | undefined,
+    peer: string | undefined,
+    topic?: string,
+  ): Wait;
+}
+
+export class ControlLoader<Module extends LoadedModule, Services extends LoadedServices> {
+  /** Undefined until the code is loaded. */
+  services: Services | undefined;
+  readonly #host: PlexusHost;
+  readonly #importModule: () => Promise<Module>;
+  readonly #createServices: (module: Module) => Services;
+  #loading: Promise<Services> | undefined;
+  /** Carries control messages to the parent plexus, if there is one. */
+  #parent: Talk | undefined;
+
+  constructor(
+    host: PlexusHost,
+    importModule: () => Promise<Module>,
+    createServices: (module: Module) => Services,
+  ) {
+    this.#host = host;
+    this.#importModule = importModule;
+    this.#createServices = createServices;
+  }
+
+  /** @throws {ClosedError} (rejects) if the plexus closes meanwhile. */
+  load(): Promise<Services> {
+    this.#loading ??= this.#importModule().then((module) => {
+      this.#host.checkOpen();
+      return this.#start(module);
+    });
+    return this.#loading;
+  }
+
+  /** Runs an action once the code is loaded, unless the plexus closes meanwhile. */
+  async whenLoaded(action: (services: Services) => void): Promise<void> {
+    try {
+      action(await this.load());
+    } catch (cause) {
+      if (!(cause instanceof ClosedError)) this.#reportFailure(cause);
+    }
+  }
+
+  /**
+   * Loads the code now if snapshot requests can arrive only after it has joined a multicast group or
+   * subscribed. Otherwise the first request loads it.
+   * @param isPublisher True if the plexus has sent kept values.
+   */
+  loadIfNeeded(isPublisher: boolean): void {
+    if (this.#loading !== undefined) return;
+    const carriers = this.#carriers;
+    // Only bridges and publishers get such requests.
+    const getsRequests = carriers.length > 1 || isPublisher;
+    if (getsRequests && carriers.some(({ isShared }) => isShared)) void this.whenLoaded(() => {});
+  }
+
+  #start(module: Module): Services {
+    if (this.services !== undefined) return this.services;
+    this.services = this.#createServices(module);
+    this.gangliaChanged();
+    return this.services;
+  }
+
+  /** A bundle may lack the module. A request from a peer must not crash the program then. */
+  #reportFailure(cause: unknown): void {
+    const incident = failureIncident("reactant-failed", "kept values do not work here", cause);
+    this.#host.report({ ganglion: this.#host.plexus.name, ...incident });
+  }
+
+  /**
+   * Handles an incoming control message or call frame. A closing plexus still forwards control
+   * messages, which may be the close notices of others.
+   * @param from Undefined for the parent plexus.
+   */
+  receive(
+    message: Uint8Array,
+    from: Ganglion | undefined,
+    peer: string | undefined,
+    topic?: string,
+  ): Wait {
+    if (this.services !== undefined) return this.services.receive(message, from, peer, topic);
+    if (this.#host.isClosing()) return undefined;
+    // A copy, because the transport may reuse its buffer.
+    const copy = message.slice();
+    void this.whenLoaded((services) => void services.receive(copy, from, peer, topic));
+    return undefined;
+  }
+
+  get #carriers(): Talk[] {
+    const carriers = this.#host.joints().flatMap(({ talk }) => talk ?? []);
+    return this.#parent ? [...carriers, this.#parent] : carriers;
+  }
+
+  gangliaChanged(): void {
+    this.services?.router.setGanglia(this.#host.joints(), this.#parent);
+  }
+
+  parentChanged(): void {
+    const { plexus, origin } = this.#host;
+    const junction = this.#host.junction();
+    this.#parent =
+      junction?.heard &&
+      new Passage("inner", origin.text, (message, peer) => {
+        junction.heard?.(message, plexus, peer);
+      });
+  }
+
+  /** Creates the carrier through which the parent plexus sends control messages to this one. */
+  carrierForParent(): Talk {
+    return new Passage("outer", this.#host.origin.text, (message, peer) => {
+      void this.receive(message, undefined, peer);
+    });
+  }
+
+  /**
+   * Sends the close notice, and closes the router.
+   * @param all This loader, and those of the nested plexuses that close with this one.
+   * @param hasPublisher True if any of those plexuses has sent kept values.
+   * @returns A promise if the notice has to wait for the code, a transport or a nested plexus.
+   */
+  close(
+    all: readonly ControlLoader<Module, Services>[],
+    hasPublisher: boolean,
+    endsMs: number,
+  ): Wait {
+    if (!hasPublisher || !this.#mustNoticeWait(all.length > 1) || systemClock.nowMs() >= endsMs) {
+      this.services?.router.close();
+      return undefined;
+    }
+    return this.#importModule().then(
+      async (module) => {
+        const routers = all.map((each) => each.#start(module).router);
+        await module.sayGoodbye(routers, endsMs);
+        this.services?.router.close();
+      },
+      (cause: unknown) => this.#reportFailure(cause),
+    );
+  }
+
+  #mustNoticeWait(hasNested: boolean): boolean {
+    if (this.#carriers.length === 0) return false;
+    const router = this.services?.router;
+    return router === undefined || hasNested || (router.isNewSender && router.isOpening);
+  }
+}

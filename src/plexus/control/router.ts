@@ -1,0 +1,321 @@
+/**
+ * Routes the control messages of a plexus between its ganglia, the protocol in `protocol/kept/` and
+ * the features built on it: kept values, request/reply and the network description.
+ */
+import { PeerError } from "../../errors.ts";
+import type { Ganglion } from "../../ganglion/ganglion.ts";
+import type { Talk } from "../../ganglion/talk.ts";
+import { systemClock } from "../../io/clock.ts";
+import { WakingClock } from "../../io/waking-clock.ts";
+import { decodeKeptMessage } from "../../protocol/kept/codec.ts";
+import type { Way } from "../../protocol/kept/line.ts";
+import type { KeptMessage, KeptValue, PlexusId } from "../../protocol/kept/message.ts";
+import type { Shelf } from "../../protocol/kept/shelf.ts";
+import type { KeptOutput, ReadyOutput } from "../../protocol/kept/talk.ts";
+import type { View } from "../../protocol/kept/view.ts";
+import { because } from "../../text/cause.ts";
+import type { PlexusHost } from "../host.ts";
+import type { Joint } from "../joint.ts";
+import { PlexusLine } from "../kept/plexus-line.ts";
+import type { Leaving } from "./close-notice.ts";
+import { Conversation } from "./driver.ts";
+import { Neighbours } from "./neighbour-channels.ts";
+import { muteTalk } from "./null-control.ts";
+import { isReserved, reservedTopicOf } from "./reserved-topics.ts";
+import { type LineWay, say, tell } from "./send.ts";
+import { onlyPermitted } from "./snapshot-filter.ts";
+
+/** The events that a feature can register for. Each handler gets the events of all topics. */
+export interface ControlHandler {
+  /**
+   * This plexus or another one has subscribed to a topic. The reply has not been built yet.
+   * @param isNew False for the renewal of a subscription.
+   */
+  subscriptionReceived?(topic: string, isNew: boolean): void;
+  /** A snapshot has delivered a value, which is still encoded. */
+  valueReceived?(topic: string, sender: PlexusId, value: KeptValue): void;
+  /** A part of a snapshot for this plexus has been processed. */
+  snapshotReceived?(topic: string, sender: PlexusId): void;
+  /** All publishers have replied to a new subscription, or the wait for some has timed out. */
+  initialSyncEnded?(output: ReadyOutput): void;
+  /** @throws {PeerError} if the content is malformed; the router reports that. */
+  unicastReceived?(sender: PlexusId, content: Uint8Array): void;
+  /** Ganglia or their peers have come or gone. */
+  peersChanged?(): void;
+  close?(): void;
+}
+
+export class ControlRouter implements Leaving {
+  readonly #host: PlexusHost;
+  readonly #id: PlexusId;
+  readonly #clock = new WakingClock(systemClock);
+  readonly #handlers: ControlHandler[] = [];
+  #channels: readonly PlexusLine[] = [];
+  #isClosed = false;
+  /** Runs the protocol with one channel for each ganglion. Nearly all topics use this driver. */
+  readonly #perGanglion: Conversation;
+  /** Runs the protocol with one channel for each connection. */
+  readonly #perConnection: Conversation;
+  readonly #neighbours = new Neighbours();
+  /** The topics for which this plexus serves snapshots. */
+  readonly #served = new Set<string>();
+  readonly #subscribed = new Set<string>();
+
+  constructor(host: PlexusHost) {
+    this.#host = host;
+    this.#id = host.origin.text;
+    const perform = (output: KeptOutput): void => this.#perform(output);
+    this.#perGanglion = new Conversation(this.#id, this.#clock, perform);
+    this.#perConnection = new Conversation(this.#id, this.#clock, perform);
+  }
+
+  register(handler: ControlHandler): void {
+    this.#handlers.push(handler);
+  }
+
+  driverOf(topic: string): Conversation {
+    return reservedTopicOf(topic)?.isPerConnection ? this.#perConnection : this.#perGanglion;
+  }
+
+  // Publishing.
+
+  /** Receives the control messages of a topic from now on, so that subscriptions to it arrive. */
+  serve(topic: string): void {
+    this.#served.add(topic);
+    this.#setInterest(topic, true);
+  }
+
+  /** Serves the snapshots of a topic from this cache. */
+  publish(topic: string, cache: Shelf): void {
+    this.serve(topic);
+    const hasMessages = !isReserved(topic);
+    this.driverOf(topic).act((talk, nowMs) => talk.keepOn(topic, cache, nowMs, hasMessages));
+  }
+
+  /** Sends what has changed in a reserved topic's cache after the sequence number `after`. */
+  publishChanges(topic: string, after: number): void {
+    this.driverOf(topic).act((talk, nowMs) => talk.tellNews(topic, after, nowMs));
+  }
+
+  /** Notifies the subscribers that a value has been removed from the cache. */
+  publishWithdrawal(topic: string, sequence: number): void {
+    this.driverOf(topic).act((talk, nowMs) => talk.withdrew(topic, sequence, nowMs));
+  }
+
+  /** Whether any plexus subscribes to a topic, including this one. */
+  hasSubscribers(topic: string): boolean {
+    return this.driverOf(topic).talk.isFollowed(topic, this.#clock.nowMs());
+  }
+
+  hasSubscriber(topic: string, id: PlexusId): boolean {
+    return this.driverOf(topic).talk.isFollowedBy(topic, id, this.#clock.nowMs());
+  }
+
+  // Subscribing.
+
+  subscribe(topic: string, view: View<unknown>): void {
+    this.#subscribed.add(topic);
+    this.#handleSubscription(topic, true, undefined);
+    this.#setInterest(topic, true);
+    this.driverOf(topic).act((talk, nowMs) => talk.follow(topic, view, nowMs));
+  }
+
+  unsubscribe(topic: string): void {
+    this.#subscribed.delete(topic);
+    this.driverOf(topic).act((talk, nowMs) => talk.unfollow(topic, nowMs));
+    if (!this.#served.has(topic) && !this.#subscribed.has(topic)) this.#setInterest(topic, false);
+  }
+
+  /** Renews the subscription to a topic now. */
+  renew(topic: string): void {
+    this.driverOf(topic).act((talk) => talk.renew(topic));
+  }
+
+  /**
+   * Runs before the protocol sees the subscription, because the protocol waits only for peers that
+   * are present or known to be joining.
+   * @param from The channel on which it arrived; undefined for a subscription of this plexus.
+   */
+  #handleSubscription(topic: string, isNew: boolean, from: PlexusLine | undefined): void {
+    for (const handler of this.#handlers) handler.subscriptionReceived?.(topic, isNew);
+    if (!isNew || !reservedTopicOf(topic)?.invitesPeers) return;
+    for (const channel of this.#channels) if (channel !== from) channel.talk.call?.();
+  }
+
+  // Unicast.
+
+  /** The route to a plexus that publishes or subscribes to a topic. */
+  routeTo(topic: string, id: PlexusId): Way | undefined {
+    return this.driverOf(topic).talk.wayTo(topic, id);
+  }
+
+  /** Sends bytes to a plexus that publishes or subscribes to a topic. */
+  unicast(topic: string, to: PlexusId, content: Uint8Array): void {
+    this.driverOf(topic).act((talk) => talk.write(topic, to, content));
+  }
+
+  // Channels.
+
+  /** @param ganglion Undefined for the parent plexus. */
+  channelOf(ganglion: Ganglion | undefined): PlexusLine | undefined {
+    return this.#isClosed ? undefined : this.#channels.find((each) => each.ganglion === ganglion);
+  }
+
+  /** The channels whose filters let a topic pass. */
+  channelsFor(topic: string): PlexusLine[] {
+    return this.#channels.filter((channel) => channel.takes(topic));
+  }
+
+  /**
+   * Updates the channels after the ganglia of the plexus, or their filters, have changed.
+   * @param parent Carries control messages to the parent plexus, if there is one.
+   */
+  setGanglia(joints: readonly Joint[], parent: Talk | undefined): void {
+    const before = this.#channels;
+    const channels = joints
+      .filter(({ ganglion, talk }) => talk !== undefined || ganglion.external)
+      .map(({ ganglion, talk }) => this.#obtainChannel(ganglion, talk ?? muteTalk));
+    if (parent !== undefined) channels.push(this.#obtainChannel(undefined, parent));
+    this.#channels = channels;
+    const isBridge = channels.filter(({ talk }) => talk !== muteTalk).length > 1;
+    for (const channel of channels) {
+      channel.talk.attend(">", isBridge);
+      if (before.includes(channel)) continue;
+      for (const topic of new Set([...this.#served, ...this.#subscribed])) {
+        if (channel.takes(topic)) channel.talk.attend(topic, true);
+      }
+    }
+    this.peersChanged();
+  }
+
+  /** A ganglion keeps its channel for as long as it is attached. */
+  #obtainChannel(ganglion: Ganglion | undefined, talk: Talk): PlexusLine {
+    const known = this.#channels.find((each) => each.ganglion === ganglion && each.talk === talk);
+    return known ?? new PlexusLine(ganglion, talk);
+  }
+
+  #setInterest(topic: string, isWanted: boolean): void {
+    for (const { talk } of this.channelsFor(topic)) talk.attend(topic, isWanted);
+  }
+
+  /** Remote plexuses have connected or disconnected. */
+  peersChanged(): void {
+    this.#perGanglion.lines = this.#channels;
+    this.#perConnection.lines = this.#neighbours.linesOn(this.#channels);
+    for (const driver of [this.#perGanglion, this.#perConnection]) {
+      driver.act((talk, nowMs) => talk.peersChanged(nowMs));
+    }
+    for (const handler of this.#handlers) handler.peersChanged?.();
+  }
+
+  // Receiving.
+
+  /**
+   * Handles an incoming control message.
+   * @param from The ganglion that received it; undefined for the parent plexus.
+   * @param topic The only topic that the message may concern; undefined for any.
+   */
+  receive(
+    bytes: Uint8Array,
+    from: Ganglion | undefined,
+    peer: string | undefined,
+    topic?: string,
+  ): void {
+    const channel = this.channelOf(from);
+    if (channel === undefined) return;
+    const message = this.#dropIfMalformed(() => decodeKeptMessage(bytes));
+    if (message === undefined || (topic !== undefined && message.topic !== topic)) return;
+    const isAllowed = (each: string): boolean =>
+      channel.takes(each) && this.#host.plexus.capable(each);
+    if (!isReserved(message.topic) && !isAllowed(message.topic)) {
+      this.#decline(message, { line: channel, peer });
+      return;
+    }
+    if (message.kind === "follow") this.#handleSubscription(message.topic, message.isNew, channel);
+    const driver = this.driverOf(message.topic);
+    const line = driver === this.#perConnection ? this.#neighbours.lineTo(channel, peer) : channel;
+    driver.receive({ message: onlyPermitted(message, isAllowed), way: { line, peer } });
+    if (message.kind !== "told" || !message.to.includes(this.#id)) return;
+    for (const handler of this.#handlers) handler.snapshotReceived?.(message.topic, message.from);
+  }
+
+  /** Acknowledges a new subscription to a filtered topic, because the subscriber waits for a reply. */
+  #decline(message: KeptMessage, route: LineWay): void {
+    if (message.kind !== "follow" || !message.isNew) return;
+    void say(route, {
+      kind: "here",
+      topic: message.topic,
+      from: this.#id,
+      hops: 0,
+      to: [message.from],
+      names: [route.line.name],
+      others: [],
+      isSure: true,
+      latest: -1,
+      answers: [message.number],
+    });
+  }
+
+  /** Carries out an output of the protocol. */
+  #perform(output: KeptOutput): void {
+    switch (output.kind) {
+      case "say":
+        void say(output.way as LineWay, output.message);
+        break;
+      case "tell":
+        void tell(output.way as LineWay, output.messages);
+        break;
+      case "took":
+        for (const handler of this.#handlers) {
+          handler.valueReceived?.(output.topic, output.sender, output.value);
+        }
+        break;
+      case "letter":
+        for (const handler of this.#handlers) {
+          this.#dropIfMalformed(() => handler.unicastReceived?.(output.sender, output.content));
+        }
+        break;
+      case "ready":
+        for (const handler of this.#handlers) handler.initialSyncEnded?.(output);
+        break;
+      default:
+        output satisfies never;
+    }
+  }
+
+  /** Runs code that parses a peer's message, and reports a malformed message as an incident. */
+  #dropIfMalformed<T>(parse: () => T): T | undefined {
+    try {
+      return parse();
+    } catch (cause) {
+      if (!(cause instanceof PeerError)) throw cause;
+      const message = because("a malformed message from another plexus was dropped", cause);
+      const { name: ganglion } = this.#host.plexus;
+      this.#host.report({ kind: "dropped", reason: "malformed", message, ganglion, cause });
+      return undefined;
+    }
+  }
+
+  // Closing.
+
+  get isNewSender(): boolean {
+    return this.#perGanglion.talk.isNewSender(this.#clock.nowMs());
+  }
+
+  get isOpening(): boolean {
+    return this.#channels.some(({ isOpening }) => isOpening);
+  }
+
+  goodbye(): void {
+    this.#perGanglion.act((talk, nowMs) => talk.goodbye(nowMs));
+  }
+
+  /** Notifies the subscribers that the values of this plexus are stale, and closes the features. */
+  close(): void {
+    this.#isClosed = true;
+    this.#perGanglion.close();
+    this.#perConnection.close();
+    for (const handler of this.#handlers) handler.close?.();
+    this.#subscribed.clear();
+  }
+}

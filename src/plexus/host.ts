@@ -1,0 +1,29 @@
+/** The access that control messages, kept values and requests have to their plexus. */
+import type { ArrivalNotes, Impulse } from "../impulse.ts";
+import type { Neuron } from "../neuron.ts";
+import type { Receptor } from "../receptor.ts";
+import type { Subscription } from "../subscription.ts";
+import type { Wait } from "../waiting/wait.ts";
+import type { CallHost } from "./calls/host.ts";
+import type { Crossing } from "./crossing.ts";
+
+export interface PlexusHost extends CallHost {
+  /** The `name` option, if the program gave one. */
+  readonly givenName: string | undefined;
+  /** The outermost plexus around this one, or this one. Only it knows all transports. */
+  outermost(): PlexusHost;
+  isClosing(): boolean;
+  /** @throws {ClosedError} */
+  checkOpen(): void;
+  closedError(): Error;
+  /** Finds or creates a neuron's synapse. @throws {UsageError | ClosedError} as `transmit` does. */
+  crossingOf(neuron: Neuron): Crossing;
+  /** Subscribes a receptor to the messages of a neuron. */
+  addReceptor(neuron: Neuron, receptor: Receptor): Subscription;
+  /** Sets the metadata of a request or reply, and adds the trace context and the time. */
+  stampCall(impulse: Impulse, marks: ArrivalNotes): void;
+  /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */
+  keep(crossing: Crossing, impulse: Impulse): void;
+  /** Sends a message to all its subscribers. @throws as `transmit` does. */
+  transmit(crossing: Crossing, impulse: Impulse): Wait;
+}
