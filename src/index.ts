@@ -56,8 +56,8 @@ export type {
 } from "./incident.ts";
 export { Namespace } from "./namespace.ts";
 export { Neuron, type NeuronOptions, type ValueClass } from "./neuron.ts";
-export type { Visibility } from "./plexus/base.ts";
 export type { KeptOptions } from "./plexus/kept/options.ts";
+export type { Visibility } from "./plexus/options.ts";
 export { Plexus, type PlexusOptions } from "./plexus.ts";
 export type { Watching } from "./protocol/zmtp/metadata.ts";
 export {
