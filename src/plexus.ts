@@ -1,6 +1,6 @@
 /**
- * Plexus (plain term: router): joins ganglia and routes messages between them. It is a ganglion
- * itself.
+ * The plexus: a router that joins ganglia (transports) and forwards messages between them. It is a
+ * ganglion itself, so plexuses can be nested.
  */
 
 import { Axon } from "./axon.ts";
@@ -41,7 +41,7 @@ import { both, type Wait } from "./waiting/wait.ts";
 
 /** Options of a plexus. */
 export interface PlexusOptions extends PlexusBaseOptions {
-  /** The ganglia to join at the start. The plexus closes them when it closes. */
+  /** The ganglia (transports) to attach at the start. The plexus closes them when it closes. */
   readonly ganglia?: readonly Ganglion[] | undefined;
 }
 
@@ -51,7 +51,8 @@ const plexusOptionTable: OptionTable<PlexusOptions> = {
 };
 
 /**
- * Joins ganglia, forwards messages between them, and calls the reactants of this process.
+ * A message router: it joins ganglia (transports), forwards messages between them, and calls the
+ * reactants (subscriber callbacks) of this process.
  *
  * ```ts
  * const plexus = new Plexus({ ganglia: [await openGanglion("multicast://")] });
@@ -69,9 +70,9 @@ export class Plexus extends PlexusBase {
     }));
   }
 
-  // A plexus is the `Junction` of its ganglia. The methods of that interface are internal, so that no
-  // editor proposes them.
-  /** Represents calls of `adapt` with a pattern where `Joints` notes who wants what. */
+  // A plexus is the `Junction` of its ganglia. The methods of that interface are internal, so that
+  // editors do not suggest them.
+  /** The holder of the interest that calls of `adapt` with a pattern create. */
   readonly #adapted = {};
   readonly #joints: Joints = new Joints(this);
   readonly #reach = new Reach(this.#joints, (topic) => this.synapses.receptorCount(topic));
@@ -81,7 +82,7 @@ export class Plexus extends PlexusBase {
   );
   readonly #jointCounts = new JointCounts(this.#joints);
   readonly #forwardPatience: Patience;
-  /** For its ganglia; undefined if each has its own. */
+  /** The `lingerMs` for all its ganglia; undefined if each uses its own. */
   readonly #lingerMsOfAll: number | undefined;
 
   constructor(options: PlexusOptions = {}) {
@@ -96,7 +97,7 @@ export class Plexus extends PlexusBase {
         this.infuse(ganglion);
       }
     } catch (cause) {
-      // The caller gets no plexus that it could close, so the ganglia are detached.
+      // The caller gets no plexus that it could close, so detach the ganglia.
       this.#joints.release();
       throw cause;
     }
@@ -113,31 +114,31 @@ export class Plexus extends PlexusBase {
   }
 
   /**
-   * Joins `ganglion` to this plexus, which then closes it when it closes. The ganglion learns all
-   * neurons of this plexus.
-   * @throws {UsageError} if it is not a ganglion, belongs to a plexus already, or is this plexus or
-   *   one around it.
+   * Attaches a ganglion to this plexus, and registers all neurons of the plexus with it. The plexus
+   * closes the ganglion when it closes.
+   * @throws {UsageError} if the argument is not a ganglion, already belongs to a plexus, or is this
+   *   plexus or one that contains it.
    * @throws {ClosedError} if either is closed.
    */
   infuse(ganglion: Ganglion): void {
     checkGanglion(ganglion, "infuse");
     this.checkOpen();
     if (ganglion === this || this.#isInside(ganglion)) {
-      throw new UsageError("a plexus cannot be joined to itself, nor to one that is inside it");
+      throw new UsageError("a plexus cannot be joined to itself, or to a plexus that it contains");
     }
     this.#joints.add(ganglion);
     this.#reroute();
     this.readinessChanged();
   }
 
-  /** Returns `neuron` bound to this plexus. */
+  /** Returns an `Axon`: the neuron, bound to this plexus. */
   axon<T>(neuron: Neuron<T>): Axon<T> {
     return new Axon(neuron, this);
   }
 
   override async adapt(target: Neuron | TopicPattern, options?: AdaptOptions): Promise<void> {
     const topic = topicOf(target, "the target given to adapt");
-    // Which topics of a pattern a ganglion can carry is known only when they arrive.
+    // A pattern cannot be checked against the filters: its topics are known only when they arrive.
     if (!isPattern(topic)) this.#reach.checkCapable(topic);
     await super.adapt(target, options);
   }
@@ -154,8 +155,8 @@ export class Plexus extends PlexusBase {
 
   // `private` instead of `#` for speed; CONTRIBUTING.md says why.
   /**
-   * Passes it to the ganglia, then to the reactants here: what those transmit at once must not
-   * overtake it on its way to other processes.
+   * Passes a message to the ganglia first, and then to the local reactants. Otherwise a message
+   * that a reactant transmits immediately would overtake this one on the way to other processes.
    */
   private conductOut(
     crossing: Crossing,
@@ -165,9 +166,9 @@ export class Plexus extends PlexusBase {
     round?: Round,
   ): Wait {
     if (crossing.hasReceptors) impulse.claim();
-    const there = this.#route(crossing, impulse, from, patience, round);
-    const here = crossing.transduce(impulse, patience);
-    if (there !== "nobody") return both(here, there);
+    const remote = this.#route(crossing, impulse, from, patience, round);
+    const local = crossing.transduce(impulse, patience);
+    if (remote !== "nobody") return both(local, remote);
     if (!impulse.isClaimed && !isCopy(impulse.call)) {
       if (from === undefined) {
         this.#reach.checkCapable(crossing.topic);
@@ -176,7 +177,7 @@ export class Plexus extends PlexusBase {
       crossing.dropped("unclaimed");
       impulse.receipt?.failed(new ClosedError(`nobody reacts to ${crossing.topic} any more`));
     }
-    return here;
+    return local;
   }
 
   /**
@@ -189,17 +190,17 @@ export class Plexus extends PlexusBase {
     if (typeof crossing === "string") {
       if (impulse.isClaimed) return undefined;
       this.droppedElsewhere(crossing, impulse.topic);
-      // A stream should redeliver a message if there was no place for its topic, not if nobody wants
-      // it.
+      // A stream should redeliver a message that hit the topic limit, but not one without
+      // subscribers.
       if (crossing === "topic-limit") impulse.receipt?.failed(noPlaceError(crossing));
       return undefined;
     }
     crossing.received += 1;
-    // Checked here, which spares messages of this process the call.
+    // Checked here, so that messages of this process skip the call.
     const needsAdmission = impulse.label !== undefined || mayCircle(crossing, impulse);
     const round = needsAdmission ? this.#admission.admit(crossing, impulse, from) : undefined;
     if (round === "refused") return undefined;
-    // Messages from an in-process ganglion were transmitted here.
+    // A message from an in-process ganglion counts as transmitted on this plexus.
     if (crossing.kept !== undefined && impulse.source === undefined)
       this.keepImpulse(crossing, impulse);
     return this.conductOut(crossing, impulse, from, patience, round);
@@ -227,21 +228,21 @@ export class Plexus extends PlexusBase {
     const { topic } = impulse;
     const crossing = this.synapseForArrival(topic);
     if (typeof crossing !== "string" || impulse.source !== undefined) return crossing;
-    // Messages of this process go to the networks, whether or not anybody here wants them.
+    // Messages of this process go to the networks even without a local subscriber.
     return this.capable(topic) ? this.obtainPassing(topic, impulse.neuron) : crossing;
   }
 
-  /** Takes a message from an outer plexus. */
+  /** Accepts a message from the parent plexus. */
   override transduce(impulse: Impulse, patience?: Patience): Wait {
     const crossing = this.obtainSynapse(impulse.topic, impulse.neuron);
     const { label } = impulse;
-    // The same message may also arrive through a ganglion of this plexus, before or after this.
+    // The same message may also arrive through a ganglion of this plexus, earlier or later.
     const verdict = label && crossing.recognise(impulse, label, this.impulseOrigin);
     if (verdict === "duplicate") return undefined;
     return this.conductOut(crossing, impulse, this.junction, patience);
   }
 
-  /** Passes an impulse to every network that can carry it, except where it came from. */
+  /** Passes a message to every network that can carry it, except the one that it came from. */
   #route(
     crossing: Crossing,
     impulse: Impulse,
@@ -274,7 +275,7 @@ export class Plexus extends PlexusBase {
         ? joint.transmit(impulse, patience, crossing)
         : joint.forward(impulse, this.#forwardPatience, crossing);
       if (each !== undefined) wait = both(wait, each);
-      // Not before: a plexus inside this one that finds nobody to take the impulse counts it only if it
+      // Claim only now: a nested plexus without a receiver counts the message as dropped only if it
       // is unclaimed.
       if (external) impulse.claim();
     }
@@ -285,7 +286,7 @@ export class Plexus extends PlexusBase {
     return taken ? wait : "nobody";
   }
 
-  // Who wants what.
+  // Subscription interest.
 
   protected override makeSynapse(topic: string, neuron: Neuron | undefined): Crossing {
     const crossing = new Crossing(topic, neuron, this, this.#arrivals);
@@ -369,9 +370,9 @@ export class Plexus extends PlexusBase {
     });
   }
 
-  // Readiness and life.
+  // Readiness, statistics and closing.
 
-  /** False if all external ganglia only listen. */
+  /** False if all external ganglia are receive-only. */
   protected override get sends(): boolean {
     return !this.external || this.#joints.outgoing.length > 0;
   }
@@ -403,18 +404,18 @@ export class Plexus extends PlexusBase {
   }
 
   protected override isReady(topic: string, receivers: number | undefined): boolean {
-    // Inside another plexus, the ganglia around this one may take the topic.
+    // In a nested plexus, a ganglion of the parent may carry the topic.
     if (this.junction === undefined) this.#reach.checkCapable(topic);
     return this.#reach.isReady(topic, receivers);
   }
 
-  /** Counts of this plexus and its ganglia, including those that have closed. */
+  /** The counters of this plexus and its ganglia, including ganglia that have closed. */
   override stats(): Stats {
     const requests = this.requestStats;
     return sumOf([{ ...super.stats(), ...(requests && { requests }) }, ...this.#jointCounts.all()]);
   }
 
-  /** Counts of one topic, in this plexus and its ganglia. */
+  /** The counters of one topic, in this plexus and its ganglia. */
   override statsOf(target: Neuron | string): Counts {
     const topic = topicOf(target, "the target given to statsOf");
     return addUp([super.statsOf(topic), ...this.#jointCounts.of(topic)]);
@@ -453,7 +454,7 @@ export class Plexus extends PlexusBase {
     for (const joint of this.#joints.all) joint.ganglion.unref();
   }
 
-  /** True if this plexus is joined, over any number of others, to `ganglion`. */
+  /** True if this plexus is nested in `ganglion`, at any depth. */
   #isInside(ganglion: Ganglion): boolean {
     const around = this.junction;
     if (!(around instanceof Plexus)) return false;
@@ -461,7 +462,7 @@ export class Plexus extends PlexusBase {
   }
 }
 
-/** Waits until all promises are settled. Rejects with the first failure in their order, if there is one. */
+/** Waits until all promises have settled. Rejects with the first failure in array order, if any. */
 async function allOver(promises: readonly Promise<void>[]): Promise<void> {
   for (const outcome of await Promise.allSettled(promises)) {
     if (outcome.status === "rejected") throw outcome.reason;

@@ -1,6 +1,6 @@
 /**
- * Admission: whether a message from a ganglion was here before, and how far it may go. Its id says
- * so, if it has one; messages without ids are only kept from circling.
+ * Decides whether an arriving message is a duplicate, and how far it may travel. It uses the
+ * message id. For messages without ids, it only prevents forwarding loops.
  */
 import type { Ganglion } from "../ganglion/ganglion.ts";
 import { hopsMax, type Label, type Origin } from "../identity.ts";
@@ -17,8 +17,8 @@ export class Admission {
   readonly #loops: LoopGuard;
 
   /**
-   * @param origin The origin of messages sent from here, which are duplicates whenever they come back.
-   * @param report Called with the loops that arriving messages reveal.
+   * @param origin The sender id of this plexus. A message that comes back with it is a duplicate.
+   * @param report Called when an arriving message reveals a loop.
    */
   constructor(
     joints: Joints,
@@ -31,8 +31,9 @@ export class Admission {
   }
 
   /**
-   * Notes the arrival of a message. Only one that has an id or may be in a loop needs the call.
-   * @returns Where it may go; undefined if anywhere; "refused" if nowhere, which is counted.
+   * Records the arrival of a message. Only needed if the message has an id or may be in a loop.
+   * @returns Where the message may go: undefined for anywhere; "refused" for nowhere, which counts
+   *   as a drop.
    */
   admit(crossing: Crossing, impulse: Impulse, from: Ganglion): Round | "refused" | undefined {
     const { label } = impulse;
@@ -49,8 +50,7 @@ export class Admission {
   }
 
   /**
-   * Finds out by its id whether a message was seen before, may only be delivered, or may travel
-   * further.
+   * Classifies a message by its id: a duplicate, for local delivery only, or free to be forwarded.
    */
   #inspect(
     crossing: Crossing,

@@ -1,6 +1,6 @@
 /**
- * PlexusBase: what a plexus does with the messages that are transmitted in it, before they go
- * anywhere: it marks them, and keeps those of neurons with `keep`. The rest of a plexus is routing.
+ * The features of a plexus apart from routing: trace and time stamps, kept values, request/reply
+ * and the network description. This class delegates most of the work to lazily loaded code.
  */
 
 import { checkChoice } from "../checks/choice.ts";
@@ -41,11 +41,11 @@ import { Troubles } from "./network/troubles.ts";
 import { type PlexusBaseOptions, type Visibility, visibilities, watchings } from "./options.ts";
 import { RequestLoader } from "./questions/loader.ts";
 
-/** How many messages a state remembers while its code is loaded. */
+/** How many messages a state buffers while its code is loading. */
 const earlyMax = 10_000;
 
 export abstract class PlexusBase extends GanglionBase<Crossing> {
-  /** @internal The sender of what is transmitted here. */
+  /** @internal The sender id of the messages that are transmitted on this plexus. */
   protected readonly impulseOrigin: Origin = new Origin();
   readonly #keptLimits: KeptLimits;
   readonly #visibility: Visibility;
@@ -60,9 +60,9 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     answers: (topic) => this.answerTopicOf(topic) !== undefined,
     sampled: () => this.#recountTroubles(),
   });
-  /** What `ready` waits for, call by call. */
+  /** The pending calls of `ready`. */
   readonly #waits = new Set<Awaited>();
-  /** Made with the first message that is kept, or when somebody follows. */
+  /** Created with the first kept message, or when the control code is loaded. */
   #keeper: Keeper | undefined;
   readonly #host: PlexusHost;
   readonly #control: ControlLoader<typeof controlCode, controlCode.ControlServices>;
@@ -85,13 +85,15 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     if (options.traceContext !== undefined || options.timestamps) this.#markAll(options);
   }
 
-  /** @internal What its ganglia tell others about it. */
+  /** @internal The `watches` option that its ganglia announce to their peers. */
   get watches(): Watching | undefined {
     return this.junction === undefined ? this.#watches : this.junction.watches;
   }
 
   protected abstract get allJoints(): readonly Joint[];
-  /** True if it wants topics that match a pattern, and so forwards them when they arrive. */
+  /**
+   * True if the plexus subscribes to a pattern, and so forwards matching topics when they arrive.
+   */
   protected abstract get hasPatterns(): boolean;
   /** @internal */
   protected abstract get wantedPatterns(): readonly WantedPattern[];
@@ -109,7 +111,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
 
   #markAll(options: MarkingOptions): void {
     this.#marking = new Marking(options, (cause) => {
-      const what = "a message goes without its trace: traceContext has failed";
+      const what = "traceContext failed, so a message was sent without its trace";
       const incident = failureIncident("transmit-failed", what, cause);
       this.report({ ganglion: this.name, ...incident });
     });
@@ -117,14 +119,14 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   }
 
   /**
-   * Gives this plexus its own `conduct`, which marks and keeps, so that others need not even check
-   * whether to do so.
+   * Wraps `conduct` on this instance to stamp and keep messages. A plexus that uses neither feature
+   * then needs no check on its hot path.
    */
   #conductAnew(): void {
     if (Object.hasOwn(this, "conduct")) return;
     const conduct = this.conduct.bind(this);
     this.conduct = (crossing, impulse, patience) => {
-      // Requests and replies are marked before they wait for a responder.
+      // Requests and replies were already stamped, before they waited for a responder.
       if (impulse.label === undefined) this.#marking?.mark(impulse);
       if (crossing.kept !== undefined) this.keepImpulse(crossing, impulse);
       return conduct(crossing, impulse, patience);
@@ -134,13 +136,14 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   // Kept values.
 
   /**
-   * The last values of a neuron with `keep`, from all senders, including those from before this
-   * program started. It follows all changes until it is closed.
+   * Subscribes to the last values of a neuron with `keep`, like retained messages. The state has
+   * the values of all senders, including those sent before this program started, and stays up to
+   * date until it is closed.
    * @throws {UsageError} if the neuron has no `keep`. @throws {ClosedError}
    */
   state<T>(neuron: Neuron<T>): State<T> {
     this.#keptCrossing("state", neuron);
-    // Foreign senders do not repeat what comes while the code is loaded.
+    // Non-plexo senders do not repeat the messages that arrive while the code is loading.
     const early = new Set<EarlyMessage>();
     const hear = (value: T, impulse: Impulse): void => {
       if (this.#control.services?.kept.isFollowing(neuron.name) === true) return;
@@ -158,10 +161,10 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   }
 
   /**
-   * Stops keeping the last message of a neuron that this plexus has sent, and tells all who follow
-   * it.
-   * @param key Not for a neuron with `keep: true`, which has one value.
-   * @returns False if there was none.
+   * Removes a kept value (retained message) that this plexus has sent, and notifies all subscribers
+   * to the state.
+   * @param key Omit it for a neuron with `keep: true`, which has only one value.
+   * @returns False if there was no such value.
    * @throws {UsageError} if the neuron has no `keep`, or if the key is missing. @throws {ClosedError}
    */
   withdraw(neuron: Neuron, key?: string): boolean {
@@ -192,7 +195,11 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     this.#conductAnew();
   }
 
-  /** @throws {UsageError} if the neuron, or its topic here, is not kept in this way. @throws {ClosedError} */
+  /**
+   * @throws {UsageError} if the neuron has no `keep`, or its topic already has another kind of
+   *   `keep` here.
+   * @throws {ClosedError}
+   */
   #keptCrossing(call: string, neuron: Neuron): Crossing {
     checkKept(call, neuron);
     const crossing = this.obtainSynapse(neuron.name, neuron);
@@ -205,7 +212,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     return this.#keeper;
   }
 
-  /** Keeps a message of a topic that is kept. @throws as `transmit` does. */
+  /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */
   protected keepImpulse(crossing: Crossing, impulse: Impulse): void {
     const isFirst = this.#obtainKeeper().keep(crossing, impulse);
     if (isFirst) this.#control.loadIfNeeded(true);
@@ -219,9 +226,9 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   // Request/reply.
 
   /**
-   * Handles the requests of other programs, and of this one, until the subscription ends. Each
-   * request of `ask` starts at most one handler in the whole network.
-   * @throws {UsageError} if this plexus answers the type already. @throws {ClosedError}
+   * Registers a request handler, for requests from this and other programs, until the subscription
+   * ends. Each `ask` starts at most one handler in the whole network.
+   * @throws {UsageError} if this plexus already has a handler for the type. @throws {ClosedError}
    */
   answer<Asked, Answered>(
     question: Question<Asked, Answered>,
@@ -233,7 +240,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   }
 
   /**
-   * Sends a request to one of its responders, round-robin.
+   * Request/reply: sends a request to one of its responders, chosen round-robin.
    * @returns The reply; its last part if the handler returns a stream.
    * @throws {AnswerError} (rejects) if the handler has failed.
    * @throws {NoAnswerError} (rejects) if there is no responder, or no reply in time.
@@ -377,7 +384,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     this.#troubles.recount((topic) => this.statsOf(topic));
   }
 
-  // What plexuses say to each other.
+  // Control messages.
 
   /** @internal */
   heard(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): unknown {
@@ -399,7 +406,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     this.#control.parentChanged();
   }
 
-  /** The plexus has other ganglia, or they take other topics. */
+  /** Called when the ganglia of the plexus, or the topics that they carry, have changed. */
   protected jointsChanged(): void {
     if (this.#visibility !== "hidden") {
       for (const { talk } of this.allJoints) talk?.expect?.(networkTopic);

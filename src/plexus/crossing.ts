@@ -1,4 +1,4 @@
-/** Crossing: the synapse of a plexus; it knows which of its ganglia take the neuron. */
+/** The state of one topic in a plexus: a synapse that also knows which ganglia carry the topic. */
 
 import type { Impulse } from "../impulse.ts";
 import type { Neuron } from "../neuron.ts";
@@ -12,13 +12,18 @@ import { Routes } from "./routes.ts";
 const nowhere = new Routes([]);
 
 export class Crossing extends Synapse {
-  /** Where its messages may go; see `Joints.routesOf`. */
+  /** Where its messages may go; see `AttachedGanglia.routesOf`. */
   routes: Routes = nowhere;
   /** True while messages can only go to reactants of this plexus. */
   isLocal = false;
-  /** Says under which key a message that is transmitted here is kept; undefined if none are. */
+  /**
+   * The neuron that gives the keys of the messages transmitted here; undefined if they are not
+   * kept.
+   */
   kept: Neuron | undefined;
-  /** How many of the numbers up to `sequence` belong to messages that were not transmitted here. */
+  /**
+   * How many sequence numbers below `sequence` belong to messages that were not transmitted here.
+   */
   othersCount = 0;
   #breaker: LoopBreaker<Network> | undefined;
   readonly #arrivals: Arrivals<Network>;
@@ -43,13 +48,16 @@ export class Crossing extends Synapse {
     return this.sequence - this.othersCount;
   }
 
-  /** Without the messages received: its ganglia count them. Here they show how busy the topic is. */
+  /**
+   * Omits `received`, which the ganglia count. Here that counter only shows how busy the topic is.
+   */
   override snapshot(): Counts {
     return { ...super.snapshot(), received: 0 };
   }
 
   /**
-   * Encodes a message before anybody gets it: a value that does not fit its codec reaches nobody.
+   * Encodes a message before any delivery, so that a value that its codec rejects reaches no
+   * receiver.
    * @throws {CodecError}
    */
   encode(impulse: Impulse): void {
@@ -61,12 +69,12 @@ export class Crossing extends Synapse {
     }
   }
 
-  /** True once a message has come that has no id and could be forwarded. */
+  /** True once a message has arrived that has no id and could be forwarded. */
   get hasBreaker(): boolean {
     return this.#breaker !== undefined;
   }
 
-  /** Made with the first such message. */
+  /** Created with the first such message. */
   get breaker(): LoopBreaker<Network> {
     this.#breaker ??= new LoopBreaker(this.topic, this.#arrivals);
     return this.#breaker;

@@ -1,18 +1,18 @@
 /**
- * Interest: which topics and patterns are wanted in a plexus, and by whom, so that it takes from
- * each of its ganglia what somebody else wants, and nothing else.
+ * Records who subscribes to which topics and patterns in a plexus. The plexus requests from each
+ * ganglion only what another party subscribes to.
  */
 import { isPattern, matches, type TopicPattern } from "../topic.ts";
 
-/** Who wants something: a ganglion joined to the plexus, the plexus itself, one around it. */
+/** A party with subscriptions: an attached ganglion, the plexus itself, or its parent. */
 export type Holder = object;
 
 export class Interest {
-  // Few want the same, and a Set takes three times the memory of such an array.
+  // A topic has few holders, and a Set takes three times the memory of such an array.
   readonly #topics = new Map<string, readonly Holder[]>();
   readonly #patterns = new Map<TopicPattern, readonly Holder[]>();
 
-  /** Notes that `holder` wants `target`, or no longer does. True if that is a change. */
+  /** Adds or removes the interest of `holder` in `target`. Returns true if that is a change. */
   set(target: TopicPattern, holder: Holder, wanted: boolean): boolean {
     const targets = this.#targetsLike(target);
     const before = targets.get(target) ?? [];
@@ -23,30 +23,30 @@ export class Interest {
     return true;
   }
 
-  /** Whether anybody but `holder` wants exactly this topic or pattern. */
+  /** Whether any other holder subscribes to exactly this topic or pattern. */
   isWantedByOthers(target: TopicPattern, holder: Holder): boolean {
     const holders = this.#targetsLike(target).get(target) ?? [];
     return holders.some((each) => each !== holder);
   }
 
-  /** Whether anybody wants exactly this topic or pattern. */
+  /** Whether any holder subscribes to exactly this topic or pattern. */
   names(target: TopicPattern): boolean {
     return this.#targetsLike(target).has(target);
   }
 
-  /** The patterns that are wanted, with their holders. */
+  /** The subscribed patterns, with their holders. */
   get patterns(): ReadonlyMap<TopicPattern, readonly Holder[]> {
     return this.#patterns;
   }
 
-  /** Whether anybody wants the topic, by name or by a pattern. */
+  /** Whether any holder subscribes to the topic, by name or by a pattern. */
   takes(topic: string): boolean {
     if (this.#topics.has(topic)) return true;
     for (const pattern of this.#patterns.keys()) if (matches(pattern, topic)) return true;
     return false;
   }
 
-  /** Whether `holder` wants the topic, by name or by a pattern. */
+  /** Whether `holder` subscribes to the topic, by name or by a pattern. */
   isTakenBy(holder: Holder, topic: string): boolean {
     if (this.#topics.get(topic)?.includes(holder)) return true;
     for (const [pattern, holders] of this.#patterns) {
@@ -55,7 +55,7 @@ export class Interest {
     return false;
   }
 
-  /** Everything that somebody wants. */
+  /** All subscribed topics and patterns. */
   targets(): TopicPattern[] {
     return [...this.#topics.keys(), ...this.#patterns.keys()];
   }

@@ -1,18 +1,18 @@
-/** JointCounts: what the ganglia of a plexus have counted, those that have closed included. */
+/** Collects the counters of the ganglia of a plexus, including ganglia that have closed. */
 import type { Ganglion } from "../ganglion/ganglion.ts";
 import { type Counts, countsOf, type Stats, sumOf } from "../stats.ts";
 import type { Joints } from "./joints.ts";
 
 export class JointCounts {
   readonly #joints: Joints;
-  /** The sum of those that have closed. */
+  /** The sum of the ganglia that have closed. */
   #departed: readonly Stats[] = [];
 
   constructor(joints: Joints) {
     this.#joints = joints;
   }
 
-  /** Keeps the counts of a ganglion that leaves. */
+  /** Saves the counters of a ganglion that is being removed. */
   keep(ganglion: Ganglion): void {
     this.#departed = [sumOf([...this.#departed, ganglion.stats()])];
   }
@@ -21,7 +21,7 @@ export class JointCounts {
     return [...this.#departed, ...this.#joints.all.map(({ ganglion }) => ganglion.stats())];
   }
 
-  /** Those of one topic. */
+  /** The counters of one topic. */
   of(topic: string): Counts[] {
     const joined = this.#joints.all.map(({ ganglion }) => {
       return ganglion.statsOf?.(topic) ?? countsOf(topic, ganglion.stats());

@@ -1,4 +1,4 @@
-/** Joint: one ganglion as a plexus holds it. */
+/** One ganglion that is attached to a plexus, with the plexus's subscriptions on it. */
 
 import { ClosedError } from "../errors.ts";
 import type { Attachment, Ganglion, Junction } from "../ganglion/ganglion.ts";
@@ -14,14 +14,14 @@ import { Network } from "./loops/network.ts";
 
 export class Joint {
   readonly ganglion: Ganglion;
-  /** The network it reaches; shared with others of the same segment. */
+  /** The network that it reaches; shared with the other ganglia of the same segment. */
   network: Network;
-  /** The network that this ganglion alone reaches. */
+  /** Its network while it shares a segment with no other ganglion. */
   readonly ownNetwork: Network;
   #attachment: Attachment | undefined;
   readonly #junction: Junction;
   readonly #wanted = new Set<TopicPattern>();
-  // True from when a waiting message failed until another one finds a place.
+  // True from the failure of a waiting message until another message is queued.
   #stalled = false;
 
   constructor(ganglion: Ganglion, junction: Junction) {
@@ -42,9 +42,9 @@ export class Joint {
     this.#attachment?.detach();
   }
 
-  /** Tells the ganglion that the plexus wants `target` from it, or no longer, if that has changed. */
+  /** Subscribes to `target` on the ganglion, or unsubscribes, if that is a change. */
   want(target: TopicPattern, wanted: boolean): void {
-    // A ganglion that is being attached cannot be told yet; `Joints.add` tells it afterwards.
+    // During `attach` there is no attachment yet; `AttachedGanglia.add` subscribes afterwards.
     if (this.#attachment === undefined || wanted === this.#wanted.has(target)) return;
     if (wanted) {
       this.#wanted.add(target);
@@ -55,7 +55,7 @@ export class Joint {
     }
   }
 
-  /** Resolves when the ganglion has put into effect that the plexus wants `target`. */
+  /** Resolves when the subscription to `target` is in effect on the ganglion. */
   async inEffect(target: TopicPattern): Promise<void> {
     await this.#attachment?.inEffect(target);
   }
@@ -96,8 +96,8 @@ export class Joint {
   }
 
   /**
-   * True if other ganglia of its network may send the same message: the one plexus there drops
-   * copies.
+   * True if other ganglia of its network may send the same message, because the single plexus
+   * behind them drops duplicates.
    */
   get leadsToOnePlexus(): boolean {
     return this.#attachment?.leadsToOnePlexus() ?? false;
@@ -122,14 +122,14 @@ export class Joint {
   }
 
   /**
-   * Sends a message that was transmitted here. If this fails, the sender gets the error, and other
-   * ganglia still send.
+   * Sends a message that was transmitted on this plexus. If that fails, the sender gets the error,
+   * and the other ganglia still send the message.
    */
   transmit(impulse: Impulse, patience: Patience | undefined, ledger: Ledger): Wait {
     try {
       return this.#send(impulse, patience);
     } catch (cause) {
-      // The ganglion was closed on its own, which the sender cannot know.
+      // The ganglion was closed separately, which the sender cannot know.
       if (!(cause instanceof ClosedError)) return new Refusal(cause);
       ledger.dropped("closed");
       return undefined;
@@ -137,9 +137,10 @@ export class Joint {
   }
 
   /**
-   * Sends a message from another ganglion. That ganglion waits, which slows its sender to the pace of
-   * this one, but not for a ganglion that has no receiver or has stalled: one dead peer must not stop
-   * the others. This ganglion drops and counts messages that find no place.
+   * Forwards a message from another ganglion, with backpressure: the source waits, which slows its
+   * sender to the pace of this ganglion. The source does not wait if this ganglion has no receiver
+   * or has stalled, because one dead peer must not block the others. This ganglion drops and counts
+   * the messages that do not fit into its queue.
    */
   forward(impulse: Impulse, patience: Patience, ledger: Ledger): Wait {
     let wait: Wait;
@@ -160,7 +161,7 @@ export class Joint {
         this.#stalled = false;
       },
       (cause: unknown) => {
-        // The ganglion has counted and reported the message it gave up.
+        // The ganglion has already counted and reported the dropped message.
         this.#stalled = true;
         impulse.receipt?.failed(cause);
       },
@@ -169,7 +170,7 @@ export class Joint {
     return this.#stalled || this.receivers(impulse.topic) === 0 ? undefined : settled;
   }
 
-  /** @throws also if the message cannot be encoded, which the guard needs. */
+  /** @throws also if the message cannot be encoded; the echo guard needs its bytes. */
   #send(impulse: Impulse, patience: Patience | undefined): Wait {
     const { external, echoGuardMs } = this.ganglion;
     if (external && echoGuardMs !== undefined) this.network.sent(impulse, echoGuardMs);

@@ -1,4 +1,4 @@
-/** Joints: the ganglia of one plexus, and which of them want what. */
+/** The ganglia of one plexus: propagates subscriptions between them, and computes the routes. */
 import type { Ganglion, Junction } from "../ganglion/ganglion.ts";
 import { isSameList } from "../same-list.ts";
 import { isPattern, type TopicPattern } from "../topic.ts";
@@ -7,7 +7,7 @@ import { Joint } from "./joint.ts";
 import type { Network } from "./loops/network.ts";
 import { Routes } from "./routes.ts";
 
-/** Holds what the plexus wants as a bridge, while it has two or more external ganglia. */
+/** Holds the subscriptions that a plexus with two or more external ganglia needs as a bridge. */
 const bridge: Holder = {};
 
 export class Joints {
@@ -45,7 +45,7 @@ export class Joints {
   add(ganglion: Ganglion): void {
     const joint = new Joint(ganglion, this.#plexus);
     const before = this.#all;
-    // Before `attach`, in which the ganglion says what is wanted inside it.
+    // Before `attach`, in which the ganglion reports its own subscriptions.
     this.#all = [...before, joint];
     try {
       joint.attach();
@@ -77,12 +77,12 @@ export class Joints {
     return this.#all.find((joint) => joint.ganglion === ganglion);
   }
 
-  /** What the ganglia tell others about the plexus has changed. */
+  /** The identity that the ganglia announce to their peers has changed. */
   identityChanged(): void {
     for (const joint of this.#all) joint.identityChanged();
   }
 
-  /** The plexus is inside another one from now on, or no longer. */
+  /** Sets or clears the parent plexus. */
   putInside(above: Junction | undefined): void {
     const before = this.#above;
     this.#above = above;
@@ -94,11 +94,12 @@ export class Joints {
 
   /**
    * Where a message of the topic may go: to external ganglia that can send it, and to in-process
-   * ganglia in which somebody wants it.
+   * ganglia that have a subscriber.
    */
   routesOf(topic: string): Routes {
     const able = this.#all.filter((joint) => joint.sends && joint.ganglion.capable(topic));
-    // The in-process ones last: what reactants there transmit at once must not overtake the message.
+    // In-process ganglia come last: what their reactants transmit immediately must not overtake the
+    // message.
     const joints = [
       ...able.filter(({ ganglion }) => ganglion.external),
       ...able.filter((joint) => !joint.ganglion.external && this.#interest.isTakenBy(joint, topic)),
@@ -110,14 +111,16 @@ export class Joints {
     return routes;
   }
 
-  /** Notes that `holder` wants `target`, or no longer does, and tells all ganglia. */
+  /**
+   * Adds or removes the interest of `holder` in `target`, and updates all ganglia and the parent.
+   */
   hold(target: TopicPattern, holder: Holder, wanted: boolean): void {
     if (!this.#interest.set(target, holder, wanted)) return;
     for (const joint of this.#all) this.#tell(target, joint);
     this.#tellAbove(target);
   }
 
-  /** The same for the bridge, which wants every known topic that two external ganglia are capable of. */
+  /** A bridge subscribes to every known topic that two external ganglia can carry. */
   bridgeTopic(topic: string): void {
     const capable = this.external.filter(({ ganglion }) => ganglion.capable(topic));
     this.hold(topic, bridge, capable.length >= 2);
@@ -129,26 +132,25 @@ export class Joints {
     for (const joint of this.#all) joint.forgetEntries();
   }
 
-  /** Whether anybody wants exactly this topic or pattern. */
+  /** Whether any holder subscribes to exactly this topic or pattern. */
   names(target: TopicPattern): boolean {
     return this.#interest.names(target);
   }
 
-  /** The patterns that are wanted, with their holders. */
+  /** The subscribed patterns, with their holders. */
   get patterns(): ReadonlyMap<TopicPattern, readonly Holder[]> {
     return this.#interest.patterns;
   }
 
-  /** Whether anybody wants the topic, known or not. */
+  /** Whether any holder subscribes to the topic, by name or by a pattern. */
   takes(topic: string): boolean {
     return this.#interest.takes(topic);
   }
 
   /**
-   * Resolves when it is in effect, in each that may bring it and in the plexus around this one, that
-   * the plexus wants this.
-   * @param from The caller, which is not asked itself: one of them, or undefined for the plexus
-   *   itself.
+   * Resolves when the subscription to `target` is in effect in the parent plexus, and in each
+   * ganglion that may deliver it.
+   * @param from The caller, which is skipped: a ganglion, the parent, or undefined for this plexus.
    */
   async inEffect(target: TopicPattern, from: Ganglion | Junction | undefined): Promise<void> {
     const bringing = this.#all.filter(
@@ -161,7 +163,9 @@ export class Joints {
     ]);
   }
 
-  /** Finds the networks anew: ganglia with the same segment label share that of the first one. */
+  /**
+   * Recomputes the networks: ganglia with the same segment label share the network of the first.
+   */
   regroup(): void {
     this.#routes = [];
     const bySegment = new Map<string, Network>();
@@ -190,7 +194,7 @@ export class Joints {
   }
 }
 
-/** Which topics of a pattern a ganglion can carry is known only when they arrive. */
+/** A pattern cannot be checked against the filters: its topics are known only when they arrive. */
 function mayBring({ ganglion }: Joint, target: TopicPattern): boolean {
   return isPattern(target) || ganglion.capable(target);
 }

@@ -1,15 +1,18 @@
-/** Marking: what a plexus notes on messages that are transmitted on it, if its options ask for it. */
+/**
+ * Adds the trace context and a timestamp to outgoing messages, if the plexus's options ask for
+ * them.
+ */
 import type { Impulse } from "../impulse.ts";
 import { currentTrace, type TraceContext } from "../trace-context.ts";
 
-/** Each costs messages of this plexus some bytes and time, but other messages nothing. */
+/** Each option adds some bytes and time to the messages of this plexus only. */
 export interface MarkingOptions {
   /**
-   * Called for each message that is transmitted on this plexus. Returns the trace it belongs to, which
-   * receivers find in `impulse.trace`. Invalid trace contexts are omitted.
+   * Called for each message that is transmitted on this plexus. Returns the message's trace
+   * context, which receivers find in `impulse.trace`. Invalid trace contexts are omitted.
    */
   readonly traceContext?: (() => Partial<TraceContext> | undefined) | undefined;
-  /** Tells receivers when a message was transmitted, in `impulse.sentAt`. Default: false. */
+  /** Adds the send time to each message; receivers find it in `impulse.sentAt`. Default: false. */
   readonly timestamps?: boolean | undefined;
 }
 

@@ -6,23 +6,25 @@ import { type KeptOptions, keptOptionTable } from "./kept/options.ts";
 import type { MarkingOptions } from "./marking.ts";
 
 export interface PlexusBaseOptions extends GanglionOptions, MarkingOptions {
-  /** How much it keeps of neurons with `keep`, all together. */
+  /**
+   * Limits for the kept values (retained messages) that this plexus sends, of all neurons together.
+   */
   readonly kept?: KeptOptions | undefined;
   /**
-   * What it tells programs that look at the network (`plexo/network`): everything, all but the
-   * schemas of its types, or nothing. Default: `full`.
+   * What this plexus reveals to programs that inspect the network (`plexo/network`): everything,
+   * everything but the schemas of its types, or nothing. Default: `full`.
    */
   readonly visibility?: Visibility | undefined;
   /**
-   * For a program that only watches: `ready` of others does not wait for it. `messages` suits a
-   * logger: it gets everything that it reacts to. `network` is for looking only at who is there and
-   * at kept values: messages that wait in a pair for its peer stay queued. NATS and programs with
-   * plexo 0.1 ignore this option.
+   * Makes this program a passive subscriber: `ready` in other programs does not wait for it.
+   * `messages` suits a logger, which receives everything that it reacts to. `network` is for a
+   * program that only inspects nodes and kept values: messages that a pair has queued for its peer
+   * stay queued. NATS and programs with plexo 0.1 ignore this option.
    */
   readonly watches?: Watching | undefined;
 }
 
-/** How much a plexus says about itself. */
+/** How much a plexus reveals about itself to programs that inspect the network. */
 export type Visibility = "full" | "no-schemas" | "hidden";
 
 export const visibilities: readonly Visibility[] = ["full", "no-schemas", "hidden"];

@@ -1,4 +1,4 @@
-/** Reach: the receivers of a plexus's messages, as far as its ganglia know them. */
+/** Counts the receivers that a plexus can reach, as far as its ganglia know them, for `ready`. */
 
 import { UsageError } from "../errors.ts";
 import type { Joint } from "./joint.ts";
@@ -8,7 +8,7 @@ export class Reach {
   readonly #joints: Joints;
   readonly #receptorCount: (topic: string) => number;
 
-  /** @param receptorCount How many reactants a topic has here. */
+  /** @param receptorCount The number of local reactants of a topic. */
   constructor(joints: Joints, receptorCount: (topic: string) => number) {
     this.#joints = joints;
     this.#receptorCount = receptorCount;
@@ -24,8 +24,8 @@ export class Reach {
   }
 
   /**
-   * The number of receivers behind external ganglia if there are any, else of those in this process.
-   * Undefined if a ganglion cannot know.
+   * The number of receivers behind the external ganglia or, without such ganglia, in this process.
+   * Undefined if a ganglion cannot count its receivers.
    */
   receivers(topic: string): number | undefined {
     const outgoing = this.#outgoing(topic);
@@ -39,15 +39,12 @@ export class Reach {
     return sum;
   }
 
-  /** How many of the receivers only watch. */
+  /** How many of the receivers are passive subscribers. */
   watchers(topic: string): number {
     return this.#outgoing(topic).reduce((sum, joint) => sum + joint.watchers(topic), 0);
   }
 
-  /**
-   * Whether anybody reacts to the topic, here or behind a ganglion, and does not only watch, as far as the
-   * ganglia know.
-   */
+  /** Whether the topic may have a subscriber that is not passive, here or behind a ganglion. */
   mayHaveReceivers(topic: string): boolean {
     if (this.#receptorCount(topic) > 0) return true;
     return capable(this.#joints.all, topic).some(
@@ -64,13 +61,15 @@ export class Reach {
   }
 
   /**
-   * True when a message sent now would be on its way to `receivers`, or by each ganglion to one.
-   * @throws {UsageError} if a ganglion cannot count what is asked for.
-   * @throws why a ganglion could not be opened, if there will never be enough receivers without it.
+   * True if a message sent now would reach `receivers` receivers or, by default, one behind each
+   * ganglion.
+   * @throws {UsageError} if a ganglion cannot count its receivers.
+   * @throws the error of a ganglion that failed to open, if there will never be enough receivers
+   *   without it.
    */
   isReady(topic: string, receivers: number | undefined): boolean {
     if (receivers === undefined) {
-      // All are asked: one that could not be opened must show while another still waits.
+      // Check all ganglia, so that one that failed to open throws even while another still waits.
       const waiting = this.#outgoing(topic).filter((joint) => !joint.isReady(topic));
       return waiting.length === 0;
     }
@@ -80,12 +79,15 @@ export class Reach {
         details: { topic, receivers },
       });
     }
-    // Watchers are in both numbers, and can leave a place to others.
+    // Both numbers include passive subscribers, which can give up their slots to others.
     if (count < receivers) this.#checkPossible(topic, receivers - this.watchers(topic));
     return count >= receivers;
   }
 
-  /** @throws why a ganglion could not be opened, if the others can never have so many receivers. */
+  /**
+   * @throws the error of a ganglion that failed to open, if the others can never have enough
+   *   receivers.
+   */
   #checkPossible(topic: string, receivers: number): void {
     let possible = 0;
     let failure: { readonly cause: unknown } | undefined;

@@ -1,10 +1,10 @@
-/** Routes: the joints that a message may go to. One for all topics that have the same. */
+/** The ganglia that a message may go to. Topics with the same ganglia share one instance. */
 import type { Joint } from "./joint.ts";
 import type { Network } from "./loops/network.ts";
 
 export class Routes {
   readonly joints: readonly Joint[];
-  /** The networks that the external ones of these reach, each once. */
+  /** The distinct networks that the external ones of these ganglia reach. */
   readonly networks: readonly Network[];
 
   constructor(joints: readonly Joint[]) {
@@ -13,15 +13,15 @@ export class Routes {
     this.networks = [...new Set(external.map(({ network }) => network))];
   }
 
-  /** True if one of `joints` is external. */
+  /** True if one of the ganglia is external. */
   get leavesProcess(): boolean {
     return this.networks.length > 0;
   }
 
   /**
-   * Selects the first ready ganglion of each network, and none for the network of `source`, where
-   * the message came from. While all links to one plexus are broken it selects each of them: nobody
-   * knows which will be back first.
+   * Selects the first ready ganglion of each network, and none for `source`, the network that the
+   * message came from. While all links to one plexus are down it selects all of them, because any
+   * may reconnect first.
    */
   onePerNetwork(topic: string, source: Network | undefined): readonly Joint[] {
     const chosen = new Map<Network, Joint>();

@@ -1,13 +1,11 @@
-/**
- * Within: waits for a limited time for something that may never happen, such as a server coming back.
- */
+/** A bounded wait for something that may never happen, such as a server coming back. */
 import { systemClock } from "../io/clock.ts";
 import { makeGate } from "../waiting/gate.ts";
 
-/** The longest time that a subscription takes to count as being in effect. */
+/** After this time, an unconfirmed subscription counts as being in effect. */
 export const inEffectMsMax = 2_000;
 
-/** Resolves when the promise is settled, but after `timeoutMs` at the latest. */
+/** Resolves when the promise settles, or after `timeoutMs`. */
 export async function within(timeoutMs: number, promise: Promise<void>): Promise<void> {
   const tooLate = makeGate();
   const timer = systemClock.startTimer(timeoutMs, tooLate.open);

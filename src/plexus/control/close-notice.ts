@@ -1,21 +1,21 @@
-/** Goodbye: the last words of a plexus and of those inside it, said when they can be heard. */
+/** Sends the close notice of a plexus and its nested plexuses once their transports are open. */
 import { systemClock } from "../../io/clock.ts";
 
-/** Joining a group or connecting takes less; an address that does not answer is not waited for. */
+/** Enough to join a multicast group or to connect. An unreachable address is not awaited longer. */
 const patienceMs = 500;
 const stepMs = 10;
 
-/** The kept values of one plexus. */
+/** The control router of a closing plexus. */
 export interface Leaving {
-  /** True while its goodbye has to go to all, because some followers may not be known yet. */
+  /** True while the notice must be broadcast, because some subscribers may not be known yet. */
   readonly isNewSender: boolean;
-  /** True while one of its transports would not carry that to all. */
+  /** True while one of its transports cannot reach all peers yet. */
   readonly isOpening: boolean;
-  /** Says that what it keeps is no longer valid. What others say is still passed on. */
+  /** Announces that its kept values are stale. It still forwards the control messages of others. */
   goodbye(): void;
 }
 
-/** @param endsMs When the time to close is over. Half of it is left for the transports. */
+/** @param endsMs The deadline for closing. At least half of the time is left for the transports. */
 export async function sayGoodbye(all: readonly Leaving[], endsMs: number): Promise<void> {
   const startedMs = systemClock.nowMs();
   const untilMs = startedMs + Math.min(patienceMs, (endsMs - startedMs) / 2);
@@ -23,7 +23,7 @@ export async function sayGoodbye(all: readonly Leaving[], endsMs: number): Promi
     all.some(({ isNewSender }) => isNewSender) && all.some(({ isOpening }) => isOpening);
   while (isTooEarly() && systemClock.nowMs() < untilMs) await pause(stepMs);
   for (const each of all) each.goodbye();
-  // From plexus to plexus it takes some microtasks.
+  // A notice takes a few microtasks to pass between nested plexuses.
   if (all.length > 1) await pause(0);
 }
 

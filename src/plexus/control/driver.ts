@@ -1,4 +1,4 @@
-/** Conversation: what is said on some lines about what plexuses keep. */
+/** Runs the protocol for kept values on a set of channels, with a real clock and timer. */
 import type { Clock } from "../../io/clock.ts";
 import { Drive } from "../../io/drive.ts";
 import type { PlexusId } from "../../protocol/kept/message.ts";
@@ -15,11 +15,11 @@ export class Conversation {
     this.#clock = clock;
     this.talk = new KeptTalk({ id, lines: () => this.lines });
     this.#drive = new Drive(this.talk, perform, clock);
-    // The connections decide whether the process stays alive.
+    // Only connections keep the process alive.
     this.#drive.unref();
   }
 
-  /** Calls the protocol, and then performs its outputs. */
+  /** Calls the protocol, and then carries out its outputs. */
   act(action: (talk: KeptTalk<unknown>, nowMs: number) => void): void {
     action(this.talk, this.#clock.nowMs());
     this.#drive.settle();

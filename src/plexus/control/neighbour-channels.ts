@@ -1,7 +1,7 @@
 /**
- * Neighbours: the connections of a plexus, each as a line of its own. Descriptions of the network are
- * passed on from each to all others. Messages are not: subscribers of one publisher, for example, do
- * not hear each other.
+ * Splits the control channel of a ganglion into one channel for each connection. The plexus then
+ * relays network descriptions between its connections, which it does not do for messages: the
+ * subscribers of one publisher, for example, receive nothing from each other.
  */
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { Talk } from "../../ganglion/talk.ts";
@@ -10,7 +10,7 @@ import { PlexusLine } from "../kept/plexus-line.ts";
 
 const nobody: ReadonlySet<string> = new Set();
 
-/** Represents plexuses that may connect while a ganglion is being opened. */
+/** A placeholder for the peers that may still connect while a ganglion is opening. */
 class Doorway extends PlexusLine {
   override get peers(): ReadonlySet<string> {
     return nobody;
@@ -75,7 +75,7 @@ class Neighbourhood {
 export class Neighbours {
   #hoods = new Map<PlexusLine, Neighbourhood>();
 
-  /** The lines to all neighbours on some lines. If all hear everything, this is the line itself. */
+  /** Returns a channel for each neighbour. A shared channel, such as multicast, is not split. */
   linesOn(lines: readonly PlexusLine[]): readonly PlexusLine[] {
     const before = this.#hoods;
     this.#hoods = new Map();
@@ -87,7 +87,7 @@ export class Neighbours {
     });
   }
 
-  /** The line by which a peer was heard. */
+  /** The channel to one peer of a ganglion. */
   lineTo(line: PlexusLine, peer: string | undefined): PlexusLine {
     const hood = this.#hoods.get(line);
     return peer === undefined || hood === undefined ? line : hood.lineTo(peer);

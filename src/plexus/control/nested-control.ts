@@ -1,4 +1,4 @@
-/** Passage: carries talk between a plexus and one that is joined to it. */
+/** Carries control messages between a nested plexus and its parent. */
 import type { Talk } from "../../ganglion/talk.ts";
 
 export class Passage implements Talk {
@@ -13,7 +13,7 @@ export class Passage implements Talk {
   /**
    * @param side The plexus on this side.
    * @param innerId The id of the inner plexus.
-   * @param hear Passes a message to the other side.
+   * @param deliver Passes a message to the other side.
    */
   constructor(
     side: "inner" | "outer",
@@ -28,7 +28,7 @@ export class Passage implements Talk {
   attend(): void {}
 
   say(_topic: string, message: Uint8Array): undefined {
-    // Later, because the other side may answer at once, while this one is still speaking.
+    // Deferred, because the other side may reply synchronously, while this side is still sending.
     queueMicrotask(() => this.#hear(message, this.name));
   }
 }

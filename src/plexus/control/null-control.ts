@@ -1,4 +1,7 @@
-/** The talk of a ganglion that carries none: others may be there, and cannot be asked. */
+/**
+ * The stand-in for a ganglion that carries no control messages: it may have peers, but cannot query
+ * them.
+ */
 import type { Talk } from "../../ganglion/talk.ts";
 
 export const muteTalk: Talk = {

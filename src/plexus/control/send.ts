@@ -1,4 +1,4 @@
-/** Sends the messages of the protocol for kept values to other plexuses. */
+/** Filters, encodes and sends control messages to other plexuses. */
 
 import { encodeKeptMessage } from "../../protocol/kept/codec.ts";
 import type { KeptMessage } from "../../protocol/kept/message.ts";
@@ -8,13 +8,13 @@ import { reservedTopicOf } from "./reserved-topics.ts";
 import { onlyPermitted } from "./snapshot-filter.ts";
 import { toldParts } from "./split-snapshot.ts";
 
-/** A way of the protocol. In a plexus all lines are of this class. */
+/** A route of the protocol. In a plexus, all its channels are `ControlChannel`s. */
 export interface LineWay {
   readonly line: PlexusLine;
   readonly peer: string | undefined;
 }
 
-/** @returns A promise while there is no room for more. */
+/** @returns A promise while the transport has no room for more. */
 export function say({ line, peer }: LineWay, given: KeptMessage): Wait {
   const { talk } = line;
   if (given.kind === "follow" && reservedTopicOf(given.topic)?.invitesPeers) talk.call?.();
@@ -30,7 +30,7 @@ export function say({ line, peer }: LineWay, given: KeptMessage): Wait {
   return wait;
 }
 
-/** Sends one message after the other, each made when there is room for it. */
+/** Sends messages in order, and creates each only when the transport has room for it. */
 export async function tell(way: LineWay, messages: Iterator<KeptMessage>): Promise<void> {
   for (let next = messages.next(); next.done !== true; next = messages.next()) {
     await say(way, next.value);

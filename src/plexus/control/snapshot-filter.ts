@@ -1,10 +1,13 @@
-/** Lets descriptions of types go only where messages of these types may go. */
+/**
+ * Applies topic filters to the snapshots of reserved topics: a description or offer goes only where
+ * the messages of its topic may go.
+ */
 
 import type { KeptMessage } from "../../protocol/kept/message.ts";
 import { readObject } from "./json-object.ts";
 import { isReserved } from "./reserved-topics.ts";
 
-/** Returns the message without the descriptions that must not be sent. */
+/** Returns the message without the values that concern filtered topics. */
 export function onlyPermitted<M extends KeptMessage>(
   message: M,
   takes: (topic: string) => boolean,
@@ -15,8 +18,8 @@ export function onlyPermitted<M extends KeptMessage>(
 }
 
 /**
- * Whether a description may go where these topics may go. Descriptions of later versions, with other
- * members, must also name the topic that they are about.
+ * Whether a description or offer passes a topic filter. The descriptions of later versions may have
+ * other members, but must also name their topic in `topic`.
  */
 export function isPermitted(bytes: Uint8Array, takes: (topic: string) => boolean): boolean {
   const { kind, topic } = readObject(bytes) ?? {};

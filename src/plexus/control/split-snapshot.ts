@@ -1,10 +1,11 @@
-/** Told parts: splits a message of kept values that is too long for a transport. */
+/** Splits a snapshot that exceeds the message size limit of a transport. */
 import { encodeKeptMessage } from "../../protocol/kept/codec.ts";
 import type { Told } from "../../protocol/kept/message.ts";
 
 /**
- * Returns the message in parts, encoded. A value that is too long by itself is followed by a part
- * without it; otherwise the follower would ask for it again and again. The transport reports it.
+ * Yields the encoded parts. A value that is too large by itself is followed by the same part
+ * without it; otherwise the subscriber would request it forever. The transport reports the
+ * oversized part.
  */
 export function* toldParts(told: Told, bytesMax: number): Generator<Uint8Array> {
   const bytes = encodeKeptMessage(told);

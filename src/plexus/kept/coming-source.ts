@@ -1,4 +1,4 @@
-/** ComingSource: takes the place of a state's source while its code is loaded. */
+/** Stands in for the source of a state while its code is loading. */
 import { systemClock } from "../../io/clock.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
 import { Registration, type Subscription } from "../../subscription.ts";
@@ -17,11 +17,11 @@ export class ComingSource<T> implements StateSource<T> {
       if (this.#isClosed) source.close();
       return source.ready;
     });
-    // If nobody reads `ready`, its failure is not an unhandled rejection.
+    // If the program never reads `ready`, its failure must not be an unhandled rejection.
     this.#ready.catch(() => {});
   }
 
-  /** Waiting for it keeps the process alive, because the timers that end it do not. */
+  /** Reading it keeps the process alive until it settles, because the protocol's timers do not. */
   get ready(): Promise<StateReadiness> {
     if (!this.#isAwaited) {
       this.#isAwaited = true;

@@ -1,6 +1,6 @@
 /**
- * Feed: gives a reactant the values that are kept, each when nothing else waits for it. So they take no
- * place in its queue, and a slow reactant loses none.
+ * Replays kept values to a reactant, one at a time and only while the reactant is idle. The values
+ * therefore take no room in its queue, and a slow reactant loses none.
  */
 
 import type { Impulse } from "../../impulse.ts";
@@ -19,11 +19,11 @@ export class Feed {
   readonly #receptor: Receptor;
   readonly #ledger: Ledger;
   readonly #isKept: (waiting: Waiting) => boolean;
-  /** The newest of each sender and key. */
+  /** The newest value of each sender and key. */
   readonly #waiting = new Map<string, Waiting & { readonly context: AsyncContext }>();
   #isRunning = false;
 
-  /** @param isKept Whether a value that has waited still holds. */
+  /** @param isKept Whether a value that has waited is still current. */
   constructor(
     neuron: Neuron,
     receptor: Receptor,
@@ -47,7 +47,7 @@ export class Feed {
     for (const place of this.#waiting.keys()) {
       await this.#receptor.idle();
       if (this.#receptor.isClosed) return;
-      // A newer one may have taken its place meanwhile.
+      // A newer value may have replaced it meanwhile.
       const waiting = this.#waiting.get(place);
       this.#waiting.delete(place);
       if (waiting === undefined || !this.#isKept(waiting)) continue;

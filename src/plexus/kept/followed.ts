@@ -1,4 +1,7 @@
-/** Followed: the kept values of one neuron, for all states and reactants here that follow them. */
+/**
+ * The local copy of one neuron's kept values, shared by all states and reactants that subscribe to
+ * it.
+ */
 
 import { originOfText, textOfOrigin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
@@ -13,10 +16,10 @@ import { callSafely } from "../../waiting/call-safely.ts";
 import type { Waiting } from "./feed.ts";
 import { StoredValue } from "./stored-value.ts";
 
-/** The most values that are kept, of all senders together. */
+/** The most values that a replica holds, of all senders together. */
 export const followedValuesMax = 100_000;
 
-/** Gets the values that are kept, as they come. */
+/** Receives kept values as they arrive. */
 export type Taker = (value: unknown, impulse: Impulse) => void;
 
 export class Followed {
@@ -27,25 +30,27 @@ export class Followed {
   readonly ready: Promise<StateReadiness>;
   /** How many kept values have arrived. */
   keptCount = 0;
-  /** True once all senders have sent what they keep, or were given up. */
+  /** True once all senders have sent their snapshots, or have timed out. */
   hasHeardAll = false;
-  /** Resolves when the senders know that their messages are wanted here. */
+  /** Resolves when the subscription to the live messages is in effect at the senders. */
   inEffect: Promise<void> = Promise.resolve();
   #isReady: (readiness: StateReadiness) => void = () => {};
   #failed: (cause: Error) => void = () => {};
   readonly #watchers = new Map<Registration, (key: string) => unknown>();
   /** The keys whose listeners are about to be called, with the context of the last change. */
   readonly #changed = new Map<string, AsyncContext>();
-  /** The states and reactants that use it. */
+  /** The states and reactants that use this replica. */
   readonly #users = new Set<object | Taker>();
-  /** Takers that were not given a stale value, by key. They get it if it is certain again. */
+  /**
+   * The keys whose stale values a listener has not been given. It gets them if they become fresh.
+   */
   readonly #withheld = new Map<Taker, Set<string>>();
   readonly #unused: () => void;
   readonly #stored: StoredValue;
 
   /**
-   * @param own The id of the plexus.
-   * @param unused Called when the last user has gone.
+   * @param ownId The id of this plexus.
+   * @param onUnused Called when the last user has been removed.
    */
   constructor(neuron: Neuron, own: string, ledger: Ledger, unused: () => void) {
     this.neuron = neuron;
@@ -60,7 +65,7 @@ export class Followed {
       this.#isReady = resolve;
       this.#failed = reject;
     });
-    // If nobody reads `ready`, its failure is not an unhandled rejection.
+    // If the program never reads `ready`, its failure must not be an unhandled rejection.
     this.ready.catch(() => {});
   }
 
@@ -68,18 +73,18 @@ export class Followed {
     this.#isReady({ isComplete: isSure, missingCount: missing.length });
   }
 
-  /** Adds a user, until `leave`. */
+  /** Adds a user, until `remove`. */
   add(user: object | Taker): void {
     this.#users.add(user);
   }
 
   leave(user: object | Taker): void {
-    // "as": a state has nothing there.
+    // "as": a state has no entry in this map.
     this.#withheld.delete(user as Taker);
     if (this.#users.delete(user) && this.#users.size === 0) this.#unused();
   }
 
-  /** Gives it the existing values, except those of senders that may be gone. */
+  /** Passes the existing values to a listener, except the stale ones. */
   tellAll(taker: Taker): void {
     const { entry, impulse: stored } = this.#stored;
     if (entry && stored) taker(entry.value, stored);
@@ -89,8 +94,8 @@ export class Followed {
   }
 
   /**
-   * Whether a value that has waited for a taker still holds. If its sender may be gone, the taker gets
-   * it once that is certain again.
+   * Whether a value that has waited for a listener is still current. If it is stale, the listener
+   * gets it once it is fresh again.
    */
   isKept(taker: Taker, { value, impulse: { label } }: Waiting): boolean {
     if (this.#stored.entry?.value === value) return true;
@@ -116,19 +121,22 @@ export class Followed {
     }
   }
 
-  /** True while the last message that a server has stored would be useful. */
+  /** True while a message stored by a server would be used. */
   get wantsStored(): boolean {
     return this.hasHeardAll && this.#stored.isWanted;
   }
 
-  /** A server has stored this. If there are keys, only the senders know what is still valid. */
+  /**
+   * Accepts a message that a server has stored, unless it has a key: only the senders know which
+   * keys are still valid.
+   */
   tookStored(value: unknown, impulse: Impulse): void {
     if (this.neuron.keyOf(value) !== "" || !this.#stored.take(value, impulse)) return;
     this.#change("");
     this.took(value, impulse);
   }
 
-  /** A sender has sent all that it keeps. */
+  /** A snapshot of this sender has arrived. */
   told(sender: string): void {
     if (this.#stored.told(sender)) this.#change("");
   }
@@ -139,19 +147,19 @@ export class Followed {
     for (const user of this.#users) if (typeof user === "function") user(value, impulse);
   }
 
-  /** Nothing changes any more. @param why Rejects `ready`, if that still waits. */
+  /** Ends all subscriptions. @param error Rejects `ready`, if that is still pending. */
   end(why: Error): void {
     this.#failed(why);
     this.#users.clear();
     for (const registration of [...this.#watchers.keys()]) registration.unsubscribe();
   }
 
-  /** The side of a state. */
+  /** Creates the source that a `State` reads from. */
   sourceFor<T>(): StateSource<T> {
     const user = {};
     this.add(user);
     const own = new Set<Subscription>();
-    // "as": by contract, what comes under the neuron's topic is a T.
+    // "as": by contract, the values of the neuron's topic have the type T.
     const view = this.view as View<T>;
     const stored = (): SourceEntry<T> | undefined =>
       this.#stored.entry as SourceEntry<T> | undefined;
@@ -189,7 +197,7 @@ export class Followed {
     };
   }
 
-  /** Listeners are called soon, but not while the protocol is running, because they may transmit. */
+  /** Calls the listeners in a microtask, not while the protocol runs, because they may transmit. */
   #change(key: string): void {
     if (this.#changed.size === 0) queueMicrotask(() => this.#tellChanges());
     this.#changed.set(key, captureContext());

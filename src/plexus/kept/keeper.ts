@@ -1,4 +1,4 @@
-/** Keeper: the last message of each key, of all neurons with `keep` that are transmitted in a plexus. */
+/** Holds the last message of each key, for all neurons with `keep` that a plexus transmits. */
 import type { Origin } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
 import { fieldsOf } from "../../impulse-fields.ts";
@@ -7,16 +7,16 @@ import type { Crossing } from "../crossing.ts";
 
 /** Notified of changes. */
 export interface KeeperWatcher {
-  /** The first message of a topic is kept. */
+  /** The first message of a topic has been stored. */
   keepsFrom(topic: string, shelf: Shelf): void;
-  /** A message is no longer kept. */
+  /** A message has been withdrawn. */
   withdrew(topic: string, sequence: number): void;
 }
 
 const nothing = new Uint8Array(0);
 
 export class Keeper {
-  /** Undefined until somebody follows, or may follow. */
+  /** Undefined until the control code is loaded. */
   watcher: KeeperWatcher | undefined;
   readonly #origin: Origin;
   readonly #space: ShelfSpace;
@@ -27,20 +27,20 @@ export class Keeper {
     this.#space = new ShelfSpace(limits);
   }
 
-  /** By topic; only those on which something was ever kept. */
+  /** The cache of each topic that has ever had a value. */
   get shelves(): ReadonlyMap<string, Shelf> {
     return this.#shelves;
   }
 
   /**
-   * Keeps a message that is transmitted here, if its topic is kept.
-   * @returns True if it is the first one of its topic.
+   * Stores a message that is transmitted on this plexus, if its topic is kept.
+   * @returns True if it is the first message of its topic.
    * @throws {CodecError} if it cannot be encoded.
-   * @throws {UsageError} if it has no key, or the plexus keeps too much already.
+   * @throws {UsageError} if it has no key, or the cache is full.
    */
   keep(crossing: Crossing, impulse: Impulse): boolean {
     const { topic, sequence, kept: neuron } = crossing;
-    // With an id it comes from a plexus inside this one, which keeps it.
+    // A message with an id comes from a nested plexus, which keeps it.
     if (neuron === undefined || impulse.label !== undefined) return false;
     crossing.encode(impulse);
     const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
@@ -51,7 +51,7 @@ export class Keeper {
     shelf.keep(key, { sequence, payload, fields: fieldsOf(impulse) ?? nothing });
     crossing.sequence += 1;
     impulse.label = this.#origin.label(sequence);
-    // A program that starts later may want it.
+    // Not an unclaimed message: a program that starts later may subscribe to it.
     impulse.claim();
     if (known !== undefined) return false;
     this.#shelves.set(topic, shelf);
@@ -59,7 +59,7 @@ export class Keeper {
     return true;
   }
 
-  /** Stops keeping the value of a key. False if there is none. */
+  /** Removes the value of a key. Returns false if there is none. */
   withdraw(crossing: Crossing, key: string): boolean {
     const shelf = this.#shelves.get(crossing.topic);
     if (shelf?.has(key) !== true) return false;

@@ -38,20 +38,20 @@ export class KeptValues implements ControlHandler {
   }
 
   /**
-   * What a state of the neuron shows.
-   * @param early Messages that came before this code was there.
+   * Creates the source for a state of the neuron.
+   * @param early Messages that arrived while this code was loading.
    */
   sourceOf<T>(neuron: Neuron<T>, early: Iterable<EarlyMessage> = []): StateSource<T> {
     const followed = this.#follow(neuron);
     for (const { value, impulse } of early) {
-      // What this plexus itself still keeps is there already.
+      // The replica already has the values that this plexus still keeps.
       const isOwn = impulse.label && this.#senderOf(impulse.label) === this.#host.origin.text;
       if (isOwn !== true) this.#heard(followed, value, impulse);
     }
     return followed.sourceFor<T>();
   }
 
-  /** Gives a receptor of the neuron the values kept now, in addition to its messages. */
+  /** Replays the kept values of a neuron to a receptor, in addition to its live messages. */
   feed(neuron: Neuron, receptor: Receptor, { ended }: Subscription): void {
     const followed = this.#follow(neuron);
     const taker: Taker = (value, impulse) => feed.take(value, impulse);
@@ -77,7 +77,7 @@ export class KeptValues implements ControlHandler {
         followed.end(new ClosedError("the state was closed before it was ready"));
       },
     );
-    // First, so that the others send new messages before the kept ones.
+    // Subscribe before requesting the snapshot, to miss no update.
     const hear = (value: unknown, impulse: Impulse): void => this.#heard(followed, value, impulse);
     const subscription = !isReserved(topic)
       ? this.#host.addReceptor(neuron, new Receptor(neuron, hear, {}))
@@ -90,12 +90,12 @@ export class KeptValues implements ControlHandler {
     return followed;
   }
 
-  /** Whether messages of a topic are taken note of here. */
+  /** Whether a replica records the messages of a topic. */
   isFollowing(topic: string): boolean {
     return this.#followed.has(topic);
   }
 
-  /** An ordinary message has arrived. */
+  /** A live message has arrived. */
   #heard(followed: Followed, value: unknown, { label }: Impulse): void {
     const { name: topic } = followed.neuron;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
@@ -105,7 +105,7 @@ export class KeptValues implements ControlHandler {
     });
   }
 
-  /** Nearly all messages come from the sender of the one before. */
+  /** Caches the last sender, because nearly all messages have the same sender as the one before. */
   #senderOf(label: Label): PlexusId {
     const { originHigh, originLow } = label;
     const isSame = originLow === this.#last.originLow && originHigh === this.#last.originHigh;
@@ -113,7 +113,7 @@ export class KeptValues implements ControlHandler {
     return this.#last.text;
   }
 
-  /** A kept value has arrived. */
+  /** Decodes a value from a snapshot, and adds it to the replica. */
   valueReceived(topic: string, sender: PlexusId, { sequence, payload, fields }: KeptValue): void {
     const followed = this.#followed.get(topic);
     if (followed === undefined) return;
@@ -147,7 +147,7 @@ export class KeptValues implements ControlHandler {
     for (const followed of this.#followed.values()) void this.#seekStored(followed);
   }
 
-  /** Asks servers for what they have stored, if no sender has sent a value. */
+  /** Fetches the last message that servers have stored, if no sender has sent a value. */
   async #seekStored(followed: Followed): Promise<void> {
     const { neuron } = followed;
     if (!followed.wantsStored || isReserved(neuron.name)) return;
@@ -166,7 +166,7 @@ export class KeptValues implements ControlHandler {
 
   async #becameReady(followed: Followed, output: ReadyOutput): Promise<void> {
     followed.hasHeardAll = true;
-    // All messages from now on should arrive, also from senders that keep nothing.
+    // Once the state is ready, all messages must arrive, even from senders that keep nothing.
     await followed.inEffect;
     await this.#seekStored(followed);
     followed.becameReady(output);
@@ -182,7 +182,7 @@ export class KeptValues implements ControlHandler {
       if (result === "full") followed.ledger.dropped("queue-full", 1, fullError(neuron));
       return result;
     } catch (cause) {
-      this.#failed(neuron.name, "the key of a kept value cannot be found", cause);
+      this.#failed(neuron.name, "the key of a kept value cannot be computed", cause);
       return "old";
     }
   }
@@ -206,8 +206,8 @@ export class KeptValues implements ControlHandler {
 
 function fullError({ name: topic }: Neuron): UsageError {
   return new UsageError(
-    `the state of ${topic} is full with ${followedValuesMax} values, or ${sendersMax} senders; let senders ` +
-      "withdraw some",
+    `the state of ${topic} is full (at most ${followedValuesMax} values and ${sendersMax} senders); ` +
+      "the senders have to withdraw some values",
     { details: { topic, followedValuesMax, sendersMax } },
   );
 }

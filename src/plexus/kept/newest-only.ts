@@ -1,15 +1,15 @@
-/** NewestOnly: keeps a reactant from getting a kept value twice, or an older one after a newer one. */
+/** Prevents a reactant from getting a kept value twice, or an older value after a newer one. */
 import { forgetOldest } from "../../forget-oldest.ts";
 import { textOfOrigin } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
 import type { Neuron } from "../../neuron.ts";
 
-/** With more keys and senders than this, those longest unchanged are forgotten. */
+/** Beyond this many pairs of sender and key, the least recently updated are evicted. */
 const rememberedMax = 100_000;
 
 export class NewestOnly {
   readonly #neuron: Neuron;
-  /** The number of the last message, by sender and key. */
+  /** The sequence number of the last message, by sender and key. */
   readonly #last = new Map<string, number>();
 
   constructor(neuron: Neuron) {

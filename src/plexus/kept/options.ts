@@ -1,9 +1,12 @@
-/** How much a plexus keeps. */
+/** The size limits of a plexus's last-value cache. */
 import type { OptionTable } from "../../checks/options.ts";
 import { checkCount } from "../../checks/ranges.ts";
 import type { KeptLimits } from "../../protocol/kept/shelf.ts";
 
-/** Limits for what a plexus keeps of neurons with `keep`. Beyond them, `transmit` rejects. */
+/**
+ * Limits for the kept values (retained messages) that a plexus sends. Beyond them, `transmit`
+ * rejects.
+ */
 export interface KeptOptions {
   /** Maximum number of keys. Default: 10,000. */
   readonly keysMax?: number | undefined;

@@ -1,4 +1,4 @@
-/** PlexusLine: a ganglion as the talk about kept values sees it. */
+/** A ganglion, or the link to the parent plexus, as a channel for control messages. */
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { Talk } from "../../ganglion/talk.ts";
 import type { Line } from "../../protocol/kept/line.ts";
@@ -6,7 +6,7 @@ import type { Wait } from "../../waiting/wait.ts";
 import { isReserved } from "../control/reserved-topics.ts";
 
 export class PlexusLine implements Line {
-  /** Undefined for the way to the plexus around this one. */
+  /** Undefined for the channel to the parent plexus. */
   readonly ganglion: Ganglion | undefined;
   readonly talk: Talk;
 
@@ -43,13 +43,13 @@ export class PlexusLine implements Line {
     return this.talk.isHeld;
   }
 
-  /** As `Talk` does. */
+  /** See `Talk.say`. */
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
     return this.talk.say(topic, message, peer);
   }
 
   takes(topic: string): boolean {
-    // Filters apply to the types that are described; see `onlyPermitted`.
+    // For a reserved topic, the filters apply to each value instead; see `onlyPermitted`.
     return (isReserved(topic) || this.ganglion?.capable(topic)) ?? true;
   }
 }

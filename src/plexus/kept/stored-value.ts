@@ -1,6 +1,6 @@
 /**
- * StoredValue: the last message of a topic that a server has stored. It is used while no sender has
- * sent a value, because its own sender may be gone.
+ * The last message of a topic that a server has stored. It is a fallback until a live sender sends
+ * a value, because its own sender may be gone.
  */
 import { textOfOrigin } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
@@ -9,18 +9,18 @@ import type { SourceEntry } from "../../state.ts";
 export class StoredValue {
   #found: { readonly entry: SourceEntry<unknown>; readonly impulse: Impulse } | undefined;
   /**
-   * Senders that have sent all that they keep. Anything else that a server has from them was
+   * The senders whose snapshots have arrived. Any other value that a server has from them was
    * withdrawn.
    */
   readonly #tellers: Set<string>;
   #isOver = false;
 
-  /** @param own The plexus itself, which knows what it keeps. */
+  /** @param ownId The id of this plexus, which knows its own values. */
   constructor(own: string) {
     this.#tellers = new Set([own]);
   }
 
-  /** True while it would be useful, and is not known. */
+  /** True while there is neither a stored value nor a value from a live sender. */
   get isWanted(): boolean {
     return !this.#isOver && this.#found === undefined;
   }
@@ -33,7 +33,7 @@ export class StoredValue {
     return this.#found?.impulse;
   }
 
-  /** @returns False if it is of no use. */
+  /** @returns False if the value is not needed, or was withdrawn. */
   take(value: unknown, impulse: Impulse): boolean {
     const { label } = impulse;
     const sender = label && textOfOrigin(label);
@@ -43,7 +43,10 @@ export class StoredValue {
     return true;
   }
 
-  /** @returns True if its sender was this one, so that it is gone. */
+  /**
+   * Records that a sender's snapshot has arrived.
+   * @returns True if the stored value came from that sender, and has therefore been removed.
+   */
   told(sender: string): boolean {
     if (this.#found === undefined) {
       if (!this.#isOver) this.#tellers.add(sender);
@@ -54,7 +57,7 @@ export class StoredValue {
     return true;
   }
 
-  /** There is a value from a sender that was heard. */
+  /** Discards the stored value for good, because a live sender has sent data. */
   end(): void {
     this.#isOver = true;
     this.#found = undefined;

@@ -1,20 +1,20 @@
-/** Turns the samples of a type into what its plexus reports. */
+/** Converts the activity samples of a type into the form in which its plexus reports them. */
 import type { Pace, TypeActivity } from "./activity.ts";
 import type { ActivityDescription, PaceDescription } from "./description.ts";
 
-/** A shorter burst of messages has no usual interval. */
+/** A burst of messages that is shorter than this has no typical interval. */
 const spanMsMin = 900;
-/** A shorter series may be one batch of a sender whose next one is far off. */
+/** A shorter series may be a single batch, from a sender whose next batch comes much later. */
 const seriesMsMin = 2_250;
-/** This many gaps suffice if they are about equal, */
+/** The number of gaps needed to predict the next message, if the gaps are about equal. */
 const regularCountMin = 2;
-/** and this many if they are not. Of random gaps, 1 in 300 is then three times the longest. */
+/** The same for unequal gaps. Of random gaps, 1 in 300 is then three times the longest so far. */
 const irregularCountMin = 10;
 /** Sampling makes equal gaps differ by this much. */
 const jitterMs = 1_000;
-/** A message is overdue after this many times the longest gap so far, */
+/** A message is overdue after this multiple of the longest gap so far. */
 const overdueFactor = 3;
-/** but not sooner than this. */
+/** No message is overdue sooner than this. */
 const overdueMsMin = 2_500;
 
 export function describeActivity(type: TypeActivity): ActivityDescription {

@@ -1,7 +1,7 @@
 /**
- * Activity: when each type was last sent and received, and how often that usually happens. A timer
- * compares counters that exist anyway, so that no message has to read the clock. It has to run
- * before anybody asks: `plexo why` is started after the failure.
+ * Records when each type was last sent and received, and at what intervals. A timer samples
+ * counters that exist anyway, so that no message has to read the clock. The timer runs even without
+ * an observer, because users start `plexo why` after the failure.
  */
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Receptor } from "../../receptor.ts";
@@ -11,17 +11,17 @@ import type { Crossing } from "../crossing.ts";
 const sampleMsMin = 500;
 /** With more types, samples are taken less often. */
 const typesPerMs = 4;
-/** The weight of earlier gaps in the usual interval. */
+/** The weight of earlier gaps in the moving average of the interval. */
 const decay = 0.8;
 
-/** The times at which a counter was seen to have grown. */
+/** The timing of messages, from the samples in which their counter had grown. */
 export class Pace {
   readonly firstMs: number;
   lastMs: number;
   gapCount = 0;
   gapMsMin: number = Number.POSITIVE_INFINITY;
   gapMsMax = 0;
-  /** Their quotient is the usual interval. */
+  /** `recentMs / recentCount` is the typical interval. */
   recentMs = 0;
   recentCount = 0;
 
@@ -44,9 +44,9 @@ export class Pace {
 
 /** The time for which a busy reactant or handler has finished no call. */
 export class Stall {
-  /** Undefined while it is not busy. */
+  /** Undefined while the reactant or handler is idle. */
   sinceMs: number | undefined;
-  /** The longest one that has ended. */
+  /** The longest stall that has ended. */
   longestMs = 0;
   #finishedCount = 0;
 
@@ -75,24 +75,24 @@ export class TypeActivity {
   failingCount = 0;
   sent: Pace | undefined;
   arrived: Pace | undefined;
-  /** The oldest of its reactants, or that of its handler. */
+  /** The oldest stall of its reactants, or the stall of its handler. */
   stall: Stall | undefined;
   requests: RequestStats | undefined;
 }
 
-/** What is sampled. */
+/** The counters that are sampled. */
 export interface ActivitySource {
   crossings(): Iterable<Crossing>;
   requests(): Readonly<Record<string, RequestStats>> | undefined;
   answers(topic: string): boolean;
-  /** Called after each sample of the timer. */
+  /** Called after each periodic sample. */
   sampled(): void;
 }
 
 export class Activity {
   readonly #source: ActivitySource;
   readonly #types = new WeakMap<Crossing, TypeActivity>();
-  /** By reactant; those of handlers by type. */
+  /** Keyed by receptor, or by synapse for a request handler. */
   readonly #stalls = new WeakMap<Receptor | Crossing, Stall>();
   #timer: Pick<ClockTimer, "cancel"> | undefined;
 
@@ -122,7 +122,7 @@ export class Activity {
       Activity.#plan(reference, Math.max(sampleMsMin, typeCount / typesPerMs));
       activity.#source.sampled();
     });
-    // "as": the caller holds it.
+    // "as": the caller holds a strong reference.
     (reference.deref() as Activity).#timer = timer;
   }
 
@@ -171,7 +171,7 @@ export class Activity {
     if (isSame && oldest === type.stall && endedOf(requests) === endedOf(type.requests)) return;
     if (sent > 0) type.sent = type.sent?.add(sent, nowMs) ?? new Pace(nowMs);
     if (arrived > 0) type.arrived = type.arrived?.add(arrived, nowMs) ?? new Pace(nowMs);
-    // One reactant that always fails is a failure, even beside others that succeed.
+    // A reactant that always fails counts as failing, even if other reactants succeed.
     const hasSucceeded = finished > failures * (handler ? 1 : receptors.length);
     type.failingCount = hasSucceeded ? 0 : type.failingCount + failures + undecodable;
     type.version += 1;
@@ -186,7 +186,7 @@ export class Activity {
     type.requests = requests;
   }
 
-  /** @returns Undefined unless it is busy. */
+  /** @returns Undefined if the reactant or handler is idle. */
   #stall(
     owner: Receptor | Crossing,
     isBusy: boolean,

@@ -1,4 +1,4 @@
-/** Announced schema: the schema of a codec in the form in which a plexus sends it. */
+/** Converts the schema of a codec into the form in which a plexus announces it. */
 import type { Neuron } from "../../neuron.ts";
 import type { Schema } from "../../schema.ts";
 import type { SchemaText } from "./description.ts";
@@ -8,20 +8,20 @@ const textLengthMax = 64 * 1024;
 /** A larger descriptor set is not sent. */
 const descriptorBytesMax = 192 * 1024;
 
-/** Undefined if there is none, if it is too large, or if the codec is encrypted. */
+/** Undefined if the codec has no schema, has one that is too large, or is encrypted. */
 export function announcedSchemaOf(codec: Neuron["codec"] | undefined): SchemaText | undefined {
   if (codec === undefined || codec.isSecret === true) return undefined;
   try {
     const schema: Partial<Schema> = codec.schema ?? {};
     const { notation, text } = schema;
-    // A codec of the program may have anything there.
+    // A custom codec may have any values in these members.
     if (typeof notation !== "string" || typeof text !== "string") return undefined;
     const descriptors = descriptorsOf(schema);
     if (text.length <= textLengthMax) return { notation, text, ...descriptors };
     // plexo 0.2 requires the member `text`.
     return descriptors && { notation, text: "", ...descriptors };
   } catch {
-    // Some schemas can check values, but not be written down.
+    // Some schemas can validate values, but have no text.
     return undefined;
   }
 }

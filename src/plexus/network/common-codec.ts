@@ -1,16 +1,16 @@
-/** Common codec: the codec of a topic, if all its messages that are sent here have the same schema. */
+/** Finds the codec whose schema is announced for a topic that several neurons may share. */
 import type { Neuron } from "../../neuron.ts";
 import type { Crossing } from "../crossing.ts";
 
 type Codec = Neuron["codec"];
 
 /**
- * A program may have several neurons of one topic, perhaps to read an older version. If their schemas
- * differ, none is published, because reading a message by the wrong one may give a wrong value. This
- * cannot happen with JSON Schemas, whose messages name their members.
+ * A program may have several neurons for one topic, perhaps to read an older version. If their
+ * schemas differ, none is announced, because decoding with the wrong schema may give a wrong value.
+ * JSON Schemas are exempt, since JSON messages name their members.
  */
 export class CommonCodecs {
-  /** Writing out a schema can take long. */
+  /** A cache, because serializing a schema can be slow. */
   readonly #texts = new WeakMap<Codec, string>();
 
   of({ neuron, otherCodecs }: Pick<Crossing, "neuron" | "otherCodecs">): Codec | undefined {
@@ -20,7 +20,7 @@ export class CommonCodecs {
     return [...otherCodecs].every((other) => this.#textOf(other) === text) ? codec : undefined;
   }
 
-  /** Empty if there is none, or it does not matter. */
+  /** Empty if the codec has no schema, or a JSON Schema. */
   #textOf(codec: Codec): string {
     let text = this.#texts.get(codec);
     if (text === undefined) {
@@ -36,7 +36,7 @@ function textOf(codec: Codec): string {
     const { schema } = codec;
     return schema === undefined || schema.notation === "json-schema" ? "" : schema.text;
   } catch {
-    // Some schemas can check values, but have no text.
+    // Some schemas can validate values, but have no text.
     return "";
   }
 }

@@ -1,4 +1,7 @@
-/** Description: what a plexus says about itself, and about each type that it uses, while somebody looks. */
+/**
+ * The wire format in which a plexus describes itself and its types to observers, with its
+ * validation.
+ */
 import { CodecError } from "../../errors.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
@@ -14,80 +17,81 @@ export type Description =
 export interface NodeDescription {
   readonly kind: "node";
   readonly name: string;
-  /** The name of the computer; "" where a program cannot know it, as in a browser. */
+  /** The host name; "" where a program cannot know it, as in a browser. */
   readonly host: string;
-  /** Of plexo. */
+  /** The version of plexo. */
   readonly version: string;
-  /** What runs the program, with its version. */
+  /** The JavaScript runtime, with its version. */
   readonly runtime: string;
-  /** The names of its ganglia to other processes, without secrets. */
+  /** The names of its external ganglia, without credentials. */
   readonly transports: readonly string[];
-  /** How many types it uses. If fewer are described, it uses too many. */
+  /** How many types it uses. If fewer are described, it has exceeded the limit. */
   readonly typeCount: number;
-  /** Its ganglia to other processes, in the order of `transports`. */
+  /** Its external ganglia, in the order of `transports`. */
   readonly links: readonly LinkDescription[];
-  /** True if it wants topics by patterns, and so forwards those that it does not know yet. */
+  /** True if it subscribes to patterns, and so forwards topics that it does not know yet. */
   readonly hasPatterns?: boolean | undefined;
-  /** How many patterns. If fewer are described, filters hide the others. Absent in plexo 0.2. */
+  /** The number of patterns. If fewer are described, filters hide the rest. Absent in plexo 0.2. */
   readonly patternCount?: number | undefined;
   /** Its monotonic clock when it sent this; `ActivityDescription` uses that clock. Absent in 0.2. */
   readonly clockMs?: number | undefined;
-  /** True while it is still writing out its schemas. */
+  /** True while it is still serializing its schemas. */
   readonly isPartial?: boolean | undefined;
 }
 
-/** A ganglion, and the plexuses that it hears. */
+/** One ganglion (transport) of a node, and the peers that it receives from. */
 export interface LinkDescription {
-  /** The id by which others know it; absent if it has none. */
+  /** The id by which peers know this ganglion; absent if it has none. */
   readonly id?: string | undefined;
-  /** The ids of those whose messages arrive through it; absent if all hear all, as with multicast. */
+  /** The ids of the peers that it receives from; absent on a shared medium, such as multicast. */
   readonly hears?: readonly string[] | undefined;
   /**
-   * Where all hear all: only those with the same one do. A NATS prefix, or a fingerprint of a
-   * multicast key.
+   * On a shared medium, only nodes with the same realm receive each other's messages. A NATS
+   * prefix, or the fingerprint of a multicast key.
    */
   readonly realm?: string | undefined;
-  /** Peers that do not describe themselves: those with plexo 0.1, and foreign ones. */
+  /** Peers that do not describe themselves: programs with plexo 0.1, and non-plexo clients. */
   readonly strangers?: readonly string[] | undefined;
   /** True if its filters exclude some types. */
   readonly isFiltered?: boolean | undefined;
-  /** True if it sends no messages, like a pub/sub node without an address of its own. */
+  /** True if it is receive-only, like a pub/sub node without an address of its own. */
   readonly onlyListens?: boolean | undefined;
 }
 
 export interface TypeDescription {
   readonly kind: "type";
   readonly topic: string;
-  /** How many messages it has sent to other processes since it started. */
+  /** How many messages the plexus has sent to other processes since it started. */
   readonly sentCount: number;
-  /** How many a second, recently; absent while that is not known. */
+  /** The recent send rate; absent while it is unknown. */
   readonly perSecond?: number | undefined;
-  /** When it sent the last one, by its clock; absent if that was before somebody looked. */
+  /** When it sent the last message, by its own clock; absent if that was before it was observed. */
   readonly lastSentMs?: number | undefined;
   /** How many reactants it has. */
   readonly reactantCount: number;
-  /** How often they were called. */
+  /** How often the reactants were called. */
   readonly deliveredCount: number;
-  /** For how long none of them has finished; absent if none is busy. */
+  /** For how long no reactant has finished a call; absent if none is busy. */
   readonly busyMs?: number | undefined;
-  /** How many messages wait for them. */
+  /** How many messages are queued for the reactants. */
   readonly waitingCount: number;
   /** True if it is forwarded from one network to another. */
   readonly isForwarded?: boolean | undefined;
-  /** How many receivers it has, not counting those that only watch; absent if it cannot know. */
+  /** The number of receivers, without passive subscribers; absent if the plexus cannot know it. */
   readonly receiverCount?: number | undefined;
   /** How many receivers `ready` waits for; absent if it does not wait. */
   readonly awaitedCount?: number | undefined;
-  /** The topic of its answers to questions of this type; absent if it answers none. */
+  /** The reply topic for requests of this type; absent if the plexus has no handler for them. */
   readonly answerTopic?: string | undefined;
-  /** The transports whose filters exclude it. */
+  /** The transports whose filters exclude this type. */
   readonly withheldFrom: readonly string[];
   /**
-   * Present if `topic` is a pattern: `listens` if reactants want it, else `forwards`. As a type without
-   * counts, a pattern passes the same filters as topics, and plexo 0.2 ignores it.
+   * Present if `topic` is a pattern: `listens` if reactants subscribe to it, else `forwards`. A
+   * pattern is described as a type without counts, so it passes the same filters as topics, and
+   * plexo 0.2 ignores it.
    */
   readonly patternUse?: string | undefined;
-  /** How many messages a second arrive; absent if that is not known, or if they have stopped. */
+  /** Incoming messages per second; absent if the rate is unknown, or the messages have stopped. */
   readonly arrivalsPerSecond?: number | undefined;
   /** Absent in plexo 0.2, and for a type without traffic. */
   readonly activity?: ActivityDescription | undefined;
@@ -99,7 +103,7 @@ export interface ActivityDescription {
   readonly arrived?: PaceDescription | undefined;
   /** Messages that came through a ganglion. */
   readonly receivedCount?: number | undefined;
-  /** Calls of reactants, or of the handler, that have ended, and those of them that threw. */
+  /** Calls of reactants, or of the request handler, that have ended, and how many of them threw. */
   readonly finishedCount?: number | undefined;
   readonly failedCount?: number | undefined;
   readonly undecodableCount?: number | undefined;
@@ -116,7 +120,7 @@ export interface ActivityDescription {
 
 /** The timing of messages. */
 export interface PaceDescription {
-  /** When the last one was noticed. */
+  /** When a sample last showed a new message. */
   readonly lastMs: number;
   /** The recent average; absent after a single message or burst. */
   readonly intervalMs?: number | undefined;
@@ -125,32 +129,32 @@ export interface PaceDescription {
 }
 
 interface StallDescription {
-  /** No call has finished since then. */
+  /** No call has finished since this time. */
   readonly sinceMs: number;
-  /** The longest such time that has ended. */
+  /** The longest stall that has ended. */
   readonly longestMs: number;
 }
 
-/** What has gone wrong recently, with one topic or, without `topic`, with connections. */
+/** The recent incidents of one topic or, without `topic`, of the connections. */
 interface TroublesDescription {
   readonly kind: "troubles";
   readonly topic?: string | undefined;
   readonly troubles: readonly Trouble[];
-  /** When it said so, by its clock. */
+  /** When the plexus sent this, by its own clock. */
   readonly toldMs?: number | undefined;
 }
 
-/** Separate from the type, which is sent again whenever its counts change. */
+/** Separate from the type's description, which is sent again whenever its counts change. */
 interface SchemaDescription extends SchemaText {
   readonly kind: "schema";
   readonly topic: string;
 }
 
-/** A schema as it is sent. */
+/** A schema as a plexus announces it. */
 export interface SchemaText {
   /** The language of `text`: `json-schema`, `avro`, `protobuf` or `capnp`. */
   readonly notation: string;
-  /** Empty if it is too long to send, and `descriptorSet` is not. */
+  /** Empty if the text is too long to send, but `descriptorSet` fits. */
   readonly text: string;
   /** For `protobuf`: the full name of the message. */
   readonly typeName?: string | undefined;
@@ -163,7 +167,7 @@ type Check = (value: unknown) => boolean;
 const isText: Check = (value) => typeof value === "string";
 const isNumber: Check = (value) => Number.isFinite(value) && (value as number) >= 0;
 const isCount: Check = (value) => Number.isSafeInteger(value) && isNumber(value);
-/** The times that a `Date` can have. */
+/** Within the range of a `Date`. */
 const isTime: Check = (value) => isNumber(value) && (value as number) <= 8.64e15;
 const mayLack = (check: Check): Check => {
   return (value) => value === undefined || check(value);
@@ -273,7 +277,7 @@ type Checks<T> = Readonly<Record<keyof T, Check>>;
 
 /** Unknown fields are ignored: a later version may have more. */
 function passes(value: Readonly<Record<string, unknown>>, checks: Record<string, Check>): boolean {
-  // Without an array of entries: this runs for each of thousands of descriptions a second.
+  // Avoids `Object.entries`: this runs for thousands of descriptions per second.
   for (const name in checks) if (checks[name]?.(value[name]) !== true) return false;
   return true;
 }
@@ -292,11 +296,11 @@ function readDescription(bytes: Uint8Array): Description | undefined {
   if (value === undefined || typeof kind !== "string" || !Object.hasOwn(checksOf, kind)) {
     return undefined;
   }
-  // "as": the checks are made of the same interfaces.
+  // "as": the checks are typed by the same interfaces.
   return passes(value, checksOf[kind] ?? {}) ? (value as unknown as Description) : undefined;
 }
 
-/** The key of a description. A topic has a dot in it, and no space. */
+/** The key of a description. The keys cannot collide: a topic contains a dot, and no space. */
 export const keyOf = {
   node: "",
   type: (topic: string): string => topic,

@@ -1,13 +1,13 @@
-/** Removes what only its owner may know from names of transports, and from texts with such names. */
+/** Removes credentials from transport names, and from texts that contain such names. */
 
-/** Users may give URLs as names, with a password before the last @, or a token behind the ?. */
+/** Users may give URLs as names, with a password before the last @, or a token after the ?. */
 export function withoutLogin(name: string): string {
   const [place = "", options] = name.replace(/:\/\/.*@/s, "://").split("?", 2);
   const isHarmless = options !== undefined && /^(?:bind|interface=[^&=]*)$/.test(options);
   return isHarmless ? `${place}?${options}` : place;
 }
 
-/** The same for each URL in a text. */
+/** Removes the credentials from each URL in a text. */
 export function withoutLogins(text: string): string {
   return text.replace(/:\/\/\S+/g, (url) => {
     let end = url.length;

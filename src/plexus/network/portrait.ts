@@ -1,6 +1,6 @@
 /**
- * Portrait: what this plexus says about itself and its types. It updates this from time to time while
- * somebody looks, so that messages cost nothing more.
+ * Builds the descriptions of this plexus and its types, and stores those that have changed in a
+ * cache. It polls while the plexus is observed, so that messages cost nothing extra.
  */
 import { systemClock } from "../../io/clock.ts";
 import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
@@ -11,19 +11,19 @@ import { SchemaRoom } from "./schema-room.ts";
 import { isAboutValue, type Trouble, type Troubles } from "./troubles.ts";
 import { type Sight, TypePortrait } from "./type-portrait.ts";
 
-/** The plexus that is described. */
+/** The data about the plexus that is described. */
 export interface Sitter {
   node(): Omit<NodeDescription, "kind" | "typeCount">;
-  /** All types that it knows. */
+  /** All types that the plexus knows. */
   types(nowMs: number): Iterable<Sight>;
-  /** True if a transport cannot tell observers to wait for this plexus, as with NATS. */
+  /** True if a transport cannot make observers wait for this plexus, as with NATS. */
   mayBeMissed(): boolean;
   /** Brings the counts of `troubles` up to date. */
   recountTroubles(): void;
   /** The transports whose filters exclude a topic. */
   withheldFrom(topic: string): readonly string[];
   readonly troubles: Pick<Troubles, "version" | "byTopic">;
-  /** False if schemas are withheld, and with them what errors say about values. */
+  /** False if schemas are withheld, and with them the error texts that describe values. */
   readonly tellsSchemas: boolean;
 }
 
@@ -31,11 +31,11 @@ export interface Sitter {
 const typesMax = 10_000;
 /** How many of the latest troubles of each topic are sent. */
 const troublesMax = 8;
-/** How often it looks at its transports, which seldom change. */
+/** How often the node description is refreshed; transports seldom change. */
 const nodeIntervalMs = 500;
 /**
- * An observer that cannot know who is there waits 250 ms for replies. Schemas that take longer than
- * this to write out follow in later looks.
+ * An observer that cannot know its peers waits 250 ms for replies. Schemas that are not serialized
+ * within this budget follow in later updates.
  */
 const schemasMsMax = 50;
 const noFields = new Uint8Array(0);
@@ -43,7 +43,7 @@ const noFields = new Uint8Array(0);
 export class Portrait {
   readonly shelf: Shelf = new Shelf(
     networkTopic,
-    // A type has three keys; those of troubles alone are few.
+    // A type has three keys, and few topics have only troubles.
     new ShelfSpace({ keysMax: 4 * typesMax, bytesMax: Number.POSITIVE_INFINITY }),
   );
   readonly #sitter: Sitter;
@@ -63,20 +63,20 @@ export class Portrait {
     this.#sitter = sitter;
   }
 
-  /** How many types were looked at last, also those that are not used. */
+  /** How many types the last update examined, including unused ones. */
   get seenCount(): number {
     return this.#seenCount;
   }
 
-  /** True if the last look has left schemas for the next one. */
+  /** True if the last update has left schemas for the next one. */
   get isPartial(): boolean {
     return this.#isPartial;
   }
 
   /**
-   * Puts on the shelf what has changed.
-   * @param isAsked True if somebody is about to get the current state.
-   * @returns False if nothing has.
+   * Stores the descriptions that have changed in the cache.
+   * @param isRequested True if an observer is about to get a snapshot.
+   * @returns False if nothing has changed.
    */
   look(nowMs: number, isAsked = false): boolean {
     const { latest } = this.shelf;
@@ -97,7 +97,7 @@ export class Portrait {
       if (type === undefined && this.#types.size >= typesMax) continue;
       gone.delete(topic);
       if (type === undefined) {
-        // A new type was not there at the last look, so its messages were sent since.
+        // The type did not exist at the last update, so all its messages were sent since then.
         type = new TypePortrait(isFirst ? sentCount : 0, nowMs);
         this.#types.set(topic, type);
       }
@@ -122,7 +122,9 @@ export class Portrait {
     return this.shelf.latest !== latest;
   }
 
-  /** @param isAsked If so, it is sent again with the time: a newcomer computes ages from it. */
+  /**
+   * @param isRequested If true, resends it with the time, from which a new observer computes ages.
+   */
   #lookAtNode(isAsked: boolean): void {
     const state = { typeCount: this.#typeCount, isPartial: this.#isPartial || undefined };
     const node = { kind: "node", ...this.#sitter.node(), ...state } as const;
@@ -132,7 +134,7 @@ export class Portrait {
     this.#keep({ ...node, clockMs: Math.round(systemClock.nowMs()) });
   }
 
-  /** Nobody looks any more. Earlier counts do not belong to the time of the next look. */
+  /** Call this when the last observer has left, so that later rates exclude old counts. */
   clear(): void {
     for (const topic of this.#types.keys()) this.#forget(topic);
     this.shelf.withdraw(keyOf.node, this.#sequence++);
@@ -148,7 +150,7 @@ export class Portrait {
     this.shelf.withdraw(keyOf.schema(topic), this.#sequence++);
   }
 
-  /** @returns False if the time was over before the last one. */
+  /** @returns False if the time budget ran out before the last schema. */
   #tellSchemas(types: readonly (readonly [TypePortrait, Sight])[]): boolean {
     if (types.length === 0) return true;
     const endsMs = systemClock.nowMs() + (this.#sitter.mayBeMissed() ? schemasMsMax : Infinity);
@@ -169,7 +171,9 @@ export class Portrait {
     }
   }
 
-  /** @param isAsked If so, all are told again, with the time: a newcomer judges their age by it. */
+  /**
+   * @param isRequested If true, resends all with the time, from which a new observer computes ages.
+   */
   #tellTroubles(isAsked: boolean): void {
     const { version } = this.#sitter.troubles;
     if (version === this.#troublesVersion && !isAsked) return;
@@ -190,7 +194,7 @@ export class Portrait {
     this.shelf.withdraw(keyOf.troubles(topic), this.#sequence++);
   }
 
-  /** What errors say about values goes no further than schemas do. */
+  /** Error texts that describe values are withheld whenever schemas are. */
   #permitted(trouble: Trouble): Trouble {
     const mayTell = this.#sitter.tellsSchemas || !isAboutValue(trouble);
     return mayTell ? trouble : { ...trouble, message: "" };

@@ -1,19 +1,19 @@
-/** Presence: describes this plexus to others as long as somebody looks. */
+/** Updates and publishes the description of this plexus periodically, as long as it is observed. */
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { networkTopic } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import { Portrait, type Sitter } from "./portrait.ts";
 
-/** A new type is seen within this time. */
+/** Observers see a new type within this time. */
 const lookIntervalMs = 100;
-/** With more types it looks less often. */
+/** With more types, updates are less frequent. */
 const typesPerMs = 100;
 
 export class Presence implements ControlHandler {
   readonly #router: ControlRouter;
   readonly #portrait: Portrait;
   #isKnown = false;
-  /** When it last looked for a newcomer. */
+  /** When the description was last updated for a new observer. */
   #askedMs = Number.NEGATIVE_INFINITY;
   #timer: ClockTimer | undefined;
 
@@ -24,8 +24,8 @@ export class Presence implements ControlHandler {
   }
 
   /**
-   * Somebody looks.
-   * @param isNew True for a newcomer, who gets the current state. Others get changes only.
+   * An observer has subscribed, or renewed its subscription.
+   * @param isNew True for a new observer, which gets a snapshot. The others get only changes.
    */
   subscriptionReceived(topic: string, isNew: boolean): void {
     if (topic !== networkTopic) return;
@@ -52,7 +52,7 @@ export class Presence implements ControlHandler {
       if (this.#router.hasSubscribers(networkTopic)) this.#look();
       else this.#portrait.clear();
     });
-    // The connections decide whether the process stays alive.
+    // Only connections keep the process alive.
     this.#timer.unref();
   }
 

@@ -1,4 +1,4 @@
-/** SchemaRoom: which schemas fit into the length that all may have together, and which wait until others go. */
+/** Limits the total size of the announced schemas, and tracks those that wait for room. */
 
 /** In characters. */
 const lengthTotalMax = 16 * 1024 * 1024;
@@ -8,7 +8,9 @@ export class SchemaRoom {
   readonly #awaited = new Map<string, number>();
   #lengthTotal = 0;
 
-  /** Takes room for the schema of a type, in place of that before. Returns false if there is none. */
+  /**
+   * Reserves room for a type's schema, replacing its earlier one. Returns false if it does not fit.
+   */
   take(topic: string, length: number): boolean {
     this.free(topic);
     if (!this.#fits(length)) {
@@ -26,7 +28,7 @@ export class SchemaRoom {
     this.#awaited.delete(topic);
   }
 
-  /** Whether there is room now for a schema that had none. */
+  /** Whether a schema that did not fit before would fit now. */
   hasCome(topic: string): boolean {
     const length = this.#awaited.get(topic);
     return length !== undefined && this.#fits(length);

@@ -1,4 +1,4 @@
-/** What a plexus knows about itself, for its portrait. */
+/** Collects the data with which a plexus describes itself: its process, transports and types. */
 import { version } from "../../version.ts";
 import type { Crossing } from "../crossing.ts";
 import type { Joint } from "../joint.ts";
@@ -11,7 +11,7 @@ import type { Sitter } from "./portrait.ts";
 import type { Troubles } from "./troubles.ts";
 import type { Sight } from "./type-portrait.ts";
 
-/** The receivers for which a call of `ready` waits. */
+/** A pending call of `ready`. */
 export interface Awaited {
   readonly topic: string;
   readonly receiverCount: number;
@@ -19,27 +19,25 @@ export interface Awaited {
 
 export interface WantedPattern {
   readonly pattern: string;
-  /** False if only `adapt` wants it. */
+  /** False if only `adapt` subscribes to it. */
   readonly isListened: boolean;
 }
 
-/** The parts of a plexus. */
+/** The parts of a plexus from which the data is read. */
 export interface SitterParts {
-  /** The name that the program gave it, if it did. */
+  /** The `name` option, if the program gave one. */
   readonly name: string | undefined;
   readonly tellsSchemas: boolean;
   readonly joints: () => readonly Joint[];
   readonly crossings: () => Iterable<Crossing>;
   readonly awaited: () => Iterable<Awaited>;
-  /**
-   * How many receivers a topic has, not counting those that only watch; undefined if it cannot know.
-   */
+  /** The number of a topic's receivers, without passive subscribers; undefined if it is unknown. */
   readonly receivers: (topic: string) => number | undefined;
   /** How many kept values of a topic have arrived. */
   readonly keptCount: (topic: string) => number;
-  /** The topic of the answers to questions of a topic; undefined if it answers none. */
+  /** The reply topic for a request topic; undefined if the plexus has no handler for it. */
   readonly answerTopic: (topic: string) => string | undefined;
-  /** Whether it forwards topics that it does not know yet. */
+  /** Whether the plexus forwards topics that it does not know yet. */
   readonly hasPatterns: () => boolean;
   readonly patterns: () => readonly WantedPattern[];
   readonly activity: Activity;
@@ -47,7 +45,7 @@ export interface SitterParts {
   readonly troubles: Troubles;
 }
 
-/** What is known of a type that was only named. */
+/** The sample of a type that has no synapse. */
 const unused = {
   sentCount: 0,
   reactantCount: 0,
@@ -60,7 +58,7 @@ const unused = {
   codec: undefined,
 } as const;
 
-/** The most strangers that are named. */
+/** The most non-plexo or plexo 0.1 peers that are listed. */
 const strangersMax = 32;
 
 export function sitterOf(parts: SitterParts): Sitter {
@@ -144,16 +142,16 @@ function linkOf({ talk, isFiltered, sends }: Joint): LinkDescription {
   };
 }
 
-/** The file of the program and its process, such as `press.js 4711`. */
+/** The file name of the program and its process id, such as `press.js 4711`. */
 function programName(): string {
-  // Without `process` in a browser.
+  // Browsers have no `process`.
   const { process } = globalThis as { readonly process?: NodeJS.Process };
   const file = process?.argv?.[1]?.split(/[\\/]/).at(-1);
   return process?.pid === undefined ? "browser" : `${file ?? "node"} ${process.pid}`;
 }
 
 function hostName(): string {
-  // A bundle for browsers cannot contain an import of it.
+  // A browser bundle cannot import `node:os`.
   const { process } = globalThis as { readonly process?: NodeJS.Process };
   return process?.getBuiltinModule?.("node:os").hostname() ?? "";
 }

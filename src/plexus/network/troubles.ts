@@ -1,4 +1,7 @@
-/** Troubles: what has gone wrong in a plexus recently, for those who ask why nothing arrives. */
+/**
+ * A bounded log of the recent incidents of a plexus, from which `why` finds out why nothing
+ * arrives.
+ */
 import { forgetOldest } from "../../forget-oldest.ts";
 import { type DropReason, dropIncident, type Incident } from "../../incident.ts";
 import type { Counts } from "../../stats.ts";
@@ -6,20 +9,22 @@ import { onOneLine } from "../../text/one-line.ts";
 import { isTopic } from "../../topic.ts";
 import { withoutLogin, withoutLogins } from "./logins.ts";
 
-/** Incidents that repeat each other. */
+/** A group of equal incidents. */
 export interface Trouble {
   /** The reason why messages were dropped, or else the kind of the incident. */
   readonly what: string;
   /** The `code` of the incident, if it has one. */
   readonly code?: string | undefined;
-  /** Of the last one; empty if it may contain something that must not leave this program. */
+  /**
+   * The text of the last incident; empty if it may contain data that must not leave this program.
+   */
   readonly message: string;
   readonly count: number;
-  /** When the last one happened, by the clock of the program. */
+  /** When the last incident happened, by the clock of the program. */
   readonly lastMs: number;
   readonly ganglion?: string | undefined;
   readonly remote?: string | undefined;
-  /** True if messages were dropped before a reactant, rather than before a connection. */
+  /** True if the messages were dropped at the queue of a reactant, rather than of a connection. */
   readonly isAtReactant?: boolean | undefined;
 }
 
@@ -27,7 +32,7 @@ interface Entry extends Trouble {
   readonly topic: string | undefined;
   /** The part of `count` that the counters show, but no incident has reported yet. */
   readonly unreportedCount: number;
-  /** Of a refused subscription: how many messages had been received when it was first recounted. */
+  /** For a refused subscription: how many messages had been received at its first recount. */
   receivedCount?: number;
 }
 
@@ -40,12 +45,12 @@ const readLengthMax = 4_000;
 const aboutValues: readonly string[] = ["undecodable", "transmit-failed"];
 
 export class Troubles {
-  /** Keyed by what makes them equal. */
+  /** Keyed by the members that make incidents equal. */
   readonly #troubles = new Map<string, Entry>();
   readonly #isSecret: (topic: string) => boolean;
   #version = 0;
 
-  /** @param isSecret Whether only those who have a key can read the messages of a topic. */
+  /** @param isSecret Whether the messages of a topic are encrypted. */
   constructor(isSecret: (topic: string) => boolean) {
     this.#isSecret = isSecret;
   }
@@ -58,13 +63,13 @@ export class Troubles {
   add(incident: Incident): void {
     const { kind, reason, code, topic, ganglion, remote, count = 1 } = incident;
     const what = reason ?? kind;
-    // A peer that comes again has another port.
+    // A peer that reconnects has another port.
     const place = remote?.replace(/:\d+$/, "");
     const isAtReactant = code === "reactant-queue";
     const key = JSON.stringify([what, topic, ganglion, place, code]);
     const before = this.#troubles.get(key);
     const counted = Math.min(count, before?.unreportedCount ?? 0);
-    // As the last one, so that it is forgotten last.
+    // Move it to the end, so that it is evicted last.
     this.#troubles.delete(key);
     this.#troubles.set(key, {
       topic,
@@ -83,9 +88,9 @@ export class Troubles {
   }
 
   /**
-   * Repeated incidents are reported together, up to an hour late. This adds those that are held back
-   * to the latest trouble of their kind. It also removes a refused subscription once messages arrive
-   * again.
+   * Repeated incidents are reported in batches, up to an hour late. This adds the held-back counts
+   * to the latest trouble of their kind. It also removes a refused subscription once messages
+   * arrive again.
    */
   recount(countsOf: (topic: string) => Counts): void {
     const kinds = new Map<string, { key: string; entry: Entry; total: number }>();
@@ -114,7 +119,7 @@ export class Troubles {
   }
 
   #textOf({ kind, reason, message, topic }: Incident): string {
-    // These name other topics, which need not be known wherever this one is.
+    // These messages name other topics, which filters may hide from an observer of this one.
     if (kind === "nobody-listens") return "nobody reacts to it so far";
     if (reason === "unclaimed") return dropIncident(reason, 1, undefined).message;
     // A reactant may throw anything.
@@ -126,7 +131,7 @@ export class Troubles {
     return text.slice(0, messageLengthMax);
   }
 
-  /** By topic, the latest last; undefined for those that are about no topic. */
+  /** By topic, oldest first. Troubles without a topic have the key undefined. */
   byTopic(): ReadonlyMap<string | undefined, readonly Trouble[]> {
     const found = new Map<string | undefined, Trouble[]>();
     for (const entry of this.#troubles.values()) {

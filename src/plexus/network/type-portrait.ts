@@ -1,10 +1,10 @@
-/** TypePortrait: what a plexus says about one of its types, and when that has changed. */
+/** Computes the rate and busy time of one type, and decides when its description is sent again. */
 import type { Neuron } from "../../neuron.ts";
 import type { TypeActivity } from "./activity.ts";
 import { describeActivity } from "./activity-description.ts";
 import type { TypeDescription } from "./description.ts";
 
-/** A type as the plexus knows it. */
+/** The counters of a type at one moment. */
 export interface Sight {
   readonly topic: string;
   readonly sentCount: number;
@@ -14,14 +14,14 @@ export interface Sight {
   readonly waitingCount: number;
   readonly isForwarded: boolean;
   readonly receiverCount: number | undefined;
-  /** 0 if `ready` waits for nobody. */
+  /** 0 if no call of `ready` waits. */
   readonly awaitedCount: number;
   readonly answerTopic: string | undefined;
   readonly codec: Neuron["codec"] | undefined;
   /** Present if `topic` is a pattern. */
   readonly patternUse?: string | undefined;
   readonly activity?: TypeActivity | undefined;
-  /** That of `activity`, which changes in place. */
+  /** The version of `activity`, which is mutated in place. */
   readonly activityVersion?: number | undefined;
   readonly arrivalsPerSecond?: number | undefined;
 }
@@ -30,9 +30,9 @@ export interface Sight {
 const countIntervalMs = 500;
 /** Rates cover the last one to two such periods. */
 const rateWindowMs = 5_000;
-/** In a shorter time, fewer messages tell too little about the rate, */
+/** The fewest messages that give a rate before a whole window has passed. */
 const ratedCountMin = 3;
-/** and so does any number in less than this. */
+/** The shortest time that gives a rate. */
 const ratedMsMin = 400;
 
 const counted = [
@@ -64,7 +64,7 @@ export class TypePortrait {
   #windowStart: Mark;
   #windowBefore: Mark;
 
-  /** @param sentCount How many messages were sent before somebody looked. */
+  /** @param sentCount How many messages were sent before the observation started. */
   constructor(sentCount: number, nowMs: number) {
     this.#sentCount = sentCount;
     this.#windowStart = { sentCount, atMs: nowMs };
@@ -96,7 +96,7 @@ export class TypePortrait {
     if (isSame && !isRateNew && !isAsked && nowMs < this.#toldMs + countIntervalMs)
       return undefined;
     const hasSameCounts = told !== undefined && counted.every((name) => told[name] === sight[name]);
-    // While messages wait for a busy reactant, the time goes on.
+    // `busyMs` keeps growing while messages wait for a busy reactant.
     const isStuck = waitingCount > 0 && this.#busySinceMs !== undefined;
     if (hasSameCounts && !isStuck && this.#toldPerSecond === perSecond) return undefined;
     this.#told = sight;

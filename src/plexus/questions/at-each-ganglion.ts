@@ -1,9 +1,9 @@
-/** AtEachGanglion: does something for a topic at every ganglion with requests, also at later ones. */
+/** Binds a topic at every ganglion with native request/reply, including ganglia attached later. */
 
 import type { Requests } from "../../ganglion/requests.ts";
 import type { Wait } from "../../waiting/wait.ts";
 
-/** Undoes `Begin`. It may return a promise that resolves when that is in effect. */
+/** Undoes a binding. It may return a promise that resolves when that is in effect. */
 type End = () => unknown;
 type Begin = (requests: Requests, topic: string) => End;
 
@@ -12,7 +12,7 @@ export class AtEachGanglion {
   readonly #begin: Begin;
   readonly #ends = new Map<string, Map<Requests, End>>();
 
-  /** @param requestsOf Those of the ganglia that accept a topic now. */
+  /** @param requestsOf The request/reply support of the ganglia that currently accept a topic. */
   constructor(requestsOf: (topic: string) => readonly Requests[], begin: Begin) {
     this.#requestsOf = requestsOf;
     this.#begin = begin;
@@ -24,7 +24,9 @@ export class AtEachGanglion {
     this.gangliaChanged();
   }
 
-  /** @returns A promise that resolves when the end is in effect, if there is such a ganglion. */
+  /**
+   * @returns A promise that resolves when all bindings are undone; undefined if there were none.
+   */
   end(topic: string): Wait {
     const ended = [...(this.#ends.get(topic)?.values() ?? [])].map((end) => end());
     this.#ends.delete(topic);

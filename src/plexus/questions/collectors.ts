@@ -1,4 +1,4 @@
-/** Collectors: pass the replies to a request to its caller: the last one for `ask`, all for `askAll`. */
+/** Passes the replies to a request to its caller: the last one for `ask`, all for `askAll`. */
 import { AnswerError, NoAnswerError } from "../../errors.ts";
 import type { Answer } from "../../question.ts";
 
@@ -7,9 +7,9 @@ export interface Collector {
   readonly isForAll: boolean;
   /** @param consumed Call it when the caller has taken the value, so that the stream continues. */
   part(sender: string | undefined, value: unknown, consumed?: () => void): void;
-  /** Nothing more comes from this sender. */
+  /** This responder has failed, and sends nothing more. */
   failed(sender: string | undefined, error: AnswerError | NoAnswerError): void;
-  /** Nothing more comes. */
+  /** No more replies will come. */
   over(): void;
   /** The request has failed as a whole, or the caller has cancelled it. */
   abort(cause: unknown): void;
@@ -125,7 +125,7 @@ export class AllReplies implements Collector {
   #add(waiting: Waiting): void {
     if (this.#isOver) return;
     if (waiting.consumed === undefined && ++this.#uncontrolledCount > uncontrolledMax) {
-      const text = `${uncontrolledMax} replies of responders without flow control wait for the caller, and further ones are lost; read them faster`;
+      const text = `${uncontrolledMax} replies from responders without flow control are queued for the caller, and further ones are lost; read them faster`;
       this.abort(new NoAnswerError("gone", text, { details: { repliesMax: uncontrolledMax } }));
     } else this.#waiting.push(waiting);
     this.#wake();

@@ -1,11 +1,11 @@
-/** RequestCounters: the counts behind `RequestStats`, for one request type. */
+/** The counters behind `RequestStats`, for one request type. */
 import type { Histogram, RequestStats } from "../../stats.ts";
 
 const boundsMs = [0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000];
 
 export class Durations {
   sumMs = 0;
-  /** The last one counts what exceeds all bounds. */
+  /** The last bucket counts the durations that exceed all bounds. */
   readonly #counts = new Float64Array(boundsMs.length + 1);
 
   add(timeMs: number): void {

@@ -1,4 +1,7 @@
-/** Directory: announces the requests that this plexus handles, and finds the responders of others. */
+/**
+ * Service discovery: announces the request types that this plexus handles, and finds other
+ * responders.
+ */
 import { systemClock } from "../../io/clock.ts";
 import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
 import { answersTopic } from "../../protocol/questions/overtaking.ts";
@@ -12,10 +15,10 @@ export interface Listing extends Offer {
   readonly id: string;
 }
 
-/** The responder of a topic that was lost last. */
+/** The responder of a topic that was lost most recently. */
 export interface Loss extends Listing {
   readonly atMs: number;
-  /** True if it has fallen silent; false if it has withdrawn its offer. */
+  /** True if its heartbeats have stopped; false if it has withdrawn its offer. */
   readonly isSilent: boolean;
 }
 
@@ -44,7 +47,7 @@ export class Directory {
   #renewableMs = Number.POSITIVE_INFINITY;
   /** The offers of this plexus, including those that it has not announced yet. */
   readonly #own = new Map<string, Listing>();
-  /** The offers of others; subscribed to from the first request on. */
+  /** The offers of other plexuses. The first request subscribes to them. */
   #source: StateSource<Offer> | undefined;
   /** The fresh offers of others, for the topics that were looked up. */
   readonly #listings = new Map<string, readonly Listing[]>();
@@ -94,7 +97,9 @@ export class Directory {
     return entry.isStale ? "stale" : "fresh";
   }
 
-  /** Looks for new routes to responders that have fallen silent: a bridge may have restarted. */
+  /**
+   * Looks for new routes to responders whose heartbeats have stopped: a bridge may have restarted.
+   */
   renew(): void {
     this.#router.renew(answersTopic);
   }
@@ -146,7 +151,7 @@ export class Directory {
       if (now.has(listing.id)) continue;
       const isSilent = this.stateOf(listing.id, topic) === "stale";
       this.#losses.set(topic, { ...listing, atMs: systemClock.nowMs(), isSilent });
-      // Not while the kept values are reporting a change.
+      // Deferred, because the replica is still reporting this change.
       if (isSilent) queueMicrotask(() => this.renew());
     }
     this.#change();

@@ -1,4 +1,4 @@
-/** Endpoint: one request type that this plexus handles, with its queue and its handler. */
+/** One request type that this plexus handles, with its queue and its handler. */
 import type { EndpointStats, Request, ServiceEndpoint } from "../../ganglion/requests.ts";
 import { textOfOrigin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
@@ -24,7 +24,7 @@ export interface EndpointOwner {
   progressed(): void;
 }
 
-/** A client without plexo does not say how long it waits for a reply. */
+/** A non-plexo client does not send its timeout. */
 const foreignTimeoutMs = 30_000;
 /** How long the reply to a plain message waits for a subscriber, which may have just connected. */
 const subscriberMsMax = 2_000;
@@ -73,7 +73,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     });
   }
 
-  /** Handlers start after all frames of a read, which may include a cancellation. */
+  /** Handlers start only after all frames of a socket read, which may include a cancellation. */
   #schedule(): void {
     if (this.#isDue) return;
     this.#isDue = true;
@@ -113,7 +113,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   /** Sends a reply as an ordinary message. */
   readonly publish = (reply: Impulse): Wait => this.host.transmit(this.replyCrossing, reply);
 
-  /** Takes a message of a program that does not use `ask`. */
+  /** Accepts an ordinary message as a request, from a program that does not use `ask`. */
   takePlain(message: Impulse): void {
     const publish = async (reply: Impulse): Promise<void> => {
       await this.host.untilSubscribed(this.question.answered, 1, subscriberMsMax);
@@ -159,7 +159,7 @@ function timeoutOf(mark: Uint8Array | undefined): number {
   try {
     return (mark && timeoutIn(mark)) ?? foreignTimeoutMs;
   } catch {
-    // A malformed mark says nothing about the timeout.
+    // A malformed mark has no usable timeout.
     return foreignTimeoutMs;
   }
 }

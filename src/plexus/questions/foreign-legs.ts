@@ -1,4 +1,7 @@
-/** Legs for replies of programs that do not use `answer`: by a `match` function, or by a NATS inbox. */
+/**
+ * Receives the replies of programs that do not use `answer`: by a `match` function, or by a NATS
+ * inbox.
+ */
 import type { ReplyTaker, RequestFailure } from "../../ganglion/requests.ts";
 import { textOfOrigin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";

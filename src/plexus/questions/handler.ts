@@ -1,4 +1,4 @@
-/** Handler: runs the function given to `answer` for one call, and sends its replies or its error. */
+/** Runs the function given to `answer` for one call, and sends its replies or its error. */
 import { AnswerError, CodecError } from "../../errors.ts";
 import type { ArrivalNotes, Impulse } from "../../impulse.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -29,10 +29,10 @@ export interface HandlerParts extends Pick<ServiceParts, "host" | "router"> {
 const abortTexts: Readonly<Record<AbortReason, string>> = {
   cancelled: "the requester no longer waits for the reply",
   expired: "the request has timed out",
-  closing: "the plexus closes",
+  closing: "the plexus is closing",
 };
 const unreadableStatus = 400;
-/** A stream lets other work run after this time. */
+/** A reply stream yields to the event loop after this time. */
 const sliceMs = 10;
 const noMarks: ArrivalNotes = {};
 const noData = new Uint8Array(0);
@@ -42,7 +42,7 @@ export class HandlerRun {
   readonly #parts: HandlerParts;
   readonly #call: Call<Impulse>;
   readonly #startedMs: number;
-  /** Created only when it is read: that takes longer than all the rest. */
+  /** Created lazily, because that takes longer than the rest of a call. */
   #controller: AbortController | undefined;
   /** Continues a stream that waits for credit, or for its next part. */
   #wake: (() => void) | undefined;
@@ -223,7 +223,7 @@ function failureOf({ question, crossing }: HandlerParts, cause: unknown): Failur
     question.asked.codec.isSecret === true || question.answered.codec.isSecret === true;
   // Unlike the two types, errors are not encrypted.
   const told = isSecret
-    ? new AnswerError("it has failed; as its type is encrypted, it does not say why")
+    ? new AnswerError("the handler failed; the reason is withheld because its type is encrypted")
     : cause;
   const message = reasonOf(told);
   const name = told instanceof Error && typeof told.name === "string" ? told.name : "Error";
@@ -239,9 +239,9 @@ function failureOf({ question, crossing }: HandlerParts, cause: unknown): Failur
   try {
     return { ...failure, data: encodeData(question, cause.data) };
   } catch (error) {
-    const what = `the data of the AnswerError "${cause.message}" does not fit the codec failure, and was not sent`;
+    const what = `the data of the AnswerError "${cause.message}" does not fit the failure codec, and was not sent`;
     const reported = new CodecError(because(what, error), { cause: error });
-    // The line of the throw has to be fixed.
+    // Point the stack at the handler's `throw`, which is the line to fix.
     reported.stack = `${String(reported)}\n${/^\s+at [^]*/m.exec(cause.stack ?? "")?.[0] ?? ""}`;
     crossing.reactantFailed(reported);
     return failure;

@@ -28,7 +28,7 @@ import type { EndpointHandle } from "./responder.ts";
 const concurrencyDefault = 100;
 const waitingMaxDefault = 1_000;
 
-/** Of the time to close, this much is left for sending the last replies. */
+/** At most this much of the time for closing is reserved for sending the last replies. */
 const sendingMsMax = 100;
 
 /** A request type that is handled here. */
@@ -98,9 +98,12 @@ export class RequestLoader {
   /** @throws {UsageError} */
   #checkFree(topic: string): void {
     if (!this.#answered.has(topic)) return;
-    throw new UsageError(`${topic} is answered by this plexus already; end that first`, {
-      details: { topic },
-    });
+    throw new UsageError(
+      `${topic} is answered by this plexus already; unsubscribe that handler first`,
+      {
+        details: { topic },
+      },
+    );
   }
 
   replyTopicOf(topic: string): string | undefined {

@@ -1,4 +1,7 @@
-/** Offers: how plexuses announce the requests that they handle. Only control messages carry them. */
+/**
+ * The offer by which a plexus announces a request type that it handles. Only control messages carry
+ * it.
+ */
 import { CodecError } from "../../errors.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
@@ -10,7 +13,9 @@ export interface Offer {
   readonly topic: string;
   /** The reply topic. */
   readonly answer: string;
-  /** True if the responder takes call frames. Otherwise it needs notes. */
+  /**
+   * True if the responder accepts call frames. Otherwise it needs notes, the protocol of plexo 0.2.
+   */
   readonly hasSessions: boolean;
   /** See `AnswerOptions`. */
   readonly silenceMsMax: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * PendingRequest: one call of `ask` or `askAll`, from its start to its end. It has a leg for each
- * source of replies: a responder, a `match` function, or a NATS inbox.
+ * One call of `ask` or `askAll`, from its start to its end. It has a leg for each source of
+ * replies: a responder, a `match` function, or a NATS inbox.
  */
 import { AnswerError, NoAnswerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
@@ -50,7 +50,7 @@ export class PendingRequest {
   isPublished = false;
   /** How often a responder has reported that the request has not arrived. */
   unseenCount = 0;
-  /** When a responder last handed it back. */
+  /** When a responder last handed the request back without starting it. */
   handedBackMs: number = Number.NEGATIVE_INFINITY;
   readonly #owner: RequestOwner;
   #legs: readonly Leg[] = noLegs;
@@ -126,7 +126,7 @@ export class PendingRequest {
     this.complete(leg);
   }
 
-  /** Nothing more comes on a leg. */
+  /** No more replies will come on this leg. */
   complete(leg: Leg): void {
     if (this.isOver) return;
     if (this.#legs.length === 1 && this.#legs[0] === leg) this.#legs = noLegs;

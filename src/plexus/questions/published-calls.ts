@@ -20,7 +20,7 @@ export abstract class PublishedCall extends Call<Impulse> {
   readonly canHandBack = false;
   readonly isBlocked = false;
   readonly hasCredit = true;
-  /** Settles when the last reply has a place in all queues. */
+  /** Settles when the last reply has been accepted by all queues. */
   sending: Wait;
 
   constructor(message: Impulse, sender: string | undefined, { arrivedMs, leftMs }: CallTimes) {

@@ -22,7 +22,7 @@ const causes: Readonly<Record<NoReply, readonly [NoAnswerReason, string]>> = {
   gone: ["gone", "has gone; it may have acted on the request"],
   lost: [
     "gone",
-    "is there, but the request or its reply was lost with a connection; it may have acted on the request",
+    "is reachable, but the request or its reply was lost with a connection; it may have acted on the request",
   ],
   unheard: [
     "unheard",
@@ -67,7 +67,7 @@ function explain(absence: Absence): readonly [cause: string, text: string] {
   }
   const advice =
     "; call answer() with this question in another program, or give ask the option match if " +
-    "that only reacts and transmits";
+    "that program only reacts and transmits";
   const denied = ". NATS services cannot be asked: this user may not subscribe to its inbox";
   return ["never-seen", isInboxDenied ? advice + denied : advice];
 }

@@ -1,6 +1,6 @@
 /**
- * RequestService: the requests of a plexus, and its replies to those of others. It is loaded with
- * the first call of `ask` or `answer`, which spares other programs this code.
+ * Connects the requester and the responder of a plexus. The first call of `ask` or `answer` loads
+ * it, so that other programs do not pay for this code.
  */
 import type { Impulse } from "../../impulse.ts";
 import { type CallFrame, isRequesterFrame } from "../../protocol/questions/call-frame.ts";
@@ -57,7 +57,7 @@ export class RequestService implements CallEndpoint {
     return collector.reply;
   }
 
-  /** @param left Aborts when the reader leaves while it waits for a reply. */
+  /** @param stop Aborts when the caller leaves its loop while it waits for a reply. */
   async *askAll(
     question: Question,
     value: unknown,

@@ -1,4 +1,4 @@
-/** Requester: the open requests of a plexus, with their timeouts and their sessions. */
+/** The open requests of a plexus, with their timeouts and their sessions. */
 
 import type { Impulse } from "../../impulse.ts";
 import { Alarm } from "../../io/alarm.ts";
@@ -35,7 +35,7 @@ export class Requester {
   #requestCount = 0;
   readonly #sessions = new Map<number, LinkedSession>();
   #sessionCount = 0;
-  /** Rings at the next timeout or tick. It keeps the process alive while requests are open. */
+  /** Fires at the next timeout or tick. It keeps the process alive while requests are open. */
   readonly #alarm = new Alarm(systemClock, () => this.#ring());
   #timeoutAtMs = Number.POSITIVE_INFINITY;
   #tickAtMs = Number.POSITIVE_INFINITY;
@@ -88,7 +88,7 @@ export class Requester {
   receive(frame: ResponderFrame<Impulse>): void {
     const { session } = this.#sessions.get(frame.address.session) ?? {};
     if (session?.address.to !== frame.address.from) return;
-    // Only these need the time.
+    // Replies do not need the time, so they skip reading the clock.
     session.receive(frame, frame.kind === "reply" ? 0 : systemClock.nowMs());
     if (frame.kind === "welcome") this.changed();
   }

@@ -1,4 +1,4 @@
-/** ResponderLeg: the part of a request that one responder handles, in a session or with notes. */
+/** The part of a request that one responder handles, in a session or with notes (plexo 0.2). */
 import type { Impulse } from "../../impulse.ts";
 import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -16,7 +16,7 @@ import { handlerError, noReplyError } from "./request-errors.ts";
 /** Sends a request again whose handler has not started. */
 export type Repeat = (request: PendingRequest, leg: Leg, end: CallEnd) => void;
 
-/** After so many requests that did not arrive, something on the way drops them all. */
+/** After this many lost attempts, assume that something on the route drops all requests. */
 const unseenMax = 3;
 
 export class ResponderLeg implements Leg, CallSink<Impulse> {
@@ -75,7 +75,7 @@ export class ResponderLeg implements Leg, CallSink<Impulse> {
     const { name: topic } = request.question.asked;
     if (isUnheard) request.fail(this, noReplyError(topic, "unheard", this.responder));
     else if (end !== "busy" && isSafeToRepeat(end)) this.#repeat(request, this, end);
-    // "as": the other ends are safe to repeat.
+    // "as": the other outcomes are safe to repeat.
     else request.fail(this, noReplyError(topic, end as "busy", this.responder));
   }
 

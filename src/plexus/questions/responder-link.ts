@@ -1,4 +1,4 @@
-/** ResponderLink: one responder of one request type, as a requester sees it, with its sessions. */
+/** One responder of one request type, as a requester sees it, with its sessions. */
 
 import type { Impulse } from "../../impulse.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -25,9 +25,9 @@ export interface LinkParts {
   probe(responder: string, topic: string, session: number): void;
 }
 
-/** As for kept values: three heartbeats and a half. */
+/** Three and a half heartbeats, as for kept values. */
 const silenceMsDefault = 3_500;
-/** How often a probe may overtake the `welcome` before the responder is asked with notes. */
+/** How often a probe may overtake the `welcome` before requests fall back to notes (plexo 0.2). */
 const probesMax = 3;
 
 export class ResponderLink implements RequesterChannel<Impulse> {
@@ -40,7 +40,7 @@ export class ResponderLink implements RequesterChannel<Impulse> {
   #probeCount = 0;
   /** True if the first hop is a bridge that is too old for call frames. */
   #isHopOld = false;
-  /** What to do when a request is sent that had to wait for the session. */
+  /** Callbacks for requests that wait for the session, run when the request is sent. */
   #afterSending: WeakMap<Impulse, () => void> | undefined;
 
   constructor(listing: Listing, parts: LinkParts) {

@@ -1,4 +1,4 @@
-/** Responder: passes the requests of others, and of this plexus, to its endpoints. */
+/** Passes incoming requests, including those of this plexus, to the endpoints that handle them. */
 import { textOfOrigin } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
@@ -30,7 +30,9 @@ export interface EndpointHandle {
   end(): void;
 }
 
-/** How long after a blocked event loop the requests arrive that have waited in the sockets. */
+/**
+ * After the event loop was blocked, the requests that waited in sockets arrive within this time.
+ */
 const catchUpMs = 100;
 /** How long `drain` waits for a NATS server to confirm that it sends no more requests. */
 const unsubscribeMsMax = 500;
@@ -39,7 +41,7 @@ export class Responder implements EndpointOwner {
   readonly #parts: ServiceParts;
   /** The endpoints that take requests, by topic. */
   readonly #open = new Map<string, Endpoint>();
-  /** These, and ended ones whose handlers still run. */
+  /** The open endpoints, and ended ones whose handlers still run. */
   readonly #all = new Set<Endpoint>();
   readonly #sessions = new ResponderSessions<Impulse>((topic) => this.#open.get(topic));
   readonly #notes: NoteResponder;
@@ -72,7 +74,7 @@ export class Responder implements EndpointOwner {
     this.#open.set(topic, endpoint);
     this.#all.add(endpoint);
     if (this.#timer === undefined) this.#startTimer();
-    // Before the subscription below, so that both are in effect when that is.
+    // Before the subscription below, so that the service is in effect once the subscription is.
     this.#services.begin(topic);
     const take = (_: Uint8Array, message: Impulse): void => this.#published(endpoint, message);
     // A value of this process need not be encodable to be handled.
@@ -126,7 +128,8 @@ export class Responder implements EndpointOwner {
   /** An ordinary message of a request type has arrived. */
   #published(endpoint: Endpoint, message: Impulse): void {
     const { call, label } = message;
-    // A NATS request arrives once more, at one of the responders. Old messages of a stream are over.
+    // Skip NATS requests, which arrive again at one responder, and old messages replayed by a
+    // stream.
     if (call?.[0] === callRoles.request || message.isRequest || message.isReplayed) return;
     const sender = label && textOfOrigin(label);
     if (sender !== undefined && sender !== this.#parts.host.id)
@@ -198,7 +201,7 @@ export class Responder implements EndpointOwner {
   #startTimer(): void {
     this.#tickedMs = systemClock.nowMs();
     this.#timer = systemClock.startTimer(tickMs, () => this.#tick());
-    // Being ready to answer does not keep the process alive.
+    // A registered handler does not keep the process alive.
     this.#timer.unref();
   }
 

@@ -1,4 +1,4 @@
-/** ReturnChannel: sends the frames of a responder back the way that the requester's last frame came. */
+/** Sends the frames of a responder back along the route of the requester's last frame. */
 import type { Impulse } from "../../impulse.ts";
 import type { CallChannel, ResponderFrame } from "../../protocol/questions/call-frame.ts";
 import type { Hop } from "../calls/next-hop.ts";

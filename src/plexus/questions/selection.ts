@@ -1,4 +1,4 @@
-/** Selection: chooses the responders of one request type. It waits while they may still appear. */
+/** Chooses the responders for one request type, and waits while responders may still appear. */
 import { NoAnswerError } from "../../errors.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Question } from "../../question.ts";
@@ -15,7 +15,7 @@ export interface SelectionParts extends LinkParts {
 
 /** After the first offer or `welcome`, the others get this long, so that the load is shared. */
 const graceMs = 50;
-/** Within this time a new peer has sent its offers. */
+/** A new peer sends its offers within this time. */
 const introductionMs = 250;
 /** A request waits this long for a lost responder to return, or for its successor. */
 const returnMs = 1_500;
@@ -124,7 +124,7 @@ export class Selection {
 
   /**
    * Waits while a transport has no peers, and then for the offers of the first one.
-   * @returns True if it is worth asking again.
+   * @returns True if the request should be tried again.
    */
   async awaitsPeers(request: PendingRequest): Promise<boolean> {
     const { host } = this.#parts;

@@ -1,4 +1,4 @@
-/** ServiceParts: what the requester and the responder of a plexus share. */
+/** The dependencies that the requester and the responder of a plexus share. */
 import type { Note } from "../../protocol/questions/notes/note.ts";
 import type { CallRouter } from "../calls/router.ts";
 import type { RequestCounters } from "./counters.ts";

@@ -1,4 +1,4 @@
-/** TypeRequester: sends the requests of one question, and sends them again where that is safe. */
+/** Sends the requests of one type, and retries them where that is safe. */
 import { NoAnswerError, UsageError } from "../../errors.ts";
 import { remarked } from "../../ganglion/call-carrier.ts";
 import type { Requests } from "../../ganglion/requests.ts";
@@ -22,7 +22,7 @@ import { Selection, type SelectionParts } from "./selection.ts";
 
 export interface RequesterParts extends SelectionParts {
   readonly notes: NoteRequester;
-  /** Makes all messages of a reply topic arrive, also in a NATS group. */
+  /** Subscribes to all messages of a reply topic, even in a NATS queue group. */
   readonly wholeTopics: AtEachGanglion;
   countersOf(topic: string): RequestCounters;
   ended(request: PendingRequest): void;
@@ -140,7 +140,7 @@ export class TypeRequester implements RequestOwner {
   /** Responders with notes get the request as an ordinary message. */
   #sendWithNotes(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
     const impulse = remarked(request.impulse, notedMark);
-    // They would drop a message as a duplicate whose copy they have seen.
+    // Use a new id: responders that have seen the copy would drop the message as a duplicate.
     if (request.isPublished) impulse.label = undefined;
     this.#parts.host.identify(this.crossing, impulse);
     request.impulse = remarked(impulse, Uint8Array.of(callRoles.request));
@@ -177,7 +177,10 @@ export class TypeRequester implements RequestOwner {
 
   // Programs that do not use `answer`.
 
-  /** No plexus offers to handle the request. A NATS service may, or a program that `match` finds. */
+  /**
+   * No plexus offers to handle the request. Tries NATS services, and replies that `match`
+   * recognises.
+   */
   async #sendToUnknown(request: PendingRequest): Promise<void> {
     const { host } = this.#parts;
     const { asked } = this.#question;
@@ -280,10 +283,11 @@ export class TypeRequester implements RequestOwner {
 
   /** A message of the reply type has arrived. */
   #published(impulse: Impulse): void {
-    // A reply in a session belongs to its call, and an old one from a stream to none.
+    // A session reply belongs to its call, and a message replayed by a stream belongs to no
+    // request.
     if (impulse.call !== undefined || impulse.isReplayed) return;
     const sender = impulse.label && textOfOrigin(impulse.label);
-    // What a responder sends is identified by its notes.
+    // The replies of a known responder are identified by its notes.
     const isOfResponder = this.#selection.links.some(({ listing }) => listing.id === sender);
     if (sender !== undefined) this.#parts.notes.published(sender, impulse);
     const legs = [...this.#matchLegs].filter(({ isOpen }) => isOpen || !isOfResponder);
