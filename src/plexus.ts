@@ -19,20 +19,20 @@ import type { Impulse } from "./impulse.ts";
 import type { DropReason, Incident } from "./incident.ts";
 import { systemClock } from "./io/clock.ts";
 import { type Neuron, topicOf } from "./neuron.ts";
-import { Admission } from "./plexus/admission.ts";
+import { AttachedGanglia } from "./plexus/attached-ganglia.ts";
 import { PlexusBase } from "./plexus/base.ts";
 import { isCopy } from "./plexus/calls/copies.ts";
 import { Crossing } from "./plexus/crossing.ts";
+import { Deduplicator } from "./plexus/deduplicator.ts";
+import { GanglionTotals } from "./plexus/ganglion-totals.ts";
 import type { Joint } from "./plexus/joint.ts";
-import { JointCounts } from "./plexus/joint-counts.ts";
-import { Joints } from "./plexus/joints.ts";
 import { Arrivals } from "./plexus/loops/arrivals.ts";
 import { mayCircle } from "./plexus/loops/loop-guard.ts";
 import type { Network } from "./plexus/loops/network.ts";
 import type { Round } from "./plexus/loops/round.ts";
-import type { WantedPattern } from "./plexus/network/sitter.ts";
+import type { WantedPattern } from "./plexus/network/node-info.ts";
 import { type PlexusBaseOptions, plexusBaseOptionTable } from "./plexus/options.ts";
-import { Reach } from "./plexus/reach.ts";
+import { Reachability } from "./plexus/reachability.ts";
 import type { Patience } from "./queue.ts";
 import { addUp, type Counts, type Stats, sumOf } from "./stats.ts";
 import { inspectAs } from "./text/inspect-as.ts";
@@ -66,7 +66,7 @@ export class Plexus extends PlexusBase {
     inspectAs<Plexus>(this, (plexus) => ({
       name: plexus.name,
       topics: [...plexus.synapses.values()].map(({ topic }) => topic),
-      ganglia: plexus.#joints.all.map(({ ganglion }) => ganglion.name),
+      ganglia: plexus.#ganglia.all.map(({ ganglion }) => ganglion.name),
     }));
   }
 
@@ -74,13 +74,17 @@ export class Plexus extends PlexusBase {
   // editors do not suggest them.
   /** The holder of the interest that calls of `adapt` with a pattern create. */
   readonly #adapted = {};
-  readonly #joints: Joints = new Joints(this);
-  readonly #reach = new Reach(this.#joints, (topic) => this.synapses.receptorCount(topic));
-  readonly #arrivals = new Arrivals<Network>();
-  readonly #admission = new Admission(this.#joints, this.impulseOrigin, (incident, { topic }) =>
-    this.report({ ...incident, topic, ganglion: this.name }),
+  readonly #ganglia: AttachedGanglia = new AttachedGanglia(this);
+  readonly #reachability = new Reachability(this.#ganglia, (topic) =>
+    this.synapses.receptorCount(topic),
   );
-  readonly #jointCounts = new JointCounts(this.#joints);
+  readonly #arrivals = new Arrivals<Network>();
+  readonly #deduplicator = new Deduplicator(
+    this.#ganglia,
+    this.impulseOrigin,
+    (incident, { topic }) => this.report({ ...incident, topic, ganglion: this.name }),
+  );
+  readonly #ganglionTotals = new GanglionTotals(this.#ganglia);
   readonly #forwardPatience: Patience;
   /** The `lingerMs` for all its ganglia; undefined if each uses its own. */
   readonly #lingerMsOfAll: number | undefined;
@@ -98,7 +102,7 @@ export class Plexus extends PlexusBase {
       }
     } catch (cause) {
       // The caller gets no plexus that it could close, so detach the ganglia.
-      this.#joints.release();
+      this.#ganglia.release();
       throw cause;
     }
   }
@@ -110,7 +114,7 @@ export class Plexus extends PlexusBase {
 
   /** True if one of its ganglia reaches other processes. */
   get external(): boolean {
-    return this.#joints.external.length > 0;
+    return this.#ganglia.external.length > 0;
   }
 
   /**
@@ -126,7 +130,7 @@ export class Plexus extends PlexusBase {
     if (ganglion === this || this.#isInside(ganglion)) {
       throw new UsageError("a plexus cannot be joined to itself, or to a plexus that it contains");
     }
-    this.#joints.add(ganglion);
+    this.#ganglia.add(ganglion);
     this.#reroute();
     this.readinessChanged();
   }
@@ -139,18 +143,18 @@ export class Plexus extends PlexusBase {
   override async adapt(target: Neuron | TopicPattern, options?: AdaptOptions): Promise<void> {
     const topic = topicOf(target, "the target given to adapt");
     // A pattern cannot be checked against the filters: its topics are known only when they arrive.
-    if (!isPattern(topic)) this.#reach.checkCapable(topic);
+    if (!isPattern(topic)) this.#reachability.checkCapable(topic);
     await super.adapt(target, options);
   }
 
   // The path of a message.
 
-  protected override conduct(crossing: Crossing, impulse: Impulse, patience: Patience): Wait {
-    if (crossing.isLocal && crossing.hasReceptors) {
-      return crossing.transduce(impulse, patience);
+  protected override conduct(synapse: Crossing, impulse: Impulse, patience: Patience): Wait {
+    if (synapse.isLocal && synapse.hasReceptors) {
+      return synapse.transduce(impulse, patience);
     }
-    if (crossing.routes.leavesProcess) crossing.encode(impulse);
-    return this.conductOut(crossing, impulse, undefined, patience);
+    if (synapse.routes.leavesProcess) synapse.encode(impulse);
+    return this.conductOut(synapse, impulse, undefined, patience);
   }
 
   // `private` instead of `#` for speed; CONTRIBUTING.md says why.
@@ -159,23 +163,23 @@ export class Plexus extends PlexusBase {
    * that a reactant transmits immediately would overtake this one on the way to other processes.
    */
   private conductOut(
-    crossing: Crossing,
+    synapse: Crossing,
     impulse: Impulse,
     from: Ganglion | Junction | undefined,
     patience: Patience | undefined,
-    round?: Round,
+    loopCheck?: Round,
   ): Wait {
-    if (crossing.hasReceptors) impulse.claim();
-    const remote = this.#route(crossing, impulse, from, patience, round);
-    const local = crossing.transduce(impulse, patience);
+    if (synapse.hasReceptors) impulse.claim();
+    const remote = this.#route(synapse, impulse, from, patience, loopCheck);
+    const local = synapse.transduce(impulse, patience);
     if (remote !== "nobody") return both(local, remote);
     if (!impulse.isClaimed && !isCopy(impulse.call)) {
       if (from === undefined) {
-        this.#reach.checkCapable(crossing.topic);
-        checkSpelling(crossing.topic, this.synapses.wanted());
+        this.#reachability.checkCapable(synapse.topic);
+        checkSpelling(synapse.topic, this.synapses.wanted());
       }
-      crossing.dropped("unclaimed");
-      impulse.receipt?.failed(new ClosedError(`nobody reacts to ${crossing.topic} any more`));
+      synapse.dropped("unclaimed");
+      impulse.receipt?.failed(new ClosedError(`nobody reacts to ${synapse.topic} any more`));
     }
     return local;
   }
@@ -186,24 +190,24 @@ export class Plexus extends PlexusBase {
    */
   arrive(impulse: Impulse, from: Ganglion, patience?: Patience, entry?: object): Wait {
     // "as": every entry comes from `entryOf`.
-    const crossing = (entry as Crossing | undefined) ?? this.#crossingOf(impulse);
-    if (typeof crossing === "string") {
+    const synapse = (entry as Crossing | undefined) ?? this.#synapseForImpulse(impulse);
+    if (typeof synapse === "string") {
       if (impulse.isClaimed) return undefined;
-      this.droppedElsewhere(crossing, impulse.topic);
+      this.droppedElsewhere(synapse, impulse.topic);
       // A stream should redeliver a message that hit the topic limit, but not one without
       // subscribers.
-      if (crossing === "topic-limit") impulse.receipt?.failed(noPlaceError(crossing));
+      if (synapse === "topic-limit") impulse.receipt?.failed(noPlaceError(synapse));
       return undefined;
     }
-    crossing.received += 1;
+    synapse.received += 1;
     // Checked here, so that messages of this process skip the call.
-    const needsAdmission = impulse.label !== undefined || mayCircle(crossing, impulse);
-    const round = needsAdmission ? this.#admission.admit(crossing, impulse, from) : undefined;
-    if (round === "refused") return undefined;
+    const needsCheck = impulse.label !== undefined || mayCircle(synapse, impulse);
+    const loopCheck = needsCheck ? this.#deduplicator.admit(synapse, impulse, from) : undefined;
+    if (loopCheck === "refused") return undefined;
     // A message from an in-process ganglion counts as transmitted on this plexus.
-    if (crossing.kept !== undefined && impulse.source === undefined)
-      this.keepImpulse(crossing, impulse);
-    return this.conductOut(crossing, impulse, from, patience, round);
+    if (synapse.kept !== undefined && impulse.source === undefined)
+      this.keepImpulse(synapse, impulse);
+    return this.conductOut(synapse, impulse, from, patience, loopCheck);
   }
 
   /** @internal */
@@ -221,59 +225,59 @@ export class Plexus extends PlexusBase {
     return this.synapses.find(topic)?.neuron ?? this.junction?.neuronOf(topic);
   }
 
-  #crossingOf(impulse: Impulse): Crossing | DropReason {
+  #synapseForImpulse(impulse: Impulse): Crossing | DropReason {
     const { neuron } = impulse;
     const known = neuron && this.synapseOf(neuron);
     if (known !== undefined) return known;
     const { topic } = impulse;
-    const crossing = this.synapseForArrival(topic);
-    if (typeof crossing !== "string" || impulse.source !== undefined) return crossing;
+    const synapse = this.synapseForArrival(topic);
+    if (typeof synapse !== "string" || impulse.source !== undefined) return synapse;
     // Messages of this process go to the networks even without a local subscriber.
-    return this.capable(topic) ? this.obtainPassing(topic, impulse.neuron) : crossing;
+    return this.capable(topic) ? this.obtainPassing(topic, impulse.neuron) : synapse;
   }
 
   /** Accepts a message from the parent plexus. */
   override transduce(impulse: Impulse, patience?: Patience): Wait {
-    const crossing = this.obtainSynapse(impulse.topic, impulse.neuron);
+    const synapse = this.obtainSynapse(impulse.topic, impulse.neuron);
     const { label } = impulse;
     // The same message may also arrive through a ganglion of this plexus, earlier or later.
-    const verdict = label && crossing.recognise(impulse, label, this.impulseOrigin);
+    const verdict = label && synapse.recognise(impulse, label, this.impulseOrigin);
     if (verdict === "duplicate") return undefined;
-    return this.conductOut(crossing, impulse, this.junction, patience);
+    return this.conductOut(synapse, impulse, this.junction, patience);
   }
 
   /** Passes a message to every network that can carry it, except the one that it came from. */
   #route(
-    crossing: Crossing,
+    synapse: Crossing,
     impulse: Impulse,
     from: Ganglion | Junction | undefined,
     patience: Patience | undefined,
-    round: Round | undefined,
+    loopCheck: Round | undefined,
   ): Wait | "nobody" {
     let wait: Wait;
     let taken = false;
-    const { routes, topic } = crossing;
-    const joints = this.#joints.isSegmented
-      ? routes.onePerNetwork(topic, this.#joints.of(from)?.network)
+    const { routes, topic } = synapse;
+    const ganglia = this.#ganglia.isSegmented
+      ? routes.onePerNetwork(topic, this.#ganglia.of(from)?.network)
       : routes.joints;
-    for (const joint of joints) {
-      if (joint.ganglion === from) continue;
+    for (const attached of ganglia) {
+      if (attached.ganglion === from) continue;
       taken = true;
-      const { external } = joint.ganglion;
+      const { external } = attached.ganglion;
       if (external) {
-        if (round?.mayGoTo(joint.network) === false) {
-          crossing.dropped("loop");
+        if (loopCheck?.mayGoTo(attached.network) === false) {
+          synapse.dropped("loop");
           continue;
         }
         if (impulse.label === undefined) {
-          impulse.label = this.impulseOrigin.label(crossing.sequence++);
-          if (impulse.source !== undefined) crossing.othersCount += 1;
+          impulse.label = this.impulseOrigin.label(synapse.sequence++);
+          if (impulse.source !== undefined) synapse.othersCount += 1;
         }
       }
       const isOurs = impulse.source === undefined;
       const each = isOurs
-        ? joint.transmit(impulse, patience, crossing)
-        : joint.forward(impulse, this.#forwardPatience, crossing);
+        ? attached.transmit(impulse, patience, synapse)
+        : attached.forward(impulse, this.#forwardPatience, synapse);
       if (each !== undefined) wait = both(wait, each);
       // Claim only now: a nested plexus without a receiver counts the message as dropped only if it
       // is unclaimed.
@@ -289,83 +293,83 @@ export class Plexus extends PlexusBase {
   // Subscription interest.
 
   protected override makeSynapse(topic: string, neuron: Neuron | undefined): Crossing {
-    const crossing = new Crossing(topic, neuron, this, this.#arrivals);
-    this.#connect(crossing);
-    return crossing;
+    const synapse = new Crossing(topic, neuron, this, this.#arrivals);
+    this.#connect(synapse);
+    return synapse;
   }
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {
-    this.#joints.hold(target, this, wanted);
+    this.#ganglia.setInterest(target, this, wanted);
   }
 
   protected override adaptPattern(pattern: TopicPattern): void {
-    this.#joints.hold(pattern, this.#adapted, true);
+    this.#ganglia.setInterest(pattern, this.#adapted, true);
   }
 
   protected override junctionWants(target: TopicPattern, wanted: boolean): void {
-    if (this.junction !== undefined) this.#joints.hold(target, this.junction, wanted);
+    if (this.junction !== undefined) this.#ganglia.setInterest(target, this.junction, wanted);
   }
 
   /** @internal */
   wantedBelow(ganglion: Ganglion, target: TopicPattern, wanted: boolean): void {
-    const joint = this.#joints.of(ganglion);
-    if (joint === undefined) return;
-    this.#joints.hold(target, joint, wanted);
-    for (const crossing of this.synapses.matching(target)) this.#connect(crossing);
+    const attached = this.#ganglia.of(ganglion);
+    if (attached === undefined) return;
+    this.#ganglia.setInterest(target, attached, wanted);
+    for (const synapse of this.synapses.matching(target)) this.#connect(synapse);
   }
 
   protected override wantsUnknown(topic: string): boolean {
-    return this.#joints.takes(topic);
+    return this.#ganglia.covers(topic);
   }
 
   protected override isNamedAround(target: TopicPattern): boolean {
-    return this.#joints.names(target);
+    return this.#ganglia.hasExact(target);
   }
 
-  protected override topicsForgotten(crossings: readonly Crossing[]): void {
-    this.#joints.forget(crossings.map(({ topic }) => topic));
+  protected override topicsForgotten(synapses: readonly Crossing[]): void {
+    this.#ganglia.forget(synapses.map(({ topic }) => topic));
   }
 
   protected override junctionChanged(): void {
     super.junctionChanged();
-    this.#joints.putInside(this.junction);
+    this.#ganglia.setParent(this.junction);
     this.#reroute();
     this.identityChanged();
   }
 
   protected override identityChanged(): void {
-    this.#joints.identityChanged();
+    this.#ganglia.identityChanged();
   }
 
   /** @internal */
   changed(): void {
-    this.#joints.regroup();
+    this.#ganglia.regroup();
     this.#reroute();
   }
 
   #reroute(): void {
     this.jointsChanged();
-    for (const crossing of this.synapses.values()) this.#connect(crossing);
+    for (const synapse of this.synapses.values()) this.#connect(synapse);
     this.junction?.changed(this);
   }
 
-  #connect(crossing: Crossing): void {
-    this.#joints.bridgeTopic(crossing.topic);
-    crossing.routes = this.#joints.routesOf(crossing.topic);
-    crossing.isLocal = this.#joints.all.length === 0 && this.junction === undefined;
+  #connect(synapse: Crossing): void {
+    this.#ganglia.bridgeTopic(synapse.topic);
+    synapse.routes = this.#ganglia.routesOf(synapse.topic);
+    synapse.isLocal = this.#ganglia.all.length === 0 && this.junction === undefined;
   }
 
   protected override get allJoints(): readonly Joint[] {
-    return this.#joints.all;
+    return this.#ganglia.all;
   }
 
   protected override get hasPatterns(): boolean {
-    return this.#joints.patterns.size > 0;
+    return this.#ganglia.patterns.size > 0;
   }
 
   /** @internal */
   protected override get wantedPatterns(): readonly WantedPattern[] {
-    return Array.from(this.#joints.patterns, ([pattern, holders]) => {
+    return Array.from(this.#ganglia.patterns, ([pattern, holders]) => {
       return { pattern, isListened: holders.some((each) => each !== this.#adapted) };
     });
   }
@@ -374,96 +378,99 @@ export class Plexus extends PlexusBase {
 
   /** False if all external ganglia are receive-only. */
   protected override get sends(): boolean {
-    return !this.external || this.#joints.outgoing.length > 0;
+    return !this.external || this.#ganglia.outgoing.length > 0;
   }
 
   protected override receivers(topic: string): number | undefined {
-    return this.#reach.receivers(topic);
+    return this.#reachability.receivers(topic);
   }
 
   protected override wantedByPeers(): Iterable<TopicPattern> {
-    return this.#joints.all.flatMap((joint) => [...joint.wantedByPeers()]);
+    return this.#ganglia.all.flatMap((attached) => [...attached.wantedByPeers()]);
   }
 
   protected override watchers(topic: string): number {
-    return this.#reach.watchers(topic);
+    return this.#reachability.watchers(topic);
   }
 
   /** @internal */
   isHeard(topic: string): boolean {
-    return this.#reach.mayHaveReceivers(topic) || (this.junction?.isHeard(topic) ?? false);
+    return this.#reachability.mayHaveReceivers(topic) || (this.junction?.isHeard(topic) ?? false);
   }
 
   protected override receiversMax(topic: string): number {
-    return this.#reach.receiversMax(topic);
+    return this.#reachability.receiversMax(topic);
   }
 
   /** @internal */
   override async inEffect(target: TopicPattern, from?: Ganglion | Junction): Promise<void> {
-    await this.#joints.inEffect(target, from);
+    await this.#ganglia.inEffect(target, from);
   }
 
   protected override isReady(topic: string, receivers: number | undefined): boolean {
     // In a nested plexus, a ganglion of the parent may carry the topic.
-    if (this.junction === undefined) this.#reach.checkCapable(topic);
-    return this.#reach.isReady(topic, receivers);
+    if (this.junction === undefined) this.#reachability.checkCapable(topic);
+    return this.#reachability.isReady(topic, receivers);
   }
 
   /** The counters of this plexus and its ganglia, including ganglia that have closed. */
   override stats(): Stats {
     const requests = this.requestStats;
-    return sumOf([{ ...super.stats(), ...(requests && { requests }) }, ...this.#jointCounts.all()]);
+    return sumOf([
+      { ...super.stats(), ...(requests && { requests }) },
+      ...this.#ganglionTotals.all(),
+    ]);
   }
 
   /** The counters of one topic, in this plexus and its ganglia. */
   override statsOf(target: Neuron | string): Counts {
     const topic = topicOf(target, "the target given to statsOf");
-    return addUp([super.statsOf(topic), ...this.#jointCounts.of(topic)]);
+    return addUp([super.statsOf(topic), ...this.#ganglionTotals.of(topic)]);
   }
 
   /** @internal */
   left(ganglion: Ganglion): void {
-    this.#jointCounts.keep(ganglion);
-    this.#joints.remove(ganglion);
+    this.#ganglionTotals.retain(ganglion);
+    this.#ganglia.remove(ganglion);
     this.#arrivals.clear();
     this.#reroute();
     this.readinessChanged();
   }
 
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
-    await allOver(this.#joints.all.map(({ ganglion }) => ganglion.flush({ signal })));
+    await settleAll(this.#ganglia.all.map(({ ganglion }) => ganglion.flush({ signal })));
   }
 
   protected override async shut(endsMs: number, options: CloseOptions): Promise<void> {
     this.closeQuestions();
     this.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
-    const goodbye = this.forgetKept(endsMs);
-    if (goodbye !== undefined) await goodbye;
-    if (goodbye !== undefined || this.requestStats !== undefined) {
+    const closeNotice = this.forgetKept(endsMs);
+    if (closeNotice !== undefined) await closeNotice;
+    if (closeNotice !== undefined || this.requestStats !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
-    await allOver(this.#joints.all.map(({ ganglion }) => ganglion.close({ lingerMs })));
+    await settleAll(this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs })));
   }
 
   override ref(): void {
-    for (const joint of this.#joints.all) joint.ganglion.ref();
+    for (const attached of this.#ganglia.all) attached.ganglion.ref();
   }
 
   override unref(): void {
-    for (const joint of this.#joints.all) joint.ganglion.unref();
+    for (const attached of this.#ganglia.all) attached.ganglion.unref();
   }
 
   /** True if this plexus is nested in `ganglion`, at any depth. */
   #isInside(ganglion: Ganglion): boolean {
-    const around = this.junction;
-    if (!(around instanceof Plexus)) return false;
-    return around === ganglion || around.#isInside(ganglion);
+    const parent = this.junction;
+    if (!(parent instanceof Plexus)) return false;
+    return parent === ganglion || parent.#isInside(ganglion);
   }
 }
 
 /** Waits until all promises have settled. Rejects with the first failure in array order, if any. */
-async function allOver(promises: readonly Promise<void>[]): Promise<void> {
+async function settleAll(promises: readonly Promise<void>[]): Promise<void> {
   for (const outcome of await Promise.allSettled(promises)) {
     if (outcome.status === "rejected") throw outcome.reason;
   }

@@ -29,17 +29,17 @@ import type * as controlCode from "./control-services.ts";
 import type { Crossing } from "./crossing.ts";
 import type { PlexusHost } from "./host.ts";
 import type { Joint } from "./joint.ts";
-import { ComingSource } from "./kept/coming-source.ts";
-import { Keeper } from "./kept/keeper.ts";
 import type { EarlyMessage } from "./kept/kept-values.ts";
-import { NewestOnly } from "./kept/newest-only.ts";
+import { LastValueCache } from "./kept/last-value-cache.ts";
 import { completeKeptOptions } from "./kept/options.ts";
-import { Marking, type MarkingOptions } from "./marking.ts";
-import { Activity } from "./network/activity.ts";
-import type { Awaited, SitterParts, WantedPattern } from "./network/sitter.ts";
-import { Troubles } from "./network/troubles.ts";
-import { type PlexusBaseOptions, type Visibility, visibilities, watchings } from "./options.ts";
+import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
+import { PendingSource } from "./kept/pending-source.ts";
+import { ActivitySampler } from "./network/activity-sampler.ts";
+import type { NodeSources, PendingReady, WantedPattern } from "./network/node-info.ts";
+import { TroubleLog } from "./network/troubles.ts";
+import { type PlexusBaseOptions, type Visibility, visibilities, watchModes } from "./options.ts";
 import { RequestLoader } from "./questions/loader.ts";
+import { Stamper, type StamperOptions } from "./stamper.ts";
 
 /** How many messages a state buffers while its code is loading. */
 const earlyMax = 10_000;
@@ -50,39 +50,39 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   readonly #keptLimits: KeptLimits;
   readonly #visibility: Visibility;
   readonly #watches: Watching | undefined;
-  readonly #troubles = new Troubles((topic) => {
+  readonly #troubles = new TroubleLog((topic) => {
     return this.synapses.find(topic)?.neuron?.codec.isSecret === true;
   });
   /** @internal */
-  protected readonly activity: Activity = new Activity({
-    crossings: () => this.synapses.values(),
+  protected readonly activity: ActivitySampler = new ActivitySampler({
+    synapses: () => this.synapses.values(),
     requests: () => this.requestStats,
-    answers: (topic) => this.answerTopicOf(topic) !== undefined,
+    hasHandler: (topic) => this.answerTopicOf(topic) !== undefined,
     sampled: () => this.#recountTroubles(),
   });
   /** The pending calls of `ready`. */
-  readonly #waits = new Set<Awaited>();
+  readonly #pendingReady = new Set<PendingReady>();
   /** Created with the first kept message, or when the control code is loaded. */
-  #keeper: Keeper | undefined;
+  #cache: LastValueCache | undefined;
   readonly #host: PlexusHost;
   readonly #control: ControlLoader<typeof controlCode, controlCode.ControlServices>;
   readonly #requests: RequestLoader;
-  #marking: Marking | undefined;
+  #stamper: Stamper | undefined;
 
   constructor(options: PlexusBaseOptions) {
     super(options, "plexus");
     this.#keptLimits = completeKeptOptions(options.kept);
     this.#visibility = checkChoice("visibility", options.visibility ?? "full", visibilities);
-    this.#watches = options.watches && checkChoice("watches", options.watches, watchings);
+    this.#watches = options.watches && checkChoice("watches", options.watches, watchModes);
     this.#host = this.#createHost(options.name);
     this.#control = new ControlLoader(
       this.#host,
       () => import("./control-services.ts"),
-      (code) => new code.ControlServices(this.#host, this.#obtainKeeper(), this.#sitterParts),
+      (code) => new code.ControlServices(this.#host, this.#obtainCache(), this.#nodeSources),
     );
     this.#requests = new RequestLoader(this.#host, () => this.#control.load());
     this.incidents.noted = (incident) => this.#troubles.add(incident);
-    if (options.traceContext !== undefined || options.timestamps) this.#markAll(options);
+    if (options.traceContext !== undefined || options.timestamps) this.#enableStamping(options);
   }
 
   /** @internal The `watches` option that its ganglia announce to their peers. */
@@ -101,35 +101,35 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   override async ready(target: Neuron | string, options?: ReadyOptions): Promise<void> {
     const topic = topicOf(target, "the target given to ready");
     const wait = { topic, receiverCount: options?.receivers ?? 1 };
-    this.#waits.add(wait);
+    this.#pendingReady.add(wait);
     try {
       await super.ready(target, options);
     } finally {
-      this.#waits.delete(wait);
+      this.#pendingReady.delete(wait);
     }
   }
 
-  #markAll(options: MarkingOptions): void {
-    this.#marking = new Marking(options, (cause) => {
+  #enableStamping(options: StamperOptions): void {
+    this.#stamper = new Stamper(options, (cause) => {
       const what = "traceContext failed, so a message was sent without its trace";
       const incident = failureIncident("transmit-failed", what, cause);
       this.report({ ganglion: this.name, ...incident });
     });
-    this.#conductAnew();
+    this.#wrapConduct();
   }
 
   /**
    * Wraps `conduct` on this instance to stamp and keep messages. A plexus that uses neither feature
    * then needs no check on its hot path.
    */
-  #conductAnew(): void {
+  #wrapConduct(): void {
     if (Object.hasOwn(this, "conduct")) return;
     const conduct = this.conduct.bind(this);
-    this.conduct = (crossing, impulse, patience) => {
+    this.conduct = (synapse, impulse, patience) => {
       // Requests and replies were already stamped, before they waited for a responder.
-      if (impulse.label === undefined) this.#marking?.mark(impulse);
-      if (crossing.kept !== undefined) this.keepImpulse(crossing, impulse);
-      return conduct(crossing, impulse, patience);
+      if (impulse.label === undefined) this.#stamper?.stamp(impulse);
+      if (synapse.kept !== undefined) this.keepImpulse(synapse, impulse);
+      return conduct(synapse, impulse, patience);
     };
   }
 
@@ -142,22 +142,22 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
    * @throws {UsageError} if the neuron has no `keep`. @throws {ClosedError}
    */
   state<T>(neuron: Neuron<T>): State<T> {
-    this.#keptCrossing("state", neuron);
+    this.#keptSynapse("state", neuron);
     // Non-plexo senders do not repeat the messages that arrive while the code is loading.
     const early = new Set<EarlyMessage>();
-    const hear = (value: T, impulse: Impulse): void => {
-      if (this.#control.services?.kept.isFollowing(neuron.name) === true) return;
+    const buffer = (value: T, impulse: Impulse): void => {
+      if (this.#control.services?.kept.hasReplica(neuron.name) === true) return;
       early.add({ value, impulse });
       forgetOldest(early, earlyMax);
     };
-    const hearing = isReserved(neuron.name)
+    const buffering = isReserved(neuron.name)
       ? undefined
-      : this.addReceptor(neuron, new Receptor(neuron, hear, {}), undefined);
-    const coming = this.#control
+      : this.addReceptor(neuron, new Receptor(neuron, buffer, {}), undefined);
+    const pending = this.#control
       .load()
       .then(({ kept }) => kept.sourceOf(neuron, early))
-      .finally(() => hearing?.unsubscribe());
-    return new State<T>(neuron, new ComingSource(coming));
+      .finally(() => buffering?.unsubscribe());
+    return new State<T>(neuron, new PendingSource(pending));
   }
 
   /**
@@ -168,9 +168,9 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
    * @throws {UsageError} if the neuron has no `keep`, or if the key is missing. @throws {ClosedError}
    */
   withdraw(neuron: Neuron, key?: string): boolean {
-    const crossing = this.#keptCrossing("withdraw", neuron);
+    const synapse = this.#keptSynapse("withdraw", neuron);
     const given = checkedKey("withdraw", neuron, key);
-    return this.#keeper?.withdraw(crossing, given) ?? false;
+    return this.#cache?.withdraw(synapse, given) ?? false;
   }
 
   protected override reactKept<T>(
@@ -178,21 +178,21 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     reactant: Reactant<T>,
     options: ReactOptions,
   ): Subscription {
-    this.#keptCrossing("react with the option kept", neuron);
-    const newest = new NewestOnly(neuron);
+    this.#keptSynapse("react with the option kept", neuron);
+    const newest = new OutOfOrderFilter(neuron);
     const call: Reactant<T> = (value, impulse) => {
       return newest.admits(value, impulse) ? reactant(value, impulse) : undefined;
     };
     const receptor = new Receptor(neuron, call, options);
     const subscription = this.addReceptor(neuron, receptor, options.signal);
-    void this.#control.whenLoaded(({ kept }) => kept.feed(neuron, receptor, subscription));
+    void this.#control.whenLoaded(({ kept }) => kept.replay(neuron, receptor, subscription));
     return subscription;
   }
 
-  protected override neuronNamed(neuron: Neuron, crossing: Crossing): void {
+  protected override neuronNamed(neuron: Neuron, synapse: Crossing): void {
     if (!neuron.isKept) return;
-    crossing.kept ??= neuron;
-    this.#conductAnew();
+    synapse.kept ??= neuron;
+    this.#wrapConduct();
   }
 
   /**
@@ -200,27 +200,27 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
    *   `keep` here.
    * @throws {ClosedError}
    */
-  #keptCrossing(call: string, neuron: Neuron): Crossing {
+  #keptSynapse(call: string, neuron: Neuron): Crossing {
     checkKept(call, neuron);
-    const crossing = this.obtainSynapse(neuron.name, neuron);
-    if (crossing.kept?.hasKeys === neuron.hasKeys) return crossing;
+    const synapse = this.obtainSynapse(neuron.name, neuron);
+    if (synapse.kept?.hasKeys === neuron.hasKeys) return synapse;
     throw differentKeepError(neuron);
   }
 
-  #obtainKeeper(): Keeper {
-    this.#keeper ??= new Keeper(this.impulseOrigin, this.#keptLimits);
-    return this.#keeper;
+  #obtainCache(): LastValueCache {
+    this.#cache ??= new LastValueCache(this.impulseOrigin, this.#keptLimits);
+    return this.#cache;
   }
 
   /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */
-  protected keepImpulse(crossing: Crossing, impulse: Impulse): void {
-    const isFirst = this.#obtainKeeper().keep(crossing, impulse);
+  protected keepImpulse(synapse: Crossing, impulse: Impulse): void {
+    const isFirst = this.#obtainCache().keep(synapse, impulse);
     if (isFirst) this.#control.loadIfNeeded(true);
   }
 
   /** True once this plexus has sent a kept value. */
   get #isPublisher(): boolean {
-    return (this.#keeper?.shelves.size ?? 0) > 0;
+    return (this.#cache?.topics.size ?? 0) > 0;
   }
 
   // Request/reply.
@@ -342,30 +342,30 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
       isClosing: () => this.isClosing,
       checkOpen: () => this.checkOpen(),
       closedError: () => this.closedError(),
-      crossingOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
+      synapseOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
       findCrossing: (topic) => {
-        const crossing = this.synapseForArrival(topic);
-        return typeof crossing === "string" ? undefined : crossing;
+        const synapse = this.synapseForArrival(topic);
+        return typeof synapse === "string" ? undefined : synapse;
       },
       addReceptor: (neuron, receptor) => this.addReceptor(neuron, receptor, undefined),
       stampCall: (impulse, marks) => {
-        if (this.#marking === undefined) impulse.mark(marks);
-        else this.#marking.mark(impulse, marks.call);
+        if (this.#stamper === undefined) impulse.mark(marks);
+        else this.#stamper.stamp(impulse, marks.call);
       },
-      keep: (crossing, impulse) => this.keepImpulse(crossing, impulse),
-      transmit: (crossing, impulse) => this.conduct(crossing, impulse, patience),
+      keep: (synapse, impulse) => this.keepImpulse(synapse, impulse),
+      transmit: (synapse, impulse) => this.conduct(synapse, impulse, patience),
       report: (incident) => this.report(incident),
     };
   }
 
-  get #sitterParts(): SitterParts | undefined {
+  get #nodeSources(): NodeSources | undefined {
     if (this.#visibility === "hidden") return undefined;
     return {
       name: this.#host.givenName,
-      tellsSchemas: this.#visibility === "full",
-      joints: () => this.allJoints,
-      crossings: () => this.synapses.values(),
-      awaited: () => this.#waits,
+      announcesSchemas: this.#visibility === "full",
+      ganglia: () => this.allJoints,
+      synapses: () => this.synapses.values(),
+      awaited: () => this.#pendingReady,
       receivers: (topic) => {
         const count = this.receivers(topic);
         return count === undefined ? undefined : count - this.watchers(topic);
@@ -409,9 +409,9 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   /** Called when the ganglia of the plexus, or the topics that they carry, have changed. */
   protected jointsChanged(): void {
     if (this.#visibility !== "hidden") {
-      for (const { talk } of this.allJoints) talk?.expect?.(networkTopic);
-      const isSeen = this.allJoints.some(({ ganglion }) => ganglion.external);
-      if (isSeen && !this.isClosing) this.activity.start();
+      for (const { talk: control } of this.allJoints) control?.expect?.(networkTopic);
+      const isObservable = this.allJoints.some(({ ganglion }) => ganglion.external);
+      if (isObservable && !this.isClosing) this.activity.start();
     }
     this.#control.gangliaChanged();
     this.#control.loadIfNeeded(this.#isPublisher);

@@ -9,12 +9,12 @@ import type { Wait } from "../waiting/wait.ts";
 import { CallRouter } from "./calls/router.ts";
 import { ControlRouter } from "./control/router.ts";
 import type { PlexusHost } from "./host.ts";
-import type { Keeper } from "./kept/keeper.ts";
 import { KeptValues } from "./kept/kept-values.ts";
-import { Presence } from "./network/presence.ts";
-import { type SitterParts, sitterOf } from "./network/sitter.ts";
+import type { LastValueCache } from "./kept/last-value-cache.ts";
+import { AnnounceScheduler } from "./network/announce-scheduler.ts";
+import { type NodeSources, nodeInfoOf } from "./network/node-info.ts";
 
-export { sayGoodbye } from "./control/close-notice.ts";
+export { sendCloseNotices } from "./control/close-notice.ts";
 
 export class ControlServices {
   readonly router: ControlRouter;
@@ -25,17 +25,17 @@ export class ControlServices {
    * @param cache The kept values that this plexus has sent.
    * @param sources The data for its network description; undefined if the plexus is hidden.
    */
-  constructor(host: PlexusHost, cache: Keeper, sources: SitterParts | undefined) {
+  constructor(host: PlexusHost, cache: LastValueCache, sources: NodeSources | undefined) {
     const router = new ControlRouter(host);
     this.router = router;
-    if (sources !== undefined) router.register(new Presence(sitterOf(sources), router));
+    if (sources !== undefined) router.register(new AnnounceScheduler(nodeInfoOf(sources), router));
     this.kept = new KeptValues(host, router);
     router.register(this.kept);
     cache.watcher = {
-      keepsFrom: (topic, shelf) => router.publish(topic, shelf),
-      withdrew: (topic, sequence) => router.publishWithdrawal(topic, sequence),
+      topicAdded: (topic, topicCache) => router.publish(topic, topicCache),
+      withdrawn: (topic, sequence) => router.publishWithdrawal(topic, sequence),
     };
-    for (const [topic, shelf] of cache.shelves) router.publish(topic, shelf);
+    for (const [topic, topicCache] of cache.topics) router.publish(topic, topicCache);
     this.calls = new CallRouter(host, {
       lineOf: (ganglion) => router.channelOf(ganglion),
       wayTo: (id) => router.routeTo(answersTopic, id),

@@ -9,11 +9,11 @@ import { LoopBreaker } from "./loops/loop-breaker.ts";
 import type { Network } from "./loops/network.ts";
 import { Routes } from "./routes.ts";
 
-const nowhere = new Routes([]);
+const noRoutes = new Routes([]);
 
 export class Crossing extends Synapse {
   /** Where its messages may go; see `AttachedGanglia.routesOf`. */
-  routes: Routes = nowhere;
+  routes: Routes = noRoutes;
   /** True while messages can only go to reactants of this plexus. */
   isLocal = false;
   /**

@@ -17,13 +17,13 @@ export interface PlexusHost extends CallHost {
   checkOpen(): void;
   closedError(): Error;
   /** Finds or creates a neuron's synapse. @throws {UsageError | ClosedError} as `transmit` does. */
-  crossingOf(neuron: Neuron): Crossing;
+  synapseOf(neuron: Neuron): Crossing;
   /** Subscribes a receptor to the messages of a neuron. */
   addReceptor(neuron: Neuron, receptor: Receptor): Subscription;
   /** Sets the metadata of a request or reply, and adds the trace context and the time. */
   stampCall(impulse: Impulse, marks: ArrivalNotes): void;
   /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */
-  keep(crossing: Crossing, impulse: Impulse): void;
+  keep(synapse: Crossing, impulse: Impulse): void;
   /** Sends a message to all its subscribers. @throws as `transmit` does. */
-  transmit(crossing: Crossing, impulse: Impulse): Wait;
+  transmit(synapse: Crossing, impulse: Impulse): Wait;
 }

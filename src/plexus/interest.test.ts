@@ -31,15 +31,15 @@ describe("Interest", () => {
     const interest = new Interest();
     interest.set("dev.X", one, true);
     interest.set("dev.*.json", other, true);
-    expect(["dev.X", "dev.a.json", "dev.Y"].map((topic) => interest.takes(topic))).toEqual([
+    expect(["dev.X", "dev.a.json", "dev.Y"].map((topic) => interest.covers(topic))).toEqual([
       true,
       true,
       false,
     ]);
-    expect(interest.isTakenBy(one, "dev.X")).toBe(true);
-    expect(interest.isTakenBy(other, "dev.X")).toBe(false);
-    expect(interest.isTakenBy(one, "dev.a.json")).toBe(false);
-    expect(interest.isTakenBy(other, "dev.a.json")).toBe(true);
+    expect(interest.isWantedBy(one, "dev.X")).toBe(true);
+    expect(interest.isWantedBy(other, "dev.X")).toBe(false);
+    expect(interest.isWantedBy(one, "dev.a.json")).toBe(false);
+    expect(interest.isWantedBy(other, "dev.a.json")).toBe(true);
   });
 
   test("forgets what nobody wants any more", () => {
@@ -52,6 +52,6 @@ describe("Interest", () => {
     expect(interest.targets()).toEqual(["dev.X", "dev.>"]);
     for (const target of ["dev.X", "dev.>"]) interest.set(target, other, false);
     expect(interest.targets()).toEqual([]);
-    expect(interest.takes("dev.X")).toBe(false);
+    expect(interest.covers("dev.X")).toBe(false);
   });
 });

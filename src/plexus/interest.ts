@@ -14,7 +14,7 @@ export class Interest {
 
   /** Adds or removes the interest of `holder` in `target`. Returns true if that is a change. */
   set(target: TopicPattern, holder: Holder, wanted: boolean): boolean {
-    const targets = this.#targetsLike(target);
+    const targets = this.#mapFor(target);
     const before = targets.get(target) ?? [];
     if (wanted === before.includes(holder)) return false;
     const holders = wanted ? [...before, holder] : before.filter((each) => each !== holder);
@@ -25,13 +25,13 @@ export class Interest {
 
   /** Whether any other holder subscribes to exactly this topic or pattern. */
   isWantedByOthers(target: TopicPattern, holder: Holder): boolean {
-    const holders = this.#targetsLike(target).get(target) ?? [];
+    const holders = this.#mapFor(target).get(target) ?? [];
     return holders.some((each) => each !== holder);
   }
 
   /** Whether any holder subscribes to exactly this topic or pattern. */
-  names(target: TopicPattern): boolean {
-    return this.#targetsLike(target).has(target);
+  hasExact(target: TopicPattern): boolean {
+    return this.#mapFor(target).has(target);
   }
 
   /** The subscribed patterns, with their holders. */
@@ -40,14 +40,14 @@ export class Interest {
   }
 
   /** Whether any holder subscribes to the topic, by name or by a pattern. */
-  takes(topic: string): boolean {
+  covers(topic: string): boolean {
     if (this.#topics.has(topic)) return true;
     for (const pattern of this.#patterns.keys()) if (matches(pattern, topic)) return true;
     return false;
   }
 
   /** Whether `holder` subscribes to the topic, by name or by a pattern. */
-  isTakenBy(holder: Holder, topic: string): boolean {
+  isWantedBy(holder: Holder, topic: string): boolean {
     if (this.#topics.get(topic)?.includes(holder)) return true;
     for (const [pattern, holders] of this.#patterns) {
       if (holders.includes(holder) && matches(pattern, topic)) return true;
@@ -60,7 +60,7 @@ export class Interest {
     return [...this.#topics.keys(), ...this.#patterns.keys()];
   }
 
-  #targetsLike(target: TopicPattern): Map<TopicPattern, readonly Holder[]> {
+  #mapFor(target: TopicPattern): Map<TopicPattern, readonly Holder[]> {
     return isPattern(target) ? this.#patterns : this.#topics;
   }
 }

@@ -38,12 +38,12 @@ export class Joint {
 
   /** Detaches the ganglion, without closing it. */
   detach(): void {
-    for (const target of this.#wanted) this.want(target, false);
+    for (const target of this.#wanted) this.setSubscribed(target, false);
     this.#attachment?.detach();
   }
 
   /** Subscribes to `target` on the ganglion, or unsubscribes, if that is a change. */
-  want(target: TopicPattern, wanted: boolean): void {
+  setSubscribed(target: TopicPattern, wanted: boolean): void {
     // During `attach` there is no attachment yet; `AttachedGanglia.add` subscribes afterwards.
     if (this.#attachment === undefined || wanted === this.#wanted.has(target)) return;
     if (wanted) {
@@ -125,13 +125,13 @@ export class Joint {
    * Sends a message that was transmitted on this plexus. If that fails, the sender gets the error,
    * and the other ganglia still send the message.
    */
-  transmit(impulse: Impulse, patience: Patience | undefined, ledger: Ledger): Wait {
+  transmit(impulse: Impulse, patience: Patience | undefined, recorder: Ledger): Wait {
     try {
       return this.#send(impulse, patience);
     } catch (cause) {
       // The ganglion was closed separately, which the sender cannot know.
       if (!(cause instanceof ClosedError)) return new Refusal(cause);
-      ledger.dropped("closed");
+      recorder.dropped("closed");
       return undefined;
     }
   }
@@ -142,12 +142,12 @@ export class Joint {
    * or has stalled, because one dead peer must not block the others. This ganglion drops and counts
    * the messages that do not fit into its queue.
    */
-  forward(impulse: Impulse, patience: Patience, ledger: Ledger): Wait {
+  forward(impulse: Impulse, patience: Patience, recorder: Ledger): Wait {
     let wait: Wait;
     try {
       wait = this.#send(impulse, patience);
     } catch (cause) {
-      ledger.dropped(cause instanceof ClosedError ? "closed" : "unsendable", 1, cause);
+      recorder.dropped(cause instanceof ClosedError ? "closed" : "unsendable", 1, cause);
       impulse.receipt?.failed(cause);
       return undefined;
     }

@@ -3,9 +3,9 @@ import type { OptionTable } from "../checks/options.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../ganglion/options.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import { type KeptOptions, keptOptionTable } from "./kept/options.ts";
-import type { MarkingOptions } from "./marking.ts";
+import type { StamperOptions } from "./stamper.ts";
 
-export interface PlexusBaseOptions extends GanglionOptions, MarkingOptions {
+export interface PlexusBaseOptions extends GanglionOptions, StamperOptions {
   /**
    * Limits for the kept values (retained messages) that this plexus sends, of all neurons together.
    */
@@ -28,7 +28,7 @@ export interface PlexusBaseOptions extends GanglionOptions, MarkingOptions {
 export type Visibility = "full" | "no-schemas" | "hidden";
 
 export const visibilities: readonly Visibility[] = ["full", "no-schemas", "hidden"];
-export const watchings: readonly Watching[] = ["messages", "network"];
+export const watchModes: readonly Watching[] = ["messages", "network"];
 
 export const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
   ...ganglionOptionTable,

@@ -7,9 +7,9 @@ export class Routes {
   /** The distinct networks that the external ones of these ganglia reach. */
   readonly networks: readonly Network[];
 
-  constructor(joints: readonly Joint[]) {
-    this.joints = joints;
-    const external = joints.filter(({ ganglion }) => ganglion.external);
+  constructor(ganglia: readonly Joint[]) {
+    this.joints = ganglia;
+    const external = ganglia.filter(({ ganglion }) => ganglion.external);
     this.networks = [...new Set(external.map(({ network }) => network))];
   }
 
@@ -25,15 +25,15 @@ export class Routes {
    */
   onePerNetwork(topic: string, source: Network | undefined): readonly Joint[] {
     const chosen = new Map<Network, Joint>();
-    for (const joint of this.joints) {
-      if (joint.network === source) continue;
-      const before = chosen.get(joint.network);
-      const isBetter = before?.receivers(topic) === 0 && joint.receivers(topic) !== 0;
-      if (before === undefined || isBetter) chosen.set(joint.network, joint);
+    for (const attached of this.joints) {
+      if (attached.network === source) continue;
+      const before = chosen.get(attached.network);
+      const isBetter = before?.receivers(topic) === 0 && attached.receivers(topic) !== 0;
+      if (before === undefined || isBetter) chosen.set(attached.network, attached);
     }
-    return this.joints.filter((joint) => {
-      const first = chosen.get(joint.network);
-      return joint === first || (first?.receivers(topic) === 0 && joint.leadsToOnePlexus);
+    return this.joints.filter((attached) => {
+      const first = chosen.get(attached.network);
+      return attached === first || (first?.receivers(topic) === 0 && attached.leadsToOnePlexus);
     });
   }
 }

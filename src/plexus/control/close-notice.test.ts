@@ -6,7 +6,7 @@ import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { Plexus } from "../../plexus.ts";
 import { until } from "../../testing/until.ts";
-import { sayGoodbye } from "./close-notice.ts";
+import { sendCloseNotices } from "./close-notice.ts";
 
 const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), {
   keep: ({ name }) => name,
@@ -56,9 +56,13 @@ describe.each(Object.keys(transports))("over %s", (transport) => {
 
 test("a new sender waits for a transport that another plexus opens, but not for ever", async () => {
   const log = [];
-  const sender = { isNewSender: true, isOpening: false, goodbye: () => log.push("goodbye") };
-  const bridge = { isNewSender: false, isOpening: true, goodbye: () => {} };
-  const said = sayGoodbye([sender, bridge], Number.POSITIVE_INFINITY);
+  const sender = {
+    isNewSender: true,
+    isOpening: false,
+    sendCloseNotice: () => log.push("goodbye"),
+  };
+  const bridge = { isNewSender: false, isOpening: true, sendCloseNotice: () => {} };
+  const said = sendCloseNotices([sender, bridge], Number.POSITIVE_INFINITY);
   expect(log).toEqual([]);
   await said;
   expect(log).toEqual(["goodbye"]);

@@ -2,27 +2,30 @@
 import { systemClock } from "../../io/clock.ts";
 
 /** Enough to join a multicast group or to connect. An unreachable address is not awaited longer. */
-const patienceMs = 500;
+const openingMsMax = 500;
 const stepMs = 10;
 
 /** The control router of a closing plexus. */
-export interface Leaving {
+export interface ClosingRouter {
   /** True while the notice must be broadcast, because some subscribers may not be known yet. */
   readonly isNewSender: boolean;
   /** True while one of its transports cannot reach all peers yet. */
   readonly isOpening: boolean;
   /** Announces that its kept values are stale. It still forwards the control messages of others. */
-  goodbye(): void;
+  sendCloseNotice(): void;
 }
 
 /** @param endsMs The deadline for closing. At least half of the time is left for the transports. */
-export async function sayGoodbye(all: readonly Leaving[], endsMs: number): Promise<void> {
+export async function sendCloseNotices(
+  all: readonly ClosingRouter[],
+  endsMs: number,
+): Promise<void> {
   const startedMs = systemClock.nowMs();
-  const untilMs = startedMs + Math.min(patienceMs, (endsMs - startedMs) / 2);
+  const untilMs = startedMs + Math.min(openingMsMax, (endsMs - startedMs) / 2);
   const isTooEarly = (): boolean =>
     all.some(({ isNewSender }) => isNewSender) && all.some(({ isOpening }) => isOpening);
   while (isTooEarly() && systemClock.nowMs() < untilMs) await pause(stepMs);
-  for (const each of all) each.goodbye();
+  for (const each of all) each.sendCloseNotice();
   // A notice takes a few microtasks to pass between nested plexuses.
   if (all.length > 1) await pause(0);
 }

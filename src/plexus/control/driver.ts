@@ -5,32 +5,32 @@ import type { PlexusId } from "../../protocol/kept/message.ts";
 import { type Heard, type KeptOutput, KeptTalk } from "../../protocol/kept/talk.ts";
 import type { PlexusLine } from "../kept/plexus-line.ts";
 
-export class Conversation {
-  lines: readonly PlexusLine[] = [];
-  readonly talk: KeptTalk<unknown>;
-  readonly #drive: Drive<Heard, KeptOutput>;
+export class ControlDriver {
+  channels: readonly PlexusLine[] = [];
+  readonly protocol: KeptTalk<unknown>;
+  readonly #driver: Drive<Heard, KeptOutput>;
   readonly #clock: Clock;
 
   constructor(id: PlexusId, clock: Clock, perform: (output: KeptOutput) => void) {
     this.#clock = clock;
-    this.talk = new KeptTalk({ id, lines: () => this.lines });
-    this.#drive = new Drive(this.talk, perform, clock);
+    this.protocol = new KeptTalk({ id, lines: () => this.channels });
+    this.#driver = new Drive(this.protocol, perform, clock);
     // Only connections keep the process alive.
-    this.#drive.unref();
+    this.#driver.unref();
   }
 
   /** Calls the protocol, and then carries out its outputs. */
-  act(action: (talk: KeptTalk<unknown>, nowMs: number) => void): void {
-    action(this.talk, this.#clock.nowMs());
-    this.#drive.settle();
+  act(action: (protocol: KeptTalk<unknown>, nowMs: number) => void): void {
+    action(this.protocol, this.#clock.nowMs());
+    this.#driver.settle();
   }
 
-  receive(heard: Heard): void {
-    this.#drive.receive(heard);
+  receive(received: Heard): void {
+    this.#driver.receive(received);
   }
 
   close(): void {
-    this.act((talk, nowMs) => talk.close(nowMs));
-    this.#drive.stop();
+    this.act((protocol, nowMs) => protocol.close(nowMs));
+    this.#driver.stop();
   }
 }

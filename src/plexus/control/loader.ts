@@ -9,13 +9,13 @@ import { failureIncident } from "../../incident.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { PlexusHost } from "../host.ts";
-import type { sayGoodbye } from "./close-notice.ts";
-import { Passage } from "./nested-control.ts";
+import type { sendCloseNotices } from "./close-notice.ts";
+import { NestedControl } from "./nested-control.ts";
 import type { ControlRouter } from "./router.ts";
 
 /** What the loader needs from the lazily loaded module. */
 interface LoadedModule {
-  readonly sayGoodbye: typeof sayGoodbye;
+  readonly sendCloseNotices: typeof sendCloseNotices;
 }
 
 /** What the loader needs from the services that it starts. */
@@ -113,7 +113,7 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   }
 
   get #carriers(): Talk[] {
-    const carriers = this.#host.joints().flatMap(({ talk }) => talk ?? []);
+    const carriers = this.#host.joints().flatMap(({ talk: control }) => control ?? []);
     return this.#parent ? [...carriers, this.#parent] : carriers;
   }
 
@@ -126,14 +126,14 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     const junction = this.#host.junction();
     this.#parent =
       junction?.heard &&
-      new Passage("inner", origin.text, (message, peer) => {
+      new NestedControl("inner", origin.text, (message, peer) => {
         junction.heard?.(message, plexus, peer);
       });
   }
 
   /** Creates the carrier through which the parent plexus sends control messages to this one. */
   carrierForParent(): Talk {
-    return new Passage("outer", this.#host.origin.text, (message, peer) => {
+    return new NestedControl("outer", this.#host.origin.text, (message, peer) => {
       void this.receive(message, undefined, peer);
     });
   }
@@ -156,7 +156,7 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     return this.#importModule().then(
       async (module) => {
         const routers = all.map((each) => each.#start(module).router);
-        await module.sayGoodbye(routers, endsMs);
+        await module.sendCloseNotices(routers, endsMs);
         this.services?.router.close();
       },
       (cause: unknown) => this.#reportFailure(cause),

@@ -8,30 +8,30 @@ import type { Talk } from "../../ganglion/talk.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import { PlexusLine } from "../kept/plexus-line.ts";
 
-const nobody: ReadonlySet<string> = new Set();
+const noPeers: ReadonlySet<string> = new Set();
 
 /** A placeholder for the peers that may still connect while a ganglion is opening. */
-class Doorway extends PlexusLine {
+class OpeningChannel extends PlexusLine {
   override get peers(): ReadonlySet<string> {
-    return nobody;
+    return noPeers;
   }
 
   override say(): undefined {}
 }
 
-class Neighbour extends PlexusLine {
-  isThere = true;
+class PeerChannel extends PlexusLine {
+  isConnected = true;
   readonly #name: string;
-  readonly #itself: ReadonlySet<string>;
+  readonly #peers: ReadonlySet<string>;
 
-  constructor(ganglion: Ganglion | undefined, talk: Talk, name: string) {
-    super(ganglion, talk);
+  constructor(ganglion: Ganglion | undefined, control: Talk, name: string) {
+    super(ganglion, control);
     this.#name = name;
-    this.#itself = new Set([name]);
+    this.#peers = new Set([name]);
   }
 
   override get peers(): ReadonlySet<string> {
-    return this.isThere ? this.#itself : nobody;
+    return this.isConnected ? this.#peers : noPeers;
   }
 
   override get isOpening(): boolean {
@@ -43,53 +43,53 @@ class Neighbour extends PlexusLine {
   }
 }
 
-class Neighbourhood {
-  readonly #line: PlexusLine;
-  readonly #doorway: Doorway;
-  readonly #neighbours = new Map<string, Neighbour>();
+class SplitChannel {
+  readonly #channel: PlexusLine;
+  readonly #opening: OpeningChannel;
+  readonly #neighbours = new Map<string, PeerChannel>();
 
-  constructor(line: PlexusLine) {
-    this.#line = line;
-    this.#doorway = new Doorway(line.ganglion, line.talk);
+  constructor(channel: PlexusLine) {
+    this.#channel = channel;
+    this.#opening = new OpeningChannel(channel.ganglion, channel.talk);
   }
 
-  lines(): readonly PlexusLine[] {
-    const { talk } = this.#line;
-    const names = talk.neighbours ?? talk.peers ?? nobody;
+  channels(): readonly PlexusLine[] {
+    const { talk: control } = this.#channel;
+    const names = control.neighbours ?? control.peers ?? noPeers;
     for (const [name, neighbour] of this.#neighbours) {
-      neighbour.isThere = names.has(name);
-      if (!neighbour.isThere) this.#neighbours.delete(name);
+      neighbour.isConnected = names.has(name);
+      if (!neighbour.isConnected) this.#neighbours.delete(name);
     }
-    return [this.#doorway, ...Array.from(names, (name) => this.lineTo(name))];
+    return [this.#opening, ...Array.from(names, (name) => this.channelTo(name))];
   }
 
-  lineTo(name: string): PlexusLine {
+  channelTo(name: string): PlexusLine {
     const known = this.#neighbours.get(name);
     if (known !== undefined) return known;
-    const neighbour = new Neighbour(this.#line.ganglion, this.#line.talk, name);
+    const neighbour = new PeerChannel(this.#channel.ganglion, this.#channel.talk, name);
     this.#neighbours.set(name, neighbour);
     return neighbour;
   }
 }
 
-export class Neighbours {
-  #hoods = new Map<PlexusLine, Neighbourhood>();
+export class NeighbourChannels {
+  #splits = new Map<PlexusLine, SplitChannel>();
 
   /** Returns a channel for each neighbour. A shared channel, such as multicast, is not split. */
-  linesOn(lines: readonly PlexusLine[]): readonly PlexusLine[] {
-    const before = this.#hoods;
-    this.#hoods = new Map();
-    return lines.flatMap((line) => {
-      if (line.isShared) return line;
-      const hood = before.get(line) ?? new Neighbourhood(line);
-      this.#hoods.set(line, hood);
-      return hood.lines();
+  split(channels: readonly PlexusLine[]): readonly PlexusLine[] {
+    const before = this.#splits;
+    this.#splits = new Map();
+    return channels.flatMap((channel) => {
+      if (channel.isShared) return channel;
+      const split = before.get(channel) ?? new SplitChannel(channel);
+      this.#splits.set(channel, split);
+      return split.channels();
     });
   }
 
   /** The channel to one peer of a ganglion. */
-  lineTo(line: PlexusLine, peer: string | undefined): PlexusLine {
-    const hood = this.#hoods.get(line);
-    return peer === undefined || hood === undefined ? line : hood.lineTo(peer);
+  channelTo(channel: PlexusLine, peer: string | undefined): PlexusLine {
+    const split = this.#splits.get(channel);
+    return peer === undefined || split === undefined ? channel : split.channelTo(peer);
   }
 }

@@ -1,14 +1,14 @@
 /** Carries control messages between a nested plexus and its parent. */
 import type { Talk } from "../../ganglion/talk.ts";
 
-export class Passage implements Talk {
+export class NestedControl implements Talk {
   readonly name: string;
   readonly peers: ReadonlySet<string>;
   readonly isOpening = false;
   readonly isShared = false;
   readonly isOverheard = false;
   readonly isHeld = false;
-  readonly #hear: (message: Uint8Array, peer: string) => void;
+  readonly #deliver: (message: Uint8Array, peer: string) => void;
 
   /**
    * @param side The plexus on this side.
@@ -18,17 +18,17 @@ export class Passage implements Talk {
   constructor(
     side: "inner" | "outer",
     innerId: string,
-    hear: (message: Uint8Array, peer: string) => void,
+    deliver: (message: Uint8Array, peer: string) => void,
   ) {
     this.name = `${side} ${innerId}`;
     this.peers = new Set([`${side === "inner" ? "outer" : "inner"} ${innerId}`]);
-    this.#hear = hear;
+    this.#deliver = deliver;
   }
 
   attend(): void {}
 
   say(_topic: string, message: Uint8Array): undefined {
     // Deferred, because the other side may reply synchronously, while this side is still sending.
-    queueMicrotask(() => this.#hear(message, this.name));
+    queueMicrotask(() => this.#deliver(message, this.name));
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { Talk } from "../../ganglion/talk.ts";
 
-export const muteTalk: Talk = {
+export const nullControl: Talk = {
   name: "mute",
   peers: undefined,
   isOpening: false,

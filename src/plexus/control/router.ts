@@ -17,12 +17,12 @@ import { because } from "../../text/cause.ts";
 import type { PlexusHost } from "../host.ts";
 import type { Joint } from "../joint.ts";
 import { PlexusLine } from "../kept/plexus-line.ts";
-import type { Leaving } from "./close-notice.ts";
-import { Conversation } from "./driver.ts";
-import { Neighbours } from "./neighbour-channels.ts";
-import { muteTalk } from "./null-control.ts";
+import type { ClosingRouter } from "./close-notice.ts";
+import { ControlDriver } from "./driver.ts";
+import { NeighbourChannels } from "./neighbour-channels.ts";
+import { nullControl } from "./null-control.ts";
 import { isReserved, reservedTopicOf } from "./reserved-topics.ts";
-import { type LineWay, say, tell } from "./send.ts";
+import { type ChannelRoute, sendControl, sendInOrder } from "./send.ts";
 import { onlyPermitted } from "./snapshot-filter.ts";
 
 /** The events that a feature can register for. Each handler gets the events of all topics. */
@@ -45,7 +45,7 @@ export interface ControlHandler {
   close?(): void;
 }
 
-export class ControlRouter implements Leaving {
+export class ControlRouter implements ClosingRouter {
   readonly #host: PlexusHost;
   readonly #id: PlexusId;
   readonly #clock = new WakingClock(systemClock);
@@ -53,10 +53,10 @@ export class ControlRouter implements Leaving {
   #channels: readonly PlexusLine[] = [];
   #isClosed = false;
   /** Runs the protocol with one channel for each ganglion. Nearly all topics use this driver. */
-  readonly #perGanglion: Conversation;
+  readonly #perGanglion: ControlDriver;
   /** Runs the protocol with one channel for each connection. */
-  readonly #perConnection: Conversation;
-  readonly #neighbours = new Neighbours();
+  readonly #perConnection: ControlDriver;
+  readonly #neighbours = new NeighbourChannels();
   /** The topics for which this plexus serves snapshots. */
   readonly #served = new Set<string>();
   readonly #subscribed = new Set<string>();
@@ -65,15 +65,15 @@ export class ControlRouter implements Leaving {
     this.#host = host;
     this.#id = host.origin.text;
     const perform = (output: KeptOutput): void => this.#perform(output);
-    this.#perGanglion = new Conversation(this.#id, this.#clock, perform);
-    this.#perConnection = new Conversation(this.#id, this.#clock, perform);
+    this.#perGanglion = new ControlDriver(this.#id, this.#clock, perform);
+    this.#perConnection = new ControlDriver(this.#id, this.#clock, perform);
   }
 
   register(handler: ControlHandler): void {
     this.#handlers.push(handler);
   }
 
-  driverOf(topic: string): Conversation {
+  driverOf(topic: string): ControlDriver {
     return reservedTopicOf(topic)?.isPerConnection ? this.#perConnection : this.#perGanglion;
   }
 
@@ -89,26 +89,28 @@ export class ControlRouter implements Leaving {
   publish(topic: string, cache: Shelf): void {
     this.serve(topic);
     const hasMessages = !isReserved(topic);
-    this.driverOf(topic).act((talk, nowMs) => talk.keepOn(topic, cache, nowMs, hasMessages));
+    this.driverOf(topic).act((protocol, nowMs) =>
+      protocol.keepOn(topic, cache, nowMs, hasMessages),
+    );
   }
 
   /** Sends what has changed in a reserved topic's cache after the sequence number `after`. */
   publishChanges(topic: string, after: number): void {
-    this.driverOf(topic).act((talk, nowMs) => talk.tellNews(topic, after, nowMs));
+    this.driverOf(topic).act((protocol, nowMs) => protocol.tellNews(topic, after, nowMs));
   }
 
   /** Notifies the subscribers that a value has been removed from the cache. */
   publishWithdrawal(topic: string, sequence: number): void {
-    this.driverOf(topic).act((talk, nowMs) => talk.withdrew(topic, sequence, nowMs));
+    this.driverOf(topic).act((protocol, nowMs) => protocol.withdrew(topic, sequence, nowMs));
   }
 
   /** Whether any plexus subscribes to a topic, including this one. */
   hasSubscribers(topic: string): boolean {
-    return this.driverOf(topic).talk.isFollowed(topic, this.#clock.nowMs());
+    return this.driverOf(topic).protocol.isFollowed(topic, this.#clock.nowMs());
   }
 
   hasSubscriber(topic: string, id: PlexusId): boolean {
-    return this.driverOf(topic).talk.isFollowedBy(topic, id, this.#clock.nowMs());
+    return this.driverOf(topic).protocol.isFollowedBy(topic, id, this.#clock.nowMs());
   }
 
   // Subscribing.
@@ -117,18 +119,18 @@ export class ControlRouter implements Leaving {
     this.#subscribed.add(topic);
     this.#handleSubscription(topic, true, undefined);
     this.#setInterest(topic, true);
-    this.driverOf(topic).act((talk, nowMs) => talk.follow(topic, view, nowMs));
+    this.driverOf(topic).act((protocol, nowMs) => protocol.follow(topic, view, nowMs));
   }
 
   unsubscribe(topic: string): void {
     this.#subscribed.delete(topic);
-    this.driverOf(topic).act((talk, nowMs) => talk.unfollow(topic, nowMs));
+    this.driverOf(topic).act((protocol, nowMs) => protocol.unfollow(topic, nowMs));
     if (!this.#served.has(topic) && !this.#subscribed.has(topic)) this.#setInterest(topic, false);
   }
 
   /** Renews the subscription to a topic now. */
   renew(topic: string): void {
-    this.driverOf(topic).act((talk) => talk.renew(topic));
+    this.driverOf(topic).act((protocol) => protocol.renew(topic));
   }
 
   /**
@@ -146,12 +148,12 @@ export class ControlRouter implements Leaving {
 
   /** The route to a plexus that publishes or subscribes to a topic. */
   routeTo(topic: string, id: PlexusId): Way | undefined {
-    return this.driverOf(topic).talk.wayTo(topic, id);
+    return this.driverOf(topic).protocol.wayTo(topic, id);
   }
 
   /** Sends bytes to a plexus that publishes or subscribes to a topic. */
   unicast(topic: string, to: PlexusId, content: Uint8Array): void {
-    this.driverOf(topic).act((talk) => talk.write(topic, to, content));
+    this.driverOf(topic).act((protocol) => protocol.write(topic, to, content));
   }
 
   // Channels.
@@ -170,14 +172,14 @@ export class ControlRouter implements Leaving {
    * Updates the channels after the ganglia of the plexus, or their filters, have changed.
    * @param parent Carries control messages to the parent plexus, if there is one.
    */
-  setGanglia(joints: readonly Joint[], parent: Talk | undefined): void {
+  setGanglia(ganglia: readonly Joint[], parent: Talk | undefined): void {
     const before = this.#channels;
-    const channels = joints
-      .filter(({ ganglion, talk }) => talk !== undefined || ganglion.external)
-      .map(({ ganglion, talk }) => this.#obtainChannel(ganglion, talk ?? muteTalk));
+    const channels = ganglia
+      .filter(({ ganglion, talk: control }) => control !== undefined || ganglion.external)
+      .map(({ ganglion, talk: control }) => this.#obtainChannel(ganglion, control ?? nullControl));
     if (parent !== undefined) channels.push(this.#obtainChannel(undefined, parent));
     this.#channels = channels;
-    const isBridge = channels.filter(({ talk }) => talk !== muteTalk).length > 1;
+    const isBridge = channels.filter(({ talk: control }) => control !== nullControl).length > 1;
     for (const channel of channels) {
       channel.talk.attend(">", isBridge);
       if (before.includes(channel)) continue;
@@ -189,21 +191,23 @@ export class ControlRouter implements Leaving {
   }
 
   /** A ganglion keeps its channel for as long as it is attached. */
-  #obtainChannel(ganglion: Ganglion | undefined, talk: Talk): PlexusLine {
-    const known = this.#channels.find((each) => each.ganglion === ganglion && each.talk === talk);
-    return known ?? new PlexusLine(ganglion, talk);
+  #obtainChannel(ganglion: Ganglion | undefined, control: Talk): PlexusLine {
+    const known = this.#channels.find(
+      (each) => each.ganglion === ganglion && each.talk === control,
+    );
+    return known ?? new PlexusLine(ganglion, control);
   }
 
   #setInterest(topic: string, isWanted: boolean): void {
-    for (const { talk } of this.channelsFor(topic)) talk.attend(topic, isWanted);
+    for (const { talk: control } of this.channelsFor(topic)) control.attend(topic, isWanted);
   }
 
   /** Remote plexuses have connected or disconnected. */
   peersChanged(): void {
-    this.#perGanglion.lines = this.#channels;
-    this.#perConnection.lines = this.#neighbours.linesOn(this.#channels);
+    this.#perGanglion.channels = this.#channels;
+    this.#perConnection.channels = this.#neighbours.split(this.#channels);
     for (const driver of [this.#perGanglion, this.#perConnection]) {
-      driver.act((talk, nowMs) => talk.peersChanged(nowMs));
+      driver.act((protocol, nowMs) => protocol.peersChanged(nowMs));
     }
     for (const handler of this.#handlers) handler.peersChanged?.();
   }
@@ -233,16 +237,17 @@ export class ControlRouter implements Leaving {
     }
     if (message.kind === "follow") this.#handleSubscription(message.topic, message.isNew, channel);
     const driver = this.driverOf(message.topic);
-    const line = driver === this.#perConnection ? this.#neighbours.lineTo(channel, peer) : channel;
+    const line =
+      driver === this.#perConnection ? this.#neighbours.channelTo(channel, peer) : channel;
     driver.receive({ message: onlyPermitted(message, isAllowed), way: { line, peer } });
     if (message.kind !== "told" || !message.to.includes(this.#id)) return;
     for (const handler of this.#handlers) handler.snapshotReceived?.(message.topic, message.from);
   }
 
   /** Acknowledges a new subscription to a filtered topic, because the subscriber waits for a reply. */
-  #decline(message: KeptMessage, route: LineWay): void {
+  #decline(message: KeptMessage, route: ChannelRoute): void {
     if (message.kind !== "follow" || !message.isNew) return;
-    void say(route, {
+    void sendControl(route, {
       kind: "here",
       topic: message.topic,
       from: this.#id,
@@ -260,10 +265,10 @@ export class ControlRouter implements Leaving {
   #perform(output: KeptOutput): void {
     switch (output.kind) {
       case "say":
-        void say(output.way as LineWay, output.message);
+        void sendControl(output.way as ChannelRoute, output.message);
         break;
       case "tell":
-        void tell(output.way as LineWay, output.messages);
+        void sendInOrder(output.way as ChannelRoute, output.messages);
         break;
       case "took":
         for (const handler of this.#handlers) {
@@ -299,15 +304,15 @@ export class ControlRouter implements Leaving {
   // Closing.
 
   get isNewSender(): boolean {
-    return this.#perGanglion.talk.isNewSender(this.#clock.nowMs());
+    return this.#perGanglion.protocol.isNewSender(this.#clock.nowMs());
   }
 
   get isOpening(): boolean {
     return this.#channels.some(({ isOpening }) => isOpening);
   }
 
-  goodbye(): void {
-    this.#perGanglion.act((talk, nowMs) => talk.goodbye(nowMs));
+  sendCloseNotice(): void {
+    this.#perGanglion.act((protocol, nowMs) => protocol.goodbye(nowMs));
   }
 
   /** Notifies the subscribers that the values of this plexus are stale, and closes the features. */

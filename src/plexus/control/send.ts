@@ -6,33 +6,36 @@ import type { Wait } from "../../waiting/wait.ts";
 import type { PlexusLine } from "../kept/plexus-line.ts";
 import { reservedTopicOf } from "./reserved-topics.ts";
 import { onlyPermitted } from "./snapshot-filter.ts";
-import { toldParts } from "./split-snapshot.ts";
+import { splitSnapshot } from "./split-snapshot.ts";
 
 /** A route of the protocol. In a plexus, all its channels are `ControlChannel`s. */
-export interface LineWay {
+export interface ChannelRoute {
   readonly line: PlexusLine;
   readonly peer: string | undefined;
 }
 
 /** @returns A promise while the transport has no room for more. */
-export function say({ line, peer }: LineWay, given: KeptMessage): Wait {
-  const { talk } = line;
-  if (given.kind === "follow" && reservedTopicOf(given.topic)?.invitesPeers) talk.call?.();
-  const message = onlyPermitted(given, (topic) => line.takes(topic));
-  const messageBytesMax = message.kind === "told" ? talk.messageBytesMax?.(peer) : undefined;
+export function sendControl({ line: channel, peer }: ChannelRoute, given: KeptMessage): Wait {
+  const { talk: control } = channel;
+  if (given.kind === "follow" && reservedTopicOf(given.topic)?.invitesPeers) control.call?.();
+  const message = onlyPermitted(given, (topic) => channel.takes(topic));
+  const messageBytesMax = message.kind === "told" ? control.messageBytesMax?.(peer) : undefined;
   if (message.kind !== "told" || messageBytesMax === undefined) {
-    return line.say(message.topic, encodeKeptMessage(message), peer);
+    return channel.say(message.topic, encodeKeptMessage(message), peer);
   }
   let wait: Wait;
-  for (const part of toldParts(message, messageBytesMax)) {
-    wait = line.say(message.topic, part, peer) ?? wait;
+  for (const part of splitSnapshot(message, messageBytesMax)) {
+    wait = channel.say(message.topic, part, peer) ?? wait;
   }
   return wait;
 }
 
 /** Sends messages in order, and creates each only when the transport has room for it. */
-export async function tell(way: LineWay, messages: Iterator<KeptMessage>): Promise<void> {
+export async function sendInOrder(
+  route: ChannelRoute,
+  messages: Iterator<KeptMessage>,
+): Promise<void> {
   for (let next = messages.next(); next.done !== true; next = messages.next()) {
-    await say(way, next.value);
+    await sendControl(route, next.value);
   }
 }

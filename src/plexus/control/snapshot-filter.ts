@@ -10,10 +10,10 @@ import { isReserved } from "./reserved-topics.ts";
 /** Returns the message without the values that concern filtered topics. */
 export function onlyPermitted<M extends KeptMessage>(
   message: M,
-  takes: (topic: string) => boolean,
+  isAllowed: (topic: string) => boolean,
 ): M {
   if (message.kind !== "told" || !isReserved(message.topic)) return message;
-  const values = message.values.filter(({ payload }) => isPermitted(payload, takes));
+  const values = message.values.filter(({ payload }) => isPermitted(payload, isAllowed));
   return values.length === message.values.length ? message : { ...message, values };
 }
 
@@ -21,8 +21,8 @@ export function onlyPermitted<M extends KeptMessage>(
  * Whether a description or offer passes a topic filter. The descriptions of later versions may have
  * other members, but must also name their topic in `topic`.
  */
-export function isPermitted(bytes: Uint8Array, takes: (topic: string) => boolean): boolean {
+export function isPermitted(bytes: Uint8Array, isAllowed: (topic: string) => boolean): boolean {
   const { kind, topic } = readObject(bytes) ?? {};
   if (topic === undefined) return kind === "node" || kind === "troubles";
-  return typeof topic === "string" && takes(topic);
+  return typeof topic === "string" && isAllowed(topic);
 }

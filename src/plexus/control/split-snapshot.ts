@@ -7,20 +7,20 @@ import type { Told } from "../../protocol/kept/message.ts";
  * without it; otherwise the subscriber would request it forever. The transport reports the
  * oversized part.
  */
-export function* toldParts(told: Told, bytesMax: number): Generator<Uint8Array> {
-  const bytes = encodeKeptMessage(told);
-  const { values } = told;
+export function* splitSnapshot(snapshot: Told, bytesMax: number): Generator<Uint8Array> {
+  const bytes = encodeKeptMessage(snapshot);
+  const { values } = snapshot;
   const middle = values.length >> 1;
   const upTo = values[middle - 1]?.sequence;
   if (bytes.length <= bytesMax || values.length === 0) {
     yield bytes;
   } else if (upTo === undefined) {
     yield bytes;
-    yield encodeKeptMessage({ ...told, values: [] });
+    yield encodeKeptMessage({ ...snapshot, values: [] });
   } else {
     const first = { values: values.slice(0, middle), upTo, isLast: false };
-    yield* toldParts({ ...told, ...first }, bytesMax);
+    yield* splitSnapshot({ ...snapshot, ...first }, bytesMax);
     const rest = { values: values.slice(middle), after: upTo };
-    yield* toldParts({ ...told, ...rest }, bytesMax);
+    yield* splitSnapshot({ ...snapshot, ...rest }, bytesMax);
   }
 }

@@ -16,9 +16,9 @@ import type { Subscription } from "../../subscription.ts";
 import { isReserved } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
-import { inEffectMsMax, within } from "../within.ts";
-import { Feed, type Waiting } from "./feed.ts";
-import { Followed, followedValuesMax, type Taker } from "./followed.ts";
+import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
+import { Replica, replicaValuesMax, type ValueListener } from "./replica.ts";
+import { type PendingValue, SnapshotReplay } from "./snapshot-replay.ts";
 
 /** A message that arrived while this code was loading. */
 export interface EarlyMessage {
@@ -29,8 +29,8 @@ export interface EarlyMessage {
 export class KeptValues implements ControlHandler {
   readonly #host: PlexusHost;
   readonly #router: ControlRouter;
-  readonly #followed = new Map<string, Followed>();
-  #last = { originHigh: 0, originLow: 0, text: "" };
+  readonly #replicas = new Map<string, Replica>();
+  #lastSender = { originHigh: 0, originLow: 0, text: "" };
 
   constructor(host: PlexusHost, router: ControlRouter) {
     this.#host = host;
@@ -42,82 +42,84 @@ export class KeptValues implements ControlHandler {
    * @param early Messages that arrived while this code was loading.
    */
   sourceOf<T>(neuron: Neuron<T>, early: Iterable<EarlyMessage> = []): StateSource<T> {
-    const followed = this.#follow(neuron);
+    const replica = this.#obtainReplica(neuron);
     for (const { value, impulse } of early) {
       // The replica already has the values that this plexus still keeps.
       const isOwn = impulse.label && this.#senderOf(impulse.label) === this.#host.origin.text;
-      if (isOwn !== true) this.#heard(followed, value, impulse);
+      if (isOwn !== true) this.#messageReceived(replica, value, impulse);
     }
-    return followed.sourceFor<T>();
+    return replica.sourceFor<T>();
   }
 
   /** Replays the kept values of a neuron to a receptor, in addition to its live messages. */
-  feed(neuron: Neuron, receptor: Receptor, { ended }: Subscription): void {
-    const followed = this.#follow(neuron);
-    const taker: Taker = (value, impulse) => feed.take(value, impulse);
-    const isKept = (waiting: Waiting): boolean => followed.isKept(taker, waiting);
-    const feed = new Feed(followed.neuron, receptor, followed.ledger, isKept);
-    followed.add(taker);
-    followed.tellAll(taker);
-    void ended.then(() => followed.leave(taker));
+  replay(neuron: Neuron, receptor: Receptor, { ended }: Subscription): void {
+    const replica = this.#obtainReplica(neuron);
+    const listener: ValueListener = (value, impulse) => replay.add(value, impulse);
+    const isKept = (waiting: PendingValue): boolean => replica.isKept(listener, waiting);
+    const replay = new SnapshotReplay(replica.neuron, receptor, replica.recorder, isKept);
+    replica.add(listener);
+    replica.replayAll(listener);
+    void ended.then(() => replica.remove(listener));
   }
 
-  #follow(neuron: Neuron): Followed {
-    const known = this.#followed.get(neuron.name);
+  #obtainReplica(neuron: Neuron): Replica {
+    const known = this.#replicas.get(neuron.name);
     if (known !== undefined) return known;
     const { name: topic } = neuron;
-    const followed = new Followed(
+    const replica = new Replica(
       neuron,
       this.#host.origin.text,
-      this.#host.crossingOf(neuron),
+      this.#host.synapseOf(neuron),
       () => {
         subscription?.unsubscribe();
-        this.#followed.delete(topic);
+        this.#replicas.delete(topic);
         this.#router.unsubscribe(topic);
-        followed.end(new ClosedError("the state was closed before it was ready"));
+        replica.end(new ClosedError("the state was closed before it was ready"));
       },
     );
     // Subscribe before requesting the snapshot, to miss no update.
-    const hear = (value: unknown, impulse: Impulse): void => this.#heard(followed, value, impulse);
+    const receive = (value: unknown, impulse: Impulse): void =>
+      this.#messageReceived(replica, value, impulse);
     const subscription = !isReserved(topic)
-      ? this.#host.addReceptor(neuron, new Receptor(neuron, hear, {}))
+      ? this.#host.addReceptor(neuron, new Receptor(neuron, receive, {}))
       : undefined;
     if (subscription !== undefined) {
-      followed.inEffect = within(inEffectMsMax, subscription.ready);
+      replica.inEffect = waitAtMost(inEffectMsMax, subscription.ready);
     }
-    this.#followed.set(topic, followed);
-    this.#router.subscribe(topic, followed.view);
-    return followed;
+    this.#replicas.set(topic, replica);
+    this.#router.subscribe(topic, replica.view);
+    return replica;
   }
 
   /** Whether a replica records the messages of a topic. */
-  isFollowing(topic: string): boolean {
-    return this.#followed.has(topic);
+  hasReplica(topic: string): boolean {
+    return this.#replicas.has(topic);
   }
 
   /** A live message has arrived. */
-  #heard(followed: Followed, value: unknown, { label }: Impulse): void {
-    const { name: topic } = followed.neuron;
+  #messageReceived(replica: Replica, value: unknown, { label }: Impulse): void {
+    const { name: topic } = replica.neuron;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
-    this.#router.driverOf(topic).act((talk, nowMs) => {
-      const isNews = !id || talk.heardMessage(topic, id, nowMs);
-      if (isNews) this.#put(followed, value, id);
+    this.#router.driverOf(topic).act((protocol, nowMs) => {
+      const isNew = !id || protocol.heardMessage(topic, id, nowMs);
+      if (isNew) this.#put(replica, value, id);
     });
   }
 
   /** Caches the last sender, because nearly all messages have the same sender as the one before. */
   #senderOf(label: Label): PlexusId {
     const { originHigh, originLow } = label;
-    const isSame = originLow === this.#last.originLow && originHigh === this.#last.originHigh;
-    if (!isSame) this.#last = { originHigh, originLow, text: textOfOrigin(label) };
-    return this.#last.text;
+    const isSame =
+      originLow === this.#lastSender.originLow && originHigh === this.#lastSender.originHigh;
+    if (!isSame) this.#lastSender = { originHigh, originLow, text: textOfOrigin(label) };
+    return this.#lastSender.text;
   }
 
   /** Decodes a value from a snapshot, and adds it to the replica. */
   valueReceived(topic: string, sender: PlexusId, { sequence, payload, fields }: KeptValue): void {
-    const followed = this.#followed.get(topic);
-    if (followed === undefined) return;
-    const { neuron } = followed;
+    const replica = this.#replicas.get(topic);
+    if (replica === undefined) return;
+    const { neuron } = replica;
     const label = { ...originOfText(sender), sequence, hops: 0 };
     // A copy, because a reactant may get it later.
     const impulse = Impulse.ofBytes(neuron, payload.slice(), undefined, label);
@@ -126,79 +128,79 @@ export class KeptValues implements ControlHandler {
       if (fields.length > 0) impulse.mark(notesOf(decodeFields(fields)));
       value = impulse.valueBy(neuron);
     } catch (cause) {
-      followed.ledger.unreadable(impulse, cause);
+      replica.recorder.unreadable(impulse, cause);
       return;
     }
-    if (this.#put(followed, value, { sender, sequence }) !== "taken") return;
-    followed.took(value, impulse);
+    if (this.#put(replica, value, { sender, sequence }) !== "taken") return;
+    replica.valueReceived(value, impulse);
   }
 
   snapshotReceived(topic: string, sender: PlexusId): void {
-    this.#followed.get(topic)?.told(sender);
+    this.#replicas.get(topic)?.snapshotReceived(sender);
   }
 
   initialSyncEnded(output: ReadyOutput): void {
-    const followed = this.#followed.get(output.topic);
-    if (followed !== undefined) void this.#becameReady(followed, output);
+    const replica = this.#replicas.get(output.topic);
+    if (replica !== undefined) void this.#becameReady(replica, output);
   }
 
   peersChanged(): void {
     // A server that was unreachable before may be reachable now.
-    for (const followed of this.#followed.values()) void this.#seekStored(followed);
+    for (const replica of this.#replicas.values()) void this.#fetchStored(replica);
   }
 
   /** Fetches the last message that servers have stored, if no sender has sent a value. */
-  async #seekStored(followed: Followed): Promise<void> {
-    const { neuron } = followed;
-    if (!followed.wantsStored || isReserved(neuron.name)) return;
-    const lines = this.#router.channelsFor(neuron.name);
-    const answers = lines.flatMap(({ talk }) => talk.stored?.(neuron.name) ?? []);
-    if (answers.length === 0) return;
-    for (const impulse of await Promise.all(answers)) {
+  async #fetchStored(replica: Replica): Promise<void> {
+    const { neuron } = replica;
+    if (!replica.wantsStored || isReserved(neuron.name)) return;
+    const channels = this.#router.channelsFor(neuron.name);
+    const fetches = channels.flatMap(({ talk: control }) => control.stored?.(neuron.name) ?? []);
+    if (fetches.length === 0) return;
+    for (const impulse of await Promise.all(fetches)) {
       if (impulse === undefined) continue;
       try {
-        followed.tookStored(impulse.valueBy(neuron), impulse);
+        replica.storedReceived(impulse.valueBy(neuron), impulse);
       } catch (cause) {
-        this.#failed(neuron.name, "a stored value cannot be read", cause);
+        this.#reportFailure(neuron.name, "a stored value cannot be read", cause);
       }
     }
   }
 
-  async #becameReady(followed: Followed, output: ReadyOutput): Promise<void> {
-    followed.hasHeardAll = true;
+  async #becameReady(replica: Replica, output: ReadyOutput): Promise<void> {
+    replica.isSynced = true;
     // Once the state is ready, all messages must arrive, even from senders that keep nothing.
-    await followed.inEffect;
-    await this.#seekStored(followed);
-    followed.becameReady(output);
+    await replica.inEffect;
+    await this.#fetchStored(replica);
+    replica.becameReady(output);
   }
 
-  #put(followed: Followed, value: unknown, id: MessageId | undefined): string {
-    const { neuron } = followed;
+  #put(replica: Replica, value: unknown, id: MessageId | undefined): string {
+    const { neuron } = replica;
     try {
       const key = neuron.keyOf(value);
       const result =
-        this.#router.driverOf(neuron.name).talk.following(neuron.name)?.put(key, value, id) ??
+        this.#router.driverOf(neuron.name).protocol.following(neuron.name)?.put(key, value, id) ??
         "old";
-      if (result === "full") followed.ledger.dropped("queue-full", 1, fullError(neuron));
+      if (result === "full") replica.recorder.dropped("queue-full", 1, fullError(neuron));
       return result;
     } catch (cause) {
-      this.#failed(neuron.name, "the key of a kept value cannot be computed", cause);
+      this.#reportFailure(neuron.name, "the key of a kept value cannot be computed", cause);
       return "old";
     }
   }
 
   /** How many kept values of a topic have arrived. */
   keptCount(topic: string): number {
-    return this.#followed.get(topic)?.keptCount ?? 0;
+    return this.#replicas.get(topic)?.keptCount ?? 0;
   }
 
   close(): void {
     const error = new ClosedError(`${this.#host.plexus.name} was closed`);
-    for (const followed of this.#followed.values()) followed.end(error);
-    this.#followed.clear();
+    for (const replica of this.#replicas.values()) replica.end(error);
+    this.#replicas.clear();
   }
 
-  #failed(topic: string, what: string, cause: unknown): void {
+  #reportFailure(topic: string, what: string, cause: unknown): void {
     const incident = failureIncident("reactant-failed", what, cause);
     this.#host.report({ topic, ganglion: this.#host.plexus.name, ...incident });
   }
@@ -206,8 +208,8 @@ export class KeptValues implements ControlHandler {
 
 function fullError({ name: topic }: Neuron): UsageError {
   return new UsageError(
-    `the state of ${topic} is full (at most ${followedValuesMax} values and ${sendersMax} senders); ` +
+    `the state of ${topic} is full (at most ${replicaValuesMax} values and ${sendersMax} senders); ` +
       "the senders have to withdraw some values",
-    { details: { topic, followedValuesMax, sendersMax } },
+    { details: { topic, followedValuesMax: replicaValuesMax, sendersMax } },
   );
 }

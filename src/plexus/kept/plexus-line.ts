@@ -10,9 +10,9 @@ export class PlexusLine implements Line {
   readonly ganglion: Ganglion | undefined;
   readonly talk: Talk;
 
-  constructor(ganglion: Ganglion | undefined, talk: Talk) {
+  constructor(ganglion: Ganglion | undefined, control: Talk) {
     this.ganglion = ganglion;
-    this.talk = talk;
+    this.talk = control;
   }
 
   get name(): string {

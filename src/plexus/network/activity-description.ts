@@ -1,5 +1,5 @@
 /** Converts the activity samples of a type into the form in which its plexus reports them. */
-import type { Pace, TypeActivity } from "./activity.ts";
+import type { Pace, TypeActivity } from "./activity-sampler.ts";
 import type { ActivityDescription, PaceDescription } from "./description.ts";
 
 /** A burst of messages that is shorter than this has no typical interval. */

@@ -169,7 +169,7 @@ const isNumber: Check = (value) => Number.isFinite(value) && (value as number) >
 const isCount: Check = (value) => Number.isSafeInteger(value) && isNumber(value);
 /** Within the range of a `Date`. */
 const isTime: Check = (value) => isNumber(value) && (value as number) <= 8.64e15;
-const mayLack = (check: Check): Check => {
+const optional = (check: Check): Check => {
   return (value) => value === undefined || check(value);
 };
 const isListOf = (check: Check): Check => {
@@ -182,12 +182,12 @@ const hasShape = <T>(checks: Checks<T>): Check => {
 };
 
 const linkChecks: Checks<LinkDescription> = {
-  id: mayLack(isText),
-  hears: mayLack(isTexts),
-  realm: mayLack(isText),
-  strangers: mayLack(isTexts),
-  isFiltered: mayLack(isFlag),
-  onlyListens: mayLack(isFlag),
+  id: optional(isText),
+  hears: optional(isTexts),
+  realm: optional(isText),
+  strangers: optional(isTexts),
+  isFiltered: optional(isFlag),
+  onlyListens: optional(isFlag),
 };
 
 const nodeChecks: Checks<NodeDescription> = {
@@ -199,10 +199,10 @@ const nodeChecks: Checks<NodeDescription> = {
   transports: isTexts,
   typeCount: isCount,
   links: isListOf(hasShape(linkChecks)),
-  hasPatterns: mayLack(isFlag),
-  patternCount: mayLack(isCount),
-  clockMs: mayLack(isNumber),
-  isPartial: mayLack(isFlag),
+  hasPatterns: optional(isFlag),
+  patternCount: optional(isCount),
+  clockMs: optional(isNumber),
+  isPartial: optional(isFlag),
 };
 
 const schemaChecks: Checks<SchemaDescription> = {
@@ -210,67 +210,67 @@ const schemaChecks: Checks<SchemaDescription> = {
   topic: isText,
   notation: isText,
   text: isText,
-  typeName: mayLack(isText),
-  descriptorSet: mayLack(isText),
+  typeName: optional(isText),
+  descriptorSet: optional(isText),
 };
 
 const isPace = hasShape<PaceDescription>({
   lastMs: isNumber,
-  intervalMs: mayLack(isNumber),
-  overdueMs: mayLack(isNumber),
+  intervalMs: optional(isNumber),
+  overdueMs: optional(isNumber),
 });
 const isCounts: Check = (value) => isObject(value) && Object.values(value).every(isCount);
 
 const activityChecks: Checks<ActivityDescription> = {
-  sent: mayLack(isPace),
-  arrived: mayLack(isPace),
-  receivedCount: mayLack(isCount),
-  finishedCount: mayLack(isCount),
-  failedCount: mayLack(isCount),
-  undecodableCount: mayLack(isCount),
-  unencodableCount: mayLack(isCount),
-  failingCount: mayLack(isCount),
-  stall: mayLack(hasShape<StallDescription>({ sinceMs: isNumber, longestMs: isNumber })),
-  asked: mayLack(isCounts),
-  handled: mayLack(isCounts),
+  sent: optional(isPace),
+  arrived: optional(isPace),
+  receivedCount: optional(isCount),
+  finishedCount: optional(isCount),
+  failedCount: optional(isCount),
+  undecodableCount: optional(isCount),
+  unencodableCount: optional(isCount),
+  failingCount: optional(isCount),
+  stall: optional(hasShape<StallDescription>({ sinceMs: isNumber, longestMs: isNumber })),
+  asked: optional(isCounts),
+  handled: optional(isCounts),
 };
 
 const typeChecks: Checks<TypeDescription> = {
   kind: isText,
   topic: isText,
   sentCount: isCount,
-  perSecond: mayLack(isNumber),
-  lastSentMs: mayLack(isTime),
+  perSecond: optional(isNumber),
+  lastSentMs: optional(isTime),
   reactantCount: isCount,
   deliveredCount: isCount,
-  busyMs: mayLack(isNumber),
+  busyMs: optional(isNumber),
   waitingCount: isCount,
-  isForwarded: mayLack(isFlag),
-  receiverCount: mayLack(isCount),
-  awaitedCount: mayLack(isCount),
-  answerTopic: mayLack(isText),
+  isForwarded: optional(isFlag),
+  receiverCount: optional(isCount),
+  awaitedCount: optional(isCount),
+  answerTopic: optional(isText),
   withheldFrom: isTexts,
-  patternUse: mayLack(isText),
-  arrivalsPerSecond: mayLack(isNumber),
-  activity: mayLack(hasShape(activityChecks)),
+  patternUse: optional(isText),
+  arrivalsPerSecond: optional(isNumber),
+  activity: optional(hasShape(activityChecks)),
 };
 
 const troubleChecks: Checks<Trouble> = {
   what: isText,
-  code: mayLack(isText),
+  code: optional(isText),
   message: isText,
   count: isCount,
   lastMs: isTime,
-  ganglion: mayLack(isText),
-  remote: mayLack(isText),
-  isAtReactant: mayLack(isFlag),
+  ganglion: optional(isText),
+  remote: optional(isText),
+  isAtReactant: optional(isFlag),
 };
 
 const troublesChecks: Checks<TroublesDescription> = {
   kind: isText,
-  topic: mayLack(isText),
+  topic: optional(isText),
   troubles: isListOf(hasShape(troubleChecks)),
-  toldMs: mayLack(isNumber),
+  toldMs: optional(isNumber),
 };
 
 type Checks<T> = Readonly<Record<keyof T, Check>>;

@@ -7,7 +7,7 @@ import { type DropReason, dropIncident, type Incident } from "../../incident.ts"
 import type { Counts } from "../../stats.ts";
 import { onOneLine } from "../../text/one-line.ts";
 import { isTopic } from "../../topic.ts";
-import { withoutLogin, withoutLogins } from "./logins.ts";
+import { redactName, redactUrls } from "./redact-credentials.ts";
 
 /** A group of equal incidents. */
 export interface Trouble {
@@ -44,7 +44,7 @@ const readLengthMax = 4_000;
 /** Incidents whose messages may describe a value, such as one that a schema refused. */
 const aboutValues: readonly string[] = ["undecodable", "transmit-failed"];
 
-export class Troubles {
+export class TroubleLog {
   /** Keyed by the members that make incidents equal. */
   readonly #troubles = new Map<string, Entry>();
   readonly #isSecret: (topic: string) => boolean;
@@ -64,9 +64,9 @@ export class Troubles {
     const { kind, reason, code, topic, ganglion, remote, count = 1 } = incident;
     const what = reason ?? kind;
     // A peer that reconnects has another port.
-    const place = remote?.replace(/:\d+$/, "");
+    const address = remote?.replace(/:\d+$/, "");
     const isAtReactant = code === "reactant-queue";
-    const key = JSON.stringify([what, topic, ganglion, place, code]);
+    const key = JSON.stringify([what, topic, ganglion, address, code]);
     const before = this.#troubles.get(key);
     const counted = Math.min(count, before?.unreportedCount ?? 0);
     // Move it to the end, so that it is evicted last.
@@ -79,7 +79,7 @@ export class Troubles {
       count: (before?.count ?? 0) + count - counted,
       unreportedCount: (before?.unreportedCount ?? 0) - counted,
       lastMs: before !== undefined && counted === count ? before.lastMs : Date.now(),
-      ganglion: ganglion && withoutLogin(ganglion),
+      ganglion: ganglion && redactName(ganglion),
       remote,
       ...(isAtReactant && { isAtReactant }),
     });
@@ -127,7 +127,7 @@ export class Troubles {
     const isHidden =
       topic !== undefined && this.#isSecret(topic) && isAboutValue({ what: reason ?? kind });
     if (isHidden) return "";
-    const text = withoutLogins(onOneLine(message.slice(0, readLengthMax)));
+    const text = redactUrls(onOneLine(message.slice(0, readLengthMax)));
     return text.slice(0, messageLengthMax);
   }
 

@@ -39,7 +39,7 @@ export class Directory {
   readonly #kept: KeptValues;
   readonly #id: string;
   readonly #changed: () => void;
-  readonly #shelf = new Shelf(
+  readonly #cache = new Shelf(
     answersTopic,
     new ShelfSpace({ keysMax: offersMax, bytesMax: Number.POSITIVE_INFINITY }),
   );
@@ -68,16 +68,16 @@ export class Directory {
 
   /** Announces an offer to others. */
   announce(offer: Offer): void {
-    const { latest } = this.#shelf;
+    const { latest } = this.#cache;
     const payload = offersNeuron.codec.encode(offer);
-    this.#shelf.keep(offer.topic, { sequence: this.#sequence++, payload, fields: noFields });
-    if (latest < 0) this.#router.publish(answersTopic, this.#shelf);
+    this.#cache.keep(offer.topic, { sequence: this.#sequence++, payload, fields: noFields });
+    if (latest < 0) this.#router.publish(answersTopic, this.#cache);
     this.#router.publishChanges(answersTopic, latest);
   }
 
   withdraw(topic: string): void {
     this.#own.delete(topic);
-    const withdrawn = this.#shelf.has(topic) && this.#shelf.withdraw(topic, this.#sequence++);
+    const withdrawn = this.#cache.has(topic) && this.#cache.withdraw(topic, this.#sequence++);
     if (typeof withdrawn === "number") this.#router.publishWithdrawal(answersTopic, withdrawn);
     this.#change();
   }

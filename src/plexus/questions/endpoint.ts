@@ -34,9 +34,9 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   readonly host: ServiceParts["host"];
   readonly router: ServiceParts["router"];
   readonly question: Question;
-  readonly answerer: Answerer<unknown, unknown>;
+  readonly handler: Answerer<unknown, unknown>;
   readonly crossing: Crossing;
-  readonly replyCrossing: Crossing;
+  readonly replySynapse: Crossing;
   readonly replyTopic: string;
   readonly queue: CallQueue<Impulse>;
   readonly #owner: EndpointOwner;
@@ -47,7 +47,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
 
   constructor(
     question: Question,
-    answerer: Answerer<unknown, unknown>,
+    handler: Answerer<unknown, unknown>,
     limits: CallLimits,
     { host, router, countersOf }: ServiceParts,
     owner: EndpointOwner,
@@ -55,9 +55,9 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     this.host = host;
     this.router = router;
     this.question = question;
-    this.answerer = answerer;
-    this.crossing = host.crossingOf(question.asked);
-    this.replyCrossing = host.crossingOf(question.answered);
+    this.handler = handler;
+    this.crossing = host.synapseOf(question.asked);
+    this.replySynapse = host.synapseOf(question.answered);
     this.replyTopic = question.answered.name;
     this.#owner = owner;
     const counters = countersOf(question.asked.name);
@@ -111,7 +111,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   }
 
   /** Sends a reply as an ordinary message. */
-  readonly publish = (reply: Impulse): Wait => this.host.transmit(this.replyCrossing, reply);
+  readonly publish = (reply: Impulse): Wait => this.host.transmit(this.replySynapse, reply);
 
   /** Accepts an ordinary message as a request, from a program that does not use `ask`. */
   takePlain(message: Impulse): void {
@@ -140,7 +140,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
       try {
         return this.publish(reply);
       } catch (cause) {
-        this.replyCrossing.dropped("unsendable", 1, cause);
+        this.replySynapse.dropped("unsendable", 1, cause);
         return undefined;
       }
     };

@@ -47,7 +47,7 @@ export class InboxLeg implements Leg, ReplyTaker {
   readonly #request: PendingRequest;
   readonly #unanswered: (isHandedBack: boolean) => void;
   readonly #ends: (() => void)[] = [];
-  #nobodyCount = 0;
+  #noResponderCount = 0;
 
   /** @param unanswered Called, after the leg was removed, if no handler has started. */
   constructor(request: PendingRequest, unanswered: (isHandedBack: boolean) => void) {
@@ -99,13 +99,13 @@ export class InboxLeg implements Leg, ReplyTaker {
     // With `match`, the reply may still come as an ordinary message.
     const { match, subject } = this.#request.options;
     if (match !== undefined && subject === undefined) return;
-    if (++this.#nobodyCount >= this.#ends.length) this.#giveBack(false);
+    if (++this.#noResponderCount >= this.#ends.length) this.#giveBack(false);
   }
 
   #giveBack(isHandedBack: boolean): void {
     // Another server may have passed the request to a handler.
-    if (isHandedBack && this.#ends.length - this.#nobodyCount > 1) {
-      this.#nobodyCount += 1;
+    if (isHandedBack && this.#ends.length - this.#noResponderCount > 1) {
+      this.#noResponderCount += 1;
       return;
     }
     this.cancel();

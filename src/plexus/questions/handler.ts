@@ -19,9 +19,9 @@ import type { ServiceParts } from "./service-parts.ts";
 /** What the calls of one handler share. */
 export interface HandlerParts extends Pick<ServiceParts, "host" | "router"> {
   readonly question: Question;
-  readonly answerer: Answerer<unknown, unknown>;
+  readonly handler: Answerer<unknown, unknown>;
   readonly crossing: Crossing;
-  readonly replyCrossing: Crossing;
+  readonly replySynapse: Crossing;
   /** The handler of a call has ended. @param failure Undefined if it has succeeded. */
   finished(call: Call<Impulse>, startedMs: number, failure: Failure | undefined): void;
 }
@@ -54,19 +54,19 @@ export class HandlerRun {
   }
 
   start(): void {
-    const { question, answerer, crossing } = this.#parts;
+    const { question, handler, crossing: synapse } = this.#parts;
     const { message } = this.#call;
     let value: unknown;
     try {
       value = message.valueBy(question.asked);
     } catch (cause) {
-      crossing.unreadableOnce(question.asked, message, cause);
+      synapse.unreadableOnce(question.asked, message, cause);
       const text = because("the request cannot be read here", cause);
       this.#fail(new AnswerError(text, { status: unreadableStatus }));
       return;
     }
     try {
-      const result = answerer(value, new CallView(this, this.#call));
+      const result = handler(value, new CallView(this, this.#call));
       if (isAsyncIterable(result)) this.#settle(this.#stream(result));
       else if (!isThenable(result)) this.#complete(result);
       else {
@@ -117,17 +117,17 @@ export class HandlerRun {
 
   /** @returns A promise while a reply without a session is being sent. @throws as `transmit` does. */
   #send(value: unknown, isLast: boolean): Promise<void> | undefined {
-    const { host, router, question, replyCrossing } = this.#parts;
+    const { host, router, question, replySynapse } = this.#parts;
     const call = this.#call;
     const marks = call instanceof SessionCall ? replyMarks : noMarks;
-    const impulse = host.prepare(replyCrossing, question.answered, value, marks);
-    host.identify(replyCrossing, impulse);
+    const impulse = host.prepare(replySynapse, question.answered, value, marks);
+    host.identify(replySynapse, impulse);
     const error = call.reply(impulse, isLast);
     if (error !== undefined) throw error;
     if (call instanceof PublishedCall) return call.sending;
     // "as": the sessions of a plexus have no other channels.
     const { hop } = (call as SessionCall<Impulse>).channel as ReturnChannel;
-    router.publish(replyCrossing, impulse, [hop]);
+    router.publish(replySynapse, impulse, [hop]);
     return undefined;
   }
 
@@ -218,17 +218,18 @@ class CallView implements QuestionCall {
 }
 
 /** Reports what was thrown unless it is an `AnswerError`, and returns what the requester learns. */
-function failureOf({ question, crossing }: HandlerParts, cause: unknown): Failure {
+function failureOf({ question, crossing: synapse }: HandlerParts, cause: unknown): Failure {
   const isSecret =
     question.asked.codec.isSecret === true || question.answered.codec.isSecret === true;
   // Unlike the two types, errors are not encrypted.
-  const told = isSecret
+  const exposed = isSecret
     ? new AnswerError("the handler failed; the reason is withheld because its type is encrypted")
     : cause;
-  const message = reasonOf(told);
-  const name = told instanceof Error && typeof told.name === "string" ? told.name : "Error";
+  const message = reasonOf(exposed);
+  const name =
+    exposed instanceof Error && typeof exposed.name === "string" ? exposed.name : "Error";
   if (!(cause instanceof AnswerError)) {
-    crossing.reactantFailed(cause);
+    synapse.reactantFailed(cause);
     return { name, message, data: noData };
   }
   // A subclass may have a `status` of its own kind.
@@ -243,7 +244,7 @@ function failureOf({ question, crossing }: HandlerParts, cause: unknown): Failur
     const reported = new CodecError(because(what, error), { cause: error });
     // Point the stack at the handler's `throw`, which is the line to fix.
     reported.stack = `${String(reported)}\n${/^\s+at [^]*/m.exec(cause.stack ?? "")?.[0] ?? ""}`;
-    crossing.reactantFailed(reported);
+    synapse.reactantFailed(reported);
     return failure;
   }
 }

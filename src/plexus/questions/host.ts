@@ -24,8 +24,8 @@ export class RequestHost {
   }
 
   /** @throws {UsageError | ClosedError} as `transmit` does. */
-  crossingOf(neuron: Neuron): Crossing {
-    return this.#host.crossingOf(neuron);
+  synapseOf(neuron: Neuron): Crossing {
+    return this.#host.synapseOf(neuron);
   }
 
   addReceptor(neuron: Neuron, receptor: Receptor): Subscription {
@@ -36,22 +36,22 @@ export class RequestHost {
    * Encodes a value, and adds the trace context of the calling code.
    * @throws {CodecError}
    */
-  prepare(crossing: Crossing, neuron: Neuron, value: unknown, marks: ArrivalNotes): Impulse {
+  prepare(synapse: Crossing, neuron: Neuron, value: unknown, marks: ArrivalNotes): Impulse {
     const impulse = Impulse.ofValue(neuron, value);
-    crossing.encode(impulse);
+    synapse.encode(impulse);
     this.#host.stampCall(impulse, marks);
     return impulse;
   }
 
   /** Gives a message its id, and keeps it if its type is kept. @throws {UsageError} as `transmit`. */
-  identify(crossing: Crossing, impulse: Impulse): void {
-    if (crossing.kept !== undefined) this.#host.keep(crossing, impulse);
-    impulse.label ??= this.#host.origin.label(crossing.sequence++);
+  identify(synapse: Crossing, impulse: Impulse): void {
+    if (synapse.kept !== undefined) this.#host.keep(synapse, impulse);
+    impulse.label ??= this.#host.origin.label(synapse.sequence++);
   }
 
   /** Sends a message with an id to all its subscribers. @throws as `transmit` does. */
-  transmit(crossing: Crossing, impulse: Impulse): Wait {
-    return this.#host.transmit(crossing, impulse);
+  transmit(synapse: Crossing, impulse: Impulse): Wait {
+    return this.#host.transmit(synapse, impulse);
   }
 
   /**
@@ -67,24 +67,26 @@ export class RequestHost {
 
   /** True while a transport has no peers. */
   isAlone(): boolean {
-    return this.#joints.some(({ ganglion, talk }) => ganglion.external && talk?.peers?.size === 0);
+    return this.#ganglia.some(
+      ({ ganglion, talk: control }) => ganglion.external && control?.peers?.size === 0,
+    );
   }
 
   /** The name of a transport that has lost its server; undefined if there is none. */
   disconnected(): string | undefined {
-    return this.#joints.find(
-      ({ talk }) => talk?.peers === undefined && talk?.calls?.reaches("") === false,
+    return this.#ganglia.find(
+      ({ talk: control }) => control?.peers === undefined && control?.calls?.reaches("") === false,
     )?.ganglion.name;
   }
 
   /** The native request/reply support of all ganglia that accept the topic. */
   readonly requests = (topic: string): readonly Requests[] =>
-    this.#joints.flatMap(({ ganglion, requests }) =>
+    this.#ganglia.flatMap(({ ganglion, requests }) =>
       requests !== undefined && ganglion.capable(topic) ? requests : [],
     );
 
   /** A nested plexus reaches its peers through the ganglia of the outermost one. */
-  get #joints(): readonly Joint[] {
+  get #ganglia(): readonly Joint[] {
     return this.#host.outermost().joints();
   }
 }

@@ -32,8 +32,8 @@ const waitingMaxDefault = 1_000;
 const sendingMsMax = 100;
 
 /** A request type that is handled here. */
-interface AnsweredTopic {
-  readonly answerTopic: string;
+interface HandledTopic {
+  readonly replyTopic: string;
   readonly registration: Registration;
 }
 
@@ -44,7 +44,7 @@ export class RequestLoader {
   readonly #loadControl: () => Promise<ControlServices>;
   #loading: Promise<RequestService> | undefined;
   /** By request topic. */
-  readonly #answered = new Map<string, AnsweredTopic>();
+  readonly #handled = new Map<string, HandledTopic>();
   /** True from the call of `close`, while running handlers may still transmit and ask. */
   #isDraining = false;
 
@@ -55,11 +55,11 @@ export class RequestLoader {
 
   answer(
     question: Question,
-    answerer: Answerer<unknown, unknown>,
+    handler: Answerer<unknown, unknown>,
     options: AnswerOptions,
   ): Subscription {
     checkQuestion(question, "answer");
-    checkFunction("the answerer given to answer", answerer);
+    checkFunction("the answerer given to answer", handler);
     checkOptions("answer", options, answerOptionTable);
     const { concurrency = concurrencyDefault, waitingMax = waitingMaxDefault, signal } = options;
     const { silenceMsMax } = options;
@@ -73,20 +73,20 @@ export class RequestLoader {
     const { name: topic } = asked;
     if (this.#isDraining) throw this.#host.closedError();
     // Throws if the plexus does not accept such messages.
-    for (const neuron of [asked, answered]) this.#host.crossingOf(neuron);
+    for (const neuron of [asked, answered]) this.#host.synapseOf(neuron);
     this.#checkFree(topic);
     let handle: EndpointHandle | undefined;
     const registration: Registration = new Registration(
       () => {
-        this.#answered.delete(topic);
+        this.#handled.delete(topic);
         handle?.end();
       },
       () => begun,
     );
-    this.#answered.set(topic, { answerTopic: answered.name, registration });
+    this.#handled.set(topic, { replyTopic: answered.name, registration });
     const begin = async ({ responder }: RequestService): Promise<void> => {
-      if (this.#answered.get(topic)?.registration !== registration || this.#isDraining) return;
-      handle = responder.answer(question, answerer, limits);
+      if (this.#handled.get(topic)?.registration !== registration || this.#isDraining) return;
+      handle = responder.answer(question, handler, limits);
       await handle.ready;
     };
     const begun = this.service ? begin(this.service) : this.#load().then(begin);
@@ -97,7 +97,7 @@ export class RequestLoader {
 
   /** @throws {UsageError} */
   #checkFree(topic: string): void {
-    if (!this.#answered.has(topic)) return;
+    if (!this.#handled.has(topic)) return;
     throw new UsageError(
       `${topic} is answered by this plexus already; unsubscribe that handler first`,
       {
@@ -107,7 +107,7 @@ export class RequestLoader {
   }
 
   replyTopicOf(topic: string): string | undefined {
-    return this.#answered.get(topic)?.answerTopic;
+    return this.#handled.get(topic)?.replyTopic;
   }
 
   ask(question: Question, value: unknown, options: AskOptions): Promise<unknown> {
@@ -157,7 +157,7 @@ export class RequestLoader {
 
   close(): void {
     this.service?.close(this.#host.closedError());
-    for (const { registration } of [...this.#answered.values()]) registration.unsubscribe();
+    for (const { registration } of [...this.#handled.values()]) registration.unsubscribe();
   }
 }
 

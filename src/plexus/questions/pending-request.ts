@@ -24,8 +24,8 @@ export interface Leg {
 
 /** What a request needs from the requester of its type. */
 export interface RequestOwner {
-  readonly crossing: Crossing;
-  readonly replyCrossing: Crossing;
+  readonly synapse: Crossing;
+  readonly replySynapse: Crossing;
   readonly counters: RequestCounters;
   /** The error for a request that has timed out before it had a responder. */
   absenceError(): NoAnswerError;
@@ -98,7 +98,7 @@ export class PendingRequest {
     try {
       value = message.valueBy(this.question.answered);
     } catch (cause) {
-      this.#owner.replyCrossing.unreadableOnce(this.question.answered, message, cause);
+      this.#owner.replySynapse.unreadableOnce(this.question.answered, message, cause);
       leg.cancel();
       this.fail(leg, unreadableReplyError(this.question.asked.name, cause, leg.responder));
       return false;

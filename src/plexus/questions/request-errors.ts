@@ -48,7 +48,7 @@ export interface Absence {
   readonly nowMs: number;
 }
 
-export function nobodyError(topic: string, absence: Absence): NoAnswerError {
+export function noResponderError(topic: string, absence: Absence): NoAnswerError {
   const [cause, text] = explain(absence);
   return new NoAnswerError("nobody", `nobody answers ${topic}${text}`, {
     details: { topic, cause },

@@ -62,7 +62,7 @@ export class RequestService implements CallEndpoint {
     question: Question,
     value: unknown,
     options: AskOptions,
-    left: AbortSignal,
+    stop: AbortSignal,
   ): AsyncGenerator<Answer<unknown>, void, undefined> {
     const collector = new AllReplies();
     const request = this.#requester.ask(question, value, options, collector);
@@ -70,7 +70,7 @@ export class RequestService implements CallEndpoint {
       collector.over();
       request.abort(undefined, "cancelled");
     };
-    left.addEventListener("abort", leave);
+    stop.addEventListener("abort", leave);
     try {
       yield* collector.take();
     } finally {

@@ -11,11 +11,11 @@ import type { AskOptions, Question } from "../../question.ts";
 import { type Gate, makeGate } from "../../waiting/gate.ts";
 import { requestMarks } from "../calls/router.ts";
 import { NoteRequester } from "../notes/note-requester.ts";
-import { AtEachGanglion } from "./at-each-ganglion.ts";
 import type { Collector } from "./collectors.ts";
 import { PendingRequest } from "./pending-request.ts";
 import type { ResponderLink } from "./responder-link.ts";
 import type { ServiceParts } from "./service-parts.ts";
+import { TopicBindings } from "./topic-bindings.ts";
 import { type RequesterParts, TypeRequester } from "./type-requester.ts";
 
 interface LinkedSession {
@@ -36,7 +36,7 @@ export class Requester {
   readonly #sessions = new Map<number, LinkedSession>();
   #sessionCount = 0;
   /** Fires at the next timeout or tick. It keeps the process alive while requests are open. */
-  readonly #alarm = new Alarm(systemClock, () => this.#ring());
+  readonly #alarm = new Alarm(systemClock, () => this.#onAlarm());
   #timeoutAtMs = Number.POSITIVE_INFINITY;
   #tickAtMs = Number.POSITIVE_INFINITY;
   #change: { readonly gate: Gate; readonly timer: ClockTimer } | undefined;
@@ -47,7 +47,7 @@ export class Requester {
       ...parts,
       id: host.id,
       notes: new NoteRequester(sendNote),
-      wholeTopics: new AtEachGanglion(host.requests, (each, topic) => each.hearAll(topic)),
+      wholeTopics: new TopicBindings(host.requests, (each, topic) => each.hearAll(topic)),
       probe: (responder, topic, number) => sendNote(responder, { kind: "probe", topic, number }),
       register: (link, open) => {
         const session = open(++this.#sessionCount);
@@ -70,7 +70,7 @@ export class Requester {
     collector: Collector,
   ): PendingRequest {
     const type = this.#typeOf.get(question) ?? this.#addType(question);
-    const impulse = this.#parts.host.prepare(type.crossing, question.asked, value, requestMarks);
+    const impulse = this.#parts.host.prepare(type.synapse, question.asked, value, requestMarks);
     const request = new PendingRequest(type, question, impulse, options, collector);
     const { startedMs, endsMs } = request;
     request.number = this.#requestCount++;
@@ -129,7 +129,7 @@ export class Requester {
     for (const { session } of this.#sessions.values()) session.close("gone");
     this.#sessions.clear();
     this.#alarm.set(undefined);
-    this.#parts.wholeTopics.endAll();
+    this.#parts.wholeTopics.unbindAll();
     this.changed();
   }
 
@@ -149,7 +149,7 @@ export class Requester {
     return this.#change.gate.opened;
   }
 
-  #ring(): void {
+  #onAlarm(): void {
     const nowMs = systemClock.nowMs();
     if (nowMs >= this.#timeoutAtMs) this.#timeOut(nowMs);
     if (nowMs >= this.#tickAtMs) this.#tick(nowMs);

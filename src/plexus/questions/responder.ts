@@ -13,11 +13,11 @@ import type { Subscription } from "../../subscription.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { Hop } from "../calls/next-hop.ts";
 import { NoteResponder } from "../notes/note-responder.ts";
-import { inEffectMsMax, within } from "../within.ts";
-import { AtEachGanglion } from "./at-each-ganglion.ts";
+import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
 import { Endpoint, type EndpointOwner } from "./endpoint.ts";
 import { ReturnChannel } from "./return-channel.ts";
 import type { ServiceParts } from "./service-parts.ts";
+import { TopicBindings } from "./topic-bindings.ts";
 
 export interface EndpointOptions extends CallLimits {
   readonly silenceMsMax: number | undefined;
@@ -45,7 +45,7 @@ export class Responder implements EndpointOwner {
   readonly #all = new Set<Endpoint>();
   readonly #sessions = new ResponderSessions<Impulse>((topic) => this.#open.get(topic));
   readonly #notes: NoteResponder;
-  readonly #services: AtEachGanglion;
+  readonly #services: TopicBindings;
   #timer: ClockTimer | undefined;
   #tickedMs = 0;
   #lateMs = 0;
@@ -57,7 +57,7 @@ export class Responder implements EndpointOwner {
   constructor(parts: ServiceParts) {
     this.#parts = parts;
     this.#notes = new NoteResponder(parts, (topic) => this.#open.get(topic));
-    this.#services = new AtEachGanglion(parts.host.requests, (requests, topic) => {
+    this.#services = new TopicBindings(parts.host.requests, (requests, topic) => {
       // "as": only open topics are offered as services.
       return requests.take(topic, this.#open.get(topic) as Endpoint);
     });
@@ -65,17 +65,17 @@ export class Responder implements EndpointOwner {
 
   answer(
     question: Question,
-    answerer: Answerer<unknown, unknown>,
+    handler: Answerer<unknown, unknown>,
     options: EndpointOptions,
   ): EndpointHandle {
     const { host, directory } = this.#parts;
     const { name: topic } = question.asked;
-    const endpoint = new Endpoint(question, answerer, options, this.#parts, this);
+    const endpoint = new Endpoint(question, handler, options, this.#parts, this);
     this.#open.set(topic, endpoint);
     this.#all.add(endpoint);
     if (this.#timer === undefined) this.#startTimer();
     // Before the subscription below, so that the service is in effect once the subscription is.
-    this.#services.begin(topic);
+    this.#services.bind(topic);
     const take = (_: Uint8Array, message: Impulse): void => this.#published(endpoint, message);
     // A value of this process need not be encodable to be handled.
     const receptor = new Receptor(undefined, take, {}, (message) =>
@@ -86,7 +86,7 @@ export class Responder implements EndpointOwner {
     const offer = { topic, answer: endpoint.replyTopic, hasSessions: true, silenceMsMax };
     directory.add(offer);
     // Announced once requests can arrive; a transport that is down does not delay the others.
-    const ready = within(inEffectMsMax, subscription.ready).then(() => {
+    const ready = waitAtMost(inEffectMsMax, subscription.ready).then(() => {
       this.#notes.peersChanged();
       if (!endpoint.queue.isDraining) directory.announce(offer);
     });
@@ -105,7 +105,7 @@ export class Responder implements EndpointOwner {
   #withdraw({ crossing: { topic }, queue }: Endpoint): Wait {
     this.#parts.directory.withdraw(topic);
     this.#sessions.drain(queue);
-    return this.#services.end(topic);
+    return this.#services.unbind(topic);
   }
 
   receive(frame: RequesterFrame<Impulse>, hop: Hop): void {
@@ -173,7 +173,7 @@ export class Responder implements EndpointOwner {
     return new Promise((resolve) => {
       const timer = systemClock.startTimer(endsMs - systemClock.nowMs(), resolve);
       const confirmed = Promise.all(unsubscribed).then(() => {});
-      void within(unsubscribeMsMax, confirmed).then(() => {
+      void waitAtMost(unsubscribeMsMax, confirmed).then(() => {
         this.#onProgress = () => {
           if (this.#hasWork) return;
           timer.cancel();
@@ -212,9 +212,9 @@ export class Responder implements EndpointOwner {
     this.#sessions.tick();
     this.#notes.tick(nowMs);
     for (const endpoint of this.#all) {
-      const { queue, crossing } = endpoint;
+      const { queue, crossing: synapse } = endpoint;
       queue.tick(nowMs);
-      const isOver = this.#open.get(crossing.topic) !== endpoint && queue.runningCount === 0;
+      const isOver = this.#open.get(synapse.topic) !== endpoint && queue.runningCount === 0;
       if (isOver && queue.waitingCount === 0) this.#all.delete(endpoint);
     }
   }

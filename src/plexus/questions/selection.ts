@@ -4,7 +4,7 @@ import { systemClock } from "../../io/clock.ts";
 import type { Question } from "../../question.ts";
 import type { RequestHost } from "./host.ts";
 import type { PendingRequest } from "./pending-request.ts";
-import { nobodyError, otherReplyTypeError } from "./request-errors.ts";
+import { noResponderError, otherReplyTypeError } from "./request-errors.ts";
 import { type LinkParts, ResponderLink } from "./responder-link.ts";
 
 export interface SelectionParts extends LinkParts {
@@ -16,7 +16,7 @@ export interface SelectionParts extends LinkParts {
 /** After the first offer or `welcome`, the others get this long, so that the load is shared. */
 const graceMs = 50;
 /** A new peer sends its offers within this time. */
-const introductionMs = 250;
+const offersDelayMs = 250;
 /** A request waits this long for a lost responder to return, or for its successor. */
 const returnMs = 1_500;
 const recentMs = 5_000;
@@ -28,7 +28,7 @@ export class Selection {
   readonly #parts: SelectionParts;
   #links: readonly ResponderLink[] = [];
   #version = -1;
-  #turn = 0;
+  #nextIndex = 0;
   /** When the first responder became known. */
   #foundMs = Number.POSITIVE_INFINITY;
 
@@ -64,7 +64,7 @@ export class Selection {
     if (isEarly && links[0]?.listing.id !== id) return undefined;
     let opening = -1;
     for (let count = 0; count < links.length; count++) {
-      const index = (this.#turn + count) % links.length;
+      const index = (this.#nextIndex + count) % links.length;
       // "as": the index is in range.
       const link = links[index] as ResponderLink;
       const state = stateOf(link, nowMs);
@@ -75,7 +75,7 @@ export class Selection {
   }
 
   #take(index: number): ResponderLink | undefined {
-    this.#turn = index + 1;
+    this.#nextIndex = index + 1;
     return this.#links[index];
   }
 
@@ -145,11 +145,11 @@ export class Selection {
   /** Waits for an offer if a peer has just connected. */
   offersOfNewPeers(request: PendingRequest): Promise<void> {
     const ageMs = systemClock.nowMs() - this.#parts.directory.peersChangedMs;
-    return this.offers(request, introductionMs - ageMs);
+    return this.offers(request, offersDelayMs - ageMs);
   }
 
   /** Waits for an offer, for `timeMs` at most. */
-  async offers(request: PendingRequest, timeMs: number = introductionMs): Promise<void> {
+  async offers(request: PendingRequest, timeMs: number = offersDelayMs): Promise<void> {
     const untilMs = systemClock.nowMs() + timeMs;
     while (!request.isOver && this.links.length === 0 && systemClock.nowMs() < untilMs) {
       await this.#parts.change();
@@ -167,7 +167,12 @@ export class Selection {
     }
     const { isInboxDenied } = this;
     const loss = directory.lossOf(topic);
-    return nobodyError(topic, { disconnected, loss, isInboxDenied, nowMs: systemClock.nowMs() });
+    return noResponderError(topic, {
+      disconnected,
+      loss,
+      isInboxDenied,
+      nowMs: systemClock.nowMs(),
+    });
   }
 }
 

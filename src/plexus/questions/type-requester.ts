@@ -10,8 +10,7 @@ import type { Question } from "../../question.ts";
 import { Receptor } from "../../receptor.ts";
 import type { Crossing } from "../crossing.ts";
 import type { NoteRequester } from "../notes/note-requester.ts";
-import { inEffectMsMax, within } from "../within.ts";
-import type { AtEachGanglion } from "./at-each-ganglion.ts";
+import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
 import type { RequestCounters } from "./counters.ts";
 import { InboxLeg, MatchLeg } from "./foreign-legs.ts";
 import type { PendingRequest, RequestOwner } from "./pending-request.ts";
@@ -19,11 +18,12 @@ import { noReplyError } from "./request-errors.ts";
 import { type Repeat, ResponderLeg } from "./responder-leg.ts";
 import type { ResponderLink } from "./responder-link.ts";
 import { Selection, type SelectionParts } from "./selection.ts";
+import type { TopicBindings } from "./topic-bindings.ts";
 
 export interface RequesterParts extends SelectionParts {
   readonly notes: NoteRequester;
   /** Subscribes to all messages of a reply topic, even in a NATS queue group. */
-  readonly wholeTopics: AtEachGanglion;
+  readonly wholeTopics: TopicBindings;
   countersOf(topic: string): RequestCounters;
   ended(request: PendingRequest): void;
 }
@@ -31,8 +31,8 @@ export interface RequesterParts extends SelectionParts {
 const notedMark = Uint8Array.of(callRoles.noted);
 
 export class TypeRequester implements RequestOwner {
-  readonly crossing: Crossing;
-  readonly replyCrossing: Crossing;
+  readonly synapse: Crossing;
+  readonly replySynapse: Crossing;
   readonly counters: RequestCounters;
   readonly #question: Question;
   readonly #parts: RequesterParts;
@@ -48,8 +48,8 @@ export class TypeRequester implements RequestOwner {
   constructor(question: Question, parts: RequesterParts) {
     this.#question = question;
     this.#parts = parts;
-    this.crossing = parts.host.crossingOf(question.asked);
-    this.replyCrossing = parts.host.crossingOf(question.answered);
+    this.synapse = parts.host.synapseOf(question.asked);
+    this.replySynapse = parts.host.synapseOf(question.answered);
     this.counters = parts.countersOf(question.asked.name);
     this.#selection = new Selection(question, parts);
   }
@@ -106,7 +106,7 @@ export class TypeRequester implements RequestOwner {
   #send(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
     if (links.some(({ usesNotes }) => usesNotes)) return this.#sendWithNotes(request, links, nowMs);
     const { impulse } = request;
-    this.#parts.host.identify(this.crossing, impulse);
+    this.#parts.host.identify(this.synapse, impulse);
     this.#start(request, links, nowMs);
     if (!links.every(({ isOpening }) => isOpening)) return this.#publishCopy(request, links);
     // With notes the request is an ordinary message, which subscribers would get in addition to the copy.
@@ -125,7 +125,7 @@ export class TypeRequester implements RequestOwner {
     if (request.isPublished || request.isOver) return;
     request.isPublished = true;
     const hops = links.map(({ hop }) => hop);
-    this.#parts.router.publish(this.crossing, request.impulse, hops);
+    this.#parts.router.publish(this.synapse, request.impulse, hops);
   }
 
   #start(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
@@ -142,7 +142,7 @@ export class TypeRequester implements RequestOwner {
     const impulse = remarked(request.impulse, notedMark);
     // Use a new id: responders that have seen the copy would drop the message as a duplicate.
     if (request.isPublished) impulse.label = undefined;
-    this.#parts.host.identify(this.crossing, impulse);
+    this.#parts.host.identify(this.synapse, impulse);
     request.impulse = remarked(impulse, Uint8Array.of(callRoles.request));
     request.isPublished = true;
     this.#start(request, links, nowMs);
@@ -151,7 +151,7 @@ export class TypeRequester implements RequestOwner {
 
   #transmit(request: PendingRequest, impulse: Impulse): void {
     // The reply may arrive before all subscribers have room for the request.
-    this.#parts.host.transmit(this.crossing, impulse)?.catch((cause) => request.abort(cause));
+    this.#parts.host.transmit(this.synapse, impulse)?.catch((cause) => request.abort(cause));
   }
 
   readonly #repeat: Repeat = (request, leg, end) => {
@@ -164,7 +164,7 @@ export class TypeRequester implements RequestOwner {
     }
     const link = this.#selection.links.find(({ listing }) => listing.id === leg.responder);
     if (link === undefined || end === "handed-back" || link.session(nowMs).state === "refused") {
-      request.fail(leg, noReplyError(this.crossing.topic, "handed-back", leg.responder));
+      request.fail(leg, noReplyError(this.synapse.topic, "handed-back", leg.responder));
       return;
     }
     const again = async (): Promise<void> => {
@@ -196,8 +196,8 @@ export class TypeRequester implements RequestOwner {
     const inboxes = await this.#openInboxes(this.#inboxes());
     if (request.isOver) return;
     if (this.#selection.links.length > 0) return this.dispatch(request, systemClock.nowMs());
-    if (!isMatched && inboxes.length === 0) return await this.#foundNobody(request);
-    host.identify(this.crossing, request.impulse);
+    if (!isMatched && inboxes.length === 0) return await this.#handleNoResponders(request);
+    host.identify(this.synapse, request.impulse);
     const mark = encodeOpenMark(request.endsMs - systemClock.nowMs());
     if (isMatched) this.#expectMatches(request, inboxes, true);
     else this.#expectReplies(request, inboxes);
@@ -205,15 +205,15 @@ export class TypeRequester implements RequestOwner {
     this.#transmit(request, remarked(request.impulse, mark));
   }
 
-  async #foundNobody(request: PendingRequest): Promise<void> {
+  async #handleNoResponders(request: PendingRequest): Promise<void> {
     if (!(await this.#selection.awaitsPeers(request))) request.abort(this.absenceError());
     if (!request.isOver) this.dispatch(request, systemClock.nowMs());
   }
 
   async #sendToSubject(request: PendingRequest, subject: string): Promise<void> {
-    const all = this.#parts.host.requests(this.crossing.topic);
+    const all = this.#parts.host.requests(this.synapse.topic);
     if (all.length === 0) {
-      const text = `the option subject needs a NATS ganglion that carries ${this.crossing.topic}`;
+      const text = `the option subject needs a NATS ganglion that carries ${this.synapse.topic}`;
       throw new UsageError(text, { details: { subject } });
     }
     while (!request.isOver && this.#parts.host.disconnected() !== undefined)
@@ -232,7 +232,7 @@ export class TypeRequester implements RequestOwner {
   }
 
   #inboxes(): readonly Requests[] {
-    const all = this.#parts.host.requests(this.crossing.topic);
+    const all = this.#parts.host.requests(this.synapse.topic);
     return all.filter(({ repliesToMessages }) => repliesToMessages);
   }
 
@@ -243,7 +243,7 @@ export class TypeRequester implements RequestOwner {
   }
 
   #expectMatches(request: PendingRequest, inboxes: readonly Requests[], isOpen: boolean): void {
-    this.#parts.host.identify(this.crossing, request.impulse);
+    this.#parts.host.identify(this.synapse, request.impulse);
     this.#matchLegs.add(new MatchLeg(request, this.#matchLegs, isOpen));
     if (inboxes.length > 0) this.#expectReplies(request, inboxes);
   }
@@ -251,10 +251,10 @@ export class TypeRequester implements RequestOwner {
   #expectReplies(request: PendingRequest, inboxes: readonly Requests[]): void {
     const leg = new InboxLeg(request, (isHandedBack) => {
       if (isHandedBack) request.handedBackMs = systemClock.nowMs();
-      void this.#foundNobody(request);
+      void this.#handleNoResponders(request);
     });
     const number = request.impulse.label?.sequence ?? 0;
-    for (const each of inboxes) leg.expectUntil(each.expect(this.crossing.topic, number, leg));
+    for (const each of inboxes) leg.expectUntil(each.expect(this.synapse.topic, number, leg));
   }
 
   async #prepareNotes(request: PendingRequest, links: readonly ResponderLink[]): Promise<void> {
@@ -272,9 +272,9 @@ export class TypeRequester implements RequestOwner {
   #subscribe(): Promise<void> {
     if (this.#subscribed !== undefined) return this.#subscribed;
     const { answered } = this.#question;
-    this.#parts.wholeTopics.begin(answered.name);
+    this.#parts.wholeTopics.bind(answered.name);
     const receptor = new Receptor(undefined, (_, impulse) => this.#published(impulse), {});
-    this.#subscribed = within(
+    this.#subscribed = waitAtMost(
       inEffectMsMax,
       this.#parts.host.addReceptor(answered, receptor).ready,
     );
@@ -297,7 +297,7 @@ export class TypeRequester implements RequestOwner {
     try {
       value = impulse.valueBy(answered);
     } catch (cause) {
-      this.replyCrossing.unreadableOnce(answered, impulse, cause);
+      this.replySynapse.unreadableOnce(answered, impulse, cause);
       return;
     }
     for (const leg of legs) leg.offer(value, impulse);

@@ -2,17 +2,17 @@
 import { version } from "../../version.ts";
 import type { Crossing } from "../crossing.ts";
 import type { Joint } from "../joint.ts";
-import type { Activity } from "./activity.ts";
 import { perSecondOf } from "./activity-description.ts";
+import type { ActivitySampler } from "./activity-sampler.ts";
+import type { NodeInfo } from "./announcer.ts";
 import { CommonCodecs } from "./common-codec.ts";
 import type { LinkDescription } from "./description.ts";
-import { withoutLogin } from "./logins.ts";
-import type { Sitter } from "./portrait.ts";
-import type { Troubles } from "./troubles.ts";
-import type { Sight } from "./type-portrait.ts";
+import { redactName } from "./redact-credentials.ts";
+import type { TroubleLog } from "./troubles.ts";
+import type { TypeSample } from "./type-stats.ts";
 
 /** A pending call of `ready`. */
-export interface Awaited {
+export interface PendingReady {
   readonly topic: string;
   readonly receiverCount: number;
 }
@@ -24,13 +24,13 @@ export interface WantedPattern {
 }
 
 /** The parts of a plexus from which the data is read. */
-export interface SitterParts {
+export interface NodeSources {
   /** The `name` option, if the program gave one. */
   readonly name: string | undefined;
-  readonly tellsSchemas: boolean;
-  readonly joints: () => readonly Joint[];
-  readonly crossings: () => Iterable<Crossing>;
-  readonly awaited: () => Iterable<Awaited>;
+  readonly announcesSchemas: boolean;
+  readonly ganglia: () => readonly Joint[];
+  readonly synapses: () => Iterable<Crossing>;
+  readonly awaited: () => Iterable<PendingReady>;
   /** The number of a topic's receivers, without passive subscribers; undefined if it is unknown. */
   readonly receivers: (topic: string) => number | undefined;
   /** How many kept values of a topic have arrived. */
@@ -40,9 +40,9 @@ export interface SitterParts {
   /** Whether the plexus forwards topics that it does not know yet. */
   readonly hasPatterns: () => boolean;
   readonly patterns: () => readonly WantedPattern[];
-  readonly activity: Activity;
+  readonly activity: ActivitySampler;
   readonly recountTroubles: () => void;
-  readonly troubles: Troubles;
+  readonly troubles: TroubleLog;
 }
 
 /** The sample of a type that has no synapse. */
@@ -61,27 +61,27 @@ const unused = {
 /** The most non-plexo or plexo 0.1 peers that are listed. */
 const strangersMax = 32;
 
-export function sitterOf(parts: SitterParts): Sitter {
-  const { name, tellsSchemas, joints, crossings, hasPatterns, patterns, activity, troubles } =
-    parts;
+export function nodeInfoOf(sources: NodeSources): NodeInfo {
+  const { name, announcesSchemas, ganglia, synapses, hasPatterns, patterns, activity, troubles } =
+    sources;
   const host = hostName();
   const runtime = runtimeName();
   const codecs = new CommonCodecs();
-  const external = (): readonly Joint[] => joints().filter(({ ganglion }) => ganglion.external);
+  const external = (): readonly Joint[] => ganglia().filter(({ ganglion }) => ganglion.external);
   return {
-    tellsSchemas,
+    announcesSchemas,
     troubles,
     node: () => ({
       name: name || programName(),
       host,
       version,
       runtime,
-      transports: external().map(({ ganglion }) => withoutLogin(ganglion.name)),
+      transports: external().map(({ ganglion }) => redactName(ganglion.name)),
       links: external().map(linkOf),
       ...(hasPatterns() && { hasPatterns: true, patternCount: patterns().length }),
     }),
-    recountTroubles: parts.recountTroubles,
-    *types(nowMs): Generator<Sight> {
+    recountTroubles: sources.recountTroubles,
+    *types(nowMs): Generator<TypeSample> {
       activity.sample(nowMs);
       for (const { pattern, isListened } of patterns()) {
         const patternUse = isListened ? "listens" : "forwards";
@@ -89,28 +89,29 @@ export function sitterOf(parts: SitterParts): Sitter {
       }
       const isBridge = external().length > 1;
       const awaited = new Map<string, number>();
-      for (const { topic, receiverCount } of parts.awaited()) {
+      for (const { topic, receiverCount } of sources.awaited()) {
         awaited.set(topic, Math.max(receiverCount, awaited.get(topic) ?? 0));
       }
       const known = new Set<string>();
-      for (const crossing of crossings()) {
-        const { topic, receptors } = crossing;
+      for (const synapse of synapses()) {
+        const { topic, receptors } = synapse;
         if (topic.startsWith("$plexo.")) continue;
         if (awaited.has(topic)) known.add(topic);
-        const isForwarded = isBridge && crossing.routes.leavesProcess;
-        const own = activity.of(crossing);
+        const isForwarded = isBridge && synapse.routes.leavesProcess;
+        const own = activity.of(synapse);
         yield {
           topic,
-          sentCount: crossing.sentCount,
+          sentCount: synapse.sentCount,
           reactantCount: receptors.length,
-          deliveredCount: crossing.delivered + parts.keptCount(topic),
+          deliveredCount: synapse.delivered + sources.keptCount(topic),
           busyCount: receptors.filter(({ isBusy }) => isBusy).length,
-          waitingCount: crossing.queueDepth,
+          waitingCount: synapse.queueDepth,
           isForwarded,
-          receiverCount: crossing.sentCount > 0 || isForwarded ? parts.receivers(topic) : undefined,
+          receiverCount:
+            synapse.sentCount > 0 || isForwarded ? sources.receivers(topic) : undefined,
           awaitedCount: awaited.get(topic) ?? 0,
-          answerTopic: parts.answerTopic(topic),
-          codec: codecs.of(crossing),
+          answerTopic: sources.answerTopic(topic),
+          codec: codecs.of(synapse),
           activity: own,
           activityVersion: own?.version,
           arrivalsPerSecond: own?.receivedCount ? perSecondOf(own.arrived, nowMs) : undefined,
@@ -121,21 +122,21 @@ export function sitterOf(parts: SitterParts): Sitter {
       }
     },
     mayBeMissed: () =>
-      external().some(({ talk }) => talk !== undefined && talk.peers === undefined),
+      external().some(({ talk: control }) => control !== undefined && control.peers === undefined),
     withheldFrom: (topic) =>
       external().flatMap(({ ganglion }) =>
-        ganglion.capable(topic) ? [] : withoutLogin(ganglion.name),
+        ganglion.capable(topic) ? [] : redactName(ganglion.name),
       ),
   };
 }
 
-function linkOf({ talk, isFiltered, sends }: Joint): LinkDescription {
-  const hears = talk?.isShared === false ? talk.peers : undefined;
-  const strangers = [...(talk?.strangers ?? [])].slice(0, strangersMax);
+function linkOf({ talk: control, isFiltered, sends }: Joint): LinkDescription {
+  const hears = control?.isShared === false ? control.peers : undefined;
+  const strangers = [...(control?.strangers ?? [])].slice(0, strangersMax);
   return {
-    id: talk?.name,
+    id: control?.name,
     hears: hears && [...hears],
-    ...(talk?.realm !== undefined && { realm: talk.realm }),
+    ...(control?.realm !== undefined && { realm: control.realm }),
     ...(strangers.length > 0 && { strangers }),
     ...(isFiltered && { isFiltered }),
     ...(!sends && { onlyListens: true }),

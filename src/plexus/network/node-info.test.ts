@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { withoutLogins } from "./logins.ts";
-import { sitterOf } from "./sitter.ts";
+import { nodeInfoOf } from "./node-info.ts";
+import { redactUrls } from "./redact-credentials.ts";
 
 test("names of transports are told without passwords and tokens", () => {
   const names = [
@@ -10,10 +10,10 @@ test("names of transports are told without passwords and tokens", () => {
     "amqp://me:pa/ss@host:5672/x",
     "ws://host/x?token=secret",
   ];
-  const joints = () => names.map((name) => ({ ganglion: { name, external: true } }));
+  const ganglia = () => names.map((name) => ({ ganglion: { name, external: true } }));
   const hasPatterns = () => false;
-  const sitter = sitterOf({ name: "a", tellsSchemas: true, joints, hasPatterns });
-  expect(sitter.node().transports).toEqual([
+  const info = nodeInfoOf({ name: "a", announcesSchemas: true, ganglia, hasPatterns });
+  expect(info.node().transports).toEqual([
     "pair://127.0.0.1:5580?bind",
     "multicast://239.255.0.0/16:5560?interface=lo",
     "amqp://host",
@@ -23,10 +23,10 @@ test("names of transports are told without passwords and tokens", () => {
 });
 
 test("a text about transports, too", () => {
-  expect(withoutLogins("lost amqp://me:pa/ss@host, and ws://h/x?token=secret: it closed")).toBe(
+  expect(redactUrls("lost amqp://me:pa/ss@host, and ws://h/x?token=secret: it closed")).toBe(
     "lost amqp://host, and ws://h/x: it closed",
   );
   // In linear time.
   const length = 2_000_000;
-  expect(withoutLogins(`://${",".repeat(length)}x`)).toHaveLength(length + 4);
+  expect(redactUrls(`://${",".repeat(length)}x`)).toHaveLength(length + 4);
 });

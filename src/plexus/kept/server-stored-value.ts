@@ -6,18 +6,18 @@ import { textOfOrigin } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
 import type { SourceEntry } from "../../state.ts";
 
-export class StoredValue {
+export class ServerStoredValue {
   #found: { readonly entry: SourceEntry<unknown>; readonly impulse: Impulse } | undefined;
   /**
    * The senders whose snapshots have arrived. Any other value that a server has from them was
    * withdrawn.
    */
-  readonly #tellers: Set<string>;
+  readonly #syncedSenders: Set<string>;
   #isOver = false;
 
   /** @param ownId The id of this plexus, which knows its own values. */
-  constructor(own: string) {
-    this.#tellers = new Set([own]);
+  constructor(ownId: string) {
+    this.#syncedSenders = new Set([ownId]);
   }
 
   /** True while there is neither a stored value nor a value from a live sender. */
@@ -37,9 +37,9 @@ export class StoredValue {
   take(value: unknown, impulse: Impulse): boolean {
     const { label } = impulse;
     const sender = label && textOfOrigin(label);
-    if (!this.isWanted || (sender !== undefined && this.#tellers.has(sender))) return false;
+    if (!this.isWanted || (sender !== undefined && this.#syncedSenders.has(sender))) return false;
     this.#found = { entry: { key: "", value, sender, isStale: true, isStored: true }, impulse };
-    this.#tellers.clear();
+    this.#syncedSenders.clear();
     return true;
   }
 
@@ -47,9 +47,9 @@ export class StoredValue {
    * Records that a sender's snapshot has arrived.
    * @returns True if the stored value came from that sender, and has therefore been removed.
    */
-  told(sender: string): boolean {
+  snapshotReceived(sender: string): boolean {
     if (this.#found === undefined) {
-      if (!this.#isOver) this.#tellers.add(sender);
+      if (!this.#isOver) this.#syncedSenders.add(sender);
       return false;
     }
     if (this.#found.entry.sender !== sender) return false;
@@ -61,6 +61,6 @@ export class StoredValue {
   end(): void {
     this.#isOver = true;
     this.#found = undefined;
-    this.#tellers.clear();
+    this.#syncedSenders.clear();
   }
 }

@@ -6,7 +6,7 @@ import type { Impulse } from "../impulse.ts";
 import { currentTrace, type TraceContext } from "../trace-context.ts";
 
 /** Each option adds some bytes and time to the messages of this plexus only. */
-export interface MarkingOptions {
+export interface StamperOptions {
   /**
    * Called for each message that is transmitted on this plexus. Returns the message's trace
    * context, which receivers find in `impulse.trace`. Invalid trace contexts are omitted.
@@ -16,18 +16,18 @@ export interface MarkingOptions {
   readonly timestamps?: boolean | undefined;
 }
 
-export class Marking {
-  readonly #options: MarkingOptions;
+export class Stamper {
+  readonly #options: StamperOptions;
   readonly #failed: (cause: unknown) => void;
 
   /** @param failed Called when `traceContext` throws. The message is then sent without a trace. */
-  constructor(options: MarkingOptions, failed: (cause: unknown) => void) {
+  constructor(options: StamperOptions, failed: (cause: unknown) => void) {
     this.#options = options;
     this.#failed = failed;
   }
 
   /** Call this during `transmit`, while `traceContext` still returns the caller's trace. */
-  mark(impulse: Impulse, call?: Uint8Array): void {
+  stamp(impulse: Impulse, call?: Uint8Array): void {
     const { traceContext, timestamps } = this.#options;
     impulse.mark({
       trace: traceContext && currentTrace(traceContext, this.#failed),

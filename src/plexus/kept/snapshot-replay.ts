@@ -7,52 +7,52 @@ import type { Impulse } from "../../impulse.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import type { Neuron } from "../../neuron.ts";
 import type { Ledger, Receptor } from "../../receptor.ts";
-import { placeOf } from "./newest-only.ts";
+import { senderKeyOf } from "./out-of-order-filter.ts";
 
-export interface Waiting {
+export interface PendingValue {
   readonly value: unknown;
   readonly impulse: Impulse;
 }
 
-export class Feed {
+export class SnapshotReplay {
   readonly #neuron: Neuron;
   readonly #receptor: Receptor;
-  readonly #ledger: Ledger;
-  readonly #isKept: (waiting: Waiting) => boolean;
+  readonly #recorder: Ledger;
+  readonly #isKept: (waiting: PendingValue) => boolean;
   /** The newest value of each sender and key. */
-  readonly #waiting = new Map<string, Waiting & { readonly context: AsyncContext }>();
+  readonly #waiting = new Map<string, PendingValue & { readonly context: AsyncContext }>();
   #isRunning = false;
 
   /** @param isKept Whether a value that has waited is still current. */
   constructor(
     neuron: Neuron,
     receptor: Receptor,
-    ledger: Ledger,
-    isKept: (waiting: Waiting) => boolean,
+    recorder: Ledger,
+    isKept: (waiting: PendingValue) => boolean,
   ) {
     this.#neuron = neuron;
     this.#receptor = receptor;
-    this.#ledger = ledger;
+    this.#recorder = recorder;
     this.#isKept = isKept;
   }
 
-  take(value: unknown, impulse: Impulse): void {
+  add(value: unknown, impulse: Impulse): void {
     const waiting = { value, impulse, context: captureContext() };
-    this.#waiting.set(placeOf(this.#neuron, value, impulse), waiting);
+    this.#waiting.set(senderKeyOf(this.#neuron, value, impulse), waiting);
     if (!this.#isRunning) void this.#run();
   }
 
   async #run(): Promise<void> {
     this.#isRunning = true;
-    for (const place of this.#waiting.keys()) {
+    for (const slot of this.#waiting.keys()) {
       await this.#receptor.idle();
       if (this.#receptor.isClosed) return;
       // A newer value may have replaced it meanwhile.
-      const waiting = this.#waiting.get(place);
-      this.#waiting.delete(place);
+      const waiting = this.#waiting.get(slot);
+      this.#waiting.delete(slot);
       if (waiting === undefined || !this.#isKept(waiting)) continue;
       const { value, impulse, context } = waiting;
-      void context.runInAsyncScope(() => this.#receptor.take(value, impulse, this.#ledger));
+      void context.runInAsyncScope(() => this.#receptor.take(value, impulse, this.#recorder));
     }
     this.#isRunning = false;
   }

@@ -6,13 +6,13 @@ import type { Ganglion } from "../ganglion/ganglion.ts";
 import { hopsMax, type Label, type Origin } from "../identity.ts";
 import type { Impulse } from "../impulse.ts";
 import type { Incident } from "../incident.ts";
+import type { AttachedGanglia } from "./attached-ganglia.ts";
 import type { Crossing } from "./crossing.ts";
-import type { Joints } from "./joints.ts";
 import { LoopGuard, mayCircle } from "./loops/loop-guard.ts";
 import type { Round } from "./loops/round.ts";
 
-export class Admission {
-  readonly #joints: Joints;
+export class Deduplicator {
+  readonly #ganglia: AttachedGanglia;
   readonly #origin: Origin;
   readonly #loops: LoopGuard;
 
@@ -21,11 +21,11 @@ export class Admission {
    * @param report Called when an arriving message reveals a loop.
    */
   constructor(
-    joints: Joints,
+    ganglia: AttachedGanglia,
     origin: Origin,
-    report: (incident: Incident, crossing: Crossing) => void,
+    report: (incident: Incident, synapse: Crossing) => void,
   ) {
-    this.#joints = joints;
+    this.#ganglia = ganglia;
     this.#origin = origin;
     this.#loops = new LoopGuard(report);
   }
@@ -35,17 +35,17 @@ export class Admission {
    * @returns Where the message may go: undefined for anywhere; "refused" for nowhere, which counts
    *   as a drop.
    */
-  admit(crossing: Crossing, impulse: Impulse, from: Ganglion): Round | "refused" | undefined {
+  admit(synapse: Crossing, impulse: Impulse, from: Ganglion): Round | "refused" | undefined {
     const { label } = impulse;
     if (label !== undefined) {
-      const verdict = this.#inspect(crossing, impulse, label, from);
+      const verdict = this.#inspect(synapse, impulse, label, from);
       if (verdict === "duplicate") return "refused";
       if (verdict === "stays") impulse.keepInProcess();
     }
-    const network = mayCircle(crossing, impulse) ? this.#joints.of(from)?.network : undefined;
-    const round = network && this.#loops.begin(crossing, impulse, network);
-    if (round !== "echo") return round;
-    crossing.dropped("echo");
+    const network = mayCircle(synapse, impulse) ? this.#ganglia.of(from)?.network : undefined;
+    const loopCheck = network && this.#loops.begin(synapse, impulse, network);
+    if (loopCheck !== "echo") return loopCheck;
+    synapse.dropped("echo");
     return "refused";
   }
 
@@ -53,19 +53,19 @@ export class Admission {
    * Classifies a message by its id: a duplicate, for local delivery only, or free to be forwarded.
    */
   #inspect(
-    crossing: Crossing,
+    synapse: Crossing,
     impulse: Impulse,
     label: Label,
     from: Ganglion,
   ): "duplicate" | "stays" | "travels" {
-    const verdict = crossing.recognise(impulse, label, this.#origin);
+    const verdict = synapse.recognise(impulse, label, this.#origin);
     if (verdict === "duplicate") return "duplicate";
-    if (verdict === "late") crossing.rare.late += 1;
+    if (verdict === "late") synapse.rare.late += 1;
     if (verdict === "fresh" && label.hops < hopsMax) return "travels";
-    const wouldTravel = crossing.routes.joints.some(
+    const wouldTravel = synapse.routes.joints.some(
       ({ ganglion }) => ganglion.external && ganglion !== from,
     );
-    if (wouldTravel) crossing.dropped(verdict === "late" ? "late" : "hop-limit");
+    if (wouldTravel) synapse.dropped(verdict === "late" ? "late" : "hop-limit");
     return "stays";
   }
 }

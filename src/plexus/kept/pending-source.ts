@@ -3,16 +3,16 @@ import { systemClock } from "../../io/clock.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
 import { Registration, type Subscription } from "../../subscription.ts";
 
-export class ComingSource<T> implements StateSource<T> {
+export class PendingSource<T> implements StateSource<T> {
   readonly #ready: Promise<StateReadiness>;
   #isAwaited = false;
-  readonly #coming: Promise<StateSource<T>>;
+  readonly #pending: Promise<StateSource<T>>;
   #source: StateSource<T> | undefined;
   #isClosed = false;
 
-  constructor(coming: Promise<StateSource<T>>) {
-    this.#coming = coming;
-    this.#ready = coming.then((source) => {
+  constructor(pending: Promise<StateSource<T>>) {
+    this.#pending = pending;
+    this.#ready = pending.then((source) => {
       this.#source = source;
       if (this.#isClosed) source.close();
       return source.ready;
@@ -26,8 +26,8 @@ export class ComingSource<T> implements StateSource<T> {
     if (!this.#isAwaited) {
       this.#isAwaited = true;
       const timer = systemClock.startTimer(Number.POSITIVE_INFINITY, () => {});
-      const letGo = (): void => timer.cancel();
-      this.#ready.then(letGo, letGo);
+      const release = (): void => timer.cancel();
+      this.#ready.then(release, release);
     }
     return this.#ready;
   }
@@ -56,7 +56,7 @@ export class ComingSource<T> implements StateSource<T> {
       isOpen = false;
       inner?.unsubscribe();
     });
-    this.#coming.then((source) => {
+    this.#pending.then((source) => {
       if (!isOpen) return;
       // Existing values are changes for this listener.
       inner = source.watch(changed, true);

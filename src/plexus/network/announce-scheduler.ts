@@ -2,24 +2,24 @@
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { networkTopic } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
-import { Portrait, type Sitter } from "./portrait.ts";
+import { Announcer, type NodeInfo } from "./announcer.ts";
 
 /** Observers see a new type within this time. */
-const lookIntervalMs = 100;
+const updateIntervalMs = 100;
 /** With more types, updates are less frequent. */
 const typesPerMs = 100;
 
-export class Presence implements ControlHandler {
+export class AnnounceScheduler implements ControlHandler {
   readonly #router: ControlRouter;
-  readonly #portrait: Portrait;
-  #isKnown = false;
+  readonly #announcer: Announcer;
+  #isPublished = false;
   /** When the description was last updated for a new observer. */
-  #askedMs = Number.NEGATIVE_INFINITY;
+  #requestedMs = Number.NEGATIVE_INFINITY;
   #timer: ClockTimer | undefined;
 
-  constructor(sitter: Sitter, router: ControlRouter) {
+  constructor(info: NodeInfo, router: ControlRouter) {
     this.#router = router;
-    this.#portrait = new Portrait(sitter);
+    this.#announcer = new Announcer(info);
     router.serve(networkTopic);
   }
 
@@ -29,28 +29,28 @@ export class Presence implements ControlHandler {
    */
   subscriptionReceived(topic: string, isNew: boolean): void {
     if (topic !== networkTopic) return;
-    const freshMs = this.#portrait.seenCount / typesPerMs;
-    const isFresh = systemClock.nowMs() < this.#askedMs + freshMs;
+    const freshMs = this.#announcer.seenCount / typesPerMs;
+    const isFresh = systemClock.nowMs() < this.#requestedMs + freshMs;
     if (this.#timer !== undefined && (isFresh || !isNew)) return;
     this.#timer?.cancel();
-    this.#look(true);
+    this.#update(true);
   }
 
-  #look(isAsked = false): void {
-    const { shelf } = this.#portrait;
-    const { latest } = shelf;
+  #update(isRequested = false): void {
+    const { cache } = this.#announcer;
+    const { latest } = cache;
     const nowMs = systemClock.nowMs();
-    if (isAsked) this.#askedMs = nowMs;
-    const isNews = this.#portrait.look(nowMs, isAsked);
-    if (!this.#isKnown) this.#router.publish(networkTopic, shelf);
-    else if (isNews) this.#router.publishChanges(networkTopic, latest);
-    this.#isKnown = true;
-    const { isPartial, seenCount } = this.#portrait;
-    const delayMs = isPartial ? 1 : Math.max(lookIntervalMs, seenCount / typesPerMs);
+    if (isRequested) this.#requestedMs = nowMs;
+    const hasChanged = this.#announcer.update(nowMs, isRequested);
+    if (!this.#isPublished) this.#router.publish(networkTopic, cache);
+    else if (hasChanged) this.#router.publishChanges(networkTopic, latest);
+    this.#isPublished = true;
+    const { isPartial, seenCount } = this.#announcer;
+    const delayMs = isPartial ? 1 : Math.max(updateIntervalMs, seenCount / typesPerMs);
     this.#timer = systemClock.startTimer(delayMs, () => {
       this.#timer = undefined;
-      if (this.#router.hasSubscribers(networkTopic)) this.#look();
-      else this.#portrait.clear();
+      if (this.#router.hasSubscribers(networkTopic)) this.#update();
+      else this.#announcer.clear();
     });
     // Only connections keep the process alive.
     this.#timer.unref();

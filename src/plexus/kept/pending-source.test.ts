@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ComingSource } from "./coming-source.ts";
+import { PendingSource } from "./pending-source.ts";
 
 test("whoever waits for `ready` keeps the process alive until then", async () => {
   const countTimers = () => {
@@ -7,7 +7,7 @@ test("whoever waits for `ready` keeps the process alive until then", async () =>
   };
   const before = countTimers();
   let come;
-  const source = new ComingSource(new Promise((resolve) => (come = resolve)));
+  const source = new PendingSource(new Promise((resolve) => (come = resolve)));
   expect(countTimers()).toBe(before);
   const { ready } = source;
   expect(countTimers()).toBe(before + 1);

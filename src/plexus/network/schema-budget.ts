@@ -3,34 +3,34 @@
 /** In characters. */
 const lengthTotalMax = 16 * 1024 * 1024;
 
-export class SchemaRoom {
-  readonly #taken = new Map<string, number>();
-  readonly #awaited = new Map<string, number>();
+export class SchemaBudget {
+  readonly #reserved = new Map<string, number>();
+  readonly #waiting = new Map<string, number>();
   #lengthTotal = 0;
 
   /**
    * Reserves room for a type's schema, replacing its earlier one. Returns false if it does not fit.
    */
-  take(topic: string, length: number): boolean {
+  reserve(topic: string, length: number): boolean {
     this.free(topic);
     if (!this.#fits(length)) {
-      this.#awaited.set(topic, length);
+      this.#waiting.set(topic, length);
       return false;
     }
-    this.#taken.set(topic, length);
+    this.#reserved.set(topic, length);
     this.#lengthTotal += length;
     return true;
   }
 
   free(topic: string): void {
-    this.#lengthTotal -= this.#taken.get(topic) ?? 0;
-    this.#taken.delete(topic);
-    this.#awaited.delete(topic);
+    this.#lengthTotal -= this.#reserved.get(topic) ?? 0;
+    this.#reserved.delete(topic);
+    this.#waiting.delete(topic);
   }
 
   /** Whether a schema that did not fit before would fit now. */
-  hasCome(topic: string): boolean {
-    const length = this.#awaited.get(topic);
+  fitsNow(topic: string): boolean {
+    const length = this.#waiting.get(topic);
     return length !== undefined && this.#fits(length);
   }
 

@@ -13,91 +13,91 @@ import type { Ledger } from "../../receptor.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
 import { Registration, type Subscription } from "../../subscription.ts";
 import { callSafely } from "../../waiting/call-safely.ts";
-import type { Waiting } from "./feed.ts";
-import { StoredValue } from "./stored-value.ts";
+import { ServerStoredValue } from "./server-stored-value.ts";
+import type { PendingValue } from "./snapshot-replay.ts";
 
 /** The most values that a replica holds, of all senders together. */
-export const followedValuesMax = 100_000;
+export const replicaValuesMax = 100_000;
 
 /** Receives kept values as they arrive. */
-export type Taker = (value: unknown, impulse: Impulse) => void;
+export type ValueListener = (value: unknown, impulse: Impulse) => void;
 
-export class Followed {
+export class Replica {
   readonly neuron: Neuron;
   /** Where failures are counted. */
-  readonly ledger: Ledger;
+  readonly recorder: Ledger;
   readonly view: View<unknown>;
   readonly ready: Promise<StateReadiness>;
   /** How many kept values have arrived. */
   keptCount = 0;
   /** True once all senders have sent their snapshots, or have timed out. */
-  hasHeardAll = false;
+  isSynced = false;
   /** Resolves when the subscription to the live messages is in effect at the senders. */
   inEffect: Promise<void> = Promise.resolve();
-  #isReady: (readiness: StateReadiness) => void = () => {};
-  #failed: (cause: Error) => void = () => {};
+  #resolveReady: (readiness: StateReadiness) => void = () => {};
+  #rejectReady: (cause: Error) => void = () => {};
   readonly #watchers = new Map<Registration, (key: string) => unknown>();
   /** The keys whose listeners are about to be called, with the context of the last change. */
   readonly #changed = new Map<string, AsyncContext>();
   /** The states and reactants that use this replica. */
-  readonly #users = new Set<object | Taker>();
+  readonly #users = new Set<object | ValueListener>();
   /**
    * The keys whose stale values a listener has not been given. It gets them if they become fresh.
    */
-  readonly #withheld = new Map<Taker, Set<string>>();
-  readonly #unused: () => void;
-  readonly #stored: StoredValue;
+  readonly #withheld = new Map<ValueListener, Set<string>>();
+  readonly #onUnused: () => void;
+  readonly #stored: ServerStoredValue;
 
   /**
    * @param ownId The id of this plexus.
    * @param onUnused Called when the last user has been removed.
    */
-  constructor(neuron: Neuron, own: string, ledger: Ledger, unused: () => void) {
+  constructor(neuron: Neuron, ownId: string, recorder: Ledger, onUnused: () => void) {
     this.neuron = neuron;
-    this.ledger = ledger;
-    this.#stored = new StoredValue(own);
-    this.#unused = unused;
-    this.view = new View(followedValuesMax, (key) => {
+    this.recorder = recorder;
+    this.#stored = new ServerStoredValue(ownId);
+    this.#onUnused = onUnused;
+    this.view = new View(replicaValuesMax, (key) => {
       this.#stored.end();
       this.#change(key);
     });
     this.ready = new Promise((resolve, reject) => {
-      this.#isReady = resolve;
-      this.#failed = reject;
+      this.#resolveReady = resolve;
+      this.#rejectReady = reject;
     });
     // If the program never reads `ready`, its failure must not be an unhandled rejection.
     this.ready.catch(() => {});
   }
 
   becameReady({ isSure, missing }: ReadyOutput): void {
-    this.#isReady({ isComplete: isSure, missingCount: missing.length });
+    this.#resolveReady({ isComplete: isSure, missingCount: missing.length });
   }
 
   /** Adds a user, until `remove`. */
-  add(user: object | Taker): void {
+  add(user: object | ValueListener): void {
     this.#users.add(user);
   }
 
-  leave(user: object | Taker): void {
+  remove(user: object | ValueListener): void {
     // "as": a state has no entry in this map.
-    this.#withheld.delete(user as Taker);
-    if (this.#users.delete(user) && this.#users.size === 0) this.#unused();
+    this.#withheld.delete(user as ValueListener);
+    if (this.#users.delete(user) && this.#users.size === 0) this.#onUnused();
   }
 
   /** Passes the existing values to a listener, except the stale ones. */
-  tellAll(taker: Taker): void {
+  replayAll(listener: ValueListener): void {
     const { entry, impulse: stored } = this.#stored;
-    if (entry && stored) taker(entry.value, stored);
+    if (entry && stored) listener(entry.value, stored);
     const withheld = new Set<string>();
-    this.#withheld.set(taker, withheld);
-    for (const key of [...this.view.keys]) this.#tellTaker(taker, key, withheld);
+    this.#withheld.set(listener, withheld);
+    for (const key of [...this.view.keys]) this.#replayKey(listener, key, withheld);
   }
 
   /**
    * Whether a value that has waited for a listener is still current. If it is stale, the listener
    * gets it once it is fresh again.
    */
-  isKept(taker: Taker, { value, impulse: { label } }: Waiting): boolean {
+  isKept(listener: ValueListener, { value, impulse: { label } }: PendingValue): boolean {
     if (this.#stored.entry?.value === value) return true;
     const key = this.neuron.keyOf(value);
     const sender = label && textOfOrigin(label);
@@ -105,11 +105,11 @@ export class Followed {
       const isSame = label ? each.sequence === label.sequence : Object.is(each.value, value);
       return each.sender === sender && isSame;
     });
-    if (entry?.isStale === true) this.#withheld.get(taker)?.add(key);
+    if (entry?.isStale === true) this.#withheld.get(listener)?.add(key);
     return entry?.isStale === false;
   }
 
-  #tellTaker(taker: Taker, key: string, withheld: Set<string>): void {
+  #replayKey(listener: ValueListener, key: string, withheld: Set<string>): void {
     for (const { value, sender, sequence, isStale } of this.view.all(key)) {
       if (isStale) {
         withheld.add(key);
@@ -117,39 +117,39 @@ export class Followed {
       }
       const impulse = Impulse.ofValue(this.neuron, value);
       if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
-      taker(value, impulse);
+      listener(value, impulse);
     }
   }
 
   /** True while a message stored by a server would be used. */
   get wantsStored(): boolean {
-    return this.hasHeardAll && this.#stored.isWanted;
+    return this.isSynced && this.#stored.isWanted;
   }
 
   /**
    * Accepts a message that a server has stored, unless it has a key: only the senders know which
    * keys are still valid.
    */
-  tookStored(value: unknown, impulse: Impulse): void {
+  storedReceived(value: unknown, impulse: Impulse): void {
     if (this.neuron.keyOf(value) !== "" || !this.#stored.take(value, impulse)) return;
     this.#change("");
-    this.took(value, impulse);
+    this.valueReceived(value, impulse);
   }
 
   /** A snapshot of this sender has arrived. */
-  told(sender: string): void {
-    if (this.#stored.told(sender)) this.#change("");
+  snapshotReceived(sender: string): void {
+    if (this.#stored.snapshotReceived(sender)) this.#change("");
   }
 
   /** A kept value has arrived. */
-  took(value: unknown, impulse: Impulse): void {
+  valueReceived(value: unknown, impulse: Impulse): void {
     this.keptCount += 1;
     for (const user of this.#users) if (typeof user === "function") user(value, impulse);
   }
 
   /** Ends all subscriptions. @param error Rejects `ready`, if that is still pending. */
-  end(why: Error): void {
-    this.#failed(why);
+  end(error: Error): void {
+    this.#rejectReady(error);
     this.#users.clear();
     for (const registration of [...this.#watchers.keys()]) registration.unsubscribe();
   }
@@ -179,7 +179,7 @@ export class Followed {
         const entry = storedFor(key);
         return entry ? [entry] : view.all(key);
       },
-      watch: (changed, tellsAll) => {
+      watch: (changed, includesExisting) => {
         const subscription: Registration = new Registration(() => {
           this.#watchers.delete(subscription);
           own.delete(subscription);
@@ -187,40 +187,40 @@ export class Followed {
         this.#watchers.set(subscription, changed);
         own.add(subscription);
         if (!this.#users.has(user)) subscription.unsubscribe();
-        else if (tellsAll) for (const key of [...keys()]) this.#tell(changed, key);
+        else if (includesExisting) for (const key of [...keys()]) this.#notify(changed, key);
         return subscription;
       },
       close: () => {
         for (const subscription of [...own]) subscription.unsubscribe();
-        this.leave(user);
+        this.remove(user);
       },
     };
   }
 
   /** Calls the listeners in a microtask, not while the protocol runs, because they may transmit. */
   #change(key: string): void {
-    if (this.#changed.size === 0) queueMicrotask(() => this.#tellChanges());
+    if (this.#changed.size === 0) queueMicrotask(() => this.#notifyChanges());
     this.#changed.set(key, captureContext());
   }
 
-  #tellChanges(): void {
+  #notifyChanges(): void {
     for (const [key, context] of this.#changed) {
       this.#changed.delete(key);
-      context.runInAsyncScope(() => this.#tellChange(key));
+      context.runInAsyncScope(() => this.#notifyChange(key));
     }
   }
 
-  #tellChange(key: string): void {
-    for (const changed of [...this.#watchers.values()]) this.#tell(changed, key);
-    for (const [taker, withheld] of this.#withheld) {
-      if (withheld.delete(key)) this.#tellTaker(taker, key, withheld);
+  #notifyChange(key: string): void {
+    for (const changed of [...this.#watchers.values()]) this.#notify(changed, key);
+    for (const [listener, withheld] of this.#withheld) {
+      if (withheld.delete(key)) this.#replayKey(listener, key, withheld);
     }
   }
 
-  #tell(changed: (key: string) => unknown, key: string): void {
+  #notify(changed: (key: string) => unknown, key: string): void {
     callSafely(
       () => changed(key),
-      (cause) => this.ledger.reactantFailed(cause),
+      (cause) => this.recorder.reactantFailed(cause),
     );
   }
 }

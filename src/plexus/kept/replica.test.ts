@@ -2,19 +2,19 @@ import { expect, test } from "vitest";
 import { jsonCodec } from "../../codec/json.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
-import { Followed } from "./followed.ts";
+import { Replica } from "./replica.ts";
 
 test("a value that becomes stale while nothing else happens is told", async () => {
   const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: true });
   const ignore = () => {};
-  const followed = new Followed(Door, "0000000000000001", undefined, ignore);
+  const replica = new Replica(Door, "0000000000000001", undefined, ignore);
   const log = [];
-  const source = followed.sourceFor();
+  const source = replica.sourceFor();
   source.watch((key) => log.push(source.current(key).isStale));
   const sender = "0000000000000002";
-  followed.view.put({ key: "", value: {}, sender, sequence: 0, isStale: false });
+  replica.view.put({ key: "", value: {}, sender, sequence: 0, isStale: false });
   await Promise.resolve();
-  followed.view.setStale(sender, true);
+  replica.view.setStale(sender, true);
   await Promise.resolve();
   expect(log).toEqual([false, true]);
 });
@@ -22,32 +22,32 @@ test("a value that becomes stale while nothing else happens is told", async () =
 test("a reactant gets no value of a sender that may be gone, unless it is heard again", async () => {
   const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: (key) => key });
   const ignore = () => {};
-  const followed = new Followed(Door, "0000000000000001", undefined, ignore);
+  const replica = new Replica(Door, "0000000000000001", undefined, ignore);
   const [gone, there] = ["0000000000000002", "0000000000000003"];
-  followed.view.put({ key: "front", value: "front", sender: gone, sequence: 0, isStale: true });
-  followed.view.put({ key: "back", value: "back", sender: there, sequence: 0, isStale: false });
+  replica.view.put({ key: "front", value: "front", sender: gone, sequence: 0, isStale: true });
+  replica.view.put({ key: "back", value: "back", sender: there, sequence: 0, isStale: false });
   const got = [];
-  const taker = (value) => got.push(value);
-  followed.add(taker);
-  followed.tellAll(taker);
+  const listener = (value) => got.push(value);
+  replica.add(listener);
+  replica.replayAll(listener);
   await Promise.resolve();
   expect(got).toEqual(["back"]);
-  followed.view.setStale(gone, false);
+  replica.view.setStale(gone, false);
   await Promise.resolve();
   expect(got).toEqual(["back", "front"]);
 });
 
 test("of equal values, only that of a sender that may be gone waits until it is heard again", async () => {
   const Lamp = new Neuron("Lamp", new Namespace("dev.home"), jsonCodec(), { keep: true });
-  const followed = new Followed(Lamp, "0000000000000001", undefined, () => {});
+  const replica = new Replica(Lamp, "0000000000000001", undefined, () => {});
   const [gone, there] = ["0000000000000002", "0000000000000003"];
   for (const sender of [gone, there]) {
-    followed.view.put({ key: "", value: "on", sender, sequence: 0, isStale: false });
+    replica.view.put({ key: "", value: "on", sender, sequence: 0, isStale: false });
   }
   const waiting = [];
-  const taker = (value, impulse) => waiting.push({ value, impulse });
-  followed.add(taker);
-  followed.tellAll(taker);
-  followed.view.setStale(gone, true);
-  expect(waiting.map((each) => followed.isKept(taker, each))).toEqual([false, true]);
+  const listener = (value, impulse) => waiting.push({ value, impulse });
+  replica.add(listener);
+  replica.replayAll(listener);
+  replica.view.setStale(gone, true);
+  expect(waiting.map((each) => replica.isKept(listener, each))).toEqual([false, true]);
 });

@@ -82,14 +82,14 @@ export class TypeActivity {
 
 /** The counters that are sampled. */
 export interface ActivitySource {
-  crossings(): Iterable<Crossing>;
+  synapses(): Iterable<Crossing>;
   requests(): Readonly<Record<string, RequestStats>> | undefined;
-  answers(topic: string): boolean;
+  hasHandler(topic: string): boolean;
   /** Called after each periodic sample. */
   sampled(): void;
 }
 
-export class Activity {
+export class ActivitySampler {
   readonly #source: ActivitySource;
   readonly #types = new WeakMap<Crossing, TypeActivity>();
   /** Keyed by receptor, or by synapse for a request handler. */
@@ -101,12 +101,12 @@ export class Activity {
   }
 
   /** Undefined for a type without traffic. */
-  of(crossing: Crossing): TypeActivity | undefined {
-    return this.#types.get(crossing);
+  of(synapse: Crossing): TypeActivity | undefined {
+    return this.#types.get(synapse);
   }
 
   start(): void {
-    if (this.#timer === undefined) Activity.#plan(new WeakRef(this), sampleMsMin);
+    if (this.#timer === undefined) ActivitySampler.#schedule(new WeakRef(this), sampleMsMin);
   }
 
   stop(): void {
@@ -114,38 +114,38 @@ export class Activity {
   }
 
   /** The timer keeps neither the process alive nor an abandoned plexus in memory. */
-  static #plan(reference: WeakRef<Activity>, delayMs: number): void {
+  static #schedule(reference: WeakRef<ActivitySampler>, delayMs: number): void {
     const timer = background.startTimer(delayMs, () => {
       const activity = reference.deref();
       if (activity === undefined) return;
       const typeCount = activity.sample(systemClock.nowMs());
-      Activity.#plan(reference, Math.max(sampleMsMin, typeCount / typesPerMs));
+      ActivitySampler.#schedule(reference, Math.max(sampleMsMin, typeCount / typesPerMs));
       activity.#source.sampled();
     });
     // "as": the caller holds a strong reference.
-    (reference.deref() as Activity).#timer = timer;
+    (reference.deref() as ActivitySampler).#timer = timer;
   }
 
   /** @returns The number of types. */
   sample(nowMs: number): number {
     const requests = this.#source.requests();
     let typeCount = 0;
-    for (const crossing of this.#source.crossings()) {
+    for (const synapse of this.#source.synapses()) {
       typeCount += 1;
-      const { topic, sentCount, received, delivered } = crossing;
+      const { topic, sentCount, received, delivered } = synapse;
       const own = requests && Object.hasOwn(requests, topic) ? requests[topic] : undefined;
-      const count = sentCount + received + delivered + (crossing.rareIfAny?.encodeErrors ?? 0);
-      if (count > 0 || own) this.#update(crossing, own, nowMs);
+      const count = sentCount + received + delivered + (synapse.rareIfAny?.encodeErrors ?? 0);
+      if (count > 0 || own) this.#update(synapse, own, nowMs);
     }
     return typeCount;
   }
 
-  #update(crossing: Crossing, requests: RequestStats | undefined, nowMs: number): void {
-    let type = this.#types.get(crossing);
-    if (type === undefined) this.#types.set(crossing, (type = new TypeActivity()));
-    const { sentCount, received, delivered, receptors } = crossing;
-    const { failed = 0, decodeErrors = 0, encodeErrors = 0 } = crossing.rareIfAny ?? {};
-    const handler = requests && this.#source.answers(crossing.topic) ? requests : undefined;
+  #update(synapse: Crossing, requests: RequestStats | undefined, nowMs: number): void {
+    let type = this.#types.get(synapse);
+    if (type === undefined) this.#types.set(synapse, (type = new TypeActivity()));
+    const { sentCount, received, delivered, receptors } = synapse;
+    const { failed = 0, decodeErrors = 0, encodeErrors = 0 } = synapse.rareIfAny ?? {};
+    const handler = requests && this.#source.hasHandler(synapse.topic) ? requests : undefined;
     let finishedCount = delivered;
     let oldest: Stall | undefined;
     for (const receptor of receptors) {
@@ -158,7 +158,7 @@ export class Activity {
     if (handler !== undefined) {
       const { running, handlerTime } = handler;
       finishedCount = Math.max(0, handlerTime.count - decodeErrors);
-      oldest = this.#stall(crossing, running > 0, handlerTime.count, nowMs);
+      oldest = this.#stall(synapse, running > 0, handlerTime.count, nowMs);
     }
     const sent = sentCount - type.sentCount;
     // Requests and local messages are delivered without being received.

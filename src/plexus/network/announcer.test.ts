@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { isPermitted } from "../control/snapshot-filter.ts";
+import { Announcer } from "./announcer.ts";
 import { networkNeuron } from "./description.ts";
-import { Portrait } from "./portrait.ts";
-import { Troubles } from "./troubles.ts";
+import { TroubleLog } from "./troubles.ts";
 
 const topic = "dev.brewery.Temperature.json";
 const atRest = {
@@ -14,20 +14,24 @@ const atRest = {
   awaitedCount: 0,
 };
 
-function portraitOf(types, tellsSchemas = true, transports = []) {
+function announcerOf(types, announcesSchemas = true, transports = []) {
   const node = () => {
     return { name: "a", host: "", version: "1", runtime: "node", transports, links: [] };
   };
-  const troubles = new Troubles((wanted) => {
+  const troubles = new TroubleLog((wanted) => {
     return types.some((each) => each.topic === wanted && each.codec?.isSecret === true);
   });
-  const sitter = { node, types: () => types, withheldFrom: () => [], troubles, tellsSchemas };
-  const portrait = new Portrait({ ...sitter, mayBeMissed: () => false, recountTroubles: () => {} });
+  const info = { node, types: () => types, withheldFrom: () => [], troubles, announcesSchemas };
+  const announcer = new Announcer({
+    ...info,
+    mayBeMissed: () => false,
+    recountTroubles: () => {},
+  });
   return {
-    portrait,
+    announcer,
     troubles,
-    tellings: () => {
-      const all = Array.from(portrait.shelf.values, (each) =>
+    descriptions: () => {
+      const all = Array.from(announcer.cache.values, (each) =>
         networkNeuron.codec.decode(each.payload),
       );
       return Object.fromEntries(all.map((each) => [each.kind, each]));
@@ -37,22 +41,22 @@ function portraitOf(types, tellsSchemas = true, transports = []) {
 
 test("what was sent before somebody looked, also between two looks, has no time and no rate", () => {
   const types = [{ ...atRest, topic, sentCount: 5, codec: undefined }];
-  const { portrait, tellings } = portraitOf(types);
-  expect(portrait.look(0)).toBe(true);
-  expect(tellings().type).toMatchObject({ sentCount: 5 });
-  expect(tellings().type.lastSentMs).toBeUndefined();
+  const { announcer, descriptions } = announcerOf(types);
+  expect(announcer.update(0)).toBe(true);
+  expect(descriptions().type).toMatchObject({ sentCount: 5 });
+  expect(descriptions().type.lastSentMs).toBeUndefined();
   types[0] = { ...types[0], sentCount: 6 };
-  expect(portrait.look(1_000)).toBe(true);
-  expect(tellings().type).toMatchObject({ sentCount: 6 });
-  expect(tellings().type.lastSentMs).toBeGreaterThan(0);
-  for (const nowMs of [6_000, 12_000]) portrait.look(nowMs);
-  expect(tellings().type.perSecond).toBe(0);
+  expect(announcer.update(1_000)).toBe(true);
+  expect(descriptions().type).toMatchObject({ sentCount: 6 });
+  expect(descriptions().type.lastSentMs).toBeGreaterThan(0);
+  for (const nowMs of [6_000, 12_000]) announcer.update(nowMs);
+  expect(descriptions().type.perSecond).toBe(0);
 
-  portrait.clear();
-  expect([...portrait.shelf.values]).toEqual([]);
+  announcer.clear();
+  expect([...announcer.cache.values]).toEqual([]);
   types[0] = { ...types[0], sentCount: 1_000 };
-  portrait.look(60_000);
-  expect(tellings().type).toEqual({
+  announcer.update(60_000);
+  expect(descriptions().type).toEqual({
     kind: "type",
     topic,
     sentCount: 1_000,
@@ -69,11 +73,11 @@ test("a rate is told once there were enough messages, or enough time for seldom 
   });
   const rateAt = (type, nowMs, sentCount) => {
     const types = [type];
-    const { portrait, tellings } = portraitOf(types);
-    portrait.look(0);
+    const { announcer, descriptions } = announcerOf(types);
+    announcer.update(0);
     types[0] = { ...type, sentCount: type.sentCount + sentCount };
-    portrait.look(nowMs);
-    return tellings().type.perSecond;
+    announcer.update(nowMs);
+    return descriptions().type.perSecond;
   };
   expect(rateAt(often, 500, 20)).toBe(40);
   expect(rateAt(often, 600, 3)).toBe(5);
@@ -106,14 +110,14 @@ test("a schema is written once, and one that cannot be written is left out", () 
     topic: `dev.T${index}.json`,
     codec: each,
   }));
-  const { portrait, tellings } = portraitOf([type, ...types]);
-  portrait.look(0);
+  const { announcer, descriptions } = announcerOf([type, ...types]);
+  announcer.update(0);
   type.reactantCount = 2;
-  portrait.look(1_000);
+  announcer.update(1_000);
   expect(count).toBe(1);
-  expect(tellings().schema).toMatchObject({ topic, text: "{}" });
-  expect(portrait.shelf.has("dev.T0.json")).toBe(true);
-  expect([0, 1, 2].map((index) => portrait.shelf.has(`dev.T${index}.json schema`))).toEqual([
+  expect(descriptions().schema).toMatchObject({ topic, text: "{}" });
+  expect(announcer.cache.has("dev.T0.json")).toBe(true);
+  expect([0, 1, 2].map((index) => announcer.cache.has(`dev.T${index}.json schema`))).toEqual([
     false,
     false,
     false,
@@ -127,17 +131,17 @@ test("a schema has the room of those that have gone or changed, at once or when 
   const types = Array.from({ length: 257 }, (_, index) => {
     return { ...type, topic: `dev.T${index}.json`, codec: long() };
   });
-  const { portrait } = portraitOf(types);
-  const has = (index) => portrait.shelf.has(`dev.T${index}.json schema`);
-  portrait.look(0);
+  const { announcer } = announcerOf(types);
+  const has = (index) => announcer.cache.has(`dev.T${index}.json schema`);
+  announcer.update(0);
   expect([0, 255, 256].map(has)).toEqual([true, true, false]);
   types.shift();
-  portrait.look(1_000);
-  portrait.look(2_000);
+  announcer.update(1_000);
+  announcer.update(2_000);
   expect([0, 255, 256].map(has)).toEqual([false, true, true]);
   for (const nowMs of [3_000, 4_000]) {
     for (const each of types) each.codec = long();
-    portrait.look(nowMs);
+    announcer.update(nowMs);
   }
   expect([1, 255, 256].map(has)).toEqual([true, true, true]);
 });
@@ -145,20 +149,20 @@ test("a schema has the room of those that have gone or changed, at once or when 
 test("troubles are told once, with those of a secret type only in general", () => {
   const codec = { isSecret: true };
   const type = { ...atRest, topic, sentCount: 0, reactantCount: 1, codec };
-  const { portrait, troubles, tellings } = portraitOf([type]);
-  portrait.look(0);
+  const { announcer, troubles, descriptions } = announcerOf([type]);
+  announcer.update(0);
   const incident = { kind: "dropped", reason: "undecodable", message: "it is 7", topic };
   for (let left = 3; left > 0; left--) troubles.add(incident);
-  expect(portrait.look(100)).toBe(true);
+  expect(announcer.update(100)).toBe(true);
   const told = {
     kind: "troubles",
     topic,
     troubles: [{ what: "undecodable", message: "", count: 3 }],
   };
-  expect(tellings().troubles).toMatchObject(told);
-  expect(portrait.look(200)).toBe(false);
-  portrait.clear();
-  expect([...portrait.shelf.values]).toEqual([]);
+  expect(descriptions().troubles).toMatchObject(told);
+  expect(announcer.update(200)).toBe(false);
+  announcer.clear();
+  expect([...announcer.cache.values]).toEqual([]);
 });
 
 test("what an error may say of values, other topics and the program is not told", () => {
@@ -170,11 +174,11 @@ test("what an error may say of values, other topics and the program is not told"
     { kind: "dropped", reason: "unclaimed", message: "but for dev.Secret.json", topic },
     { kind: "dropped", reason: "queue-full", message: "the queue of a reactant is full", topic },
   ];
-  const told = [true, false].map((tellsSchemas) => {
-    const { portrait, troubles, tellings } = portraitOf([type], tellsSchemas);
+  const told = [true, false].map((announcesSchemas) => {
+    const { announcer, troubles, descriptions } = announcerOf([type], announcesSchemas);
     for (const each of incidents) troubles.add(each);
-    portrait.look(0);
-    return tellings().troubles.troubles.map(({ message }) => message);
+    announcer.update(0);
+    return descriptions().troubles.troubles.map(({ message }) => message);
   });
   const others = [
     "",
@@ -207,26 +211,26 @@ test("a time that is none is refused", () => {
 
 test("a transport that has come is told after half a second, and at once to whoever begins to look", () => {
   const transports = [];
-  const { portrait, tellings } = portraitOf([], true, transports);
-  portrait.look(0);
+  const { announcer, descriptions } = announcerOf([], true, transports);
+  announcer.update(0);
   transports.push("pair");
-  portrait.look(499);
-  expect(tellings().node.transports).toEqual([]);
-  portrait.look(500);
-  expect(tellings().node.transports).toEqual(["pair"]);
+  announcer.update(499);
+  expect(descriptions().node.transports).toEqual([]);
+  announcer.update(500);
+  expect(descriptions().node.transports).toEqual(["pair"]);
   transports.push("nats");
-  portrait.look(600, true);
-  expect(tellings().node.transports).toEqual(["pair", "nats"]);
+  announcer.update(600, true);
+  expect(descriptions().node.transports).toEqual(["pair", "nats"]);
 });
 
 test("whoever asks is told the troubles anew, with the time", () => {
-  const { portrait, troubles, tellings } = portraitOf([]);
+  const { announcer, troubles, descriptions } = announcerOf([]);
   troubles.add({ kind: "connection-failed", message: "no" });
-  portrait.look(0, true);
-  const { latest } = portrait.shelf;
-  portrait.look(100);
-  expect(portrait.shelf.latest).toBe(latest);
-  portrait.look(200, true);
-  expect(portrait.shelf.latest).toBeGreaterThan(latest);
-  expect(tellings().troubles.toldMs).toBeGreaterThan(0);
+  announcer.update(0, true);
+  const { latest } = announcer.cache;
+  announcer.update(100);
+  expect(announcer.cache.latest).toBe(latest);
+  announcer.update(200, true);
+  expect(announcer.cache.latest).toBeGreaterThan(latest);
+  expect(descriptions().troubles.toldMs).toBeGreaterThan(0);
 });

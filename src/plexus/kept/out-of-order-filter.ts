@@ -7,7 +7,7 @@ import type { Neuron } from "../../neuron.ts";
 /** Beyond this many pairs of sender and key, the least recently updated are evicted. */
 const rememberedMax = 100_000;
 
-export class NewestOnly {
+export class OutOfOrderFilter {
   readonly #neuron: Neuron;
   /** The sequence number of the last message, by sender and key. */
   readonly #last = new Map<string, number>();
@@ -20,17 +20,17 @@ export class NewestOnly {
   admits(value: unknown, impulse: Impulse): boolean {
     const { label } = impulse;
     if (label === undefined) return true;
-    const place = placeOf(this.#neuron, value, impulse);
-    const before = this.#last.get(place);
+    const slot = senderKeyOf(this.#neuron, value, impulse);
+    const before = this.#last.get(slot);
     if (before !== undefined && before >= label.sequence) return false;
-    this.#last.delete(place);
-    this.#last.set(place, label.sequence);
+    this.#last.delete(slot);
+    this.#last.set(slot, label.sequence);
     forgetOldest(this.#last, rememberedMax);
     return true;
   }
 }
 
 /** The sender and the key of a message, as text. */
-export function placeOf(neuron: Neuron, value: unknown, { label }: Impulse): string {
+export function senderKeyOf(neuron: Neuron, value: unknown, { label }: Impulse): string {
   return `${label && textOfOrigin(label)} ${neuron.keyOf(value)}`;
 }

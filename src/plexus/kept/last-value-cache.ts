@@ -6,21 +6,21 @@ import { type KeptLimits, Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts
 import type { Crossing } from "../crossing.ts";
 
 /** Notified of changes. */
-export interface KeeperWatcher {
+export interface CacheWatcher {
   /** The first message of a topic has been stored. */
-  keepsFrom(topic: string, shelf: Shelf): void;
+  topicAdded(topic: string, topicCache: Shelf): void;
   /** A message has been withdrawn. */
-  withdrew(topic: string, sequence: number): void;
+  withdrawn(topic: string, sequence: number): void;
 }
 
-const nothing = new Uint8Array(0);
+const noFields = new Uint8Array(0);
 
-export class Keeper {
+export class LastValueCache {
   /** Undefined until the control code is loaded. */
-  watcher: KeeperWatcher | undefined;
+  watcher: CacheWatcher | undefined;
   readonly #origin: Origin;
   readonly #space: ShelfSpace;
-  readonly #shelves = new Map<string, Shelf>();
+  readonly #topics = new Map<string, Shelf>();
 
   constructor(origin: Origin, limits: KeptLimits) {
     this.#origin = origin;
@@ -28,8 +28,8 @@ export class Keeper {
   }
 
   /** The cache of each topic that has ever had a value. */
-  get shelves(): ReadonlyMap<string, Shelf> {
-    return this.#shelves;
+  get topics(): ReadonlyMap<string, Shelf> {
+    return this.#topics;
   }
 
   /**
@@ -38,33 +38,33 @@ export class Keeper {
    * @throws {CodecError} if it cannot be encoded.
    * @throws {UsageError} if it has no key, or the cache is full.
    */
-  keep(crossing: Crossing, impulse: Impulse): boolean {
-    const { topic, sequence, kept: neuron } = crossing;
+  keep(synapse: Crossing, impulse: Impulse): boolean {
+    const { topic, sequence, kept: neuron } = synapse;
     // A message with an id comes from a nested plexus, which keeps it.
     if (neuron === undefined || impulse.label !== undefined) return false;
-    crossing.encode(impulse);
+    synapse.encode(impulse);
     const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
-    const known = this.#shelves.get(topic);
-    const shelf = known ?? new Shelf(topic, this.#space);
+    const known = this.#topics.get(topic);
+    const topicCache = known ?? new Shelf(topic, this.#space);
     // A copy, because the bytes may be a part of a larger buffer.
     const payload = impulse.bytes.slice();
-    shelf.keep(key, { sequence, payload, fields: fieldsOf(impulse) ?? nothing });
-    crossing.sequence += 1;
+    topicCache.keep(key, { sequence, payload, fields: fieldsOf(impulse) ?? noFields });
+    synapse.sequence += 1;
     impulse.label = this.#origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
     impulse.claim();
     if (known !== undefined) return false;
-    this.#shelves.set(topic, shelf);
-    this.watcher?.keepsFrom(topic, shelf);
+    this.#topics.set(topic, topicCache);
+    this.watcher?.topicAdded(topic, topicCache);
     return true;
   }
 
   /** Removes the value of a key. Returns false if there is none. */
-  withdraw(crossing: Crossing, key: string): boolean {
-    const shelf = this.#shelves.get(crossing.topic);
-    if (shelf?.has(key) !== true) return false;
-    const withdrawn = shelf.withdraw(key, crossing.sequence++);
-    if (withdrawn !== undefined) this.watcher?.withdrew(crossing.topic, withdrawn);
+  withdraw(synapse: Crossing, key: string): boolean {
+    const topicCache = this.#topics.get(synapse.topic);
+    if (topicCache?.has(key) !== true) return false;
+    const withdrawn = topicCache.withdraw(key, synapse.sequence++);
+    if (withdrawn !== undefined) this.watcher?.withdrawn(synapse.topic, withdrawn);
     return true;
   }
 }

@@ -10,13 +10,13 @@ import { Routes } from "./routes.ts";
 /** Holds the subscriptions that a plexus with two or more external ganglia needs as a bridge. */
 const bridge: Holder = {};
 
-export class Joints {
+export class AttachedGanglia {
   readonly #plexus: Junction & Ganglion;
   readonly #interest = new Interest();
   #all: readonly Joint[] = [];
   /** The routes found since the last `regroup`. Topics with equal routes share them. */
   #routes: Routes[] = [];
-  #above: Junction | undefined;
+  #parent: Junction | undefined;
   #isSegmented = false;
 
   constructor(plexus: Junction & Ganglion) {
@@ -43,52 +43,52 @@ export class Joints {
 
   /** @throws what `attach` of the ganglion throws. */
   add(ganglion: Ganglion): void {
-    const joint = new Joint(ganglion, this.#plexus);
+    const attached = new Joint(ganglion, this.#plexus);
     const before = this.#all;
     // Before `attach`, in which the ganglion reports its own subscriptions.
-    this.#all = [...before, joint];
+    this.#all = [...before, attached];
     try {
-      joint.attach();
+      attached.attach();
     } catch (cause) {
       this.#all = before;
       throw cause;
     }
     this.regroup();
-    for (const target of this.#interest.targets()) this.#tell(target, joint);
+    for (const target of this.#interest.targets()) this.#updateSubscription(target, attached);
   }
 
   remove(ganglion: Ganglion): void {
-    const joint = this.of(ganglion);
-    if (joint === undefined) return;
-    for (const target of this.#interest.targets()) this.hold(target, joint, false);
-    this.#all = this.#all.filter((other) => other !== joint);
+    const attached = this.of(ganglion);
+    if (attached === undefined) return;
+    for (const target of this.#interest.targets()) this.setInterest(target, attached, false);
+    this.#all = this.#all.filter((other) => other !== attached);
     this.regroup();
   }
 
   /** Detaches all ganglia, without closing them. */
   release(): void {
-    for (const joint of this.#all) {
-      this.remove(joint.ganglion);
-      joint.detach();
+    for (const attached of this.#all) {
+      this.remove(attached.ganglion);
+      attached.detach();
     }
   }
 
   of(ganglion: Ganglion | Junction | undefined): Joint | undefined {
-    return this.#all.find((joint) => joint.ganglion === ganglion);
+    return this.#all.find((attached) => attached.ganglion === ganglion);
   }
 
   /** The identity that the ganglia announce to their peers has changed. */
   identityChanged(): void {
-    for (const joint of this.#all) joint.identityChanged();
+    for (const attached of this.#all) attached.identityChanged();
   }
 
   /** Sets or clears the parent plexus. */
-  putInside(above: Junction | undefined): void {
-    const before = this.#above;
-    this.#above = above;
+  setParent(parent: Junction | undefined): void {
+    const before = this.#parent;
+    this.#parent = parent;
     for (const target of this.#interest.targets()) {
-      if (before !== undefined) this.hold(target, before, false);
-      this.#tellAbove(target);
+      if (before !== undefined) this.setInterest(target, before, false);
+      this.#updateParent(target);
     }
   }
 
@@ -97,16 +97,18 @@ export class Joints {
    * ganglia that have a subscriber.
    */
   routesOf(topic: string): Routes {
-    const able = this.#all.filter((joint) => joint.sends && joint.ganglion.capable(topic));
+    const able = this.#all.filter((attached) => attached.sends && attached.ganglion.capable(topic));
     // In-process ganglia come last: what their reactants transmit immediately must not overtake the
     // message.
-    const joints = [
+    const ganglia = [
       ...able.filter(({ ganglion }) => ganglion.external),
-      ...able.filter((joint) => !joint.ganglion.external && this.#interest.isTakenBy(joint, topic)),
+      ...able.filter(
+        (attached) => !attached.ganglion.external && this.#interest.isWantedBy(attached, topic),
+      ),
     ];
-    const known = this.#routes.find((routes) => isSameList(routes.joints, joints));
+    const known = this.#routes.find((routes) => isSameList(routes.joints, ganglia));
     if (known !== undefined) return known;
-    const routes = new Routes(joints);
+    const routes = new Routes(ganglia);
     this.#routes.push(routes);
     return routes;
   }
@@ -114,27 +116,27 @@ export class Joints {
   /**
    * Adds or removes the interest of `holder` in `target`, and updates all ganglia and the parent.
    */
-  hold(target: TopicPattern, holder: Holder, wanted: boolean): void {
+  setInterest(target: TopicPattern, holder: Holder, wanted: boolean): void {
     if (!this.#interest.set(target, holder, wanted)) return;
-    for (const joint of this.#all) this.#tell(target, joint);
-    this.#tellAbove(target);
+    for (const attached of this.#all) this.#updateSubscription(target, attached);
+    this.#updateParent(target);
   }
 
   /** A bridge subscribes to every known topic that two external ganglia can carry. */
   bridgeTopic(topic: string): void {
     const capable = this.external.filter(({ ganglion }) => ganglion.capable(topic));
-    this.hold(topic, bridge, capable.length >= 2);
+    this.setInterest(topic, bridge, capable.length >= 2);
   }
 
   /** The plexus has forgotten these topics. */
   forget(topics: readonly string[]): void {
-    for (const topic of topics) this.hold(topic, bridge, false);
-    for (const joint of this.#all) joint.forgetEntries();
+    for (const topic of topics) this.setInterest(topic, bridge, false);
+    for (const attached of this.#all) attached.forgetEntries();
   }
 
   /** Whether any holder subscribes to exactly this topic or pattern. */
-  names(target: TopicPattern): boolean {
-    return this.#interest.names(target);
+  hasExact(target: TopicPattern): boolean {
+    return this.#interest.hasExact(target);
   }
 
   /** The subscribed patterns, with their holders. */
@@ -143,8 +145,8 @@ export class Joints {
   }
 
   /** Whether any holder subscribes to the topic, by name or by a pattern. */
-  takes(topic: string): boolean {
-    return this.#interest.takes(topic);
+  covers(topic: string): boolean {
+    return this.#interest.covers(topic);
   }
 
   /**
@@ -153,13 +155,13 @@ export class Joints {
    * @param from The caller, which is skipped: a ganglion, the parent, or undefined for this plexus.
    */
   async inEffect(target: TopicPattern, from: Ganglion | Junction | undefined): Promise<void> {
-    const bringing = this.#all.filter(
-      (joint) => joint.ganglion !== from && mayBring(joint, target),
+    const delivering = this.#all.filter(
+      (attached) => attached.ganglion !== from && mayDeliver(attached, target),
     );
-    const above = this.#above === from ? undefined : this.#above;
+    const parent = this.#parent === from ? undefined : this.#parent;
     await Promise.all([
-      above?.inEffect(target, this.#plexus),
-      ...bringing.map((joint) => joint.inEffect(target)),
+      parent?.inEffect(target, this.#plexus),
+      ...delivering.map((attached) => attached.inEffect(target)),
     ]);
   }
 
@@ -169,32 +171,32 @@ export class Joints {
   regroup(): void {
     this.#routes = [];
     const bySegment = new Map<string, Network>();
-    for (const joint of this.#all) {
-      const { segment } = joint.ganglion;
+    for (const attached of this.#all) {
+      const { segment } = attached.ganglion;
       if (segment === undefined) {
-        joint.network = joint.ownNetwork;
+        attached.network = attached.ownNetwork;
         continue;
       }
-      joint.network = bySegment.get(segment) ?? joint.ownNetwork;
-      bySegment.set(segment, joint.network);
+      attached.network = bySegment.get(segment) ?? attached.ownNetwork;
+      bySegment.set(segment, attached.network);
     }
     this.#isSegmented = new Set(this.#all.map(({ network }) => network)).size < this.#all.length;
   }
 
-  #tell(target: TopicPattern, joint: Joint): void {
-    const isWanted = this.#interest.isWantedByOthers(target, joint);
-    joint.want(target, isWanted && mayBring(joint, target));
+  #updateSubscription(target: TopicPattern, attached: Joint): void {
+    const isWanted = this.#interest.isWantedByOthers(target, attached);
+    attached.setSubscribed(target, isWanted && mayDeliver(attached, target));
   }
 
-  #tellAbove(target: TopicPattern): void {
-    const above = this.#above;
-    if (above === undefined) return;
-    const wanted = this.#interest.isWantedByOthers(target, above);
-    above.wantedBelow(this.#plexus, target, wanted);
+  #updateParent(target: TopicPattern): void {
+    const parent = this.#parent;
+    if (parent === undefined) return;
+    const wanted = this.#interest.isWantedByOthers(target, parent);
+    parent.wantedBelow(this.#plexus, target, wanted);
   }
 }
 
 /** A pattern cannot be checked against the filters: its topics are known only when they arrive. */
-function mayBring({ ganglion }: Joint, target: TopicPattern): boolean {
+function mayDeliver({ ganglion }: Joint, target: TopicPattern): boolean {
   return isPattern(target) || ganglion.capable(target);
 }

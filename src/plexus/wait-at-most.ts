@@ -6,10 +6,10 @@ import { makeGate } from "../waiting/gate.ts";
 export const inEffectMsMax = 2_000;
 
 /** Resolves when the promise settles, or after `timeoutMs`. */
-export async function within(timeoutMs: number, promise: Promise<void>): Promise<void> {
-  const tooLate = makeGate();
-  const timer = systemClock.startTimer(timeoutMs, tooLate.open);
+export async function waitAtMost(timeoutMs: number, promise: Promise<void>): Promise<void> {
+  const timeout = makeGate();
+  const timer = systemClock.startTimer(timeoutMs, timeout.open);
   timer.unref();
-  await Promise.race([promise.catch(() => {}), tooLate.opened]);
+  await Promise.race([promise.catch(() => {}), timeout.opened]);
   timer.cancel();
 }

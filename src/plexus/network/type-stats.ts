@@ -1,11 +1,11 @@
 /** Computes the rate and busy time of one type, and decides when its description is sent again. */
 import type { Neuron } from "../../neuron.ts";
-import type { TypeActivity } from "./activity.ts";
 import { describeActivity } from "./activity-description.ts";
+import type { TypeActivity } from "./activity-sampler.ts";
 import type { TypeDescription } from "./description.ts";
 
 /** The counters of a type at one moment. */
-export interface Sight {
+export interface TypeSample {
   readonly topic: string;
   readonly sentCount: number;
   readonly reactantCount: number;
@@ -50,19 +50,19 @@ const counted = [
   "arrivalsPerSecond",
 ] as const;
 
-export class TypePortrait {
+export class TypeStats {
   /** The codec whose schema was sent. */
   codec: Neuron["codec"] | undefined;
-  #told: Sight | undefined;
-  #toldMs = Number.NEGATIVE_INFINITY;
-  #toldPerSecond: number | undefined;
+  #announced: TypeSample | undefined;
+  #announcedMs = Number.NEGATIVE_INFINITY;
+  #announcedPerSecond: number | undefined;
   #sentCount: number;
   #lastSentMs: number | undefined;
   #deliveredCount = 0;
   /** The time since which no reactant has taken another message. */
   #busySinceMs: number | undefined;
-  #windowStart: Mark;
-  #windowBefore: Mark;
+  #windowStart: WindowStart;
+  #windowBefore: WindowStart;
 
   /** @param sentCount How many messages were sent before the observation started. */
   constructor(sentCount: number, nowMs: number) {
@@ -72,36 +72,37 @@ export class TypePortrait {
   }
 
   /**
-   * @param isAsked True if an observer is about to get its first sample, which has to be current.
+   * @param isRequested True if an observer is about to get its first sample, which has to be current.
    * @returns Undefined if there is nothing to send.
    */
-  look(
-    sight: Sight,
+  update(
+    sample: TypeSample,
     nowMs: number,
-    isAsked: boolean,
+    isRequested: boolean,
   ): Omit<TypeDescription, "withheldFrom"> | undefined {
-    const { topic, sentCount, reactantCount, deliveredCount, waitingCount } = sight;
-    const { isForwarded, receiverCount, awaitedCount, answerTopic } = sight;
-    this.#watchBusy(sight, nowMs);
+    const { topic, sentCount, reactantCount, deliveredCount, waitingCount } = sample;
+    const { isForwarded, receiverCount, awaitedCount, answerTopic } = sample;
+    this.#watchBusy(sample, nowMs);
     if (sentCount !== this.#sentCount) this.#lastSentMs = Date.now();
     this.#sentCount = sentCount;
-    const told = this.#told;
+    const announced = this.#announced;
     const isSame =
-      told !== undefined &&
-      told.reactantCount === reactantCount &&
-      told.awaitedCount === awaitedCount &&
-      told.sentCount > 0 === sentCount > 0;
+      announced !== undefined &&
+      announced.reactantCount === reactantCount &&
+      announced.awaitedCount === awaitedCount &&
+      announced.sentCount > 0 === sentCount > 0;
     const perSecond = this.#perSecond(sentCount, nowMs);
-    const isRateNew = this.#toldPerSecond === undefined && perSecond !== undefined;
-    if (isSame && !isRateNew && !isAsked && nowMs < this.#toldMs + countIntervalMs)
+    const isRateNew = this.#announcedPerSecond === undefined && perSecond !== undefined;
+    if (isSame && !isRateNew && !isRequested && nowMs < this.#announcedMs + countIntervalMs)
       return undefined;
-    const hasSameCounts = told !== undefined && counted.every((name) => told[name] === sight[name]);
+    const hasSameCounts =
+      announced !== undefined && counted.every((name) => announced[name] === sample[name]);
     // `busyMs` keeps growing while messages wait for a busy reactant.
     const isStuck = waitingCount > 0 && this.#busySinceMs !== undefined;
-    if (hasSameCounts && !isStuck && this.#toldPerSecond === perSecond) return undefined;
-    this.#told = sight;
-    this.#toldMs = nowMs;
-    this.#toldPerSecond = perSecond;
+    if (hasSameCounts && !isStuck && this.#announcedPerSecond === perSecond) return undefined;
+    this.#announced = sample;
+    this.#announcedMs = nowMs;
+    this.#announcedPerSecond = perSecond;
     const lastSentMs = this.#lastSentMs;
     return {
       kind: "type",
@@ -117,13 +118,13 @@ export class TypePortrait {
       receiverCount,
       answerTopic,
       ...(awaitedCount > 0 && { awaitedCount }),
-      patternUse: sight.patternUse,
-      arrivalsPerSecond: sight.arrivalsPerSecond,
-      activity: sight.activity && describeActivity(sight.activity),
+      patternUse: sample.patternUse,
+      arrivalsPerSecond: sample.arrivalsPerSecond,
+      activity: sample.activity && describeActivity(sample.activity),
     };
   }
 
-  #watchBusy({ busyCount, deliveredCount }: Sight, nowMs: number): void {
+  #watchBusy({ busyCount, deliveredCount }: TypeSample, nowMs: number): void {
     const isNew = deliveredCount !== this.#deliveredCount;
     this.#deliveredCount = deliveredCount;
     if (busyCount === 0) this.#busySinceMs = undefined;
@@ -144,7 +145,7 @@ export class TypePortrait {
   }
 }
 
-interface Mark {
+interface WindowStart {
   readonly sentCount: number;
   readonly atMs: number;
 }

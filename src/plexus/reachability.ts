@@ -1,22 +1,22 @@
 /** Counts the receivers that a plexus can reach, as far as its ganglia know them, for `ready`. */
 
 import { UsageError } from "../errors.ts";
+import type { AttachedGanglia } from "./attached-ganglia.ts";
 import type { Joint } from "./joint.ts";
-import type { Joints } from "./joints.ts";
 
-export class Reach {
-  readonly #joints: Joints;
+export class Reachability {
+  readonly #ganglia: AttachedGanglia;
   readonly #receptorCount: (topic: string) => number;
 
   /** @param receptorCount The number of local reactants of a topic. */
-  constructor(joints: Joints, receptorCount: (topic: string) => number) {
-    this.#joints = joints;
+  constructor(ganglia: AttachedGanglia, receptorCount: (topic: string) => number) {
+    this.#ganglia = ganglia;
     this.#receptorCount = receptorCount;
   }
 
   /** @throws {UsageError} if there are external ganglia, and none can carry the topic. */
   checkCapable(topic: string): void {
-    const { external } = this.#joints;
+    const { external } = this.#ganglia;
     if (external.length === 0 || external.some(({ ganglion }) => ganglion.capable(topic))) return;
     throw new UsageError(`no external ganglion of this plexus carries ${topic}`, {
       details: { topic, ganglia: external.map(({ ganglion }) => ganglion.name) },
@@ -29,10 +29,10 @@ export class Reach {
    */
   receivers(topic: string): number | undefined {
     const outgoing = this.#outgoing(topic);
-    const counted = outgoing.length > 0 ? outgoing : capable(this.#joints.all, topic);
+    const counted = outgoing.length > 0 ? outgoing : capable(this.#ganglia.all, topic);
     let sum = outgoing.length > 0 ? 0 : this.#receptorCount(topic);
-    for (const joint of counted) {
-      const count = joint.receivers(topic);
+    for (const attached of counted) {
+      const count = attached.receivers(topic);
       if (count === undefined) return undefined;
       sum += count;
     }
@@ -41,14 +41,14 @@ export class Reach {
 
   /** How many of the receivers are passive subscribers. */
   watchers(topic: string): number {
-    return this.#outgoing(topic).reduce((sum, joint) => sum + joint.watchers(topic), 0);
+    return this.#outgoing(topic).reduce((sum, attached) => sum + attached.watchers(topic), 0);
   }
 
   /** Whether the topic may have a subscriber that is not passive, here or behind a ganglion. */
   mayHaveReceivers(topic: string): boolean {
     if (this.#receptorCount(topic) > 0) return true;
-    return capable(this.#joints.all, topic).some(
-      (joint) => joint.receivers(topic) !== joint.watchers(topic),
+    return capable(this.#ganglia.all, topic).some(
+      (attached) => attached.receivers(topic) !== attached.watchers(topic),
     );
   }
 
@@ -57,7 +57,7 @@ export class Reach {
     const outgoing = this.#outgoing(topic);
     // Without external ganglia, the reactants here are the receivers.
     if (outgoing.length === 0) return Number.POSITIVE_INFINITY;
-    return outgoing.reduce((sum, joint) => sum + joint.receiversMax(topic), 0);
+    return outgoing.reduce((sum, attached) => sum + attached.receiversMax(topic), 0);
   }
 
   /**
@@ -70,7 +70,7 @@ export class Reach {
   isReady(topic: string, receivers: number | undefined): boolean {
     if (receivers === undefined) {
       // Check all ganglia, so that one that failed to open throws even while another still waits.
-      const waiting = this.#outgoing(topic).filter((joint) => !joint.isReady(topic));
+      const waiting = this.#outgoing(topic).filter((attached) => !attached.isReady(topic));
       return waiting.length === 0;
     }
     const count = this.receivers(topic);
@@ -91,10 +91,10 @@ export class Reach {
   #checkPossible(topic: string, receivers: number): void {
     let possible = 0;
     let failure: { readonly cause: unknown } | undefined;
-    for (const joint of this.#outgoing(topic)) {
+    for (const attached of this.#outgoing(topic)) {
       try {
-        joint.isReady(topic, 1);
-        possible += joint.receiversMax(topic);
+        attached.isReady(topic, 1);
+        possible += attached.receiversMax(topic);
       } catch (cause) {
         failure ??= { cause };
       }
@@ -103,10 +103,10 @@ export class Reach {
   }
 
   #outgoing(topic: string): readonly Joint[] {
-    return capable(this.#joints.outgoing, topic);
+    return capable(this.#ganglia.outgoing, topic);
   }
 }
 
-function capable(joints: readonly Joint[], topic: string): readonly Joint[] {
-  return joints.filter(({ ganglion }) => ganglion.capable(topic));
+function capable(ganglia: readonly Joint[], topic: string): readonly Joint[] {
+  return ganglia.filter(({ ganglion }) => ganglion.capable(topic));
 }
