@@ -1,239 +1,125 @@
-/**
- * KeptValues: follows what other plexuses keep, and sends them what is kept here. Loaded on demand,
- * so that programs without kept values need not load this code.
- */
+/** Subscribes to kept topics, and maintains a replica of each from snapshots and live messages. */
 
-import { ClosedError, PeerError, UsageError } from "../../errors.ts";
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import type { Talk } from "../../ganglion/talk.ts";
-import { type Label, type Origin, originOfText, textOfOrigin } from "../../identity.ts";
+import { ClosedError, UsageError } from "../../errors.ts";
+import { type Label, originOfText, textOfOrigin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
 import { notesOf } from "../../impulse-fields.ts";
-import { failureIncident, type Incident } from "../../incident.ts";
-import { systemClock } from "../../io/clock.ts";
-import { WakingClock } from "../../io/waking-clock.ts";
+import { failureIncident } from "../../incident.ts";
 import type { Neuron } from "../../neuron.ts";
 import { decodeFields } from "../../protocol/compact/fields.ts";
-import { decodeKeptMessage } from "../../protocol/kept/codec.ts";
 import { type MessageId, sendersMax } from "../../protocol/kept/following.ts";
-import type { Way } from "../../protocol/kept/line.ts";
-import type { KeptMessage, KeptValue, PlexusId } from "../../protocol/kept/message.ts";
-import type { Shelf } from "../../protocol/kept/shelf.ts";
-import type { KeptOutput, ReadyOutput } from "../../protocol/kept/talk.ts";
-import { type Ledger, Receptor } from "../../receptor.ts";
+import type { KeptValue, PlexusId } from "../../protocol/kept/message.ts";
+import type { ReadyOutput } from "../../protocol/kept/talk.ts";
+import { Receptor } from "../../receptor.ts";
 import type { StateSource } from "../../state.ts";
 import type { Subscription } from "../../subscription.ts";
-import { because } from "../../text/cause.ts";
-import type { Joint } from "../joint.ts";
-import { Neighbours } from "../network/neighbours.ts";
-import { onlyPermitted } from "../network/permitted.ts";
-import type { Sitter } from "../network/portrait.ts";
-import { Presence } from "../network/presence.ts";
-import { answersTopic, isOnlyTalk, networkTopic } from "../network/topic.ts";
-import { inEffectMsMax, within } from "../within.ts";
-import { Conversation } from "./conversation.ts";
-import { Feed, type Waiting } from "./feed.ts";
-import { Followed, followedValuesMax, type Taker } from "./followed.ts";
-import type { Leaving } from "./goodbye.ts";
-import type { Keeper, KeeperWatcher } from "./keeper.ts";
-import { muteTalk } from "./mute-talk.ts";
-import { PlexusLine } from "./plexus-line.ts";
-import { type LineWay, say, tell } from "./say.ts";
+import { isReserved } from "../control/reserved-topics.ts";
+import type { ControlHandler, ControlRouter } from "../control/router.ts";
+import type { PlexusHost } from "../host.ts";
+import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
+import { Replica, replicaValuesMax, type ValueListener } from "./replica.ts";
+import { type PendingValue, SnapshotReplay } from "./snapshot-replay.ts";
 
-export { CallRouter } from "../calls/router.ts";
-export { sitterOf } from "../network/sitter.ts";
-export { sayGoodbye } from "./goodbye.ts";
-
-/** What kept values need of their plexus. */
-export interface KeptOwner {
-  readonly name: string;
-  readonly origin: Origin;
-  /** Whether the filters of the plexus let a topic pass. */
-  capable(topic: string): boolean;
-  /** Connects a receptor to the messages of a neuron. */
-  addReceptor(neuron: Neuron, receptor: Receptor): Subscription;
-  /** Where the deliveries of a neuron's messages are counted. */
-  ledgerOf(neuron: Neuron): Ledger;
-  report(incident: Incident): void;
-  /** What it says about itself; undefined if it stays hidden. */
-  readonly sitter: Sitter | undefined;
-}
-
+/** A message that arrived while this code was loading. */
 export interface EarlyMessage {
   readonly value: unknown;
   readonly impulse: Impulse;
 }
 
-export class KeptValues implements KeeperWatcher, Leaving {
-  readonly #owner: KeptOwner;
-  readonly #keeper: Keeper;
-  readonly #clock = new WakingClock(systemClock);
-  #lines: readonly PlexusLine[] = [];
-  #isClosed = false;
-  readonly #values: Conversation;
-  readonly #network: Conversation;
-  readonly #neighbours = new Neighbours();
-  readonly #followed = new Map<string, Followed>();
-  readonly #presence: Presence | undefined;
-  /** Topics without messages about which this plexus says something. */
-  readonly #spoken = new Set<string>();
-  /** Called with each letter from another plexus. It may throw a PeerError. */
-  lettered: ((sender: PlexusId, content: Uint8Array) => void) | undefined;
-  #last = { originHigh: 0, originLow: 0, text: "" };
+export class KeptValues implements ControlHandler {
+  readonly #host: PlexusHost;
+  readonly #router: ControlRouter;
+  readonly #replicas = new Map<string, Replica>();
+  #lastSender = { originHigh: 0, originLow: 0, text: "" };
 
-  /** @param keeper Has the values of this plexus. */
-  constructor(owner: KeptOwner, keeper: Keeper) {
-    this.#owner = owner;
-    this.#keeper = keeper;
-    const { text: id } = owner.origin;
-    const perform = (output: KeptOutput): void => this.#perform(output);
-    this.#values = new Conversation(id, this.#clock, perform);
-    this.#network = new Conversation(id, this.#clock, perform);
-    this.#presence = owner.sitter && this.#presenceOf(owner.sitter);
-    keeper.watcher = this;
-    for (const [topic, shelf] of keeper.shelves) this.keepsFrom(topic, shelf);
+  constructor(host: PlexusHost, router: ControlRouter) {
+    this.#host = host;
+    this.#router = router;
   }
-
-  // For the keeper.
-
-  keepsFrom(topic: string, shelf: Shelf): void {
-    const hasMessages = !isOnlyTalk(topic);
-    if (!hasMessages) this.#spoken.add(topic);
-    this.#attend(topic);
-    this.#about(topic).act((talk, nowMs) => talk.keepOn(topic, shelf, nowMs, hasMessages));
-  }
-
-  withdrew(topic: string, sequence: number): void {
-    this.#about(topic).act((talk, nowMs) => talk.withdrew(topic, sequence, nowMs));
-  }
-
-  /** Sends at once what was put on a shelf after a change, if no message does. */
-  tellNews(topic: string, after: number): void {
-    this.#about(topic).act((talk, nowMs) => talk.tellNews(topic, after, nowMs));
-  }
-
-  /** Renews the subscription to a topic now. */
-  renew(topic: string): void {
-    this.#about(topic).act((talk) => talk.renew(topic));
-  }
-
-  /** Whether a plexus asks questions, and so marks the messages that are questions by notes. */
-  isAsker(id: PlexusId): boolean {
-    return this.#values.talk.isFollowedBy(answersTopic, id, this.#clock.nowMs());
-  }
-
-  /** The route to a plexus that asks or answers. */
-  wayTo(id: PlexusId): Way | undefined {
-    return this.#values.talk.wayTo(answersTopic, id);
-  }
-
-  /** @param ganglion Undefined for the plexus around this one. */
-  lineOf(ganglion: Ganglion | undefined): PlexusLine | undefined {
-    return this.#isClosed ? undefined : this.#lines.find((line) => line.ganglion === ganglion);
-  }
-
-  /** Sends something to a plexus that answers questions, or asks. */
-  write(to: PlexusId, content: Uint8Array): void {
-    this.#values.act((talk) => talk.write(answersTopic, to, content));
-  }
-
-  #presenceOf(sitter: Sitter): Presence {
-    return new Presence(sitter, {
-      keepOn: (shelf) => this.keepsFrom(networkTopic, shelf),
-      tellNews: (after) => this.tellNews(networkTopic, after),
-      isWatched: () => this.#network.talk.isFollowed(networkTopic, this.#clock.nowMs()),
-    });
-  }
-
-  // The follower.
 
   /**
-   * What a state of the neuron shows.
-   * @param early Messages that came before this code was there.
+   * Creates the source for a state of the neuron.
+   * @param early Messages that arrived while this code was loading.
    */
   sourceOf<T>(neuron: Neuron<T>, early: Iterable<EarlyMessage> = []): StateSource<T> {
-    const followed = this.#follow(neuron);
+    const replica = this.#obtainReplica(neuron);
     for (const { value, impulse } of early) {
-      // What this plexus itself still keeps is there already.
-      const isOwn = impulse.label && this.#senderOf(impulse.label) === this.#owner.origin.text;
-      if (isOwn !== true) this.#heard(followed, value, impulse);
+      // The replica already has the values that this plexus still keeps.
+      const isOwn = impulse.label && this.#senderOf(impulse.label) === this.#host.origin.text;
+      if (isOwn !== true) this.#messageReceived(replica, value, impulse);
     }
-    return followed.sourceFor<T>();
+    return replica.sourceFor<T>();
   }
 
-  /** Gives a receptor of the neuron the values kept now, in addition to its messages. */
-  feed(neuron: Neuron, receptor: Receptor, { ended }: Subscription): void {
-    const followed = this.#follow(neuron);
-    const taker: Taker = (value, impulse) => feed.take(value, impulse);
-    const isKept = (waiting: Waiting): boolean => followed.isKept(taker, waiting);
-    const feed = new Feed(followed.neuron, receptor, followed.ledger, isKept);
-    followed.add(taker);
-    followed.tellAll(taker);
-    void ended.then(() => followed.leave(taker));
+  /** Replays the kept values of a neuron to a receptor, in addition to its live messages. */
+  replay(neuron: Neuron, receptor: Receptor, { ended }: Subscription): void {
+    const replica = this.#obtainReplica(neuron);
+    const listener: ValueListener = (value, impulse) => replay.add(value, impulse);
+    const isKept = (waiting: PendingValue): boolean => replica.isKept(listener, waiting);
+    const replay = new SnapshotReplay(replica.neuron, receptor, replica.recorder, isKept);
+    replica.add(listener);
+    replica.replayAll(listener);
+    void ended.then(() => replica.remove(listener));
   }
 
-  #follow(neuron: Neuron): Followed {
-    const known = this.#followed.get(neuron.name);
+  #obtainReplica(neuron: Neuron): Replica {
+    const known = this.#replicas.get(neuron.name);
     if (known !== undefined) return known;
     const { name: topic } = neuron;
-    const followed = new Followed(
+    const replica = new Replica(
       neuron,
-      this.#owner.origin.text,
-      this.#owner.ledgerOf(neuron),
+      this.#host.origin.text,
+      this.#host.synapseOf(neuron),
       () => {
         subscription?.unsubscribe();
-        this.#followed.delete(topic);
-        this.#about(topic).act((talk, nowMs) => talk.unfollow(topic, nowMs));
-        if (!this.#topics.has(topic)) this.#attend(topic, false);
-        followed.end(new ClosedError("the state was closed before it was ready"));
+        this.#replicas.delete(topic);
+        this.#router.unsubscribe(topic);
+        replica.end(new ClosedError("the state was closed before it was ready"));
       },
     );
-    // First, so that the others send new messages before the kept ones.
-    const hear = (value: unknown, impulse: Impulse): void => this.#heard(followed, value, impulse);
-    const subscription = !isOnlyTalk(topic)
-      ? this.#owner.addReceptor(neuron, new Receptor(neuron, hear, {}))
+    // Subscribe before requesting the snapshot, to miss no update.
+    const receive = (value: unknown, impulse: Impulse): void =>
+      this.#messageReceived(replica, value, impulse);
+    const subscription = !isReserved(topic)
+      ? this.#host.addReceptor(neuron, new Receptor(neuron, receive, {}))
       : undefined;
     if (subscription !== undefined) {
-      followed.inEffect = within(inEffectMsMax, subscription.ready);
+      replica.inEffect = waitAtMost(inEffectMsMax, subscription.ready);
     }
-    this.#followed.set(topic, followed);
-    if (topic === networkTopic) {
-      this.#presence?.begin(true);
-      // First, because `ready` does not wait for plexuses that are neither there nor known to be
-      // coming.
-      for (const { talk } of this.#lines) talk.call?.();
-    }
-    this.#attend(topic);
-    this.#about(topic).act((talk, nowMs) => talk.follow(topic, followed.view, nowMs));
-    return followed;
+    this.#replicas.set(topic, replica);
+    this.#router.subscribe(topic, replica.view);
+    return replica;
   }
 
-  /** Whether messages of a topic are taken note of here. */
-  isFollowing(topic: string): boolean {
-    return this.#followed.has(topic);
+  /** Whether a replica records the messages of a topic. */
+  hasReplica(topic: string): boolean {
+    return this.#replicas.has(topic);
   }
 
-  /** An ordinary message has arrived. */
-  #heard(followed: Followed, value: unknown, { label }: Impulse): void {
-    const { name: topic } = followed.neuron;
+  /** A live message has arrived. */
+  #messageReceived(replica: Replica, value: unknown, { label }: Impulse): void {
+    const { name: topic } = replica.neuron;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
-    this.#values.act((talk, nowMs) => {
-      const isNews = !id || talk.heardMessage(topic, id, nowMs);
-      if (isNews) this.#put(followed, value, id);
+    this.#router.driverOf(topic).act((protocol, nowMs) => {
+      const isNew = !id || protocol.heardMessage(topic, id, nowMs);
+      if (isNew) this.#put(replica, value, id);
     });
   }
 
-  /** Nearly all messages come from the sender of the one before. */
+  /** Caches the last sender, because nearly all messages have the same sender as the one before. */
   #senderOf(label: Label): PlexusId {
     const { originHigh, originLow } = label;
-    const isSame = originLow === this.#last.originLow && originHigh === this.#last.originHigh;
-    if (!isSame) this.#last = { originHigh, originLow, text: textOfOrigin(label) };
-    return this.#last.text;
+    const isSame =
+      originLow === this.#lastSender.originLow && originHigh === this.#lastSender.originHigh;
+    if (!isSame) this.#lastSender = { originHigh, originLow, text: textOfOrigin(label) };
+    return this.#lastSender.text;
   }
 
-  /** A kept value has arrived. */
-  #took(followed: Followed, sender: PlexusId, { sequence, payload, fields }: KeptValue): void {
-    const { neuron } = followed;
+  /** Decodes a value from a snapshot, and adds it to the replica. */
+  valueReceived(topic: string, sender: PlexusId, { sequence, payload, fields }: KeptValue): void {
+    const replica = this.#replicas.get(topic);
+    if (replica === undefined) return;
+    const { neuron } = replica;
     const label = { ...originOfText(sender), sequence, hops: 0 };
     // A copy, because a reactant may get it later.
     const impulse = Impulse.ofBytes(neuron, payload.slice(), undefined, label);
@@ -242,241 +128,88 @@ export class KeptValues implements KeeperWatcher, Leaving {
       if (fields.length > 0) impulse.mark(notesOf(decodeFields(fields)));
       value = impulse.valueBy(neuron);
     } catch (cause) {
-      followed.ledger.unreadable(impulse, cause);
+      replica.recorder.unreadable(impulse, cause);
       return;
     }
-    if (this.#put(followed, value, { sender, sequence }) !== "taken") return;
-    followed.took(value, impulse);
+    if (this.#put(replica, value, { sender, sequence }) !== "taken") return;
+    replica.valueReceived(value, impulse);
   }
 
-  /** Asks servers for what they have stored, if no sender has sent a value. */
-  async #seekStored(followed: Followed): Promise<void> {
-    const { neuron } = followed;
-    if (!followed.wantsStored || isOnlyTalk(neuron.name)) return;
-    const lines = this.#lines.filter((line) => line.takes(neuron.name));
-    const answers = lines.flatMap(({ talk }) => talk.stored?.(neuron.name) ?? []);
-    if (answers.length === 0) return;
-    for (const impulse of await Promise.all(answers)) {
+  snapshotReceived(topic: string, sender: PlexusId): void {
+    this.#replicas.get(topic)?.snapshotReceived(sender);
+  }
+
+  initialSyncEnded(output: ReadyOutput): void {
+    const replica = this.#replicas.get(output.topic);
+    if (replica !== undefined) void this.#becameReady(replica, output);
+  }
+
+  peersChanged(): void {
+    // A server that was unreachable before may be reachable now.
+    for (const replica of this.#replicas.values()) void this.#fetchStored(replica);
+  }
+
+  /** Fetches the last message that servers have stored, if no sender has sent a value. */
+  async #fetchStored(replica: Replica): Promise<void> {
+    const { neuron } = replica;
+    if (!replica.wantsStored || isReserved(neuron.name)) return;
+    const channels = this.#router.channelsFor(neuron.name);
+    const fetches = channels.flatMap(({ talk: control }) => control.stored?.(neuron.name) ?? []);
+    if (fetches.length === 0) return;
+    for (const impulse of await Promise.all(fetches)) {
       if (impulse === undefined) continue;
       try {
-        followed.tookStored(impulse.valueBy(neuron), impulse);
+        replica.storedReceived(impulse.valueBy(neuron), impulse);
       } catch (cause) {
-        this.#failed(neuron.name, "a stored value cannot be read", cause);
+        this.#reportFailure(neuron.name, "a stored value cannot be read", cause);
       }
     }
   }
 
-  async #becameReady(followed: Followed, output: ReadyOutput): Promise<void> {
-    followed.hasHeardAll = true;
-    // All messages from now on should arrive, also from senders that keep nothing.
-    await followed.inEffect;
-    await this.#seekStored(followed);
-    followed.becameReady(output);
+  async #becameReady(replica: Replica, output: ReadyOutput): Promise<void> {
+    replica.isSynced = true;
+    // Once the state is ready, all messages must arrive, even from senders that keep nothing.
+    await replica.inEffect;
+    await this.#fetchStored(replica);
+    replica.becameReady(output);
   }
 
-  #put(followed: Followed, value: unknown, id: MessageId | undefined): string {
-    const { neuron } = followed;
+  #put(replica: Replica, value: unknown, id: MessageId | undefined): string {
+    const { neuron } = replica;
     try {
       const key = neuron.keyOf(value);
       const result =
-        this.#about(neuron.name).talk.following(neuron.name)?.put(key, value, id) ?? "old";
-      if (result === "full") followed.ledger.dropped("queue-full", 1, fullError(neuron));
+        this.#router.driverOf(neuron.name).protocol.following(neuron.name)?.put(key, value, id) ??
+        "old";
+      if (result === "full") replica.recorder.dropped("queue-full", 1, fullError(neuron));
       return result;
     } catch (cause) {
-      this.#failed(neuron.name, "the key of a kept value cannot be found", cause);
+      this.#reportFailure(neuron.name, "the key of a kept value cannot be computed", cause);
       return "old";
     }
   }
 
   /** How many kept values of a topic have arrived. */
   keptCount(topic: string): number {
-    return this.#followed.get(topic)?.keptCount ?? 0;
+    return this.#replicas.get(topic)?.keptCount ?? 0;
   }
 
-  #about(topic: string): Conversation {
-    return topic === networkTopic ? this.#network : this.#values;
-  }
-
-  // The others.
-
-  /**
-   * The plexus has other ganglia, or they take other topics.
-   * @param above The way to the plexus around this one, if there is one.
-   */
-  setJoints(joints: readonly Joint[], above: Talk | undefined): void {
-    const lines = joints
-      .filter(({ ganglion, talk }) => talk !== undefined || ganglion.external)
-      .map(({ ganglion, talk }) => this.#lineTo(ganglion, talk ?? muteTalk));
-    if (above !== undefined) lines.push(this.#lineTo(undefined, above));
-    this.#setLines(lines);
-  }
-
-  /** The same line again, as long as the ganglion is there. */
-  #lineTo(ganglion: Ganglion | undefined, talk: Talk): PlexusLine {
-    const known = this.#lines.find((line) => line.ganglion === ganglion && line.talk === talk);
-    return known ?? new PlexusLine(ganglion, talk);
-  }
-
-  #setLines(lines: readonly PlexusLine[]): void {
-    const before = this.#lines;
-    this.#lines = lines;
-    const isBridge = lines.filter(({ talk }) => talk !== muteTalk).length > 1;
-    for (const line of lines) {
-      line.talk.attend(">", isBridge);
-      if (before.includes(line)) continue;
-      for (const topic of this.#topics) if (line.takes(topic)) line.talk.attend(topic, true);
-    }
-    this.peersChanged();
-  }
-
-  get #topics(): Set<string> {
-    const always = this.#presence === undefined ? [] : [networkTopic];
-    return new Set([
-      ...always,
-      ...this.#spoken,
-      ...this.#keeper.shelves.keys(),
-      ...this.#followed.keys(),
-    ]);
-  }
-
-  #attend(topic: string, wanted = true): void {
-    for (const line of this.#lines) if (line.takes(topic)) line.talk.attend(topic, wanted);
-  }
-
-  /** Remote plexuses have appeared or gone. */
-  peersChanged(): void {
-    this.#values.lines = this.#lines;
-    this.#network.lines = this.#neighbours.linesOn(this.#lines);
-    for (const about of [this.#values, this.#network]) {
-      about.act((talk, nowMs) => talk.peersChanged(nowMs));
-    }
-    // A server that could not be asked before may be there.
-    for (const followed of this.#followed.values()) void this.#seekStored(followed);
-  }
-
-  /**
-   * Something was said.
-   * @param from The ganglion through which it came; undefined for the plexus around.
-   * @param topic What it may be about; undefined for anything.
-   */
-  heard(
-    bytes: Uint8Array,
-    from: Ganglion | undefined,
-    peer: string | undefined,
-    topic?: string,
-  ): void {
-    const line = this.lineOf(from);
-    if (line === undefined) return;
-    const message = this.#read(() => decodeKeptMessage(bytes));
-    if (message === undefined || (topic !== undefined && message.topic !== topic)) return;
-    const takes = (about: string): boolean => line.takes(about) && this.#owner.capable(about);
-    if (!isOnlyTalk(message.topic) && !takes(message.topic)) {
-      this.#decline(message, { line, peer });
-      return;
-    }
-    if (message.topic === networkTopic && message.kind === "follow") {
-      this.#presence?.begin(message.isNew);
-      // Before the reply is made, which has to wait for the peers that are asked to join.
-      if (message.isNew) for (const each of this.#lines) if (each !== line) each.talk.call?.();
-    }
-    const about = this.#about(message.topic);
-    const nearest = about === this.#network ? this.#neighbours.lineTo(line, peer) : line;
-    about.receive({ message: onlyPermitted(message, takes), way: { line: nearest, peer } });
-    if (message.kind !== "told" || !message.to.includes(this.#owner.origin.text)) return;
-    this.#followed.get(message.topic)?.told(message.from);
-  }
-
-  /**
-   * The topic is not allowed here. A new follower is told so, because it would wait for an answer.
-   */
-  #decline(message: KeptMessage, way: LineWay): void {
-    if (message.kind !== "follow" || !message.isNew) return;
-    void say(way, {
-      kind: "here",
-      topic: message.topic,
-      from: this.#owner.origin.text,
-      hops: 0,
-      to: [message.from],
-      names: [way.line.name],
-      others: [],
-      isSure: true,
-      latest: -1,
-      answers: [message.number],
-    });
-  }
-
-  get isNewSender(): boolean {
-    return this.#values.talk.isNewSender(this.#clock.nowMs());
-  }
-
-  get isOpening(): boolean {
-    return this.#lines.some(({ isOpening }) => isOpening);
-  }
-
-  goodbye(): void {
-    this.#values.act((talk, nowMs) => talk.goodbye(nowMs));
-  }
-
-  /** Tells the others that the values kept here are no longer valid. */
   close(): void {
-    this.#isClosed = true;
-    this.#presence?.close();
-    this.#values.close();
-    this.#network.close();
-    const why = new ClosedError(`${this.#owner.name} was closed`);
-    for (const followed of this.#followed.values()) followed.end(why);
-    this.#followed.clear();
+    const error = new ClosedError(`${this.#host.plexus.name} was closed`);
+    for (const replica of this.#replicas.values()) replica.end(error);
+    this.#replicas.clear();
   }
 
-  #perform(output: KeptOutput): void {
-    switch (output.kind) {
-      case "say":
-        void say(output.way as LineWay, output.message);
-        break;
-      case "tell":
-        void tell(output.way as LineWay, output.messages);
-        break;
-      case "took": {
-        const followed = this.#followed.get(output.topic);
-        if (followed !== undefined) this.#took(followed, output.sender, output.value);
-        break;
-      }
-      case "letter":
-        this.#read(() => this.lettered?.(output.sender, output.content));
-        break;
-      case "ready": {
-        const followed = this.#followed.get(output.topic);
-        if (followed !== undefined) void this.#becameReady(followed, output);
-        break;
-      }
-      default:
-        output satisfies never;
-    }
-  }
-
-  #failed(topic: string, what: string, cause: unknown): void {
+  #reportFailure(topic: string, what: string, cause: unknown): void {
     const incident = failureIncident("reactant-failed", what, cause);
-    this.#owner.report({ topic, ganglion: this.#owner.name, ...incident });
-  }
-
-  /** Reads a message from another plexus. Malformed ones are dropped, with an incident. */
-  #read<T>(read: () => T): T | undefined {
-    try {
-      return read();
-    } catch (cause) {
-      if (!(cause instanceof PeerError)) throw cause;
-      const message = because("a malformed message from another plexus was dropped", cause);
-      const { name: ganglion } = this.#owner;
-      this.#owner.report({ kind: "dropped", reason: "malformed", message, ganglion, cause });
-      return undefined;
-    }
+    this.#host.report({ topic, ganglion: this.#host.plexus.name, ...incident });
   }
 }
 
 function fullError({ name: topic }: Neuron): UsageError {
   return new UsageError(
-    `the state of ${topic} is full with ${followedValuesMax} values, or ${sendersMax} senders; let senders ` +
-      "withdraw some",
-    { details: { topic, followedValuesMax, sendersMax } },
+    `the state of ${topic} is full (at most ${replicaValuesMax} values and ${sendersMax} senders); ` +
+      "the senders have to withdraw some values",
+    { details: { topic, followedValuesMax: replicaValuesMax, sendersMax } },
   );
 }

@@ -1,9 +1,13 @@
-/** Directory: announces the requests that this plexus handles, and finds the responders of others. */
+/**
+ * Service discovery: announces the request types that this plexus handles, and finds other
+ * responders.
+ */
 import { systemClock } from "../../io/clock.ts";
 import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
+import { answersTopic } from "../../protocol/questions/overtaking.ts";
 import type { StateSource } from "../../state.ts";
+import type { ControlRouter } from "../control/router.ts";
 import type { KeptValues } from "../kept/kept-values.ts";
-import { answersTopic } from "../network/topic.ts";
 import { type Offer, offersNeuron } from "./offer.ts";
 
 export interface Listing extends Offer {
@@ -11,10 +15,10 @@ export interface Listing extends Offer {
   readonly id: string;
 }
 
-/** The responder of a topic that was lost last. */
+/** The responder of a topic that was lost most recently. */
 export interface Loss extends Listing {
   readonly atMs: number;
-  /** True if it has fallen silent; false if it has withdrawn its offer. */
+  /** True if its heartbeats have stopped; false if it has withdrawn its offer. */
   readonly isSilent: boolean;
 }
 
@@ -31,10 +35,11 @@ export class Directory {
   peersChangedMs: number = Number.NEGATIVE_INFINITY;
   /** Grows with each change of the listings. */
   version = 0;
+  readonly #router: ControlRouter;
   readonly #kept: KeptValues;
   readonly #id: string;
   readonly #changed: () => void;
-  readonly #shelf = new Shelf(
+  readonly #cache = new Shelf(
     answersTopic,
     new ShelfSpace({ keysMax: offersMax, bytesMax: Number.POSITIVE_INFINITY }),
   );
@@ -42,13 +47,14 @@ export class Directory {
   #renewableMs = Number.POSITIVE_INFINITY;
   /** The offers of this plexus, including those that it has not announced yet. */
   readonly #own = new Map<string, Listing>();
-  /** The offers of others; subscribed to from the first request on. */
+  /** The offers of other plexuses. The first request subscribes to them. */
   #source: StateSource<Offer> | undefined;
   /** The fresh offers of others, for the topics that were looked up. */
   readonly #listings = new Map<string, readonly Listing[]>();
   readonly #losses = new Map<string, Loss>();
 
-  constructor(kept: KeptValues, id: string, changed: () => void) {
+  constructor(router: ControlRouter, kept: KeptValues, id: string, changed: () => void) {
+    this.#router = router;
     this.#kept = kept;
     this.#id = id;
     this.#changed = changed;
@@ -62,17 +68,17 @@ export class Directory {
 
   /** Announces an offer to others. */
   announce(offer: Offer): void {
-    const { latest } = this.#shelf;
+    const { latest } = this.#cache;
     const payload = offersNeuron.codec.encode(offer);
-    this.#shelf.keep(offer.topic, { sequence: this.#sequence++, payload, fields: noFields });
-    if (latest < 0) this.#kept.keepsFrom(answersTopic, this.#shelf);
-    this.#kept.tellNews(answersTopic, latest);
+    this.#cache.keep(offer.topic, { sequence: this.#sequence++, payload, fields: noFields });
+    if (latest < 0) this.#router.publish(answersTopic, this.#cache);
+    this.#router.publishChanges(answersTopic, latest);
   }
 
   withdraw(topic: string): void {
     this.#own.delete(topic);
-    const withdrawn = this.#shelf.has(topic) && this.#shelf.withdraw(topic, this.#sequence++);
-    if (typeof withdrawn === "number") this.#kept.withdrew(answersTopic, withdrawn);
+    const withdrawn = this.#cache.has(topic) && this.#cache.withdraw(topic, this.#sequence++);
+    if (typeof withdrawn === "number") this.#router.publishWithdrawal(answersTopic, withdrawn);
     this.#change();
   }
 
@@ -91,9 +97,11 @@ export class Directory {
     return entry.isStale ? "stale" : "fresh";
   }
 
-  /** Looks for new routes to responders that have fallen silent: a bridge may have restarted. */
+  /**
+   * Looks for new routes to responders whose heartbeats have stopped: a bridge may have restarted.
+   */
   renew(): void {
-    this.#kept.renew(answersTopic);
+    this.#router.renew(answersTopic);
   }
 
   /**
@@ -143,7 +151,7 @@ export class Directory {
       if (now.has(listing.id)) continue;
       const isSilent = this.stateOf(listing.id, topic) === "stale";
       this.#losses.set(topic, { ...listing, atMs: systemClock.nowMs(), isSilent });
-      // Not while the kept values are reporting a change.
+      // Deferred, because the replica is still reporting this change.
       if (isSilent) queueMicrotask(() => this.renew());
     }
     this.#change();

@@ -1,4 +1,4 @@
-/** Endpoint: one request type that this plexus handles, with its queue and its handler. */
+/** One request type that this plexus handles, with its queue and its handler. */
 import type { EndpointStats, Request, ServiceEndpoint } from "../../ganglion/requests.ts";
 import { textOfOrigin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
@@ -24,7 +24,7 @@ export interface EndpointOwner {
   progressed(): void;
 }
 
-/** A client without plexo does not say how long it waits for a reply. */
+/** A non-plexo client does not send its timeout. */
 const foreignTimeoutMs = 30_000;
 /** How long the reply to a plain message waits for a subscriber, which may have just connected. */
 const subscriberMsMax = 2_000;
@@ -34,9 +34,9 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   readonly host: ServiceParts["host"];
   readonly router: ServiceParts["router"];
   readonly question: Question;
-  readonly answerer: Answerer<unknown, unknown>;
+  readonly handler: Answerer<unknown, unknown>;
   readonly crossing: Crossing;
-  readonly replyCrossing: Crossing;
+  readonly replySynapse: Crossing;
   readonly replyTopic: string;
   readonly queue: CallQueue<Impulse>;
   readonly #owner: EndpointOwner;
@@ -47,7 +47,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
 
   constructor(
     question: Question,
-    answerer: Answerer<unknown, unknown>,
+    handler: Answerer<unknown, unknown>,
     limits: CallLimits,
     { host, router, countersOf }: ServiceParts,
     owner: EndpointOwner,
@@ -55,9 +55,9 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     this.host = host;
     this.router = router;
     this.question = question;
-    this.answerer = answerer;
-    this.crossing = host.crossingOf(question.asked);
-    this.replyCrossing = host.crossingOf(question.answered);
+    this.handler = handler;
+    this.crossing = host.synapseOf(question.asked);
+    this.replySynapse = host.synapseOf(question.answered);
     this.replyTopic = question.answered.name;
     this.#owner = owner;
     const counters = countersOf(question.asked.name);
@@ -73,7 +73,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     });
   }
 
-  /** Handlers start after all frames of a read, which may include a cancellation. */
+  /** Handlers start only after all frames of a socket read, which may include a cancellation. */
   #schedule(): void {
     if (this.#isDue) return;
     this.#isDue = true;
@@ -111,9 +111,9 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   }
 
   /** Sends a reply as an ordinary message. */
-  readonly publish = (reply: Impulse): Wait => this.host.transmit(this.replyCrossing, reply);
+  readonly publish = (reply: Impulse): Wait => this.host.transmit(this.replySynapse, reply);
 
-  /** Takes a message of a program that does not use `ask`. */
+  /** Accepts an ordinary message as a request, from a program that does not use `ask`. */
   takePlain(message: Impulse): void {
     const publish = async (reply: Impulse): Promise<void> => {
       await this.host.untilSubscribed(this.question.answered, 1, subscriberMsMax);
@@ -140,7 +140,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
       try {
         return this.publish(reply);
       } catch (cause) {
-        this.replyCrossing.dropped("unsendable", 1, cause);
+        this.replySynapse.dropped("unsendable", 1, cause);
         return undefined;
       }
     };
@@ -159,7 +159,7 @@ function timeoutOf(mark: Uint8Array | undefined): number {
   try {
     return (mark && timeoutIn(mark)) ?? foreignTimeoutMs;
   } catch {
-    // A malformed mark says nothing about the timeout.
+    // A malformed mark has no usable timeout.
     return foreignTimeoutMs;
   }
 }

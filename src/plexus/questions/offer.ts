@@ -1,8 +1,11 @@
-/** Offers: how plexuses announce the requests that they handle. Only control messages carry them. */
+/**
+ * The offer by which a plexus announces a request type that it handles. Only control messages carry
+ * it.
+ */
 import { CodecError } from "../../errors.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
-import { answersTopic } from "../network/topic.ts";
+import { answersTopic } from "../../protocol/questions/overtaking.ts";
 
 /** The member names are those on the wire. */
 export interface Offer {
@@ -10,7 +13,9 @@ export interface Offer {
   readonly topic: string;
   /** The reply topic. */
   readonly answer: string;
-  /** True if the responder takes call frames. Otherwise it needs notes. */
+  /**
+   * True if the responder accepts call frames. Otherwise it needs notes, the protocol of plexo 0.2.
+   */
   readonly hasSessions: boolean;
   /** See `AnswerOptions`. */
   readonly silenceMsMax: number | undefined;

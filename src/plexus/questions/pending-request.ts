@@ -1,6 +1,6 @@
 /**
- * PendingRequest: one call of `ask` or `askAll`, from its start to its end. It has a leg for each
- * source of replies: a responder, a `match` function, or a NATS inbox.
+ * One call of `ask` or `askAll`, from its start to its end. It has a leg for each source of
+ * replies: a responder, a `match` function, or a NATS inbox.
  */
 import { AnswerError, NoAnswerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
@@ -24,8 +24,8 @@ export interface Leg {
 
 /** What a request needs from the requester of its type. */
 export interface RequestOwner {
-  readonly crossing: Crossing;
-  readonly replyCrossing: Crossing;
+  readonly synapse: Crossing;
+  readonly replySynapse: Crossing;
   readonly counters: RequestCounters;
   /** The error for a request that has timed out before it had a responder. */
   absenceError(): NoAnswerError;
@@ -50,7 +50,7 @@ export class PendingRequest {
   isPublished = false;
   /** How often a responder has reported that the request has not arrived. */
   unseenCount = 0;
-  /** When a responder last handed it back. */
+  /** When a responder last handed the request back without starting it. */
   handedBackMs: number = Number.NEGATIVE_INFINITY;
   readonly #owner: RequestOwner;
   #legs: readonly Leg[] = noLegs;
@@ -98,7 +98,7 @@ export class PendingRequest {
     try {
       value = message.valueBy(this.question.answered);
     } catch (cause) {
-      this.#owner.replyCrossing.unreadableOnce(this.question.answered, message, cause);
+      this.#owner.replySynapse.unreadableOnce(this.question.answered, message, cause);
       leg.cancel();
       this.fail(leg, unreadableReplyError(this.question.asked.name, cause, leg.responder));
       return false;
@@ -126,7 +126,7 @@ export class PendingRequest {
     this.complete(leg);
   }
 
-  /** Nothing more comes on a leg. */
+  /** No more replies will come on this leg. */
   complete(leg: Leg): void {
     if (this.isOver) return;
     if (this.#legs.length === 1 && this.#legs[0] === leg) this.#legs = noLegs;

@@ -1,0 +1,202 @@
+/** The ganglia of one plexus: propagates subscriptions between them, and computes the routes. */
+import type { Ganglion, Junction } from "../ganglion/ganglion.ts";
+import { isSameList } from "../same-list.ts";
+import { isPattern, type TopicPattern } from "../topic.ts";
+import { type Holder, Interest } from "./interest.ts";
+import { Joint } from "./joint.ts";
+import type { Network } from "./loops/network.ts";
+import { Routes } from "./routes.ts";
+
+/** Holds the subscriptions that a plexus with two or more external ganglia needs as a bridge. */
+const bridge: Holder = {};
+
+export class AttachedGanglia {
+  readonly #plexus: Junction & Ganglion;
+  readonly #interest = new Interest();
+  #all: readonly Joint[] = [];
+  /** The routes found since the last `regroup`. Topics with equal routes share them. */
+  #routes: Routes[] = [];
+  #parent: Junction | undefined;
+  #isSegmented = false;
+
+  constructor(plexus: Junction & Ganglion) {
+    this.#plexus = plexus;
+  }
+
+  get all(): readonly Joint[] {
+    return this.#all;
+  }
+
+  get external(): readonly Joint[] {
+    return this.#all.filter(({ ganglion }) => ganglion.external);
+  }
+
+  /** The external ganglia that can send. */
+  get outgoing(): readonly Joint[] {
+    return this.external.filter(({ sends }) => sends);
+  }
+
+  /** True while two ganglia reach the same network, whether or not they can send. */
+  get isSegmented(): boolean {
+    return this.#isSegmented;
+  }
+
+  /** @throws what `attach` of the ganglion throws. */
+  add(ganglion: Ganglion): void {
+    const attached = new Joint(ganglion, this.#plexus);
+    const before = this.#all;
+    // Before `attach`, in which the ganglion reports its own subscriptions.
+    this.#all = [...before, attached];
+    try {
+      attached.attach();
+    } catch (cause) {
+      this.#all = before;
+      throw cause;
+    }
+    this.regroup();
+    for (const target of this.#interest.targets()) this.#updateSubscription(target, attached);
+  }
+
+  remove(ganglion: Ganglion): void {
+    const attached = this.of(ganglion);
+    if (attached === undefined) return;
+    for (const target of this.#interest.targets()) this.setInterest(target, attached, false);
+    this.#all = this.#all.filter((other) => other !== attached);
+    this.regroup();
+  }
+
+  /** Detaches all ganglia, without closing them. */
+  release(): void {
+    for (const attached of this.#all) {
+      this.remove(attached.ganglion);
+      attached.detach();
+    }
+  }
+
+  of(ganglion: Ganglion | Junction | undefined): Joint | undefined {
+    return this.#all.find((attached) => attached.ganglion === ganglion);
+  }
+
+  /** The identity that the ganglia announce to their peers has changed. */
+  identityChanged(): void {
+    for (const attached of this.#all) attached.identityChanged();
+  }
+
+  /** Sets or clears the parent plexus. */
+  setParent(parent: Junction | undefined): void {
+    const before = this.#parent;
+    this.#parent = parent;
+    for (const target of this.#interest.targets()) {
+      if (before !== undefined) this.setInterest(target, before, false);
+      this.#updateParent(target);
+    }
+  }
+
+  /**
+   * Where a message of the topic may go: to external ganglia that can send it, and to in-process
+   * ganglia that have a subscriber.
+   */
+  routesOf(topic: string): Routes {
+    const able = this.#all.filter((attached) => attached.sends && attached.ganglion.capable(topic));
+    // In-process ganglia come last: what their reactants transmit immediately must not overtake the
+    // message.
+    const ganglia = [
+      ...able.filter(({ ganglion }) => ganglion.external),
+      ...able.filter(
+        (attached) => !attached.ganglion.external && this.#interest.isWantedBy(attached, topic),
+      ),
+    ];
+    const known = this.#routes.find((routes) => isSameList(routes.joints, ganglia));
+    if (known !== undefined) return known;
+    const routes = new Routes(ganglia);
+    this.#routes.push(routes);
+    return routes;
+  }
+
+  /**
+   * Adds or removes the interest of `holder` in `target`, and updates all ganglia and the parent.
+   */
+  setInterest(target: TopicPattern, holder: Holder, wanted: boolean): void {
+    if (!this.#interest.set(target, holder, wanted)) return;
+    for (const attached of this.#all) this.#updateSubscription(target, attached);
+    this.#updateParent(target);
+  }
+
+  /** A bridge subscribes to every known topic that two external ganglia can carry. */
+  bridgeTopic(topic: string): void {
+    const capable = this.external.filter(({ ganglion }) => ganglion.capable(topic));
+    this.setInterest(topic, bridge, capable.length >= 2);
+  }
+
+  /** The plexus has forgotten these topics. */
+  forget(topics: readonly string[]): void {
+    for (const topic of topics) this.setInterest(topic, bridge, false);
+    for (const attached of this.#all) attached.forgetEntries();
+  }
+
+  /** Whether any holder subscribes to exactly this topic or pattern. */
+  hasExact(target: TopicPattern): boolean {
+    return this.#interest.hasExact(target);
+  }
+
+  /** The subscribed patterns, with their holders. */
+  get patterns(): ReadonlyMap<TopicPattern, readonly Holder[]> {
+    return this.#interest.patterns;
+  }
+
+  /** Whether any holder subscribes to the topic, by name or by a pattern. */
+  covers(topic: string): boolean {
+    return this.#interest.covers(topic);
+  }
+
+  /**
+   * Resolves when the subscription to `target` is in effect in the parent plexus, and in each
+   * ganglion that may deliver it.
+   * @param from The caller, which is skipped: a ganglion, the parent, or undefined for this plexus.
+   */
+  async inEffect(target: TopicPattern, from: Ganglion | Junction | undefined): Promise<void> {
+    const delivering = this.#all.filter(
+      (attached) => attached.ganglion !== from && mayDeliver(attached, target),
+    );
+    const parent = this.#parent === from ? undefined : this.#parent;
+    await Promise.all([
+      parent?.inEffect(target, this.#plexus),
+      ...delivering.map((attached) => attached.inEffect(target)),
+    ]);
+  }
+
+  /**
+   * Recomputes the networks: ganglia with the same segment label share the network of the first.
+   */
+  regroup(): void {
+    this.#routes = [];
+    const bySegment = new Map<string, Network>();
+    for (const attached of this.#all) {
+      const { segment } = attached.ganglion;
+      if (segment === undefined) {
+        attached.network = attached.ownNetwork;
+        continue;
+      }
+      attached.network = bySegment.get(segment) ?? attached.ownNetwork;
+      bySegment.set(segment, attached.network);
+    }
+    this.#isSegmented = new Set(this.#all.map(({ network }) => network)).size < this.#all.length;
+  }
+
+  #updateSubscription(target: TopicPattern, attached: Joint): void {
+    const isWanted = this.#interest.isWantedByOthers(target, attached);
+    attached.setSubscribed(target, isWanted && mayDeliver(attached, target));
+  }
+
+  #updateParent(target: TopicPattern): void {
+    const parent = this.#parent;
+    if (parent === undefined) return;
+    const wanted = this.#interest.isWantedByOthers(target, parent);
+    parent.wantedBelow(this.#plexus, target, wanted);
+  }
+}
+
+/** A pattern cannot be checked against the filters: its topics are known only when they arrive. */
+function mayDeliver({ ganglion }: Joint, target: TopicPattern): boolean {
+  return isPattern(target) || ganglion.capable(target);
+}

@@ -1,0 +1,34 @@
+/** Carries control messages between a nested plexus and its parent. */
+import type { Talk } from "../../ganglion/talk.ts";
+
+export class NestedControl implements Talk {
+  readonly name: string;
+  readonly peers: ReadonlySet<string>;
+  readonly isOpening = false;
+  readonly isShared = false;
+  readonly isOverheard = false;
+  readonly isHeld = false;
+  readonly #deliver: (message: Uint8Array, peer: string) => void;
+
+  /**
+   * @param side The plexus on this side.
+   * @param innerId The id of the inner plexus.
+   * @param deliver Passes a message to the other side.
+   */
+  constructor(
+    side: "inner" | "outer",
+    innerId: string,
+    deliver: (message: Uint8Array, peer: string) => void,
+  ) {
+    this.name = `${side} ${innerId}`;
+    this.peers = new Set([`${side === "inner" ? "outer" : "inner"} ${innerId}`]);
+    this.#deliver = deliver;
+  }
+
+  attend(): void {}
+
+  say(_topic: string, message: Uint8Array): undefined {
+    // Deferred, because the other side may reply synchronously, while this side is still sending.
+    queueMicrotask(() => this.#deliver(message, this.name));
+  }
+}

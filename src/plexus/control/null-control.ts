@@ -1,0 +1,16 @@
+/**
+ * The stand-in for a ganglion that carries no control messages: it may have peers, but cannot query
+ * them.
+ */
+import type { Talk } from "../../ganglion/talk.ts";
+
+export const nullControl: Talk = {
+  name: "mute",
+  peers: undefined,
+  isOpening: false,
+  isShared: true,
+  isOverheard: false,
+  isHeld: false,
+  attend: () => {},
+  say: () => undefined,
+};

@@ -1,0 +1,71 @@
+/**
+ * Decides whether an arriving message is a duplicate, and how far it may travel. It uses the
+ * message id. For messages without ids, it only prevents forwarding loops.
+ */
+import type { Ganglion } from "../ganglion/ganglion.ts";
+import { hopsMax, type Label, type Origin } from "../identity.ts";
+import type { Impulse } from "../impulse.ts";
+import type { Incident } from "../incident.ts";
+import type { AttachedGanglia } from "./attached-ganglia.ts";
+import type { Crossing } from "./crossing.ts";
+import { LoopGuard, mayCircle } from "./loops/loop-guard.ts";
+import type { Round } from "./loops/round.ts";
+
+export class Deduplicator {
+  readonly #ganglia: AttachedGanglia;
+  readonly #origin: Origin;
+  readonly #loops: LoopGuard;
+
+  /**
+   * @param origin The sender id of this plexus. A message that comes back with it is a duplicate.
+   * @param report Called when an arriving message reveals a loop.
+   */
+  constructor(
+    ganglia: AttachedGanglia,
+    origin: Origin,
+    report: (incident: Incident, synapse: Crossing) => void,
+  ) {
+    this.#ganglia = ganglia;
+    this.#origin = origin;
+    this.#loops = new LoopGuard(report);
+  }
+
+  /**
+   * Records the arrival of a message. Only needed if the message has an id or may be in a loop.
+   * @returns Where the message may go: undefined for anywhere; "refused" for nowhere, which counts
+   *   as a drop.
+   */
+  admit(synapse: Crossing, impulse: Impulse, from: Ganglion): Round | "refused" | undefined {
+    const { label } = impulse;
+    if (label !== undefined) {
+      const verdict = this.#inspect(synapse, impulse, label, from);
+      if (verdict === "duplicate") return "refused";
+      if (verdict === "stays") impulse.keepInProcess();
+    }
+    const network = mayCircle(synapse, impulse) ? this.#ganglia.of(from)?.network : undefined;
+    const loopCheck = network && this.#loops.begin(synapse, impulse, network);
+    if (loopCheck !== "echo") return loopCheck;
+    synapse.dropped("echo");
+    return "refused";
+  }
+
+  /**
+   * Classifies a message by its id: a duplicate, for local delivery only, or free to be forwarded.
+   */
+  #inspect(
+    synapse: Crossing,
+    impulse: Impulse,
+    label: Label,
+    from: Ganglion,
+  ): "duplicate" | "stays" | "travels" {
+    const verdict = synapse.recognise(impulse, label, this.#origin);
+    if (verdict === "duplicate") return "duplicate";
+    if (verdict === "late") synapse.rare.late += 1;
+    if (verdict === "fresh" && label.hops < hopsMax) return "travels";
+    const wouldTravel = synapse.routes.joints.some(
+      ({ ganglion }) => ganglion.external && ganglion !== from,
+    );
+    if (wouldTravel) synapse.dropped(verdict === "late" ? "late" : "hop-limit");
+    return "stays";
+  }
+}

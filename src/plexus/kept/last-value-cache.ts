@@ -1,0 +1,70 @@
+/** Holds the last message of each key, for all neurons with `keep` that a plexus transmits. */
+import type { Origin } from "../../identity.ts";
+import type { Impulse } from "../../impulse.ts";
+import { fieldsOf } from "../../impulse-fields.ts";
+import { type KeptLimits, Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
+import type { Crossing } from "../crossing.ts";
+
+/** Notified of changes. */
+export interface CacheWatcher {
+  /** The first message of a topic has been stored. */
+  topicAdded(topic: string, topicCache: Shelf): void;
+  /** A message has been withdrawn. */
+  withdrawn(topic: string, sequence: number): void;
+}
+
+const noFields = new Uint8Array(0);
+
+export class LastValueCache {
+  /** Undefined until the control code is loaded. */
+  watcher: CacheWatcher | undefined;
+  readonly #origin: Origin;
+  readonly #space: ShelfSpace;
+  readonly #topics = new Map<string, Shelf>();
+
+  constructor(origin: Origin, limits: KeptLimits) {
+    this.#origin = origin;
+    this.#space = new ShelfSpace(limits);
+  }
+
+  /** The cache of each topic that has ever had a value. */
+  get topics(): ReadonlyMap<string, Shelf> {
+    return this.#topics;
+  }
+
+  /**
+   * Stores a message that is transmitted on this plexus, if its topic is kept.
+   * @returns True if it is the first message of its topic.
+   * @throws {CodecError} if it cannot be encoded.
+   * @throws {UsageError} if it has no key, or the cache is full.
+   */
+  keep(synapse: Crossing, impulse: Impulse): boolean {
+    const { topic, sequence, kept: neuron } = synapse;
+    // A message with an id comes from a nested plexus, which keeps it.
+    if (neuron === undefined || impulse.label !== undefined) return false;
+    synapse.encode(impulse);
+    const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
+    const known = this.#topics.get(topic);
+    const topicCache = known ?? new Shelf(topic, this.#space);
+    // A copy, because the bytes may be a part of a larger buffer.
+    const payload = impulse.bytes.slice();
+    topicCache.keep(key, { sequence, payload, fields: fieldsOf(impulse) ?? noFields });
+    synapse.sequence += 1;
+    impulse.label = this.#origin.label(sequence);
+    // Not an unclaimed message: a program that starts later may subscribe to it.
+    impulse.claim();
+    if (known !== undefined) return false;
+    this.#topics.set(topic, topicCache);
+    this.watcher?.topicAdded(topic, topicCache);
+    return true;
+  }
+
+  /** Removes the value of a key. Returns false if there is none. */
+  withdraw(synapse: Crossing, key: string): boolean {
+    const topicCache = this.#topics.get(synapse.topic);
+    if (topicCache?.has(key) !== true) return false;
+    const withdrawn = topicCache.withdraw(key, synapse.sequence++);
+    if (withdrawn !== undefined) this.watcher?.withdrawn(synapse.topic, withdrawn);
+    return true;
+  }
+}

@@ -1,0 +1,36 @@
+/** Prevents a reactant from getting a kept value twice, or an older value after a newer one. */
+import { forgetOldest } from "../../forget-oldest.ts";
+import { textOfOrigin } from "../../identity.ts";
+import type { Impulse } from "../../impulse.ts";
+import type { Neuron } from "../../neuron.ts";
+
+/** Beyond this many pairs of sender and key, the least recently updated are evicted. */
+const rememberedMax = 100_000;
+
+export class OutOfOrderFilter {
+  readonly #neuron: Neuron;
+  /** The sequence number of the last message, by sender and key. */
+  readonly #last = new Map<string, number>();
+
+  constructor(neuron: Neuron) {
+    this.#neuron = neuron;
+  }
+
+  /** Whether the message is newer than all that were admitted before. */
+  admits(value: unknown, impulse: Impulse): boolean {
+    const { label } = impulse;
+    if (label === undefined) return true;
+    const slot = senderKeyOf(this.#neuron, value, impulse);
+    const before = this.#last.get(slot);
+    if (before !== undefined && before >= label.sequence) return false;
+    this.#last.delete(slot);
+    this.#last.set(slot, label.sequence);
+    forgetOldest(this.#last, rememberedMax);
+    return true;
+  }
+}
+
+/** The sender and the key of a message, as text. */
+export function senderKeyOf(neuron: Neuron, value: unknown, { label }: Impulse): string {
+  return `${label && textOfOrigin(label)} ${neuron.keyOf(value)}`;
+}

@@ -1,0 +1,72 @@
+/** Stands in for the source of a state while its code is loading. */
+import { systemClock } from "../../io/clock.ts";
+import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
+import { Registration, type Subscription } from "../../subscription.ts";
+
+export class PendingSource<T> implements StateSource<T> {
+  readonly #ready: Promise<StateReadiness>;
+  #isAwaited = false;
+  readonly #pending: Promise<StateSource<T>>;
+  #source: StateSource<T> | undefined;
+  #isClosed = false;
+
+  constructor(pending: Promise<StateSource<T>>) {
+    this.#pending = pending;
+    this.#ready = pending.then((source) => {
+      this.#source = source;
+      if (this.#isClosed) source.close();
+      return source.ready;
+    });
+    // If the program never reads `ready`, its failure must not be an unhandled rejection.
+    this.#ready.catch(() => {});
+  }
+
+  /** Reading it keeps the process alive until it settles, because the protocol's timers do not. */
+  get ready(): Promise<StateReadiness> {
+    if (!this.#isAwaited) {
+      this.#isAwaited = true;
+      const timer = systemClock.startTimer(Number.POSITIVE_INFINITY, () => {});
+      const release = (): void => timer.cancel();
+      this.#ready.then(release, release);
+    }
+    return this.#ready;
+  }
+
+  get keys(): Iterable<string> {
+    return this.#source?.keys ?? [];
+  }
+
+  get keyCount(): number {
+    return this.#source?.keyCount ?? 0;
+  }
+
+  current(key: string): SourceEntry<T> | undefined {
+    return this.#source?.current(key);
+  }
+
+  all(key: string): readonly SourceEntry<T>[] {
+    return this.#source?.all(key) ?? [];
+  }
+
+  watch(changed: (key: string) => unknown): Subscription {
+    if (this.#source !== undefined) return this.#source.watch(changed);
+    let isOpen = true;
+    let inner: Subscription | undefined;
+    const outer = new Registration(() => {
+      isOpen = false;
+      inner?.unsubscribe();
+    });
+    this.#pending.then((source) => {
+      if (!isOpen) return;
+      // Existing values are changes for this listener.
+      inner = source.watch(changed, true);
+      void inner.ended.then(outer.unsubscribe);
+    }, outer.unsubscribe);
+    return outer;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#source?.close();
+  }
+}

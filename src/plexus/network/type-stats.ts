@@ -1,0 +1,151 @@
+/** Computes the rate and busy time of one type, and decides when its description is sent again. */
+import type { Neuron } from "../../neuron.ts";
+import { describeActivity } from "./activity-description.ts";
+import type { TypeActivity } from "./activity-sampler.ts";
+import type { TypeDescription } from "./description.ts";
+
+/** The counters of a type at one moment. */
+export interface TypeSample {
+  readonly topic: string;
+  readonly sentCount: number;
+  readonly reactantCount: number;
+  readonly deliveredCount: number;
+  readonly busyCount: number;
+  readonly waitingCount: number;
+  readonly isForwarded: boolean;
+  readonly receiverCount: number | undefined;
+  /** 0 if no call of `ready` waits. */
+  readonly awaitedCount: number;
+  readonly answerTopic: string | undefined;
+  readonly codec: Neuron["codec"] | undefined;
+  /** Present if `topic` is a pattern. */
+  readonly patternUse?: string | undefined;
+  readonly activity?: TypeActivity | undefined;
+  /** The version of `activity`, which is mutated in place. */
+  readonly activityVersion?: number | undefined;
+  readonly arrivalsPerSecond?: number | undefined;
+}
+
+/** Counts, which change with each message, are sent at most this often. */
+const countIntervalMs = 500;
+/** Rates cover the last one to two such periods. */
+const rateWindowMs = 5_000;
+/** The fewest messages that give a rate before a whole window has passed. */
+const ratedCountMin = 3;
+/** The shortest time that gives a rate. */
+const ratedMsMin = 400;
+
+const counted = [
+  "sentCount",
+  "reactantCount",
+  "deliveredCount",
+  "busyCount",
+  "waitingCount",
+  "isForwarded",
+  "receiverCount",
+  "awaitedCount",
+  "answerTopic",
+  "patternUse",
+  "activityVersion",
+  "arrivalsPerSecond",
+] as const;
+
+export class TypeStats {
+  /** The codec whose schema was sent. */
+  codec: Neuron["codec"] | undefined;
+  #announced: TypeSample | undefined;
+  #announcedMs = Number.NEGATIVE_INFINITY;
+  #announcedPerSecond: number | undefined;
+  #sentCount: number;
+  #lastSentMs: number | undefined;
+  #deliveredCount = 0;
+  /** The time since which no reactant has taken another message. */
+  #busySinceMs: number | undefined;
+  #windowStart: WindowStart;
+  #windowBefore: WindowStart;
+
+  /** @param sentCount How many messages were sent before the observation started. */
+  constructor(sentCount: number, nowMs: number) {
+    this.#sentCount = sentCount;
+    this.#windowStart = { sentCount, atMs: nowMs };
+    this.#windowBefore = this.#windowStart;
+  }
+
+  /**
+   * @param isRequested True if an observer is about to get its first sample, which has to be current.
+   * @returns Undefined if there is nothing to send.
+   */
+  update(
+    sample: TypeSample,
+    nowMs: number,
+    isRequested: boolean,
+  ): Omit<TypeDescription, "withheldFrom"> | undefined {
+    const { topic, sentCount, reactantCount, deliveredCount, waitingCount } = sample;
+    const { isForwarded, receiverCount, awaitedCount, answerTopic } = sample;
+    this.#watchBusy(sample, nowMs);
+    if (sentCount !== this.#sentCount) this.#lastSentMs = Date.now();
+    this.#sentCount = sentCount;
+    const announced = this.#announced;
+    const isSame =
+      announced !== undefined &&
+      announced.reactantCount === reactantCount &&
+      announced.awaitedCount === awaitedCount &&
+      announced.sentCount > 0 === sentCount > 0;
+    const perSecond = this.#perSecond(sentCount, nowMs);
+    const isRateNew = this.#announcedPerSecond === undefined && perSecond !== undefined;
+    if (isSame && !isRateNew && !isRequested && nowMs < this.#announcedMs + countIntervalMs)
+      return undefined;
+    const hasSameCounts =
+      announced !== undefined && counted.every((name) => announced[name] === sample[name]);
+    // `busyMs` keeps growing while messages wait for a busy reactant.
+    const isStuck = waitingCount > 0 && this.#busySinceMs !== undefined;
+    if (hasSameCounts && !isStuck && this.#announcedPerSecond === perSecond) return undefined;
+    this.#announced = sample;
+    this.#announcedMs = nowMs;
+    this.#announcedPerSecond = perSecond;
+    const lastSentMs = this.#lastSentMs;
+    return {
+      kind: "type",
+      topic,
+      sentCount,
+      perSecond,
+      lastSentMs,
+      reactantCount,
+      deliveredCount,
+      busyMs: this.#busySinceMs === undefined ? undefined : nowMs - this.#busySinceMs,
+      waitingCount,
+      ...(isForwarded && { isForwarded }),
+      receiverCount,
+      answerTopic,
+      ...(awaitedCount > 0 && { awaitedCount }),
+      patternUse: sample.patternUse,
+      arrivalsPerSecond: sample.arrivalsPerSecond,
+      activity: sample.activity && describeActivity(sample.activity),
+    };
+  }
+
+  #watchBusy({ busyCount, deliveredCount }: TypeSample, nowMs: number): void {
+    const isNew = deliveredCount !== this.#deliveredCount;
+    this.#deliveredCount = deliveredCount;
+    if (busyCount === 0) this.#busySinceMs = undefined;
+    else if (isNew || this.#busySinceMs === undefined) this.#busySinceMs = nowMs;
+  }
+
+  #perSecond(sentCount: number, nowMs: number): number | undefined {
+    if (nowMs >= this.#windowStart.atMs + rateWindowMs) {
+      this.#windowBefore = this.#windowStart;
+      this.#windowStart = { sentCount, atMs: nowMs };
+    }
+    const { sentCount: countBefore, atMs } = this.#windowBefore;
+    const elapsedMs = nowMs - atMs;
+    const count = sentCount - countBefore;
+    const isKnown = elapsedMs >= rateWindowMs || count >= ratedCountMin;
+    if (elapsedMs < ratedMsMin || !isKnown) return undefined;
+    return Number(((count * 1_000) / elapsedMs).toPrecision(count < 10 ? 1 : 2));
+  }
+}
+
+interface WindowStart {
+  readonly sentCount: number;
+  readonly atMs: number;
+}

@@ -1,0 +1,40 @@
+/** The options of a plexus, apart from its ganglia. */
+import type { OptionTable } from "../checks/options.ts";
+import { type GanglionOptions, ganglionOptionTable } from "../ganglion/options.ts";
+import type { Watching } from "../protocol/zmtp/metadata.ts";
+import { type KeptOptions, keptOptionTable } from "./kept/options.ts";
+import type { StamperOptions } from "./stamper.ts";
+
+export interface PlexusBaseOptions extends GanglionOptions, StamperOptions {
+  /**
+   * Limits for the kept values (retained messages) that this plexus sends, of all neurons together.
+   */
+  readonly kept?: KeptOptions | undefined;
+  /**
+   * What this plexus reveals to programs that inspect the network (`plexo/network`): everything,
+   * everything but the schemas of its types, or nothing. Default: `full`.
+   */
+  readonly visibility?: Visibility | undefined;
+  /**
+   * Makes this program a passive subscriber: `ready` in other programs does not wait for it.
+   * `messages` suits a logger, which receives everything that it reacts to. `network` is for a
+   * program that only inspects nodes and kept values: messages that a pair has queued for its peer
+   * stay queued. NATS and programs with plexo 0.1 ignore this option.
+   */
+  readonly watches?: Watching | undefined;
+}
+
+/** How much a plexus reveals about itself to programs that inspect the network. */
+export type Visibility = "full" | "no-schemas" | "hidden";
+
+export const visibilities: readonly Visibility[] = ["full", "no-schemas", "hidden"];
+export const watchModes: readonly Watching[] = ["messages", "network"];
+
+export const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
+  ...ganglionOptionTable,
+  kept: keptOptionTable,
+  traceContext: "a function",
+  timestamps: "a boolean",
+  visibility: "a string",
+  watches: "a string",
+};

@@ -1,0 +1,38 @@
+/**
+ * Adds the trace context and a timestamp to outgoing messages, if the plexus's options ask for
+ * them.
+ */
+import type { Impulse } from "../impulse.ts";
+import { currentTrace, type TraceContext } from "../trace-context.ts";
+
+/** Each option adds some bytes and time to the messages of this plexus only. */
+export interface StamperOptions {
+  /**
+   * Called for each message that is transmitted on this plexus. Returns the message's trace
+   * context, which receivers find in `impulse.trace`. Invalid trace contexts are omitted.
+   */
+  readonly traceContext?: (() => Partial<TraceContext> | undefined) | undefined;
+  /** Adds the send time to each message; receivers find it in `impulse.sentAt`. Default: false. */
+  readonly timestamps?: boolean | undefined;
+}
+
+export class Stamper {
+  readonly #options: StamperOptions;
+  readonly #failed: (cause: unknown) => void;
+
+  /** @param failed Called when `traceContext` throws. The message is then sent without a trace. */
+  constructor(options: StamperOptions, failed: (cause: unknown) => void) {
+    this.#options = options;
+    this.#failed = failed;
+  }
+
+  /** Call this during `transmit`, while `traceContext` still returns the caller's trace. */
+  stamp(impulse: Impulse, call?: Uint8Array): void {
+    const { traceContext, timestamps } = this.#options;
+    impulse.mark({
+      trace: traceContext && currentTrace(traceContext, this.#failed),
+      sentAtMs: timestamps ? Date.now() : undefined,
+      call,
+    });
+  }
+}
