@@ -1,8 +1,8 @@
 /** Decoders: turn the payloads of binary codecs into JSON. Each loads its library when it is made. */
 import type { Codec } from "plexo";
 import type { SchemaText } from "plexo/network";
-import { protobufJson } from "./protobuf-json.ts";
-import { jsonOfValue } from "./value-text.ts";
+import { protobufJson } from "../schemas/protobuf-json.ts";
+import { jsonOfValue } from "../schemas/value-to-json.ts";
 
 /** Returns JSON text. @throws {CodecError} if the payload does not fit. */
 export type Decoder = (bytes: Uint8Array) => string;

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { bytesCodec, type Codec, CodecError, stringCodec, UsageError } from "plexo";
 import { onOneLine } from "../text/one-line.ts";
 import { type Decoder, selfDescribingCodec } from "./decoder.ts";
-import { exactJsonOf } from "./exact-json.ts";
+import { exactJsonOf } from "../schemas/exact-json.ts";
 import { faultOfJsonLine } from "./json-line.ts";
 
 /** The codec's name in a topic. */

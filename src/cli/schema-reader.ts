@@ -2,9 +2,9 @@
 import { type Codec, CodecError, stringCodec } from "plexo";
 import type { SchemaText } from "plexo/network";
 import { isDecodable, selfDescribingCodec } from "./decoder.ts";
-import { exactJsonOf, jsonWithBigintsOf } from "./exact-json.ts";
+import { exactJsonOf, jsonWithBigintsOf } from "../schemas/exact-json.ts";
 import type { Misfit } from "./json-check.ts";
-import { protobufJson } from "./protobuf-json.ts";
+import { protobufJson } from "../schemas/protobuf-json.ts";
 
 export interface SchemaReader {
   /**
@@ -35,7 +35,7 @@ export async function readSchema(codecName: string, schema: SchemaText): Promise
     const { decode, encode } = await protobufJson(schema);
     return binaryReader(decode, (json) => encode(exactJsonOf(json, "; put it in quotes")));
   }
-  const { avroValueOf, capnpValueOf } = await import("./typed-values.ts");
+  const { avroValueOf, capnpValueOf } = await import("../schemas/json-to-value.ts");
   if (notation === "avro") {
     const definition = JSON.parse(text) as object;
     const avro = (await import("plexo/avro")).avroCodec(definition, { int64: "bigint" });

@@ -1,5 +1,5 @@
 /** `plexo types`: writes TypeScript for the types on the network. */
-import { typesFile } from "../types-file/types-file.ts";
+import { typesFile } from "../schemas/types-file/types-file.ts";
 import { LineOutput } from "./output.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
 import { lookAtNetwork, tellNothing, type ViewOptions } from "./view.ts";

@@ -5,7 +5,7 @@ import { SyntaxKind, tokenToString } from "typescript";
 import { expect, test } from "vitest";
 import { messageSchema } from "../../src/codec/protobuf.ts";
 import { isTopic } from "../../src/topic.ts";
-import { typesFile } from "../../src/types-file/types-file.ts";
+import { typesFile } from "../../src/schemas/types-file/types-file.ts";
 import { tries } from "../support/tries.ts";
 import { writeTypes } from "./written-file.ts";
 

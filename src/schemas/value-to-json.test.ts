@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { jsonOfValue } from "./value-text.ts";
+import { jsonOfValue } from "./value-to-json.ts";
 
 test.each([
   [{ a: [1, -0, 1e21, true, null, 'x"'], b: undefined }, '{"a":[1,-0,1e+21,true,null,"x\\""]}'],

@@ -1,6 +1,6 @@
 /** Plan: what a file can have of a type, by the codec in its topic. */
-import { readLayout } from "../codec/capnp/layout-reader.ts";
-import { reasonOf } from "../text/cause.ts";
+import { readLayout } from "../../codec/capnp/layout-reader.ts";
+import { reasonOf } from "../../text/cause.ts";
 import { declareAvro } from "./avro-types.ts";
 import { CapnpTypes } from "./capnp-types.ts";
 import type { Declarations } from "./declarations.ts";

@@ -4,7 +4,7 @@ import type { Any } from "@bufbuild/protobuf/wkt";
 import { type Codec, CodecError } from "plexo";
 import type { SchemaText } from "plexo/network";
 import { reasonOf } from "../text/cause.ts";
-import { definitionIn } from "./announced.ts";
+import { definitionIn } from "../cli/announced.ts";
 
 /** Each function throws a {CodecError} if its argument does not fit the schema. */
 export interface ProtobufJson {

@@ -1,5 +1,5 @@
 /** Cap'n Proto types: what a definition describes, as types of the values that `capnpCodec` has. */
-import type { ElementType, Field, StructLayout } from "../codec/capnp/layout.ts";
+import type { ElementType, Field, StructLayout } from "../../codec/capnp/layout.ts";
 import { arrayOf, type Choices, type Declarations, type Member } from "./declarations.ts";
 import { capital, joined } from "./names.ts";
 

@@ -1,8 +1,8 @@
 /** However deep the schemas of others are, the file is written, and loads. */
 import { expect, test } from "vitest";
-import { avroCodec } from "../codec/avro.ts";
-import { jsonSchemaCodec } from "../codec/json-schema.ts";
-import { messageSchema } from "../codec/protobuf.ts";
+import { avroCodec } from "../../codec/avro.ts";
+import { jsonSchemaCodec } from "../../codec/json-schema.ts";
+import { messageSchema } from "../../codec/protobuf.ts";
 import { declareAvro } from "./avro-types.ts";
 import { Declarations } from "./declarations.ts";
 import { depthMax } from "./depth.ts";

@@ -3,7 +3,7 @@
  * which its program accepts. A file with a schema that does not compile would fail when it is
  * imported.
  */
-import { hints } from "../codec/json-schema/hints.ts";
+import { hints } from "../../codec/json-schema/hints.ts";
 import { depthMax, jsonOf } from "./depth.ts";
 import { checkedKeywordsOf, isLenient } from "./json-checks.ts";
 import { isObject } from "./json-reference.ts";

@@ -1,7 +1,7 @@
 import { runInThisContext } from "node:vm";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { tries } from "../../test/support/tries.ts";
+import { tries } from "../../../test/support/tries.ts";
 import { literalOf } from "./literal.ts";
 import { commentOf, quoted, templateOf } from "./text.ts";
 

@@ -1,9 +1,9 @@
 /** A file must load whatever the schemas of others are. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { tries } from "../../test/support/tries.ts";
-import { avroCodec } from "../codec/avro.ts";
-import { jsonSchemaCodec } from "../codec/json-schema.ts";
+import { tries } from "../../../test/support/tries.ts";
+import { avroCodec } from "../../codec/avro.ts";
+import { jsonSchemaCodec } from "../../codec/json-schema.ts";
 import { declareAvro } from "./avro-types.ts";
 import { Declarations } from "./declarations.ts";
 import { checkablePartOf } from "./json-schema.ts";

@@ -2,7 +2,7 @@
  * JSON rules: a foreign JSON Schema of any draft in the terms of draft 2020-12, with its references
  * resolved and without invalid keywords. Both the types and the check of a file are made from it.
  */
-import { type Hint, hints } from "../codec/json-schema/hints.ts";
+import { type Hint, hints } from "../../codec/json-schema/hints.ts";
 import { jsonOf } from "./depth.ts";
 import { cutLoops } from "./json-loops.ts";
 import { isObject, type JsonObject, References, type Scope } from "./json-reference.ts";
