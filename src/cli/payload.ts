@@ -1,9 +1,8 @@
 /** Prints and reads payloads. The codec's name, the last part of a topic, decides how. */
 import { Buffer } from "node:buffer";
-import { bytesCodec, type Codec, CodecError, stringCodec, UsageError } from "plexo";
+import { bytesCodec, CodecError, stringCodec, UsageError } from "plexo";
 import { onOneLine } from "../text/one-line.ts";
-import { type Decoder, selfDescribingCodec } from "./decoder.ts";
-import { exactJsonOf } from "../schemas/exact-json.ts";
+import { type Decoder, isSelfDescribing, transcoderOf } from "./decoder.ts";
 import { faultOfJsonLine } from "./json-line.ts";
 
 /** The codec's name in a topic. */
@@ -141,8 +140,8 @@ export async function payloadReaderOf(
 ): Promise<PayloadReader> {
   const codecName = codecNameOf(topic);
   if (others.includes(codecName)) return readJsonLine;
-  const codec = await selfDescribingCodec(codecName);
-  const reader = codec === undefined ? readers.get(codecName) : readerFor(codec);
+  if (isSelfDescribing(codecName)) return await transcodingReader(codecName);
+  const reader = readers.get(codecName);
   if (reader !== undefined) return reader;
   const known = [...readers.keys(), "msgpack", "cbor", ...others].join(", ");
   const own = ownTopicOf(topic);
@@ -165,12 +164,12 @@ function readJsonLine(line: string): Uint8Array | undefined {
   return stringCodec.encode(text.trim());
 }
 
-/** Reads lines of JSON for another codec. */
-function readerFor(codec: Codec<unknown>): PayloadReader {
+/** Returns a reader that encodes lines of JSON as MessagePack or CBOR. */
+async function transcodingReader(codecName: string): Promise<PayloadReader> {
+  const { fromJson } = await transcoderOf(codecName);
   return (line) => {
     const json = readJsonLine(line);
-    if (json === undefined) return undefined;
-    return codec.encode(exactJsonOf(json));
+    return json && fromJson(stringCodec.decode(json));
   };
 }
 

@@ -1,5 +1,5 @@
 /** `plexo types`: writes TypeScript for the types on the network. */
-import { typesFile } from "../schemas/types-file/types-file.ts";
+import { generateTypes } from "plexo/schemas";
 import { LineOutput } from "./output.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
 import { lookAtNetwork, tellNothing, type ViewOptions } from "./view.ts";
@@ -18,14 +18,9 @@ export async function types(pattern: string, options: ViewOptions, shell: Shell)
       return exitCodes.failed;
     }
     const output = new LineOutput(shell.stdout);
-    const known = found.flatMap(({ topic, senders, listeners }) =>
-      [...senders, ...listeners].map(({ schema }) => ({ topic, ...schema })),
-    );
-    // It loads its library only for the first schema.
-    const { messageSchema } = await import("plexo/protobuf");
     const onUnreadable = (topic: string, reason: string): void =>
       tell(shell, `${topic} is not typed, because its schema cannot be read: ${reason}`);
-    void output.write(typesFile(known, { messageSchema, onUnreadable }).trimEnd());
+    void output.write((await generateTypes(found, { onUnreadable })).trimEnd());
     await output.finish();
     return exitCodes.done;
   });

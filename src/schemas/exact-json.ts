@@ -1,39 +1,54 @@
-/** Exact JSON: parses JSON without rounding an integer. */
-import { randomUUID } from "node:crypto";
-import { CodecError, stringCodec } from "plexo";
+/** Parses JSON without silently rounding an integer. */
+import { CodecError } from "../errors.ts";
+import { because } from "../text/cause.ts";
 
 /** Strings and numbers. Strings are matched so that digits in them are skipped. */
 const tokens = /"(?:\\.|[^"\\])*"|[-+.\deE]+/g;
 
+/** Like `JSON.parse`, which rounds. @throws {CodecError} if the text is not JSON. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new CodecError(because("not JSON", cause), { cause });
+  }
+}
+
 /**
- * @param json Valid JSON.
- * @param advice Added to the error.
- * @throws {CodecError} if the parser would round an integer.
+ * @param advice Appended to the error about rounding.
+ * @throws {CodecError} if the text is not JSON, or the parser would round an integer.
  */
-export function exactJsonOf(json: Uint8Array, advice = ""): unknown {
-  const text = stringCodec.decode(json);
+export function parseExactJson(text: string, advice = ""): unknown {
+  const value = parseJson(text);
   for (const [token] of text.matchAll(tokens)) {
     if (!isRounded(token)) continue;
     throw new CodecError(
       `${token} would be rounded, because no JavaScript number holds it${advice}`,
     );
   }
-  return JSON.parse(text);
+  return value;
 }
 
-/** Returns bigints for the integers that no number holds. @param json Valid JSON. */
-export function jsonWithBigintsOf(json: Uint8Array): unknown {
-  let mark: string | undefined;
-  // Before Node 22, a reviver does not get the digits. So they pass as a string with a unique prefix.
-  const text = stringCodec.decode(json).replace(tokens, (token) => {
-    return isRounded(token) ? `"${(mark ??= randomUUID())}${token}"` : token;
-  });
-  const prefix = mark;
-  if (prefix === undefined) return JSON.parse(text);
-  return JSON.parse(text, (_key, value: unknown) =>
-    typeof value === "string" && value.startsWith(prefix)
-      ? BigInt(value.slice(prefix.length))
-      : value,
+/**
+ * Returns bigints for the integers that no number holds exactly.
+ * @throws {CodecError} if the text is not JSON.
+ */
+export function parseJsonWithBigints(text: string): unknown {
+  const rounded = parseJson(text);
+  // Before Node 22, a reviver does not get the digits. So a second parse reads them as strings.
+  const quoted = text.replace(tokens, (token) => (isRounded(token) ? `"${token}"` : token));
+  return quoted === text ? rounded : withBigints(rounded, JSON.parse(quoted));
+}
+
+/** Merges both parses: a number in `rounded` that is a string in `quoted` becomes a bigint. */
+function withBigints(rounded: unknown, quoted: unknown): unknown {
+  if (typeof rounded === "number" && typeof quoted === "string") return BigInt(quoted);
+  if (typeof rounded !== "object" || rounded === null) return rounded;
+  // "as": both parses have the same structure.
+  const other = quoted as Readonly<Record<string, unknown>>;
+  if (Array.isArray(rounded)) return rounded.map((each, at) => withBigints(each, other[at]));
+  return Object.fromEntries(
+    Object.entries(rounded).map(([key, each]) => [key, withBigints(each, other[key])]),
   );
 }
 

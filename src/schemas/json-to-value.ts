@@ -1,13 +1,32 @@
 /**
- * Typed values: turns JSON, as `jsonOfValue` writes it, into the values of Avro and Cap'n Proto. Parts
- * that do not fit stay as they are, so that the codec names them in its error.
+ * Turns parsed JSON, as `jsonOfValue` writes it, into the values of Avro and Cap'n Proto. Parts that
+ * do not fit stay as they are, so that the codec names them in its error.
  */
-import { Buffer } from "node:buffer";
-import { type AvroType, isWrapped, kindOf } from "../codec/avro/library.ts";
+import {
+  type AvroSchema,
+  type AvroType,
+  isWrapped,
+  kindOf,
+  loadAvsc,
+} from "../codec/avro/library.ts";
 import type { ElementType, FieldType, StructLayout } from "../codec/capnp/layout.ts";
+import { readLayout } from "../codec/capnp/layout-reader.ts";
+import { bytesOfBase64 } from "./base64.ts";
 
-/** For a codec with `int64: "bigint"`. */
-export function avroValueOf(type: AvroType, json: unknown): unknown {
+type Converter = (json: unknown) => unknown;
+
+/** Returns the converter for an Avro codec with `int64: "bigint"`. */
+export function avroConverter(schema: AvroSchema): Converter {
+  const type = loadAvsc().Type.forSchema(schema);
+  return (json) => avroValueOf(type, json);
+}
+
+export function capnpConverter(definition: string): Converter {
+  const layout = readLayout(definition);
+  return (json) => capnpValueOf(layout, json);
+}
+
+function avroValueOf(type: AvroType, json: unknown): unknown {
   switch (kindOf(type)) {
     case "long":
       return asBigint(json);
@@ -42,11 +61,11 @@ function unionValueOf(union: AvroType, json: unknown): unknown {
   }
   const isText = (type: AvroType): boolean => ["string", "enum"].includes(kindOf(type));
   if (typeof json === "string" && types.some(isText)) return json;
-  // The types of such a union have different forms, so at most one changes the value.
+  // The branches of an unwrapped union have different JSON forms, so at most one changes the value.
   return types.reduce((value, type) => (value === json ? avroValueOf(type, json) : value), json);
 }
 
-export function capnpValueOf({ fields }: StructLayout, json: unknown): unknown {
+function capnpValueOf({ fields }: StructLayout, json: unknown): unknown {
   return withMembers(json, (key) => fields.find(({ name }) => name === key), capnpPartOf);
 }
 
@@ -93,8 +112,5 @@ function asFloat(json: unknown): unknown {
 }
 
 function asBytes(json: unknown): unknown {
-  if (typeof json !== "string") return json;
-  const bytes = Buffer.from(json, "base64");
-  // The decoder skips characters that are not base64.
-  return bytes.toString("base64") === json ? new Uint8Array(bytes) : json;
+  return typeof json === "string" ? (bytesOfBase64(json) ?? json) : json;
 }

@@ -1,15 +1,15 @@
-/** Value text: writes what a codec has decoded as JSON, for values that JSON itself lacks, too. */
-import { Buffer } from "node:buffer";
+/** Writes a decoded value as JSON text, including the types that JSON lacks. */
+import { base64Of } from "./base64.ts";
 
 /**
- * Integers keep all digits, however many. Dates become text in ISO 8601, bytes text in base64, and numbers
- * that are not finite their names.
+ * Integers keep all their digits. Dates become ISO 8601, bytes become base64, and numbers that are
+ * not finite become strings such as `"NaN"`.
  */
 export function jsonOfValue(value: unknown): string {
   if (typeof value === "bigint") return String(value);
   if (typeof value === "number") return jsonOfNumber(value);
   if (Array.isArray(value)) return `[${value.map(jsonOfValue).join()}]`;
-  if (value instanceof Uint8Array) return `"${Buffer.from(value).toString("base64")}"`;
+  if (value instanceof Uint8Array) return `"${base64Of(value)}"`;
   if (typeof value !== "object" || value === null || value instanceof Date) {
     return JSON.stringify(value ?? null);
   }

@@ -1,45 +1,40 @@
-/** Protobuf JSON: converts between payloads and ProtoJSON, which has enums by name and times as text. */
+/** Converts between protobuf payloads and ProtoJSON, which has enums by name and times as text. */
 import type { DescFile, Registry } from "@bufbuild/protobuf";
 import type { Any } from "@bufbuild/protobuf/wkt";
-import { type Codec, CodecError } from "plexo";
-import type { SchemaText } from "plexo/network";
+import { protobuf } from "../codec/protobuf/library.ts";
+import { messageSchema, protobufCodec } from "../codec/protobuf.ts";
+import { CodecError } from "../errors.ts";
+import type { SchemaText } from "../plexus/network/description.ts";
 import { reasonOf } from "../text/cause.ts";
-import { definitionIn } from "../cli/announced.ts";
-
-/** Each function throws a {CodecError} if its argument does not fit the schema. */
-export interface ProtobufJson {
-  readonly decode: Codec<unknown>["decode"];
-  readonly print: (bytes: Uint8Array) => string;
-  /** @param value Parsed JSON. */
-  readonly encode: (value: unknown) => Uint8Array;
-}
+import { parseExactJson } from "./exact-json.ts";
+import { protobufDefinitionOf } from "./schema-text.ts";
+import type { Transcoder } from "./transcoder.ts";
 
 /** Added to the URL of an `Any` of an unknown type, so that the library prints its bytes. */
 const asBytes = "/google.protobuf.BytesValue";
 
-/** @throws {UsageError} (rejects) if the library is not installed, or the schema is invalid. */
-export async function protobufJson(schema: SchemaText): Promise<ProtobufJson> {
-  const { messageSchema, protobufCodec } = await import("plexo/protobuf");
-  const type = messageSchema(definitionIn(schema));
+/** @throws {UsageError} if the library is not installed, or the schema is invalid. */
+export function protobufTranscoder(schema: SchemaText): Transcoder {
+  const type = messageSchema(protobufDefinitionOf(schema));
   const codec = protobufCodec(type);
-  const { create, createRegistry, fromJson, toBinary, toJson } = await import("@bufbuild/protobuf");
-  const common = await import("@bufbuild/protobuf/wkt");
+  const library = protobuf();
+  const { BytesValueSchema, create, createRegistry, fromJson, toBinary, toJson } = library;
   const files = new Set<DescFile>([type.file]);
   for (const file of files) for (const each of file.dependencies) files.add(each);
-  // "as": their names say what they are.
-  const commonFiles = Object.entries(common).flatMap(([name, file]) =>
+  // "as": the exports with this prefix are file descriptors.
+  const wellKnownFiles = Object.entries(library).flatMap(([name, file]) =>
     name.startsWith("file_google_") ? [file as DescFile] : [],
   );
-  // For extensions, and the contents of `Any`.
-  const registry = createRegistry(...commonFiles, ...files);
+  // The library looks up extensions and the contents of `Any` here.
+  const registry = createRegistry(...wellKnownFiles, ...files);
   return {
     decode: (bytes) => codec.decode(bytes),
-    print(bytes) {
+    toJson(bytes) {
       const message = codec.decode(bytes);
       const urls = new Set<unknown>();
       for (const any of unknownAnysIn(message, registry)) {
-        const wrapper = create(common.BytesValueSchema, { value: any.value });
-        any.value = toBinary(common.BytesValueSchema, wrapper);
+        const wrapper = create(BytesValueSchema, { value: any.value });
+        any.value = toBinary(BytesValueSchema, wrapper);
         any.typeUrl += asBytes;
         urls.add(any.typeUrl);
       }
@@ -52,7 +47,8 @@ export async function protobufJson(schema: SchemaText): Promise<ProtobufJson> {
         throw new CodecError(`no JSON can show it: ${reasonOf(cause)}`, { cause });
       }
     },
-    encode(value) {
+    fromJson(json) {
+      const value = parseExactJson(json, "; put it in quotes");
       try {
         // "as": the library checks it.
         return codec.encode(fromJson(type, value as never, { registry }));
@@ -73,7 +69,7 @@ function* unknownAnysIn(value: unknown, registry: Registry): Generator<Any> {
   if (value.typeUrl !== "" && registry.getMessage(name) === undefined) yield value;
 }
 
-/** The keys of a map or a `Struct` may be the names of its members, too. */
+/** Checks the types of the fields too, because a map or a `Struct` can have the same keys. */
 function isAny(value: Partial<Any>): value is Any {
   const { $typeName, typeUrl } = value;
   const hasParts = typeof typeUrl === "string" && value.value instanceof Uint8Array;

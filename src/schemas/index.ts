@@ -1,0 +1,12 @@
+/**
+ * The entry point `plexo/schemas`: decodes, encodes, compares and generates types by the schemas that
+ * programs announce, for tools that do not know the types at compile time.
+ */
+export {
+  type AnnouncedType,
+  type GenerateTypesOptions,
+  generateTypes,
+} from "./generate-types.ts";
+export { loadSchema } from "./load-schema.ts";
+export { loadTranscoder } from "./load-transcoder.ts";
+export type { Transcoder } from "./transcoder.ts";

@@ -1,0 +1,47 @@
+/** Turns an announced schema into one that can be compared with other versions. */
+import { jsonCodec } from "../codec/json.ts";
+import { UsageError } from "../errors.ts";
+import type { SchemaText } from "../plexus/network/description.ts";
+import type { Schema } from "../schema.ts";
+import { isBinaryNotation, loadBinaryCodecs } from "./load-binary-codecs.ts";
+import { checkSchemaText, parseSchemaText } from "./schema-text.ts";
+
+/**
+ * Returns an announced schema as a `Schema`, which can be compared with another of the same notation.
+ *
+ * ```ts
+ * const reader = await loadSchema(listener.schema);
+ * const obstacles = reader.obstaclesFrom(await loadSchema(sender.schema));
+ * ```
+ *
+ * `json-schema` works everywhere. `avro`, `capnp` and `protobuf` do not work in browsers, and load
+ * the library of their codec.
+ *
+ * @throws {UsageError} (rejects) for any other notation, if the text cannot be parsed, or if the codec
+ *   or its library is not available.
+ */
+export async function loadSchema(schema: SchemaText): Promise<Schema> {
+  checkSchemaText("the schema given to loadSchema", schema);
+  const { notation } = schema;
+  let loaded: Schema | undefined;
+  if (notation === "json-schema") loaded = jsonSchemaOf(schema);
+  else if (isBinaryNotation(notation)) {
+    loaded = await (await loadBinaryCodecs(notation)).schema(notation, schema);
+  }
+  if (loaded !== undefined) return loaded;
+  throw new UsageError(
+    `cannot read this schema of the notation ${notation}; ` +
+      "plexo reads json-schema, avro, capnp and protobuf",
+    { details: { notation } },
+  );
+}
+
+/** Wraps the document as a Standard Schema, so that no validator has to be installed. */
+function jsonSchemaOf(schema: SchemaText): Schema | undefined {
+  // "as": the comparison ignores what is not a schema.
+  const document = parseSchemaText(schema) as Record<string, unknown>;
+  const validate = (value: unknown): { value: unknown } => ({ value });
+  const jsonSchema = { input: () => document, output: () => document };
+  const standard = { version: 1, vendor: "plexo", validate, jsonSchema } as const;
+  return jsonCodec({ "~standard": standard }, { toWire: (value: unknown) => value }).schema;
+}
