@@ -1,8 +1,6 @@
-import { webcrypto } from "node:crypto";
-import { resolve } from "node:path";
-import { createContext, runInContext } from "node:vm";
-import { type OutputChunk, rolldown } from "rolldown";
+import type { OutputChunk } from "rolldown";
 import { beforeAll, expect, test, vi } from "vitest";
+import { loadPage } from "./load-page.ts";
 
 /** The program in `page.ts` as one script, made of the built package as users get it. */
 let script: OutputChunk;
@@ -10,32 +8,8 @@ let page: typeof import("./page.ts");
 const warn = vi.fn();
 
 beforeAll(async () => {
-  const build = await rolldown({
-    input: resolve("test/runtimes/page.ts"),
-    platform: "browser",
-    // Otherwise `plexo` would be found in the sources.
-    tsconfig: false,
-  });
-  const { output } = await build.generate({ format: "iife", name: "page", codeSplitting: false });
-  await build.close();
-  [script] = output;
-  page = runInContext(`${script.code}; page`, createContext(browserGlobals())) as typeof page;
+  ({ script, page } = await loadPage<typeof page>("test/runtimes/page.ts", warn));
 });
-
-/** What plexo may use of a browser. */
-function browserGlobals(): object {
-  return {
-    // The functions below make bytes and errors of this realm.
-    ...{ Uint8Array, ArrayBuffer, Error, TypeError },
-    ...{ AbortController, AbortSignal, DOMException, Event, EventTarget, MessageChannel },
-    ...{ TextDecoder, TextEncoder, URL, URLSearchParams },
-    ...{ clearTimeout, performance, queueMicrotask, structuredClone },
-    crypto: webcrypto,
-    console: { warn },
-    // A timer is a number, which has no `unref`.
-    setTimeout: (ring: () => void, delayMs?: number) => Number(setTimeout(ring, delayMs)),
-  };
-}
 
 test("a bundle for browsers contains no module of Node", () => {
   expect(script.moduleIds.length).toBeGreaterThan(3);
