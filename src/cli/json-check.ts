@@ -1,9 +1,9 @@
 /**
- * JSON check: finds the places where a value violates a JSON Schema, of drafts 04 to 2020-12.
+ * Finds the places where a value violates a JSON Schema, of drafts 04 to 2020-12.
  *
- * It is no complete validator. It only has to raise a suspicion and name the field, because the
- * subscriber confirms each refusal. So it ignores `format`, `unevaluated…` and references to other
- * documents, takes `oneOf` for `anyOf`, and needs no optional package.
+ * This is not a complete validator. It only has to suspect a mismatch and name the field, because
+ * the subscriber confirms each refusal. So it ignores `format`, `unevaluated…` and references to
+ * other documents, treats `oneOf` as `anyOf`, and needs no optional package.
  */
 import { createContext, Script } from "node:vm";
 import { hints } from "../codec/json-schema/hints.ts";
@@ -27,7 +27,7 @@ export interface Misfit {
 
 /** Schemas come from other programs, and unions in unions can take exponential time. */
 const stepsMax = 1_000_000;
-/** So can a pattern, and one step can take long. */
+/** A pattern can take exponential time too, within a single step. */
 const checkMsMax = 1_000;
 /**
  * Setting the time limit starts a thread, which takes longer than sending a message. So patterns are
@@ -82,11 +82,11 @@ export class JsonCheck {
     this.#stepCount = 0;
     this.#endsMs = performance.now() + checkMsMax;
     const run = (): Misfit[] => this.#check(this.#root, value, "");
-    this.#hasTimeLimit = this.#limited !== undefined && this.#takeTurn();
+    this.#hasTimeLimit = this.#limited !== undefined && this.#tryAcquireTimeLimit();
     return this.#hasTimeLimit ? (this.#limited?.(run) ?? []) : run();
   }
 
-  #takeTurn(): boolean {
+  #tryAcquireTimeLimit(): boolean {
     const seconds = (performance.now() - this.#startMs) / 1_000;
     if (this.#limitedCount + 1 > limitedFirstCount + limitedPerSecond * seconds) return false;
     this.#limitedCount += 1;
@@ -106,10 +106,10 @@ export class JsonCheck {
     if (part === false) return [{ pointer, reason: "is not allowed" }];
     if (typeof part !== "object" || (value === null && part["nullable"] === true)) return [];
     const reason =
-      classFault(part, value) ??
-      typeFault(part, value) ??
-      constantFault(part, value) ??
-      limitFault(part, value);
+      classViolation(part, value) ??
+      typeViolation(part, value) ??
+      constantViolation(part, value) ??
+      limitViolation(part, value);
     if (reason !== undefined) return [{ pointer, reason }];
     const { pattern } = part;
     if (
@@ -195,7 +195,7 @@ function child(pointer: string, key: string): string {
   return `${pointer}/${/[~/]/.test(key) ? key.replaceAll("~", "~0").replaceAll("/", "~1") : key}`;
 }
 
-/** No misfit if a branch fits. Otherwise those of the branch that the value was probably meant for. */
+/** Returns no misfit if a branch fits, otherwise those of the branch that was probably intended. */
 function closestOf(
   branches: readonly Part[],
   check: (part: Part) => Misfit[],
@@ -220,13 +220,13 @@ function closestOf(
 }
 
 /** MessagePack and CBOR carry these, but `send` reads JSON, which has neither. */
-function classFault({ instanceOf }: Keywords, value: unknown): string | undefined {
+function classViolation({ instanceOf }: Keywords, value: unknown): string | undefined {
   if (instanceOf === "Date" && !(value instanceof Date)) return "must be a Date, which JSON lacks";
   if (instanceOf !== "Uint8Array" || value instanceof Uint8Array) return undefined;
   return "must be bytes, which JSON lacks";
 }
 
-function typeFault({ type }: Keywords, value: unknown): string | undefined {
+function typeViolation({ type }: Keywords, value: unknown): string | undefined {
   if (type === undefined || (type === typeof value && type !== "object")) return undefined;
   const types = [type].flat().map(String);
   const actual = value === null ? "null" : Array.isArray(value) ? "array" : typeof value;
@@ -235,7 +235,7 @@ function typeFault({ type }: Keywords, value: unknown): string | undefined {
   return `must be of type ${types.join(" or ")}`;
 }
 
-function constantFault(part: Keywords, value: unknown): string | undefined {
+function constantViolation(part: Keywords, value: unknown): string | undefined {
   const allowed = Object.hasOwn(part, "const") ? [part["const"]] : partsIn(part, "enum");
   const isAllowed = allowed?.some((each) => each === value || isSameData(each, value)) ?? true;
   return isAllowed
@@ -243,7 +243,7 @@ function constantFault(part: Keywords, value: unknown): string | undefined {
     : `must be ${allowed?.map((each) => JSON.stringify(each)).join(" or ")}`;
 }
 
-function limitFault(part: Keywords, value: unknown): string | undefined {
+function limitViolation(part: Keywords, value: unknown): string | undefined {
   if (typeof value === "number") {
     for (const [keyword, holds, words] of numberLimits) {
       const limit = part[keyword];
@@ -252,20 +252,20 @@ function limitFault(part: Keywords, value: unknown): string | undefined {
     return undefined;
   }
   if (typeof value === "string") {
-    return countFault(part, "Length", () => Array.from(value).length, "characters");
+    return countViolation(part, "Length", () => Array.from(value).length, "characters");
   }
   if (typeof value !== "object" || value === null) return undefined;
   if (!Array.isArray(value)) {
-    return countFault(part, "Properties", () => Object.keys(value).length, "members");
+    return countViolation(part, "Properties", () => Object.keys(value).length, "members");
   }
   if (part["uniqueItems"] === true) {
     const distinct = new Set(value.map((each) => JSON.stringify(each)));
     if (distinct.size < value.length) return "must not have equal items";
   }
-  return countFault(part, "Items", () => value.length, "items");
+  return countViolation(part, "Items", () => value.length, "items");
 }
 
-function countFault(
+function countViolation(
   part: Keywords,
   name: string,
   count: () => number,

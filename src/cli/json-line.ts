@@ -1,4 +1,4 @@
-/** JSON line: what is wrong with a line that is not one JSON text, and what to do about it. */
+/** Explains why a line is not one JSON text, and suggests a fix. */
 
 /** Typed or pasted in place of `"`, which shells and word processors replace. */
 const otherQuotes = /['\u2018-\u201f\u00ab\u00bb]/;
@@ -12,10 +12,10 @@ export function faultOfJsonLine(line: string, parserError: string): string {
   // V8 names no position when the text ends too early.
   const position = Number(/ at position (\d+)/.exec(parserError)?.[1] ?? text.length);
   if (/after JSON at/.test(parserError)) {
-    return surplusFault(text, text.slice(position).trimStart());
+    return explainSurplus(text, text.slice(position).trimStart());
   }
   if (/ at position |end of JSON/.test(parserError) && position >= text.length) {
-    return `the value does not end on this line, and each message needs one line; ${cureOf(text)}`;
+    return `the value does not end on this line, and each message needs one line; ${remedyOf(text)}`;
   }
   if (!/^\s*(?:["\d{[]|-\d|(?:true|false|null)\b)/.test(text)) {
     const isQuoted = otherQuotes.test(text.trimStart().charAt(0));
@@ -38,19 +38,21 @@ const titleAdvice =
   "each line has to be a JSON value, so leave out titles and comments; " +
   `plain text needs a topic that ends in string_UTF-8, and ${tableAdvice}`;
 
-function surplusFault(text: string, surplus: string): string {
+function explainSurplus(text: string, surplus: string): string {
   if (/^,\s*$/.test(surplus)) {
     return "a comma follows the value; leave out the commas between lines";
   }
   if (surplus.startsWith(",")) {
     const isTable = !/^\s*[{[]/.test(text);
-    const cure = isTable ? tableAdvice : "give each a line of its own, without commas between";
-    return `more than one value on this line; ${cure}`;
+    const remedy = isTable ? tableAdvice : "give each a line of its own, without commas between";
+    return `more than one value on this line; ${remedy}`;
   }
-  return `more than one value on this line; ${cureOf("")}`;
+  return `more than one value on this line; ${remedyOf("")}`;
 }
 
-function cureOf(text: string): string {
-  const cure = "jq -c . writes each value on a line of its own";
-  return text.trimStart().startsWith("[") ? `${cure}, and jq -c ".[]" each item of a list` : cure;
+function remedyOf(text: string): string {
+  const remedy = "jq -c . writes each value on a line of its own";
+  return text.trimStart().startsWith("[")
+    ? `${remedy}, and jq -c ".[]" each item of a list`
+    : remedy;
 }

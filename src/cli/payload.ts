@@ -24,13 +24,13 @@ const binaryCodecNames: ReadonlySet<string> = new Set([
   "structured-clone",
 ]);
 
-/** A topic or pattern of MQTT as it is written here: with dots, `*` and `>`. */
+/** Converts an MQTT topic or pattern to plexo's syntax, with dots, `*` and `>`. */
 export function ownTopicOf(topic: string): string {
   const parts = topic.split("/").map((part) => (part === "#" ? ">" : part === "+" ? "*" : part));
   return parts.join(".");
 }
 
-/** True for the codecs of plexo, compressed or encrypted too, which adds to the name after a `_`. */
+/** True for the codecs of plexo, also with the suffix (after `_`) of compression or encryption. */
 export function isKnownCodec(codecName: string): boolean {
   const known = ["json", stringCodec.name, ...binaryCodecNames];
   return known.some((each) => `${codecName}_`.startsWith(`${each}_`));
@@ -146,17 +146,17 @@ export async function payloadReaderOf(
   const known = [...readers.keys(), "msgpack", "cbor", ...others].join(", ");
   const own = ownTopicOf(topic);
   const proposal = readers.has(codecNameOf(own)) ? own : `${own}.json`;
-  const fault = isKnownCodec(codecName)
+  const problem = isKnownCodec(codecName)
     ? `has the codec ${codecName}, which cannot be typed in`
     : `does not end in a codec that can be typed in, such as ${proposal}`;
-  throw new UsageError(`topic ${topic} ${fault}; a topic to send to ends in one of: ${known}`, {
+  throw new UsageError(`topic ${topic} ${problem}; a topic to send to ends in one of: ${known}`, {
     details: { topic, codecName },
   });
 }
 
 /** Checks that the text is JSON, but sends it unchanged, so that no number is rounded. */
 function readJsonLine(line: string): Uint8Array | undefined {
-  // Files that were joined have byte order marks in the middle.
+  // Concatenated files have byte order marks in the middle.
   const text = line.replace(/^\ufeff/, "");
   if (text.trim() === "") return undefined;
   checkJson(text, faultOfJsonLine);
@@ -187,7 +187,7 @@ function readHexLine(line: string): Uint8Array {
   return new Uint8Array(Buffer.from(digits, "hex"));
 }
 
-/** @param explain Adds to the parser's message what the user can do. */
+/** @param explain Adds a remedy to the parser's message. */
 function checkJson(
   text: string,
   explain = (_text: string, parserError: string): string => parserError,

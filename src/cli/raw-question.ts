@@ -1,8 +1,8 @@
-/** Raw question: a question whose types are not known here, so that it consists of bytes. */
+/** Creates a `Question` of raw bytes for request and reply types that the command does not know. */
 import { type Neuron, Question, UsageError } from "plexo";
 import { isWhole, rawNeuron } from "./raw-neuron.ts";
 
-/** @throws {UsageError} if one of them is not a whole topic, or both are the same. */
+/** @throws {UsageError} if a topic is incomplete, or both are the same. */
 export function rawQuestion(topic: string, answerTopic: string): Question<Uint8Array, Uint8Array> {
   return new Question(neuronOf(topic), neuronOf(answerTopic));
 }
@@ -15,7 +15,7 @@ function neuronOf(topic: string): Neuron<Uint8Array> {
   });
 }
 
-/** The default topic of answers: `dev.brewery.StockAnswer.json`. */
+/** Returns the default topic of replies: `dev.brewery.StockAnswer.json`. */
 export function usualAnswerTopic(topic: string): string {
   const end = topic.lastIndexOf(".");
   return end === -1 ? topic : `${topic.slice(0, end)}Answer${topic.slice(end)}`;

@@ -1,4 +1,4 @@
-/** Readings: how the messages of each sender are read, if their codec needs its schema or a library. */
+/** Provides a decoder for each sender's messages, if their codec needs a schema or a library. */
 import { ClosedError, type Impulse, type Plexus } from "plexo";
 import type { Network, NetworkType, SchemaText } from "plexo/network";
 import { reasonOf } from "../text/cause.ts";
@@ -7,63 +7,68 @@ import { type Decoder, isDecodable, makeDecoder, needsSchema } from "./decoder.t
 import { codecNameOf } from "./payload.ts";
 
 export interface Reading {
-  /** Resolves when it is decided how to read the messages; undefined from then on. */
+  /** Resolves when the decoder is loaded or known to be unavailable; undefined from then on. */
   readonly ready: Promise<void> | undefined;
-  /** Undefined if only the codec's name says what payloads are. */
+  /**
+   * Undefined if there is no decoder, so that the name of the codec decides how payloads are
+   * printed.
+   */
   readonly decode: Decoder | undefined;
 }
 
 const plain: Reading = { ready: undefined, decode: undefined };
 
 /** How long messages wait for the schema of their sender. */
-const lookMsMax = 1_000;
-/** Beyond it the oldest is forgotten, and made again when it is needed. */
-const readingsMax = 10_000;
+const lookupMsMax = 1_000;
+/** Beyond this count, the oldest decoder is evicted, and created again when it is needed. */
+const decodingsMax = 10_000;
 
 export class Readings {
   readonly #plexus: Plexus;
-  readonly #tell: (line: string) => void;
-  readonly #learning = new Map<string, LearnedReading>();
-  readonly #news = new News();
+  readonly #report: (line: string) => void;
+  readonly #bySender = new Map<string, LazyDecoding>();
+  readonly #repeats = new News();
   #network: Promise<Network> | undefined;
 
-  /** @param tell Called once for each topic whose payloads cannot be decoded, with the remedy. */
-  constructor(plexus: Plexus, tell: (line: string) => void) {
+  /** @param report Called once for each topic whose payloads cannot be decoded, with the remedy. */
+  constructor(plexus: Plexus, report: (line: string) => void) {
     this.#plexus = plexus;
-    this.#tell = tell;
+    this.#report = report;
   }
 
-  /** How to read a message. With the first one of a sender, it begins to look for the schema. */
+  /**
+   * Returns the decoding for a message. A sender's first message starts the lookup of its schema.
+   */
   of({ topic, id }: Pick<Impulse, "topic" | "id">): Reading {
     const codecName = codecNameOf(topic);
     if (!isDecodable(codecName)) return plain;
-    // A schema is only valid for the sender that provides it: another one may turn bytes into a wrong
-    // value.
+    // A schema is valid only for the sender that announces it. The schema of another sender may
+    // decode the bytes to a wrong value.
     const sender = needsSchema(codecName) ? id?.origin.toString(16).padStart(16, "0") : "";
     const key = keyOf(topic, sender);
-    let reading = this.#learning.get(key);
+    let reading = this.#bySender.get(key);
     if (reading === undefined) {
-      reading = new LearnedReading(codecName, (why) => this.#tellOnce(topic, why));
+      reading = new LazyDecoding(codecName, (why) => this.#reportOnce(topic, why));
       this.#add(key, reading);
-      if (sender === "") reading.learn();
+      if (sender === "") reading.load();
       else if (sender === undefined) reading.giveUp();
-      else void this.#look(topic, reading);
+      else void this.#lookUpSchema(topic, reading);
     }
     return reading;
   }
 
-  #add(key: string, reading: LearnedReading): void {
-    const [oldest] = this.#learning.keys();
-    if (oldest !== undefined && this.#learning.size >= readingsMax) this.#learning.delete(oldest);
-    this.#learning.set(key, reading);
+  #add(key: string, reading: LazyDecoding): void {
+    const [oldest] = this.#bySender.keys();
+    if (oldest !== undefined && this.#bySender.size >= decodingsMax) this.#bySender.delete(oldest);
+    this.#bySender.set(key, reading);
   }
 
-  async #look(topic: string, reading: LearnedReading): Promise<void> {
+  async #lookUpSchema(topic: string, reading: LazyDecoding): Promise<void> {
     this.#network ??= this.#openNetwork();
     try {
       const network = await this.#network;
-      setTimeout(() => reading.giveUp(), lookMsMax).unref();
-      this.#learn(topic, network.type(topic));
+      setTimeout(() => reading.giveUp(), lookupMsMax).unref();
+      this.#load(topic, network.type(topic));
     } catch (cause) {
       // The command has ended meanwhile.
       if (!(cause instanceof ClosedError)) throw cause;
@@ -74,22 +79,23 @@ export class Readings {
     const { Network } = await import("plexo/network");
     const network = new Network(this.#plexus);
     network.on("change", (change) => {
-      if (change.kind === "type") this.#learn(change.topic, change.type);
+      if (change.kind === "type") this.#load(change.topic, change.type);
     });
     return network;
   }
 
-  #learn(topic: string, type: NetworkType | undefined): void {
+  #load(topic: string, type: NetworkType | undefined): void {
     for (const { node, schema } of type?.senders ?? []) {
-      const reading = this.#learning.get(keyOf(topic, node));
-      // Another notation is that of a codec with the same name, which is not known here.
-      if (schema?.notation === codecNameOf(topic)) reading?.learn(schema);
+      const reading = this.#bySender.get(keyOf(topic, node));
+      // A different notation belongs to an unknown codec with the same name.
+      if (schema?.notation === codecNameOf(topic)) reading?.load(schema);
       else reading?.forget();
     }
   }
 
-  #tellOnce(topic: string, why: string): void {
-    if (this.#news.isNew("undecoded", topic)) this.#tell(`${topic} is printed as bytes: ${why}`);
+  #reportOnce(topic: string, why: string): void {
+    if (this.#repeats.isNew("undecoded", topic))
+      this.#report(`${topic} is printed as bytes: ${why}`);
   }
 }
 
@@ -97,18 +103,18 @@ function keyOf(topic: string, sender = "nobody"): string {
   return `${topic} ${sender}`;
 }
 
-class LearnedReading implements Reading {
+class LazyDecoding implements Reading {
   ready: Promise<void> | undefined;
   decode: Decoder | undefined;
   readonly #codecName: string;
-  readonly #tell: (why: string) => void;
-  #hasLearned = false;
+  readonly #report: (why: string) => void;
+  #hasSchema = false;
   #isForgotten = false;
   #decide = (): void => {};
 
-  constructor(codecName: string, tell: (why: string) => void) {
+  constructor(codecName: string, report: (why: string) => void) {
     this.#codecName = codecName;
-    this.#tell = tell;
+    this.#report = report;
     this.ready = new Promise((resolve) => {
       this.#decide = () => {
         this.ready = undefined;
@@ -117,33 +123,35 @@ class LearnedReading implements Reading {
     });
   }
 
-  /** Takes the schema, even after it was given up, because a slow network may bring it later. */
-  learn(schema?: SchemaText): void {
-    // A sender provides the same one as long as it runs, or stops providing any.
-    if (this.#hasLearned) return;
-    this.#hasLearned = true;
+  /** Accepts the schema even after `giveUp`, because a slow network may deliver it late. */
+  load(schema?: SchemaText): void {
+    // A sender never changes its schema while it runs; it can only stop announcing one.
+    if (this.#hasSchema) return;
+    this.#hasSchema = true;
     void makeDecoder(this.#codecName, schema)
       .then(
         (decode) => {
           if (!this.#isForgotten) this.decode = decode;
         },
-        (cause: unknown) => this.#tell(reasonOf(cause)),
+        (cause: unknown) => this.#report(reasonOf(cause)),
       )
       .then(this.#decide);
   }
 
-  /** The sender no longer provides its schema, because it also uses another one now. */
+  /**
+   * Drops the decoder: the sender has stopped announcing its schema, because it now uses several.
+   */
   forget(): void {
-    if (!this.#hasLearned || this.#isForgotten) return;
+    if (!this.#hasSchema || this.#isForgotten) return;
     this.#isForgotten = true;
     this.decode = undefined;
-    this.#tell("its sender has several schemas for it; give each version a type of its own");
+    this.#report("its sender has several schemas for it; give each version a type of its own");
   }
 
   /** Prints bytes from now on, until a schema is known. */
   giveUp(): void {
-    if (this.#hasLearned) return;
-    this.#tell(
+    if (this.#hasSchema) return;
+    this.#report(
       "its sender does not provide the schema; programs with plexo 0.2 or later do, unless they set " +
         "visibility or have several schemas for one type",
     );

@@ -9,7 +9,7 @@ import { exitCodes, type Shell } from "./shell.ts";
 export const needs = ["backward", "forward", "both"] as const;
 export type Need = (typeof needs)[number];
 
-/** Places have the form `MODULE#EXPORT`. */
+/** `older` and `newer` have the form `MODULE#EXPORT`. */
 export interface SchemaRequest {
   readonly older: string;
   readonly newer: string | undefined;
@@ -17,25 +17,25 @@ export interface SchemaRequest {
 }
 
 /**
- * With one place, prints its schema, or lists the neurons of the module if the place names no export.
- * With two, the older one first, tells whether they understand each other.
+ * With one argument, prints its schema, or lists the neurons of the module if it names no export.
+ * With two, the older one first, prints whether they are compatible.
  * @returns The exit code: `failed` if they are not as compatible as needed.
  * @throws {UsageError} if there is no such module, export or schema, or no neuron at all.
  */
 export async function schema({ older, newer, need }: SchemaRequest, shell: Shell): Promise<number> {
-  const answer = newer === undefined ? await shown(older) : await compared(older, newer, need);
+  const result = newer === undefined ? await show(older) : await compare(older, newer, need);
   const output = new LineOutput(shell.stdout);
-  void output.write(answer.text);
+  void output.write(result.text);
   await output.finish();
-  return answer.exitCode;
+  return result.exitCode;
 }
 
-interface Answer {
+interface Result {
   readonly text: string;
   readonly exitCode: number;
 }
 
-async function shown(place: string): Promise<Answer> {
+async function show(place: string): Promise<Result> {
   if (place.includes("#"))
     return { text: textOf(place, await neuronAt(place)), exitCode: exitCodes.done };
   const neurons = await neuronsOf(place);
@@ -50,7 +50,7 @@ async function shown(place: string): Promise<Answer> {
   return { text: lines.join("\n"), exitCode: exitCodes.done };
 }
 
-async function compared(older: string, newer: string, need: Need): Promise<Answer> {
+async function compare(older: string, newer: string, need: Need): Promise<Result> {
   const verdict = compatible(await neuronAt(older), await neuronAt(newer));
   const exitCode = holds(verdict, need) ? exitCodes.done : exitCodes.failed;
   return { text: linesOf(verdict).join("\n"), exitCode };

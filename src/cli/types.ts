@@ -7,7 +7,8 @@ import { lookAtNetwork, tellNothing, type ViewOptions } from "./view.ts";
 /**
  * Prints the file.
  * @param pattern Only topics that match.
- * @returns The exit code: a failure if there are none, so that no empty file passes for a good one.
+ * @returns The exit code: a failure if no type matches, so that an empty file is not taken for
+ *   success.
  * @throws as `lookAtNetwork`. @throws {TransportError} also if the output cannot be written.
  */
 export async function types(pattern: string, options: ViewOptions, shell: Shell): Promise<number> {

@@ -1,4 +1,7 @@
-/** The entry point `plexo/network`: what is on the network, as data. */
+/**
+ * The entry point `plexo/network`: discovers the programs and types on a network, and diagnoses
+ * them.
+ */
 export type { LinkDescription, SchemaText } from "../plexus/network/description.ts";
 export {
   Network,

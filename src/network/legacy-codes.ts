@@ -1,4 +1,4 @@
-/** Legacy codes: plexo 0.2 sends no codes with its troubles, so they are derived from its phrases. */
+/** Derives incident codes from the messages of plexo 0.2, which sends no codes. */
 import type { IncidentCode } from "../incident.ts";
 
 /** `plexo why` of that release searches for the same phrases, so messages have to keep them. */

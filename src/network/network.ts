@@ -1,4 +1,4 @@
-/** Network (plain term: overview): which plexuses there are, and which types they exchange. */
+/** A live view of the plexuses on a network, and of the types that they exchange. */
 import { checkFunction, wrongArgument } from "../checks/given.ts";
 import { systemClock } from "../io/clock.ts";
 import {
@@ -9,7 +9,7 @@ import {
   type SchemaText,
   type TypeDescription,
 } from "../plexus/network/description.ts";
-import type { Trouble as ToldTrouble } from "../plexus/network/troubles.ts";
+import type { Trouble as ReportedTrouble } from "../plexus/network/troubles.ts";
 import type { Plexus } from "../plexus.ts";
 import type { State, StateEntry, StateReadiness } from "../state.ts";
 import type { Subscription } from "../subscription.ts";
@@ -24,8 +24,8 @@ export interface NetworkNode extends Omit<NodeDescription, "kind" | "clockMs"> {
 }
 
 /**
- * Where a node is: its transports, each with what separates it from others at the same address, such
- * as a NATS prefix.
+ * Returns the addresses of a node: its transports, each with what separates it from others at the
+ * same address, such as a NATS prefix.
  */
 export function placesOf({ transports, links }: NetworkNode): readonly string[] {
   return transports.map((each, index) => {
@@ -34,21 +34,21 @@ export function placesOf({ transports, links }: NetworkNode): readonly string[] 
   });
 }
 
-/** A type that somebody sends or listens to. */
+/** A type that at least one node sends or subscribes to. */
 export interface NetworkType {
   readonly topic: string;
   readonly senders: readonly TypeSender[];
   readonly listeners: readonly TypeListener[];
-  /** Messages a second, of all senders; undefined while that is not known. */
+  /** Messages per second, summed over all senders; undefined until a rate is known. */
   readonly perSecond: number | undefined;
   /**
    * True if messages arrive although `senders` is empty: they come from a program that does not
    * describe itself. `perSecond` is then the rate at a listener.
    */
   readonly hasUnknownSender?: true;
-  /** When the last one was sent; undefined if none was since you began to look. */
+  /** When the last message was sent; undefined if none was since this `Network` was created. */
   readonly lastSent: Date | undefined;
-  /** Describes its values; from a sender, if one has provided it. */
+  /** The schema of its values. That of a sender takes precedence over that of a listener. */
   readonly schema: SchemaText | undefined;
 }
 
@@ -59,7 +59,7 @@ export interface TypeSender {
   readonly sentCount: number;
   readonly perSecond: number | undefined;
   readonly lastSent: Date | undefined;
-  /** How many receivers it has, not counting those that only watch; undefined if it cannot know. */
+  /** The number of its receivers, without passive ones; undefined if it cannot count them. */
   readonly receiverCount: number | undefined;
   /** Its transports whose filters exclude the type. */
   readonly withheldFrom: readonly string[];
@@ -74,53 +74,53 @@ export interface TypeWaiter {
   readonly awaitedCount: number;
 }
 
-/** A node that reacts to a type. */
+/** A node that subscribes to a type, or handles requests of it. */
 export interface TypeListener {
   /** The `id` of a node. */
   readonly node: string;
   readonly reactantCount: number;
-  /** The topic of its answers to questions of this type; undefined if it answers none. */
+  /** The topic of its replies to requests of this type; undefined if it is not a responder. */
   readonly answerTopic: string | undefined;
-  /** How often they were called. */
+  /** How often its reactants (handlers) were called. */
   readonly deliveredCount: number;
-  /** For how long none of them has finished; undefined if none is busy. */
+  /** How long its reactants have gone without finishing a call; undefined if none is busy. */
   readonly busyMs: number | undefined;
-  /** How many messages wait for them. */
+  /** The number of messages in the queues of its reactants. */
   readonly waitingCount: number;
   /** Its transports whose filters exclude the type. */
   readonly withheldFrom: readonly string[];
   readonly schema: SchemaText | undefined;
 }
 
-/** A pattern that a node wants. */
+/** A pattern that a node subscribes to or forwards. */
 export interface NodePattern {
   readonly node: string;
   readonly pattern: TopicPattern;
-  /** False if it only forwards what matches. */
+  /** False if the node only forwards the matching messages. */
   readonly isListened: boolean;
 }
 
-/** What has gone wrong at a node recently. Equal incidents are one trouble. */
-export interface Trouble extends Omit<ToldTrouble, "lastMs"> {
+/** A recent problem at a node. Equal incidents are merged into one `Trouble`. */
+export interface Trouble extends Omit<ReportedTrouble, "lastMs"> {
   /** The `id` of the node. */
   readonly node: string;
-  /** When it last happened, by the clock of this computer. */
+  /** When it last happened, by the clock of this machine. */
   readonly last: Date;
 }
 
-/** The new state of what has changed. */
+/** An event of `Network.on("change")`, with the new state of the nodes or of one type. */
 export type NetworkChange =
   | { readonly kind: "nodes"; readonly nodes: readonly NetworkNode[] }
-  /** `type` is undefined if nobody uses it any more. */
+  /** `type` is undefined if no node uses the type any more. */
   | { readonly kind: "type"; readonly topic: string; readonly type: NetworkType | undefined };
 
-/** How long `ready` waits for a plexus that is still writing out its schemas. */
+/** How long `ready` waits for a plexus that is still serializing its schemas. */
 const partialMsMax = 20_000;
 const partialCheckMs = 50;
 
 /**
- * What the plexuses of a network say about themselves and their types, this one included. They do so
- * only while somebody looks, so close it when you are done.
+ * A live view of the plexuses on a network, including this one, and of their types. Plexuses
+ * publish their descriptions only while they are observed, so close it when you are done.
  *
  * ```ts
  * const network = new Network(plexus);
@@ -131,9 +131,9 @@ const partialCheckMs = 50;
  */
 export class Network implements Disposable {
   readonly #state: State<Description>;
-  /** When troubles have arrived: the clocks of other computers may be wrong. */
+  /** When each list of troubles arrived, because the clocks of other machines may be wrong. */
   readonly #arrivedMs = new WeakMap<Description, number>();
-  /** The same for the descriptions of nodes, by the monotonic clock. */
+  /** When each description of a node arrived, by the monotonic clock. */
   readonly #nodeArrivedMs = new WeakMap<Description, number>();
   readonly #samples = new Samples();
   #isClosed = false;
@@ -143,19 +143,22 @@ export class Network implements Disposable {
   constructor(plexus: Plexus) {
     this.#state = plexus.state(networkNeuron);
     this.#state.on("change", ({ key }) => {
-      if (key === keyOf.node) for (const { value } of this.#living(key)) this.#nodeArrivalOf(value);
+      if (key === keyOf.node)
+        for (const { value } of this.#liveEntries(key)) this.#nodeArrivalOf(value);
       else if (!key.includes(" ")) this.samplesOf(key);
       else if (key.endsWith(keyOf.troubles())) {
-        for (const { value } of this.#living(key)) this.#arrivalOf(value);
+        for (const { value } of this.#liveEntries(key)) this.#arrivalOf(value);
       }
     });
   }
 
-  /** Resolves when all who could be asked have answered. Rejects if it is closed first. */
+  /**
+   * Resolves when all reachable plexuses have described themselves. Rejects if closed before that.
+   */
   get ready(): Promise<StateReadiness> {
     if (this.#ready === undefined) {
       this.#ready = this.#whenDescribed();
-      // As with a state, closing is no unhandled rejection.
+      // As with a `State`, closing must not cause an unhandled rejection.
       this.#ready.catch(() => {});
     }
     return this.#ready;
@@ -175,7 +178,7 @@ export class Network implements Disposable {
   /** The plexuses, sorted by name. */
   get nodes(): readonly NetworkNode[] {
     const nodes: NetworkNode[] = [];
-    for (const { value, sender } of this.#living("")) {
+    for (const { value, sender } of this.#liveEntries("")) {
       if (value.kind !== "node") continue;
       const { kind: _, clockMs: _clockMs, ...node } = value;
       nodes.push({ id: sender, ...node });
@@ -187,7 +190,7 @@ export class Network implements Disposable {
 
   /** The types, sorted by topic. */
   get types(): readonly NetworkType[] {
-    // Other keys are no topics.
+    // `type` returns undefined for keys that are not topics.
     return [...this.#state.keys()].toSorted(compare).flatMap((key) => this.type(key) ?? []);
   }
 
@@ -200,13 +203,13 @@ export class Network implements Disposable {
     return this.types.filter(({ topic }) => matches(pattern, topic));
   }
 
-  /** One type; undefined if nobody uses it. */
+  /** Returns one type; undefined if no node uses it. */
   type(topic: string): NetworkType | undefined {
     const senders: TypeSender[] = [];
     const listeners: TypeListener[] = [];
     const arrivalRates: number[] = [];
     const schemas = this.#schemasOf(topic);
-    for (const { value, sender: node } of this.#living(topic)) {
+    for (const { value, sender: node } of this.#liveEntries(topic)) {
       if (value.kind !== "type") continue;
       const schema = schemas.get(node);
       if (value.sentCount > 0) senders.push(senderOf(node, value, schema));
@@ -231,11 +234,11 @@ export class Network implements Disposable {
   }
 
   /**
-   * What has gone wrong with a type or, without `topic`, with connections; the latest of each node
-   * last.
+   * Returns the recent problems with a type or, without `topic`, with connections. Those of each
+   * node are listed oldest first.
    */
   troubles(topic?: string): readonly Trouble[] {
-    return this.#living(keyOf.troubles(topic)).flatMap(({ value, sender: node }) => {
+    return this.#liveEntries(keyOf.troubles(topic)).flatMap(({ value, sender: node }) => {
       if (value.kind !== "troubles") return [];
       const { toldMs } = value;
       const isLegacy = this.clockOf(node) === undefined;
@@ -249,7 +252,7 @@ export class Network implements Disposable {
 
   /** The nodes whose `ready` waits for receivers of a type. */
   waiting(topic: string): readonly TypeWaiter[] {
-    return this.#living(topic).flatMap(({ value, sender: node }) => {
+    return this.#liveEntries(topic).flatMap(({ value, sender: node }) => {
       const awaitedCount = value.kind === "type" ? value.awaitedCount : undefined;
       return awaitedCount === undefined ? [] : { node, awaitedCount };
     });
@@ -257,7 +260,7 @@ export class Network implements Disposable {
 
   /** The nodes that forward a type from one network to another. */
   forwarders(topic: string): readonly string[] {
-    return this.#living(topic).flatMap(({ value, sender: node }) => {
+    return this.#liveEntries(topic).flatMap(({ value, sender: node }) => {
       return value.kind === "type" && value.isForwarded === true ? node : [];
     });
   }
@@ -265,7 +268,7 @@ export class Network implements Disposable {
   /** @internal */
   get patterns(): readonly NodePattern[] {
     return [...this.#state.keys()].filter(isPattern).flatMap((pattern) => {
-      return this.#living(pattern).flatMap(({ value, sender: node }) => {
+      return this.#liveEntries(pattern).flatMap(({ value, sender: node }) => {
         if (value.kind !== "type" || value.patternUse === undefined) return [];
         return { node, pattern, isListened: value.patternUse === "listens" };
       });
@@ -275,7 +278,7 @@ export class Network implements Disposable {
   /** @internal The recent descriptions of a type, by node. */
   samplesOf(topic: string): ReadonlyMap<string, SampleSeries> {
     const current = new Map<string, TypeDescription>();
-    for (const { value, sender } of this.#living(topic)) {
+    for (const { value, sender } of this.#liveEntries(topic)) {
       if (value.kind === "type") current.set(sender, value);
     }
     return this.#samples.update(topic, current, systemClock.nowMs());
@@ -288,7 +291,7 @@ export class Network implements Disposable {
     return value.clockMs + systemClock.nowMs() - this.#nodeArrivalOf(value);
   }
 
-  /** @internal A time of this program's monotonic clock since which a node has been observed. */
+  /** @internal When the description of a node arrived, by this program's monotonic clock. */
   seenSinceMs(node: string): number | undefined {
     const value = this.#nodeOf(node);
     return value && this.#nodeArrivalOf(value);
@@ -296,7 +299,7 @@ export class Network implements Disposable {
 
   /** Calls `listener` when a plexus joins or leaves, and when something about a type changes. */
   on(event: "change", listener: (change: NetworkChange) => unknown): Subscription {
-    // The type allows no other event, but a program may not have been checked.
+    // The type allows no other event, but JavaScript callers are not type-checked.
     if ((event as string) !== "change") {
       throw wrongArgument("the event given to on", event, '"change"');
     }
@@ -304,12 +307,12 @@ export class Network implements Disposable {
     const gone = new Set<string>();
     return this.#state.on("change", ({ key }) => {
       if (key === keyOf.node) return listener({ kind: "nodes", nodes: this.nodes });
-      // The troubles with connections are of no type, and neither are patterns.
+      // Connection problems and patterns belong to no type.
       if (key.startsWith(" ") || isPattern(key)) return undefined;
       const [topic = ""] = key.split(" ");
       const type = this.type(topic);
       if (type !== undefined) gone.delete(topic);
-      // What is said of a type has several keys, which go together.
+      // A type has several keys, which are removed together. Report its removal only once.
       else if (gone.has(topic)) return undefined;
       else {
         if (gone.size === 0) queueMicrotask(() => gone.clear());
@@ -319,7 +322,7 @@ export class Network implements Disposable {
     });
   }
 
-  /** Stops looking. What is known stays readable. */
+  /** Stops observing the network. The last known state stays readable. */
   close(): void {
     this.#isClosed = true;
     this.#state.close();
@@ -336,7 +339,7 @@ export class Network implements Disposable {
   }
 
   #nodeOf(node: string): NodeDescription | undefined {
-    const { value } = this.#living(keyOf.node).find(({ sender }) => sender === node) ?? {};
+    const { value } = this.#liveEntries(keyOf.node).find(({ sender }) => sender === node) ?? {};
     return value?.kind === "node" ? value : undefined;
   }
 
@@ -346,10 +349,10 @@ export class Network implements Disposable {
     return known;
   }
 
-  /** By sender. */
+  /** Returns the schemas by node id. */
   #schemasOf(topic: string): ReadonlyMap<string, SchemaText> {
     const schemas = new Map<string, SchemaText>();
-    for (const { value, sender } of this.#living(keyOf.schema(topic))) {
+    for (const { value, sender } of this.#liveEntries(keyOf.schema(topic))) {
       if (value.kind !== "schema") continue;
       const { notation, text, typeName, descriptorSet } = value;
       const descriptors = descriptorSet === undefined ? {} : { typeName, descriptorSet };
@@ -358,15 +361,15 @@ export class Network implements Disposable {
     return schemas;
   }
 
-  /** What those plexuses say that are still there. */
-  #living(key: string): LivingEntry[] {
-    return this.#state.all(key).filter((entry): entry is LivingEntry => {
+  /** Returns the entries of the plexuses that are still online. */
+  #liveEntries(key: string): LiveEntry[] {
+    return this.#state.all(key).filter((entry): entry is LiveEntry => {
       return !entry.isStale && entry.sender !== undefined;
     });
   }
 }
 
-type LivingEntry = StateEntry<Description> & { readonly sender: string };
+type LiveEntry = StateEntry<Description> & { readonly sender: string };
 
 function senderOf(
   node: string,

@@ -1,4 +1,4 @@
-/** Samples: the recent descriptions of each type, so that counts can be compared. */
+/** Keeps the recent descriptions of each type, so that their counters can be compared over time. */
 import type { TypeDescription } from "../plexus/network/description.ts";
 
 /** What happened within this time counts as happening now. */
@@ -12,7 +12,9 @@ interface Sample {
   readonly value: TypeDescription;
 }
 
-/** Oldest first. Only the first one may be older than the window: it was current at its start. */
+/**
+ * Oldest first. Only the first sample may predate the window: it was current when the window began.
+ */
 export type SampleSeries = readonly [Sample, ...Sample[]];
 
 export class Samples {
@@ -33,7 +35,7 @@ export class Samples {
       const samples = [...(before?.get(node) ?? [])];
       if (samples.at(-1)?.value !== value) samples.push({ atMs: nowMs, value });
       const start = samples.findLastIndex(({ atMs }) => atMs <= nowMs - windowMs);
-      // "as": the last one always stays.
+      // "as": the slice always keeps the last sample.
       byNode.set(node, samples.slice(Math.max(0, start)).slice(-samplesMax) as [Sample]);
     }
     if (byNode.size === 0) this.#byTopic.delete(topic);

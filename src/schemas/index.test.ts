@@ -182,8 +182,8 @@ describe("loadTranscoder", () => {
   });
 
   test.each([
-    pickleCodec({ count: "number" }),
-    structuredCloneCodec({ count: "number" }),
+    pickleCodec("number"),
+    structuredCloneCodec("number"),
     compressedCodec(jsonCodec(reading)),
   ])("there is none for $name, but its schema can be compared", async (codec) => {
     await expect(transcoderOf(codec)).rejects.toThrow(/no transcoder/);

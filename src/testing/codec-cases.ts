@@ -1,5 +1,5 @@
 /**
- * The rules for every codec, as a list of cases for any test runner:
+ * The conformance suite for codecs, as a list of cases for any test runner:
  *
  *     for (const { name, run } of codecCases) test(name, () => run(subject));
  */
@@ -34,11 +34,11 @@ export interface CodecSubject<T> {
    * values.
    */
   readonly bytesVary?: boolean;
-  /** Tells whether two values are the same to a receiver. Default: deep strict equality. */
+  /** Returns whether two values are equivalent for a receiver. Default: deep strict equality. */
   readonly same?: (left: T, right: T) => boolean;
   /**
-   * How many generated values each rule is tried with; there are twice as many random bytes, and up to
-   * five times as many cuts. Default: 100.
+   * The number of generated values for each rule. The suite also tries twice as many random
+   * payloads, and up to five times as many truncations. Default: 100.
    */
   readonly tries?: number;
 }
@@ -291,7 +291,7 @@ function assertAlike<T>(subject: CodecSubject<T>, actual: Uint8Array, expected: 
 function assertEqualBytes(actual: Uint8Array, expected: Uint8Array, name = "bytes"): void {
   const isSame =
     actual.length === expected.length && actual.every((byte, index) => byte === expected[index]);
-  // Checked first: to show the bytes of every message takes longer than to compare them.
+  // Checked first, because formatting the bytes of every message takes longer than comparing them.
   if (isSame) return;
   assert.fail(`${name}: ${show(actual)} where ${show(expected)} should be`);
 }

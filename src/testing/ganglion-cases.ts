@@ -1,5 +1,5 @@
 /**
- * The rules for every ganglion, as a list of cases for any test runner:
+ * The conformance suite for ganglia (transports), as a list of cases for any test runner:
  *
  *     for (const { name, run } of ganglionCasesFor(capabilities)) {
  *       test(name, async () => {
@@ -42,8 +42,8 @@ export const ganglionCases: readonly GanglionCase[] = [
 ];
 
 /**
- * Those that a ganglion with these capabilities has to pass: by itself, and once more inside a
- * plexus, which uses another part of it.
+ * Returns the cases that a ganglion with these capabilities has to pass: once alone, and once
+ * inside a plexus, which uses other methods of the ganglion.
  */
 export function ganglionCasesFor(capabilities: Capabilities): GanglionCase[] {
   const inside = ganglionCasesAlone(inPlexus(capabilities));
@@ -56,7 +56,7 @@ export function ganglionCasesFor(capabilities: Capabilities): GanglionCase[] {
   ];
 }
 
-/** Those that it has to pass by itself. */
+/** Returns the cases that the ganglion has to pass without a plexus. */
 export function ganglionCasesAlone(capabilities: Capabilities): GanglionCase[] {
   return ganglionCases.filter(
     ({ needs = [], lacks }) =>

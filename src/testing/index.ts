@@ -1,3 +1,4 @@
+/** The entry point `plexo/testing`: conformance suites for codecs and ganglia, and a simulated network. */
 export type { Machine } from "../protocol/machine.ts";
 export { type CodecCase, type CodecSubject, codecCases, type GoldenBytes } from "./codec-cases.ts";
 export {

@@ -1,4 +1,4 @@
-/** Random: reproducible random numbers from a seed. */
+/** Generates reproducible random numbers from a seed. */
 
 export class Random {
   #a: number;

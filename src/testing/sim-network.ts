@@ -1,4 +1,4 @@
-/** SimNetwork: tests protocols under reproducible faults in virtual time. */
+/** A simulated network that tests protocols under reproducible faults in virtual time. */
 import { UsageError } from "../errors.ts";
 import { Random } from "./random.ts";
 import { EventQueue } from "./sim/event-queue.ts";
@@ -18,8 +18,8 @@ export interface SimNetworkOptions<Input, Output> {
 }
 
 /**
- * What happened to a message, for a trace or a check. `unheard`: it arrived where no machine runs.
- * A message to several nodes is `sent`, `lost` and `delivered` once for each.
+ * An event in the life of a message, for a trace or a check. `unheard` means that it arrived at a
+ * node without a running machine. A message to several nodes has separate events for each.
  */
 export interface SimEvent<Input, Output> {
   readonly kind: "sent" | "cut" | "lost" | "delivered" | "unheard";
@@ -30,7 +30,7 @@ export interface SimEvent<Input, Output> {
   readonly message: Input;
 }
 
-/** A message under way. A wake has no payload, and an action is a function. */
+/** A message in flight. In the event queue, a wake has no payload, and an action is a function. */
 interface Flight<Input, Output> {
   readonly from: SimNode<Input, Output>;
   readonly message: Input;
@@ -39,17 +39,17 @@ interface Flight<Input, Output> {
 type Payload<Input, Output> = Flight<Input, Output> | (() => void);
 
 /**
- * How many messages may be sent and arrive at one moment. With more, machines probably answer each
- * other without end, and time would never advance. A large network may have `messagesOfPairMax` for
- * each pair of nodes, if that is more.
+ * How many messages may be sent and arrive at one instant. Beyond that, machines probably reply to
+ * each other endlessly, and time would never advance. A large network is allowed
+ * `messagesOfPairMax` for each pair of nodes, if that is more.
  */
 const messagesAtOnceMax = 1_000_000;
 const messagesOfPairMax = 100;
 
 /**
- * Connects any number of machines in one thread. Its links lose, duplicate, delay and reorder
- * messages, and can be cut. Everything follows from one seed, in virtual time: equal seeds and
- * actions give equal runs, and an hour takes only as long as the events in it.
+ * Connects any number of state machines in one thread. Its links lose, duplicate, delay and reorder
+ * messages, and can be cut. It is deterministic and uses virtual time: the same seed and actions
+ * give the same run, and a simulated hour takes only as long as processing its events.
  */
 export class SimNetwork<Input, Output> {
   /** The network's own clock, in milliseconds from 0. */
@@ -67,7 +67,9 @@ export class SimNetwork<Input, Output> {
   readonly #taps: ((event: SimEvent<Input, Output>) => void)[] = [];
   #faults: LinkFaults;
   #lastArrivalMs = 0;
-  /** The time at which a message last took no time, and how many did at that time. */
+  /**
+   * The last time at which a message had no delay, and the number of such messages at that time.
+   */
   #instantMs = 0;
   #instantCount = 0;
 
@@ -89,7 +91,7 @@ export class SimNetwork<Input, Output> {
     return this.#nodes;
   }
 
-  /** When the last message now under way arrives; in the past if there is none. */
+  /** When the last message in flight arrives; in the past if there is none. */
   get lastArrivalMs(): number {
     return this.#lastArrivalMs;
   }
@@ -141,7 +143,7 @@ export class SimNetwork<Input, Output> {
     this.#link(from, to).isCut = false;
   }
 
-  /** Splits the network: only nodes of the same group hear each other. */
+  /** Partitions the network: only nodes of the same group can reach each other. */
   split(...groups: readonly (readonly SimNode<Input, Output>[])[]): void {
     const groupOf = new Map(groups.flatMap((group) => group.map((node) => [node, group])));
     for (const from of this.#nodes) {
@@ -165,7 +167,7 @@ export class SimNetwork<Input, Output> {
     this.#queue.push(Math.max(toTick(atMs), this.nowMs), undefined, action);
   }
 
-  /** Calls `listener` with what happens to every message, from now on. */
+  /** Calls `listener` for every message event from now on. */
   tap(listener: (event: SimEvent<Input, Output>) => void): void {
     this.#taps.push(listener);
   }
@@ -173,7 +175,7 @@ export class SimNetwork<Input, Output> {
   /**
    * Advances the time to `untilMs` and runs everything due by then. `Infinity` runs all events.
    * @throws {UsageError} if it is NaN or negative infinity.
-   * @throws {Error} if machines keep each other busy without end while the time stands still.
+   * @throws {Error} if machines exchange messages endlessly without the time advancing.
    */
   run(untilMs: number): void {
     if (untilMs !== Number.POSITIVE_INFINITY) checkTime("untilMs", untilMs);
@@ -203,20 +205,24 @@ export class SimNetwork<Input, Output> {
     flight: Flight<Input, Output>,
   ): void {
     const link = this.#link(from, to);
-    this.#tell(link.isCut ? "cut" : "sent", flight, to);
+    this.#notifyTaps(link.isCut ? "cut" : "sent", flight, to);
     if (link.isCut) return;
     const arrivalMs = link.arrivalMs(this.nowMs, this.#linkRandom);
-    // Also drawn for a lost message, so that known seeds keep their runs.
+    // Also drawn for a lost message, so that known seeds keep their results.
     const duplicateMs = link.duplicateArrivalMs(this.nowMs, this.#linkRandom);
     if (arrivalMs === undefined) {
-      this.#tell("lost", flight, to);
+      this.#notifyTaps("lost", flight, to);
       return;
     }
-    this.#fly(flight, to, arrivalMs);
-    if (duplicateMs !== undefined) this.#fly(flight, to, duplicateMs);
+    this.#scheduleArrival(flight, to, arrivalMs);
+    if (duplicateMs !== undefined) this.#scheduleArrival(flight, to, duplicateMs);
   }
 
-  #fly(flight: Flight<Input, Output>, to: SimNode<Input, Output>, arrivalMs: number): void {
+  #scheduleArrival(
+    flight: Flight<Input, Output>,
+    to: SimNode<Input, Output>,
+    arrivalMs: number,
+  ): void {
     const atMs = toTick(arrivalMs);
     if (atMs === this.nowMs) this.#countInstant(flight, to);
     if (atMs > this.#lastArrivalMs) this.#lastArrivalMs = atMs;
@@ -235,11 +241,11 @@ export class SimNetwork<Input, Output> {
   }
 
   #deliver(flight: Flight<Input, Output>, to: SimNode<Input, Output>): void {
-    this.#tell(to.isRunning ? "delivered" : "unheard", flight, to);
+    this.#notifyTaps(to.isRunning ? "delivered" : "unheard", flight, to);
     if (to.receive(flight.message)) this.deliveredCount += 1;
   }
 
-  #tell(
+  #notifyTaps(
     kind: SimEvent<Input, Output>["kind"],
     { from, message }: Flight<Input, Output>,
     to: SimNode<Input, Output>,

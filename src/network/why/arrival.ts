@@ -1,4 +1,4 @@
-/** Arrival: whether one listener gets the type now, and if not, what stops it. */
+/** Checks whether one listener receives a type now, and if not, what prevents it. */
 import type { TypeListener } from "../network.ts";
 import { sendingTrouble } from "./end-troubles.ts";
 import type { Finding, Obstacles } from "./finding.ts";
@@ -15,11 +15,12 @@ export function findingsAt(
 ): readonly Finding[] {
   const { node } = listener;
   const own = listenerFindings(listener, picture, obstacles);
-  const fault = own.find(isWrong);
-  const ways = new Map(picture.from.map((each) => [each, wayFinding(each, node, picture)]));
-  const between = [...ways].flatMap(([sender, way]) => {
-    if (way?.state === "wrong") return isReached(sender, node, picture) ? asNoteIfApart(way) : way;
-    if (fault !== undefined) return [];
+  const failure = own.find(isWrong);
+  const paths = new Map(picture.from.map((each) => [each, wayFinding(each, node, picture)]));
+  const between = [...paths].flatMap(([sender, path]) => {
+    if (path?.state === "wrong")
+      return isReached(sender, node, picture) ? asNoteIfDisconnected(path) : path;
+    if (failure !== undefined) return [];
     const trouble = sendingTrouble(sender, node, picture);
     if (trouble?.state === "wrong") return trouble;
     // A full reactant queue stops the connection, so no more can arrive.
@@ -27,28 +28,30 @@ export function findingsAt(
     const timing =
       isReached(sender, node, picture) || isHeld
         ? stoppedFinding(sender, picture)
-        : ((listener.deliveredCount === 0 ? way : undefined) ??
+        : ((listener.deliveredCount === 0 ? path : undefined) ??
           silenceFinding(sender, node, picture));
     return [trouble, timing].filter((each) => each !== undefined);
   });
-  if (fault !== undefined) return [...between, fault];
-  const sources = [...ways].flatMap(([sender, way]) => (way?.state === "wrong" ? [] : sender));
+  if (failure !== undefined) return [...between, failure];
+  const sources = [...paths].flatMap(([sender, path]) => (path?.state === "wrong" ? [] : sender));
   const isSure = !own.some(({ state }) => state === "unseen");
   if (!isSure) return [...between, ...own];
   if (isWorking(node, picture)) {
-    // A reply stream goes on without further requests.
+    // A reply stream continues without further requests.
     const others = between.filter(({ cause }) => cause !== "idle");
-    return [...others, ...own, arrives(node, sources, picture)];
+    return [...others, ...own, arrivingFinding(node, sources, picture)];
   }
   const isUnfinished = own.length === 0 && picture.traffic(node).isReceiving;
-  return [...between, ...own, ...(isUnfinished ? [unfinished(node, picture)] : [])];
+  return [...between, ...own, ...(isUnfinished ? [unfinishedFinding(node, picture)] : [])];
 }
 
 function isWrong({ state }: Finding): boolean {
   return state === "wrong";
 }
 
-/** Whether messages reach a listener that may be those of this sender, rather than its own. */
+/**
+ * Whether the listener receives messages that may come from this sender, rather than from itself.
+ */
 function isReached(sender: string, node: string, picture: Picture): boolean {
   const traffic = picture.traffic(node);
   const mayBeOwn =
@@ -57,18 +60,18 @@ function isReached(sender: string, node: string, picture: Picture): boolean {
   return traffic.growth(({ activity }) => activity?.receivedCount) > 0;
 }
 
-/** A listener that gets the type from some senders may leave out others on purpose. */
-function asNoteIfApart(finding: Finding): Finding {
+/** A listener that receives the type from some senders may be separated from others on purpose. */
+function asNoteIfDisconnected(finding: Finding): Finding {
   return finding.cause === "connection" ? { ...finding, state: "note" } : finding;
 }
 
-function arrives(node: string, sources: readonly string[], picture: Picture): Finding {
+function arrivingFinding(node: string, sources: readonly string[], picture: Picture): Finding {
   const traffic = picture.traffic(node);
   const hasOneSample = traffic.watchedMs < reportMs;
   const active = sources.filter((each) => {
     return (hasOneSample || picture.traffic(each).isSending) && isReached(each, node, picture);
   });
-  // Nobody counts which of several has sent them.
+  // Receivers do not count messages per sender, so name the sender only if there is just one.
   const known = active.length === 1 ? ` from ${picture.names(active)}` : "";
   const origin =
     picture.from.length === 0 ? " from a program that does not describe itself" : known;
@@ -86,7 +89,7 @@ function arrives(node: string, sources: readonly string[], picture: Picture): Fi
   return { cause: "arrives", state: "ok", text, evidence: `its reactants were called ${calls}` };
 }
 
-function unfinished(node: string, picture: Picture): Finding {
+function unfinishedFinding(node: string, picture: Picture): Finding {
   const text = `${picture.topic} reaches ${picture.name(node)}, which has not finished a call since`;
   return { cause: "reactant-busy", state: "note", text };
 }

@@ -1,4 +1,4 @@
-/** Diagnose: watches a type until its samples show whether it arrives, and explains the result. */
+/** Watches a type until its samples show whether it arrives, and explains the result. */
 import { systemClock } from "../../io/clock.ts";
 import type { Network } from "../network.ts";
 import { type ExplainOptions, explain, type Finding } from "./explain.ts";
@@ -8,16 +8,16 @@ import { requestTopicOf } from "./requests.ts";
 import { reportMs } from "./traffic.ts";
 
 const checkMs = 150;
-/** Each program has sent a second sample by then. */
+/** Each program has sent a second sample after this time. */
 const watchMsMin = 1_000;
-/** By then, a sender that has just stopped is overdue, and a reactant that has just begun hangs. */
+/** After this time, a sender that has just stopped is overdue, and a new call counts as hanging. */
 const watchMs = 3_200;
-/** For messages that were sent, and may still arrive. */
+/** The longest wait, for messages that were sent and may still arrive. */
 const watchMsMax = 5_000;
 
 /**
- * Watches a type for up to five seconds, and then returns what `explain` says. It ends as soon as
- * the result is clear. Call it after `network.ready`.
+ * Watches a type for up to five seconds, and then returns the findings of `explain`. It returns as
+ * soon as the result is clear. Call it after `network.ready`.
  * @throws {UsageError} (rejects) if `topic` is not a topic.
  */
 export async function diagnose(
@@ -30,7 +30,7 @@ export async function diagnose(
     const findings = explain(network, topic, options);
     const picture = new Picture(network, requestTopicOf(network, topic) ?? topic);
     const watchedMs = picture.nowMs - startMs;
-    // After a blocked event loop, reports wait in the sockets.
+    // After a blocked event loop, unread reports wait in the sockets, so allow more time.
     if (watchedMs >= (wasLate ? 2 * watchMsMax : neededMs(findings, picture))) return findings;
     const sleptMs = systemClock.nowMs();
     await new Promise<void>((resolve) => systemClock.startTimer(checkMs, resolve));
@@ -38,7 +38,7 @@ export async function diagnose(
   }
 }
 
-/** For how long the type has to be watched before these findings stand. */
+/** Returns how long the type must be watched before these findings are reliable. */
 function neededMs(findings: readonly Finding[], picture: Picture): number {
   const { from, to, listeners } = picture;
   const isWrong = findings.some(({ state }) => state === "wrong");

@@ -1,4 +1,4 @@
-/** End troubles: what a sender reports about a type, and what programs report about their connections. */
+/** Turns the incidents of senders, and the connection errors of programs, into findings. */
 
 import type { NetworkNode, Trouble } from "../network.ts";
 import type { End, Finding } from "./finding.ts";
@@ -40,7 +40,7 @@ function encodingFinding(sender: string, picture: Picture): Finding | undefined 
   };
 }
 
-/** What happened to a few messages is not the reason why none arrives. */
+/** An incident that affected only a few messages does not explain why none arrives. */
 function hasArrivedSince(trouble: Trouble, listener: string, picture: Picture): boolean {
   const { isReceiving, arrived, latest, watchedMs } = picture.traffic(listener);
   if (isReceiving) return true;
@@ -48,23 +48,25 @@ function hasArrivedSince(trouble: Trouble, listener: string, picture: Picture): 
   return ageOf(trouble) > watchedMs && trouble.count < latest.deliveredCount;
 }
 
-/** Those that do not lead to the listener, if others do. */
+/**
+ * Returns the sender's transports that do not lead to the listener, provided that another one does.
+ */
 function transportsElsewhere(from: NetworkNode, to: NetworkNode): readonly string[] {
   const used = transportsBetween(from, to);
   return used.length === 0 ? [] : from.transports.filter((each) => !used.includes(each));
 }
 
 /**
- * What those who use the type report about their connections. Perhaps the missing end is at one of
- * these.
- * @param missing Undefined if both ends are there.
+ * Returns the connection errors of the programs that use the type. The missing sender or receiver
+ * may be behind one of these connections.
+ * @param missing Undefined if the type has both a sender and a receiver.
  */
 export function connectionFindings(picture: Picture, missing: End | undefined): readonly Finding[] {
   const users = missing === "sender" ? picture.to : picture.from;
   return [...new Set(users)].flatMap((node) => {
     const troubles = picture.connectionTroubles(node);
     const last = troubles.findLast((each) => {
-      return each.what !== "connection-lost" && !isOver(each, picture.nodes.get(node));
+      return each.what !== "connection-lost" && !isResolved(each, picture.nodes.get(node));
     });
     if (last === undefined) return [];
     const isRefusal = last.what === "peer-refused";
@@ -73,7 +75,11 @@ export function connectionFindings(picture: Picture, missing: End | undefined): 
     return {
       cause: "connection",
       state:
-        missing === undefined ? "note" : isOfOther(last, missing, picture) ? "unseen" : "wrong",
+        missing === undefined
+          ? "note"
+          : concernsOtherPeer(last, missing, picture)
+            ? "unseen"
+            : "wrong",
       text: isRefusal
         ? `${picture.name(node)} has refused ${who}`
         : `A connection of ${picture.name(node)} has failed`,
@@ -83,30 +89,34 @@ export function connectionFindings(picture: Picture, missing: End | undefined): 
   });
 }
 
-/** Whether the missing end has had a working connection, so that another program may have failed. */
-function isOfOther(trouble: Trouble, missing: End, picture: Picture): boolean {
+/**
+ * Whether the missing side has had a working connection, so that the error may concern another
+ * peer.
+ */
+function concernsOtherPeer(trouble: Trouble, missing: End, picture: Picture): boolean {
   if (trouble.what === "peer-refused" || trouble.code !== undefined) return false;
   const { latest, arrived } = picture.traffic(trouble.node);
   if (missing === "receiver") return (latest.receiverCount ?? 0) > 0;
   return arrived !== undefined && arrived.ageMs < ageOf(trouble);
 }
 
-/** A program tries again within this time. */
+/** A program reconnects within this time. */
 const retryMs = 6_000;
 
-/** Whether a program has probably reached somebody whom it could not reach before. */
-function isOver({ code, ganglion, last }: Trouble, node: NetworkNode | undefined): boolean {
+/** Whether a program has probably connected to the peer that it could not reach earlier. */
+function isResolved({ code, ganglion, last }: Trouble, node: NetworkNode | undefined): boolean {
   if (code !== "cannot-connect") return false;
   const index = node?.transports.indexOf(ganglion ?? "") ?? -1;
-  const hearsSomebody = (node?.links[index]?.hears ?? []).length > 0;
-  return hearsSomebody || Date.now() - last.getTime() > retryMs;
+  const hasPeers = (node?.links[index]?.hears ?? []).length > 0;
+  return hasPeers || Date.now() - last.getTime() > retryMs;
 }
 
-/** What helps against a failed connection. */
+/** Returns the remedy for a failed connection. */
 export function remedyOf(code: string | undefined): string {
-  if (code === "address-in-use") return "end the program that has the port, or choose another port";
+  if (code === "address-in-use")
+    return "stop the program that has the port, or choose another port";
   if (code === "pair-taken") {
-    return "a pair has two ends: end the other program, or use pubsub://";
+    return "a pair has two peers at most: stop the other program, or use pubsub://";
   }
-  return "compare the URLs and keys of both ends";
+  return "compare the URLs and keys of both programs";
 }

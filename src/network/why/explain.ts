@@ -1,4 +1,4 @@
-/** Explain: follows a type from its senders to its listeners, and says where its messages end. */
+/** Traces a type from its senders to its listeners, and reports where its messages stop. */
 import { checkTopic } from "../../topic.ts";
 import type { Network } from "../network.ts";
 import { findingsAt } from "./arrival.ts";
@@ -14,17 +14,20 @@ export type { Finding, FindingCause, Obstacles };
 
 /** Options of `explain`. */
 export interface ExplainOptions {
-  /** Compares the schemas of a listener and a sender, to name what does not fit. */
+  /**
+   * Compares the schemas of a listener and a sender, so that findings can name the mismatch.
+   * `loadSchema` of `plexo/schemas` helps to write one.
+   */
   readonly obstacles?: Obstacles | undefined;
 }
 
 const order = ["wrong", "note", "unseen", "ok"];
 
 /**
- * Says whether the messages of a type arrive now, and if not, why. It compares what the programs of
- * the network have reported in the last four seconds; `diagnose` waits until that is enough. For a
- * reply type without subscribers, it explains the request type.
- * @returns First what is wrong, then what could not be seen.
+ * Reports whether the messages of a type arrive now, and if not, why. It compares what the programs
+ * of the network have reported in the last four seconds; `diagnose` waits until there is enough
+ * data. For a reply type without subscribers, it explains the request type.
+ * @returns The findings, sorted by state: `wrong`, `note`, `unseen`, `ok`.
  * @throws {UsageError} if `topic` is not a topic.
  */
 export function explain(

@@ -1,28 +1,28 @@
-/** Finding: one thing that is known about the path of a message. */
+/** The types of the results of `explain` and `diagnose`. */
 import type { SchemaText } from "../../plexus/network/description.ts";
 import type { Obstacle } from "../../schema.ts";
 
-/** Names what a reader with one schema cannot read of a writer with another one. */
+/** Lists what prevents a reader with one schema from reading a writer with another. */
 export type Obstacles = (reader: SchemaText, writer: SchemaText) => readonly Obstacle[];
 
 /**
- * What a finding is about: a step on the path from a sender to a reactant, or a reason why no more
- * can be seen.
+ * The subject of a finding: a step on the path from a sender to a reactant (handler), or a reason
+ * why the diagnosis cannot see further.
  */
 export type FindingCause =
   /** Messages arrive now. */
   | "arrives"
-  /** None arrives now, and none is known to be overdue. */
+  /** No message arrives now, and none is known to be overdue. */
   | "idle"
-  /** The pause since the last message is much longer than any before. */
+  /** The pause since the last message is much longer than any earlier pause. */
   | "sender-stopped"
   | "nobody-sends"
   | "nobody-listens"
-  /** One end has another codec, the last part of the topic. */
+  /** Sender and receiver use different codecs, the last part of the topic. */
   | "other-codec"
-  /** One end has another name, usually by a mistake. */
+  /** Sender and receiver use different names, usually by mistake. */
   | "other-name"
-  /** A listener's pattern just misses the topic. */
+  /** A listener's pattern almost matches the topic. */
   | "pattern"
   /** The sender's values do not fit the schema of the receiver. */
   | "schema"
@@ -34,7 +34,7 @@ export type FindingCause =
   | "permission"
   /** `relevant`, `ignored` or `codecs` of a ganglion exclude the type. */
   | "filter"
-  /** There is no connection between the two. */
+  /** Sender and receiver are not connected. */
   | "connection"
   /** The firewall or the interface of this machine. */
   | "machine"
@@ -46,27 +46,27 @@ export type FindingCause =
   | "reactant-busy"
   /** Requests get no reply, or only errors. */
   | "no-reply"
-  /** Messages were sent before anybody listened, as far as can be seen. */
+  /** Messages were apparently sent before the receiver subscribed. */
   | "too-early"
-  /** A program is there and does not answer. */
+  /** A program is connected, but does not respond. */
   | "no-answer"
-  /** A program is there that does not describe itself. */
+  /** A program is connected that does not describe itself, such as a non-plexo client. */
   | "stranger"
-  /** Nothing here shows what is on another port or network, or has another key. */
+  /** The missing program may use another port, network or key, which cannot be seen from here. */
   | "elsewhere";
 
 export type End = "sender" | "receiver";
 
-/** One thing that is known about the path of a message. */
+/** One result of a diagnosis: a fact about the path of a type's messages. */
 export interface Finding {
   readonly cause: FindingCause;
   /**
-   * `wrong` is why nothing arrives. A `note` is about a few messages, or a pause between two.
-   * `unseen` may be the reason, but cannot be checked from here. `ok`: messages arrive now.
+   * `wrong`: the reason why nothing arrives. `note`: concerns a few messages, or a pause between
+   * two. `unseen`: a possible reason that cannot be checked from here. `ok`: messages arrive now.
    */
   readonly state: "ok" | "note" | "wrong" | "unseen";
   readonly text: string;
-  /** How that is known. */
+  /** The observations that support the finding. */
   readonly evidence?: string | undefined;
   readonly remedy?: string | undefined;
 }

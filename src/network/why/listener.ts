@@ -1,4 +1,4 @@
-/** Listener: what becomes of the messages that reach a reactant or a request handler. */
+/** Checks what happens to the messages that reach a reactant or a request handler. */
 import type { Trouble, TypeListener } from "../network.ts";
 import type { Finding, Obstacles } from "./finding.ts";
 import { ageOf, countOf, isRecent, type Picture } from "./picture.ts";
@@ -8,13 +8,16 @@ import { troubleFinding } from "./trouble-finding.ts";
 
 /** A reactant that has finished no call for this long is busy. */
 export const busyMsMin = 400;
-/** It hangs after this time, unless it has taken half as long before. */
+/**
+ * A call counts as hanging after this time, or after twice the longest earlier stall if that is
+ * more.
+ */
 const hangMsMin = 2_000;
-/** A shorter queue is no backlog. */
+/** A shorter queue does not count as a backlog. */
 const backlogMin = 10;
-/** After so many failures in a row, they are no exceptions. */
+/** After this many failures in a row, a reactant counts as broken. */
 const failingCountMin = 3;
-/** plexo 0.2 counts this many failures at once, and further ones up to an hour late. */
+/** plexo 0.2 reports this many failures immediately, and further ones up to an hour late. */
 const legacyCountMax = 20;
 const legacyDelayMs = 3_600_000;
 
@@ -24,7 +27,7 @@ export function isWorking(node: string, picture: Picture): boolean {
   return traffic.isResponder ? isReplying(node, picture) : traffic.isSucceeding;
 }
 
-/** What goes wrong at a listener, the most specific first. */
+/** Returns the problems at a listener, the most specific first. */
 export function listenerFindings(
   listener: TypeListener,
   picture: Picture,
@@ -41,13 +44,16 @@ export function listenerFindings(
       troubleFinding(trouble, side, picture.name(node), picture.topic);
     if (state === undefined || finding === undefined) return [];
     if (state !== "unseen") return { ...finding, state };
-    const evidence = `${finding.evidence}; plexo 0.2 does not report whether that goes on`;
+    const evidence = `${finding.evidence}; plexo 0.2 does not report whether the failures continue`;
     return { ...finding, state, evidence };
   });
   return [...troubles, ...(busy ? [busy] : []), ...responderFindings(node, picture)];
 }
 
-/** The latest first. With failures of very many types, some have a count but no trouble. */
+/**
+ * Newest first. If very many types fail, some have only a counter, so this builds a trouble from
+ * it.
+ */
 function troublesAt(node: string, picture: Picture): readonly Trouble[] {
   const troubles = picture.troubles.filter((each) => each.node === node).toReversed();
   const { activity, arrived } = picture.traffic(node);
@@ -73,7 +79,7 @@ function stateOf(
   const traffic = picture.traffic(node);
   const works = isWorking(node, picture);
   const note = isRecent(trouble) ? "note" : undefined;
-  // A server refuses a subscription once, and that lasts. The next message withdraws the trouble.
+  // A server refuses a subscription only once, but for good. The next message clears the trouble.
   if (trouble.what === "connection-failed") return works ? undefined : "wrong";
   if (!isFailure(trouble)) return busy?.state === "wrong" && note ? "wrong" : note;
   if (traffic.isLegacy) return legacyStateOf(trouble, traffic) ?? note;
@@ -87,12 +93,12 @@ function legacyStateOf(trouble: Trouble, traffic: Traffic): Finding["state"] | u
   const isDecoded = trouble.what === "undecodable" && traffic.isSucceeding;
   if (isDecoded || ageOf(trouble) > legacyDelayMs) return undefined;
   if (isRecent(trouble) && trouble.count >= traffic.latest.deliveredCount) return "wrong";
-  // Its count of calls includes those that have failed.
+  // The call count of plexo 0.2 includes failed calls.
   const mayLast = trouble.count >= legacyCountMax || ageOf(trouble) < traffic.watchedMs;
   return mayLast ? "unseen" : undefined;
 }
 
-/** Values may fit although the schemas differ, so this needs a message that was refused. */
+/** Values may fit although the schemas differ, so this reports only after a message was refused. */
 function schemaFinding(
   { what, count }: Trouble,
   { node, schema: reader }: TypeListener,
@@ -112,13 +118,13 @@ function schemaFinding(
       cause: "schema",
       text: `${to} cannot read what ${from} sends: their schemas differ${place}`,
       evidence: `${reason}; ${countOf(count, "message was", "messages were")} refused`,
-      remedy: "give both ends the same version of the type",
+      remedy: "give both programs the same version of the type",
     };
   }
   return undefined;
 }
 
-/** A reactant that finishes its calls, but fewer than arrive. */
+/** Detects a reactant that finishes calls more slowly than messages arrive. */
 function backlogFinding(node: string, picture: Picture): Finding | undefined {
   const traffic = picture.traffic(node);
   const growth = traffic.growth((each) => each.waitingCount);
@@ -137,7 +143,7 @@ function busyFinding(node: string, picture: Picture): Finding | undefined {
   const traffic = picture.traffic(node);
   const { stallMs, isResponder, activity, latest } = traffic;
   const { waitingCount } = latest;
-  // A reply stream keeps its handler running, and is at work while it sends parts.
+  // A reply stream keeps its handler running. The handler is not stuck while it sends parts.
   const partAgeMs = picture.replyTraffic(node)?.sent?.ageMs ?? Infinity;
   if (stallMs < busyMsMin || (partAgeMs < stallMs && waitingCount === 0)) return undefined;
   const hasNewer = (traffic.arrived?.ageMs ?? Infinity) < stallMs;
@@ -154,6 +160,6 @@ function busyFinding(node: string, picture: Picture): Finding | undefined {
     state: isHanging ? (isUnsure ? "unseen" : "wrong") : "note",
     text: `The ${what} of ${picture.name(node)} is busy${waitingCount > 0 ? waiting : ""}`,
     evidence: `it has finished no call for ${span}${before}`,
-    remedy: "look for what it awaits; concurrency lets it take several at once",
+    remedy: "check what it awaits; the option concurrency allows several calls at once",
   };
 }

@@ -1,4 +1,4 @@
-/** Missing end: nobody sends a type, or nobody listens to it. */
+/** Explains a type that has no sender, or no receiver. */
 import type { NetworkNode } from "../network.ts";
 import { connectionFindings, sendingTrouble } from "./end-troubles.ts";
 import type { End, Finding } from "./finding.ts";
@@ -8,17 +8,17 @@ import { countOf, isRecent, listed, type Picture } from "./picture.ts";
 import { arrivalFinding } from "./timing.ts";
 import { isAllKnown, transportsBetween } from "./ways.ts";
 
-/** Where the longest pause is not known yet, a sender is looked for after this many intervals. */
+/** Until the longest pause is known, a sender counts as missing after this many intervals. */
 const lateIntervalCount = 20;
 
-/** @param arrivals What was found at the listeners. */
+/** @param arrivals The findings at the listeners. */
 export function missingEnd(
   end: End,
   picture: Picture,
   arrivals: readonly Finding[],
 ): readonly Finding[] {
   const { to, listeners } = picture;
-  // What arrives comes from a program that does not describe itself, or runs only briefly.
+  // Messages that arrive come from a program that does not describe itself, or runs only briefly.
   const timings = to.flatMap((node) => {
     const { arrived, isReceiving } = picture.traffic(node);
     return arrived === undefined || isReceiving ? [] : { node, arrived };
@@ -32,37 +32,37 @@ export function missingEnd(
   });
   if (isOnTime || to.some((node) => picture.traffic(node).isReceiving)) return found;
   const hasServed = listeners.some(({ deliveredCount }) => deliveredCount > 0);
-  const namesake = hasServed ? undefined : lonelyNamesake(end, picture);
-  if (namesake?.state === "wrong") return [namesake];
-  const like = namesake ?? likeNamesake(end, picture);
+  const similar = hasServed ? undefined : lonelyNamesake(end, picture);
+  if (similar?.state === "wrong") return [similar];
+  const like = similar ?? likeNamesake(end, picture);
   if (like?.state === "wrong") return [like];
   const near = end === "receiver" ? nearPatterns(picture) : completedNames(picture);
   if (near.some(({ state }) => state === "wrong")) return near;
-  // What goes wrong at the end that is there may be why the other one is not seen.
+  // A problem at the side that is present may be why the other side is not visible.
   const troubles = [
     ...arrivals,
     ...picture.from.flatMap((each) => sendingTrouble(each, undefined, picture) ?? []),
     ...connectionFindings(picture, end),
   ];
   return [
-    ...(end === "sender" ? mute(picture) : silent(picture)),
+    ...(end === "sender" ? receiveOnlyFindings(picture) : unknownReceiverFindings(picture)),
     ...troubles,
-    nobody(end, picture, troubles.length > 0),
+    absenceFinding(end, picture, troubles.length > 0),
     ...found.slice(arrivals.length),
     ...(like === undefined ? [] : [like]),
     ...near,
-    ...unseen(end, picture),
+    ...hiddenPeerFindings(end, picture),
     {
       cause: "elsewhere",
       state: "unseen",
       text: `If the ${end} runs, it has another URL, port or key, is behind a firewall, or is stopped`,
       remedy: `compare the URL of the ${end} with the one used here; npx plexo doctor there shows the rest`,
     },
-    ...(hasHiddenUsers(picture) ? [unpermitted(end, picture.topic)] : []),
+    ...(hasHiddenUsers(picture) ? [hiddenClientFinding(end, picture.topic)] : []),
   ];
 }
 
-/** On NATS, and on transports of one's own, others can take part without describing themselves. */
+/** On NATS and on custom transports, clients can take part without describing themselves. */
 function hasHiddenUsers({ nodes }: Picture): boolean {
   return [...nodes.values()].some(({ links, transports }) => {
     return links.some(({ hears }, index) => {
@@ -71,11 +71,11 @@ function hasHiddenUsers({ nodes }: Picture): boolean {
   });
 }
 
-function unpermitted(missing: End, topic: string): Finding {
+function hiddenClientFinding(missing: End, topic: string): Finding {
   return {
     cause: "stranger",
     state: "unseen",
-    text: `The ${missing} may be a program without plexo, or one that must not describe itself`,
+    text: `The ${missing} may be a program without plexo, or one that is not permitted to describe itself`,
     remedy:
       missing === "sender"
         ? `npx plexo echo ${topic} shows whether it sends`
@@ -83,8 +83,8 @@ function unpermitted(missing: End, topic: string): Finding {
   };
 }
 
-/** @param hasReason Whether there is another reason why the missing end is not seen. */
-function nobody(missing: End, picture: Picture, hasReason: boolean): Finding {
+/** @param hasReason Whether another finding explains why the missing side is not visible. */
+function absenceFinding(missing: End, picture: Picture, hasReason: boolean): Finding {
   const { nodes, listeners } = picture;
   const who = nodes.size === 0 ? "No program was found, so none" : "None of the programs found";
   const bridges = missing === "receiver" ? bridgesOf(picture) : [];
@@ -106,19 +106,20 @@ function nobody(missing: End, picture: Picture, hasReason: boolean): Finding {
     (arrived.length > 0 && !isAllKnown([...nodes.values()])) ||
     // plexo 0.2 does not count the receivers of what it forwards.
     bridges.some(({ id }) => picture.traffic(id).isLegacy) ||
-    heardBySomebody(picture).length > 0;
+    nodesWithUnknownReceivers(picture).length > 0;
   return {
     cause: missing === "sender" ? "nobody-sends" : "nobody-listens",
     state: isUnsure ? "unseen" : "wrong",
     text: `${who} ${missing === "sender" ? "has sent" : "listens to"} ${picture.topic}`,
     evidence:
-      [...otherEnd(missing, picture), ...behind, ...arrived, ...names].join("; ") || undefined,
+      [...presentSideText(missing, picture), ...behind, ...arrived, ...names].join("; ") ||
+      undefined,
     remedy: `start the ${missing}${arrived.length > 0 ? " again, or resume it if it is paused" : ""}`,
   };
 }
 
-/** What the programs at the other end do, if there are any. */
-function otherEnd(missing: End, picture: Picture): readonly string[] {
+/** Describes the programs on the side that is present, if there are any. */
+function presentSideText(missing: End, picture: Picture): readonly string[] {
   const { from, to, senders } = picture;
   if (missing === "sender") {
     const isRequest = to.every((node) => picture.traffic(node).isResponder);
@@ -135,12 +136,13 @@ function otherEnd(missing: End, picture: Picture): readonly string[] {
 }
 
 /** Programs that transmit the type, but whose transports cannot send. */
-function mute(picture: Picture): readonly Finding[] {
+function receiveOnlyFindings(picture: Picture): readonly Finding[] {
   const { topic, nodes, troubles } = picture;
   return troubles.filter(isRecent).flatMap(({ what, node }) => {
     const { name, links = [], transports = [] } = nodes.get(node) ?? {};
-    const isMute = links.length > 0 && links.every(({ onlyListens }) => onlyListens === true);
-    if (what !== "unclaimed" || name === undefined || !isMute) return [];
+    const isReceiveOnly =
+      links.length > 0 && links.every(({ onlyListens }) => onlyListens === true);
+    if (what !== "unclaimed" || name === undefined || !isReceiveOnly) return [];
     return {
       cause: "not-sent",
       state: "wrong",
@@ -151,12 +153,12 @@ function mute(picture: Picture): readonly Finding[] {
   });
 }
 
-/** The bridges that get the type from its senders, directly or through each other. */
+/** Returns the bridges that receive the type from its senders, directly or through each other. */
 function bridgesOf(picture: Picture): readonly NetworkNode[] {
   const { nodes, senders } = picture;
   const bridges = [...nodes.values()].filter((each) => picture.forwards(each) !== false);
   const reached = new Set(senders.flatMap(({ node }) => nodes.get(node) ?? []));
-  // A Set is iterated over in the order of its members, those added meanwhile included.
+  // Iterating a Set also visits the members that are added during the loop.
   for (const from of reached) {
     for (const to of bridges) if (transportsBetween(from, to).length > 0) reached.add(to);
   }
@@ -164,7 +166,7 @@ function bridgesOf(picture: Picture): readonly NetworkNode[] {
 }
 
 /** The senders and bridges that count more receivers than are known. */
-function heardBySomebody(picture: Picture): readonly string[] {
+function nodesWithUnknownReceivers(picture: Picture): readonly string[] {
   const { senders, listeners, nodes } = picture;
   if (listeners.length > 0) return [];
   const ids = new Set([...nodes.values()].flatMap(({ links }) => links.map(({ id }) => id)));
@@ -185,17 +187,17 @@ function heardBySomebody(picture: Picture): readonly string[] {
   });
 }
 
-/** Receivers that a sender knows of, and that do not describe themselves. */
-function silent(picture: Picture): readonly Finding[] {
-  const heard = heardBySomebody(picture);
-  const [first] = heard;
+/** Reports receivers that a sender counts, but that do not describe themselves. */
+function unknownReceiverFindings(picture: Picture): readonly Finding[] {
+  const sources = nodesWithUnknownReceivers(picture);
+  const [first] = sources;
   if (first === undefined) return [];
   const { receiverCount = 0 } = picture.traffic(first).latest;
   return [
     {
       cause: "no-answer",
       state: "unseen",
-      text: `Somebody gets ${picture.topic} from ${picture.names(heard)}, but does not identify itself`,
+      text: `An unidentified program receives ${picture.topic} from ${picture.names(sources)}`,
       evidence: `${picture.name(first)} has ${countOf(receiverCount, "receiver", "receivers")}`,
       remedy:
         "it may be stopped (Ctrl-Z, a debugger, an endless loop), be hidden, or have plexo 0.1",
@@ -203,8 +205,8 @@ function silent(picture: Picture): readonly Finding[] {
   ];
 }
 
-/** Programs that may be the missing end, but do not describe themselves. */
-function unseen(missing: End, { topic, nodes }: Picture): readonly Finding[] {
+/** Reports programs that may be the missing side, but do not describe themselves. */
+function hiddenPeerFindings(missing: End, { topic, nodes }: Picture): readonly Finding[] {
   return [...nodes.values()].flatMap(({ name, links, transports }) => {
     const findings: Finding[] = [];
     const strangers = links.flatMap((link) => link.strangers ?? []);
@@ -216,7 +218,7 @@ function unseen(missing: End, { topic, nodes }: Picture): readonly Finding[] {
         remedy:
           missing === "sender"
             ? `npx plexo echo ${topic} shows whether it sends`
-            : "look at that program, or update plexo there",
+            : "check that program, or update plexo there",
       });
     }
     const filtered = transports.filter((_, index) => links[index]?.isFiltered === true);

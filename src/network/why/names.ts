@@ -1,29 +1,29 @@
-/** Names: how two topics differ that were probably meant to be the same. */
+/** Finds the topic that another one was probably meant to be, and describes how they differ. */
 import { nearestTopic } from "../../checks/nearest-topic.ts";
 import { similarTopic } from "../../topic.ts";
 
 export interface Namesake {
   readonly topic: string;
   readonly cause: "other-codec" | "other-name";
-  /** As in "they differ …". */
+  /** Completes the sentence "they differ …". */
   readonly difference: string;
   readonly remedy: string;
   /** False for names that may differ on purpose. */
   readonly isCertain: boolean;
   /** True if only a few letters differ. */
   readonly isSlip: boolean;
-  /** True if one name only begins like the other: they may well be two types. */
+  /** True if one name is only a prefix of the other, so that they may well be two types. */
   readonly isDoubtful?: boolean;
 }
 
 const certain = { isCertain: true, isSlip: true } as const;
 
-/** The one of `topics` that was probably meant to be `topic`. */
+/** Returns the entry of `topics` that was probably meant to be `topic`. */
 export function namesakeOf(topic: string, topics: readonly string[]): Namesake | undefined {
   const similar = similarTopic(topic, topics);
   if (similar?.difference === "codec") {
     const difference = `in the codec, the last part: ${lastPart(similar.topic)} and ${lastPart(topic)}`;
-    const remedy = "give both ends the same codec";
+    const remedy = "give both programs the same codec";
     return { topic: similar.topic, cause: "other-codec", difference, remedy, ...certain };
   }
   const cause = "other-name";

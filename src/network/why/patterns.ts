@@ -1,22 +1,22 @@
-/** Patterns: those that were probably meant to match a topic, and do not. */
+/** Reports patterns that were probably meant to match a topic, but do not. */
 import { matches } from "../../topic.ts";
 import type { Finding } from "./finding.ts";
 import { namesakeOf } from "./names.ts";
 import type { Picture } from "./picture.ts";
 
-/** More would hide the rest. */
+/** More findings of this kind would hide the others. */
 const findingsMax = 5;
 
-/** Listeners whose patterns just miss the type. */
+/** Reports the listeners whose patterns almost match the topic. */
 export function nearPatterns(picture: Picture): readonly Finding[] {
   const { topic, to, patterns } = picture;
   const findings = patterns.flatMap(({ node, pattern, isListened }): Finding | [] => {
     const miss = isListened && !to.includes(node) ? missOf(pattern, topic) : undefined;
     if (miss === undefined) return [];
-    const isOnlyHope = miss.isCertain && to.length === 0;
+    const isOnlyCandidate = miss.isCertain && to.length === 0;
     return {
       cause: "pattern",
-      state: to.length > 0 ? "note" : isOnlyHope ? "wrong" : "unseen",
+      state: to.length > 0 ? "note" : isOnlyCandidate ? "wrong" : "unseen",
       text: `${picture.name(node)} listens to ${pattern}, which does not match ${topic}`,
       evidence: miss.evidence,
       remedy: miss.remedy,
@@ -31,7 +31,7 @@ interface Miss {
   readonly isCertain: boolean;
 }
 
-/** Undefined if the pattern matches, or is about something else. */
+/** Returns undefined if the pattern matches, or is unrelated to the topic. */
 function missOf(pattern: string, topic: string): Miss | undefined {
   if (matches(pattern, topic)) return undefined;
   const longer = pattern.endsWith("*") ? `${pattern.slice(0, -1)}>` : `${pattern}.>`;
@@ -48,8 +48,8 @@ function missOf(pattern: string, topic: string): Miss | undefined {
     const evidence = "> stands for at least one further part";
     return { evidence, remedy: `write "${topic}"`, isCertain: true };
   }
-  const namesake = namesakeOf(topic, [filled.join(".")]);
-  if (namesake?.isSlip !== true) return undefined;
-  const evidence = `they differ ${namesake.difference}`;
+  const similar = namesakeOf(topic, [filled.join(".")]);
+  if (similar?.isSlip !== true) return undefined;
+  const evidence = `they differ ${similar.difference}`;
   return { evidence, remedy: "correct the pattern", isCertain: false };
 }

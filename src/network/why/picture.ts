@@ -1,4 +1,6 @@
-/** Picture: the part of a network that concerns one topic, with words for its programs. */
+/**
+ * A snapshot of the part of a network that concerns one topic, with helpers to name its programs.
+ */
 import { systemClock } from "../../io/clock.ts";
 import { matches } from "../../topic.ts";
 import type {
@@ -14,10 +16,10 @@ import { Traffic } from "./traffic.ts";
 /** Problems older than this need not be the reason why nothing arrives now. */
 const recentMs = 60_000;
 
-/** Many names would hide the rest. */
+/** A longer list of names would hide the rest of a finding. */
 const namesMax = 5;
 
-/** A program without traffic of the type. */
+/** The counters of a program without traffic of the type. */
 const unused = { reactantCount: 1, deliveredCount: 0, waitingCount: 0, withheldFrom: [] } as const;
 
 export class Picture {
@@ -26,12 +28,17 @@ export class Picture {
   readonly nowMs: number = systemClock.nowMs();
   readonly nodes: ReadonlyMap<string, NetworkNode>;
   readonly senders: readonly TypeSender[];
-  /** Also those whose pattern has not brought a message of the type yet. */
+  /**
+   * Includes the listeners whose pattern matches, but has not yet delivered a message of the type.
+   */
   readonly listeners: readonly TypeListener[];
   readonly patterns: readonly NodePattern[];
-  /** What has gone wrong with the type, however long ago. */
+  /** All reported problems with the type, however old. */
   readonly troubles: readonly Trouble[];
-  /** Programs that want to send: how many receivers each waits for, 0 if it could not send. */
+  /**
+   * The programs that want to send, each with the number of receivers it awaits; 0 if sending
+   * failed.
+   */
   readonly waiting: ReadonlyMap<string, number>;
   readonly #traffic = new Map<string, Traffic>();
   readonly #forwarders: readonly string[];
@@ -87,12 +94,12 @@ export class Picture {
     const known = this.#traffic.get(node);
     if (known !== undefined) return known;
     const value = { kind: "type", topic: this.topic, sentCount: 0, ...unused } as const;
-    // It would have reported the first message.
+    // The node would have reported a message, so it has had none since it was first seen.
     const sample = { atMs: this.network.seenSinceMs(node) ?? this.nowMs, value };
     return new Traffic([sample], this.nowMs, this.network.clockOf(node));
   }
 
-  /** What a responder sends of its reply type. */
+  /** Returns a responder's traffic of its reply type. */
   replyTraffic(node: string): Traffic | undefined {
     const { answerTopic } = this.traffic(node).latest;
     const samples = answerTopic && this.network.samplesOf(answerTopic).get(node);
@@ -103,7 +110,9 @@ export class Picture {
     return this.patterns.flatMap((each) => (each.node === node ? each.pattern : []));
   }
 
-  /** Whether a program passes the type from one network to another; "perhaps" by unknown patterns. */
+  /**
+   * Whether a program forwards the type between networks; "perhaps" if its patterns are unknown.
+   */
   forwards({ id, links, hasPatterns, patternCount }: NetworkNode): boolean | "perhaps" {
     if (this.#forwarders.includes(id)) return true;
     if (hasPatterns !== true || links.length < 2) return false;
@@ -112,7 +121,7 @@ export class Picture {
     return patterns.length === patternCount ? false : "perhaps";
   }
 
-  /** What has gone wrong recently with the connections of a node. */
+  /** Returns the recent connection problems of a node. */
   connectionTroubles(node: string): readonly Trouble[] {
     const kinds = ["connection-failed", "connection-lost", "peer-refused"];
     return (
@@ -132,7 +141,7 @@ export class Picture {
     return listed([...new Set(nodes.map((each) => this.name(each)))]);
   }
 
-  /** The names with the verb that fits them. */
+  /** Returns the names, followed by the verb in the singular or the plural. */
   who(nodes: readonly string[], one: string, several: string): string {
     return `${this.names(nodes)} ${new Set(nodes).size === 1 ? one : several}`;
   }

@@ -1,13 +1,13 @@
-/** Requests: whether a responder replies now, and whether a requester gets its replies. */
+/** Checks whether a responder replies now, and whether a requester receives its replies. */
 import type { Network } from "../network.ts";
 import type { Finding } from "./finding.ts";
 import { countOf, type Picture } from "./picture.ts";
 import { durationText } from "./traffic.ts";
 
-/** One request that fails is an exception. */
+/** A single failed request does not count as a problem. */
 const failedCountMin = 2;
 
-/** The outcomes of `ask` without a reply, with what helps. */
+/** The outcomes of `ask` without a reply, each with its remedy. */
 const remedies: Readonly<Record<string, string>> = {
   nobody: "start a responder, or check the connection to it",
   unheard: "check that both programs connect to each other, and that bridges forward both types",
@@ -55,7 +55,7 @@ export function responderFindings(node: string, picture: Picture): readonly Find
       state: !isServing && lateCount + busyCount >= failedCountMin ? "wrong" : "note",
       text: `${name} gets requests of ${topic}, and ${isServing ? "refuses some" : "replies to none in time"}`,
       evidence: `${within}, ${counts.join(", and ")}`,
-      remedy: "look for what its handler awaits; concurrency lets it take more at once",
+      remedy: "check what its handler awaits; the option concurrency allows more calls at once",
     });
   }
   if (errorCount > 0 && !replies && !traffic.activity.failingCount) {

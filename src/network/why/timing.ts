@@ -1,4 +1,4 @@
-/** Timing: what it means that no message arrives now, although no obstacle is known. */
+/** Explains from send and arrival times why no message arrives, when no other cause is known. */
 import type { Finding } from "./finding.ts";
 import { countOf, listed, type Picture } from "./picture.ts";
 import { ageText, durationText, reportMs, type Timing, timingText } from "./traffic.ts";
@@ -6,7 +6,7 @@ import { transportsBetween } from "./ways.ts";
 
 /** A message, and the listener's report of it, take less time than this. */
 const transitMs = 1_500;
-/** A single message may be late. */
+/** A single missing message may only be late. */
 const lostCountMin = 2;
 
 /** For a listener that receives nothing from a sender now. */
@@ -25,7 +25,7 @@ function waitingFinding(sender: string, node: string, picture: Picture): Finding
   const listenerCount = new Set(picture.to).size;
   if (awaitedCount === 0) return undefined;
   if (awaitedCount <= listenerCount) {
-    return blocked(sender, node, picture, "waits for a receiver", "unseen", []);
+    return blockedFinding(sender, node, picture, "waits for a receiver", "unseen", []);
   }
   return {
     cause: "nobody-listens",
@@ -36,7 +36,7 @@ function waitingFinding(sender: string, node: string, picture: Picture): Finding
   };
 }
 
-/** Messages were sent, and have not arrived. */
+/** Reports messages that were sent, but have not arrived. */
 function lossFinding(sender: string, node: string, picture: Picture): Finding | undefined {
   const [from, to] = [picture.traffic(sender), picture.traffic(node)];
   const { sent } = from;
@@ -56,7 +56,7 @@ function lossFinding(sender: string, node: string, picture: Picture): Finding | 
     ...(sent ? [timingText("the last one was sent", sent)] : []),
   ];
   const state = isProved && !isShared ? "wrong" : "unseen";
-  return blocked(sender, node, picture, `sends ${picture.topic}`, state, facts);
+  return blockedFinding(sender, node, picture, `sends ${picture.topic}`, state, facts);
 }
 
 /**
@@ -75,7 +75,7 @@ function mayShare(sender: string, node: string, picture: Picture): boolean {
   });
 }
 
-function blocked(
+function blockedFinding(
   sender: string,
   node: string,
   picture: Picture,
@@ -91,7 +91,7 @@ function blocked(
   const failure = [sender, node].flatMap(
     (each) => picture.connectionTroubles(each).at(-1) ?? [],
   )[0];
-  const way =
+  const path =
     bridges.length > 0
       ? `the patterns of ${listed(bridges)} are not known`
       : (failure?.message ?? "they are on the same network, as far as can be seen");
@@ -99,15 +99,15 @@ function blocked(
     cause: "connection",
     state,
     text: `${picture.name(sender)} ${action}, and nothing arrives at ${picture.name(node)}, which listens`,
-    evidence: [...facts, way].join("; "),
+    evidence: [...facts, path].join("; "),
     remedy:
       bridges.length > 0
         ? `check that ${listed(bridges)} calls adapt with a pattern that matches ${picture.topic}`
-        : "npx plexo doctor, at both ends, shows whether a firewall is between them",
+        : "npx plexo doctor, on both machines, shows whether a firewall is between them",
   };
 }
 
-/** A sender that has been silent for much longer than ever before. */
+/** Reports a sender that has paused for much longer than ever before. */
 export function stoppedFinding(sender: string, picture: Picture): Finding | undefined {
   const { sent } = picture.traffic(sender);
   if (sent?.isOverdue !== true) return undefined;
@@ -138,7 +138,7 @@ function idleFinding(sender: string, node: string, picture: Picture): Finding {
       text: `Nothing is wrong between ${from} and ${to}, and nothing has arrived`,
       evidence: [
         ...(sent ? [timingText("the last message was sent", sent)] : []),
-        "what was sent before the receiver listened is gone",
+        "messages sent before the receiver subscribed are not delivered",
       ].join("; "),
       remedy:
         "send again; await ready() before the first message, or keep the last one: keep: true",
@@ -154,7 +154,7 @@ function idleFinding(sender: string, node: string, picture: Picture): Finding {
   return { cause: "idle", state: "unseen", text, evidence };
 }
 
-/** For a sender that does not report its timing: that of the listener has to do. */
+/** Judges by the listener's timing, for a sender that does not report its own. */
 export function arrivalFinding(node: string, arrived: Timing, picture: Picture): Finding {
   const name = picture.name(node);
   const evidence = timingText("the last message arrived", arrived);

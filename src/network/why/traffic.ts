@@ -1,4 +1,4 @@
-/** Traffic: what one program does with one type now, from the samples of its counts. */
+/** The current traffic of one type at one program, computed from samples of its counters. */
 import type {
   ActivityDescription,
   PaceDescription,
@@ -22,13 +22,13 @@ type Count = (value: TypeDescription) => number | undefined;
 export class Traffic {
   readonly latest: TypeDescription;
   readonly activity: ActivityDescription;
-  /** Where the samples begin, by the clock of this program. */
+  /** When the samples begin, by the clock of this program. */
   readonly startMs: number;
   readonly #samples: SampleSeries;
   readonly #nowMs: number;
   readonly #clockMs: number | undefined;
 
-  /** @param clockMs What the clock of that program shows now; undefined for plexo 0.2. */
+  /** @param clockMs The current time by the observed program's clock; undefined for plexo 0.2. */
   constructor(samples: SampleSeries, nowMs: number, clockMs: number | undefined) {
     this.latest = (samples.at(-1) ?? samples[0]).value;
     this.activity = this.latest.activity ?? {};
@@ -65,7 +65,10 @@ export class Traffic {
     return Math.max(0, countAt(toMs) - countAt(fromMs));
   }
 
-  /** By how much some outcomes of its requests, or of those that it handles, have grown. */
+  /**
+   * Returns the growth of these outcome counters, for the requests that the program sent or
+   * handled.
+   */
   outcomes(side: "asked" | "handled", ...names: readonly string[]): number {
     const growths = names.map((name) => this.growth(({ activity }) => activity?.[side]?.[name]));
     return growths.reduce((sum, each) => sum + each, 0);
@@ -75,7 +78,7 @@ export class Traffic {
     return this.growth(({ sentCount }) => sentCount) > 0;
   }
 
-  /** True if messages reach the program, whatever becomes of them there. */
+  /** True if messages reach the program, whether or not it handles them successfully. */
   get isReceiving(): boolean {
     const counts: readonly Count[] = [
       ({ deliveredCount }) => deliveredCount,
@@ -95,7 +98,7 @@ export class Traffic {
     return this.growth(({ activity }) => activity?.finishedCount) > failedCount * reactantCount;
   }
 
-  /** For a caller of `explain` who has not waited for a second sample. */
+  /** Serves a caller of `explain` that has not waited for a second sample. */
   get #hasJustReceived(): boolean {
     return this.watchedMs < reportMs && (this.arrived?.ageMs ?? Infinity) < freshMs;
   }

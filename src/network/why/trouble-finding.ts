@@ -1,4 +1,4 @@
-/** What a trouble with a type means for its messages. */
+/** Maps an incident that a program reports about a type to a finding. */
 import type { Trouble } from "../network.ts";
 import type { Finding } from "./finding.ts";
 import { ageOf } from "./picture.ts";
@@ -6,7 +6,7 @@ import { ageText } from "./traffic.ts";
 
 type Meaning = Pick<Finding, "cause" | "text" | "remedy">;
 
-/** @param side Where the trouble is, as seen by the messages. */
+/** @param side The role of the program that reported the incident. */
 export function troubleFinding(
   trouble: Trouble,
   side: "sending" | "receiving" | "responding",
@@ -31,12 +31,12 @@ const sending: Meanings = {
   "transmit-failed": (_, name, topic) => ({
     cause: "not-sent",
     text: `${name} could not send ${topic}`,
-    remedy: "transmit rejects with this error: await it, and look at the value",
+    remedy: "transmit rejects with this error: await it, and check the value",
   }),
   unsendable: (_, name, topic) => ({
     cause: "not-sent",
     text: `${name} could not send a message of ${topic}`,
-    remedy: "messageBytesMax of both ends says how long it may be",
+    remedy: "check messageBytesMax of both programs, which limits the size of a message",
   }),
   refused: (_, name, topic) => ({
     cause: "permission",
@@ -60,7 +60,7 @@ const receiving: Meanings = {
   undecodable: (_, name, topic) => ({
     cause: "undecodable",
     text: `${name} gets messages of ${topic}, and cannot decode them`,
-    remedy: "give both ends the same codec with the same schema or key",
+    remedy: "give both programs the same codec with the same schema or key",
   }),
   "reactant-failed": (_, name, topic) => ({
     cause: "reactant-fails",
@@ -69,7 +69,7 @@ const receiving: Meanings = {
   }),
   "queue-full": (trouble, name, topic) => reactantQueue(trouble, name, topic),
   "timed-out": (trouble, name, topic) => reactantQueue(trouble, name, topic),
-  // Only a server has something to say about the connection of a single type.
+  // Only a server reports a connection failure for a single type.
   "connection-failed": (_, name, topic) => ({
     cause: "permission",
     text: `The server does not let ${name} listen to ${topic}`,

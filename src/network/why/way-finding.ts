@@ -1,11 +1,13 @@
-/** What stands in the way from a sender to a listener: a filter, a bridge, or no connection at all. */
+/**
+ * Reports what blocks the path from a sender to a listener: a filter, a bridge, or no connection.
+ */
 import { type NetworkNode, placesOf } from "../network.ts";
 import { remedyOf } from "./end-troubles.ts";
 import type { Finding } from "./finding.ts";
 import { listed, type Picture } from "./picture.ts";
 import { isAllKnown, type Way, wayBetween } from "./ways.ts";
 
-/** Undefined if the way is open. */
+/** Returns undefined if the path is open. */
 export function wayFinding(
   sender: string,
   listener: string,
@@ -14,24 +16,24 @@ export function wayFinding(
   const { topic, nodes } = picture;
   const [from, to] = [nodes.get(sender), nodes.get(listener)];
   if (from === undefined || to === undefined) return undefined;
-  const way = wayBetween(from, to, [...nodes.values()], {
+  const path = wayBetween(from, to, [...nodes.values()], {
     forwards: (node) => picture.forwards(node) !== false,
     withheldFrom: (node) => picture.traffic(node).latest.withheldFrom,
   });
-  const text = `${to.name} does not hear ${from.name}`;
-  switch (way.state) {
+  const text = `${to.name} receives nothing from ${from.name}`;
+  switch (path.state) {
     case "open":
       return undefined;
     case "filtered":
       return {
         cause: "filter",
         state: "wrong",
-        text: `${text}: a filter keeps ${topic} out`,
-        evidence: `of ${way.filter ?? "a transport between them"}`,
+        text: `${text}: a filter excludes ${topic}`,
+        evidence: `of ${path.filter ?? "a transport between them"}`,
         remedy: "change relevant, ignored or codecs there",
       };
     case "other-bridge":
-      return bridgeFinding(text, way, picture);
+      return bridgeFinding(text, path, picture);
     case "none":
       return separationFinding(text, from, to, picture);
   }

@@ -1,4 +1,4 @@
-/** Avro types: what an Avro schema describes, as types of the values that `avroCodec` has. */
+/** Declares TypeScript types for an Avro schema, matching the values of `avroCodec`. */
 import {
   anyOf,
   arrayOf,
@@ -14,19 +14,22 @@ import { keyOf, quoted } from "./text.ts";
 
 type Part = Readonly<Record<string, unknown>>;
 
-/** A schema, or a part of one. */
-interface Found {
+/** The result of converting a schema, or a part of one. */
+interface Converted {
   readonly type: Choices;
-  /** Without what no reader of the same schema needs, such as defaults, which may be wrong. */
+  /**
+   * The schema without what a reader of the same schema does not need, such as defaults, which may
+   * be invalid.
+   */
   readonly schema: unknown;
-  /** How a union names it where its values do not tell. */
+  /** The name of this type in a wrapped union. */
   readonly branch: string;
-  /** What values look like: a union names its types if two look alike. */
+  /** The JavaScript form of its values. A union is wrapped if two branches have the same form. */
   readonly form: string;
 }
 
-/** Thrown for anything but an Avro schema. */
-class Unfit extends Error {}
+/** Thrown if the input is not a valid Avro schema. */
+class InvalidSchema extends Error {}
 
 const primitives: Readonly<Record<string, readonly [type: string, form: string]>> = {
   null: ["null", "null"],
@@ -41,8 +44,8 @@ const primitives: Readonly<Record<string, readonly [type: string, form: string]>
 
 /**
  * Declares the types of a schema.
- * @param name Of the whole, which is taken.
- * @returns The schema to make the codec with; undefined if the text is none.
+ * @param name The name of the root type, already taken from `Names`.
+ * @returns The schema to create the codec with; undefined if the text is not a valid schema.
  */
 export function declareAvro(
   declarations: Declarations,
@@ -53,7 +56,7 @@ export function declareAvro(
   try {
     return new AvroTypes(declarations, name, notes).declare(jsonOf(text));
   } catch (cause) {
-    if (!(cause instanceof Unfit)) throw cause;
+    if (!(cause instanceof InvalidSchema)) throw cause;
     declarations.clear();
     return undefined;
   }
@@ -64,7 +67,7 @@ class AvroTypes {
   readonly #root: string;
   readonly #notes: readonly string[];
   /** By full name. */
-  readonly #known = new Map<string, Found>();
+  readonly #known = new Map<string, Converted>();
 
   constructor(declarations: Declarations, root: string, notes: readonly string[]) {
     this.#declarations = declarations;
@@ -74,16 +77,16 @@ class AvroTypes {
 
   declare(given: unknown): unknown {
     this.#declarations.reserve(this.#root);
-    const { type, schema } = this.#find(given, "", true);
-    // A record has declared itself.
+    const { type, schema } = this.#convert(given, "", true);
+    // A record is already declared under the root name.
     if (unionOf(type) !== this.#root) this.#declarations.alias(this.#root, type, this.#notes);
     return schema;
   }
 
-  #find(given: unknown, namespace: string, isRoot = false): Found {
+  #convert(given: unknown, namespace: string, isRoot = false): Converted {
     if (typeof given === "string") return this.#named(given, namespace);
     if (Array.isArray(given)) return this.#union(given, namespace);
-    if (!isPart(given)) throw new Unfit();
+    if (!isPart(given)) throw new InvalidSchema();
     const { type } = given;
     switch (type) {
       case "record":
@@ -94,24 +97,25 @@ class AvroTypes {
       case "fixed": {
         const { name, head } = nameOf(given, namespace);
         const { size } = given;
-        if (!Number.isSafeInteger(size) || Number(size) < 1) throw new Unfit();
+        if (!Number.isSafeInteger(size) || Number(size) < 1) throw new InvalidSchema();
         const schema = { ...head, size, ...logicalOf(given) };
-        return this.#keep(name, { type: ["Uint8Array"], schema, branch: name, form: "bytes" });
+        return this.#register(name, { type: ["Uint8Array"], schema, branch: name, form: "bytes" });
       }
       case "array": {
-        const items = this.#find(given["items"], namespace);
+        const items = this.#convert(given["items"], namespace);
         const schema = { type, items: items.schema };
         return { type: arrayOf(items.type), schema, branch: type, form: type };
       }
       case "map": {
-        const values = this.#find(given["values"], namespace);
+        const values = this.#convert(given["values"], namespace);
         const schema = { type, values: values.schema };
         return { type: mapOf(values.type), schema, branch: type, form: "object" };
       }
       default: {
-        const inner = this.#find(type, namespace);
+        const inner = this.#convert(type, namespace);
         const logical = logicalOf(given);
-        // Only a primitive type can have one here: names have it where they are defined.
+        // Only a primitive can have a logical type here. Named types have theirs in their
+        // definition.
         const isPrimitive =
           typeof inner.schema === "string" && Object.hasOwn(primitives, inner.schema);
         return !isPrimitive || Object.keys(logical).length === 0
@@ -121,19 +125,19 @@ class AvroTypes {
     }
   }
 
-  #named(name: string, namespace: string): Found {
+  #named(name: string, namespace: string): Converted {
     const primitive = Object.hasOwn(primitives, name) ? primitives[name] : undefined;
     if (primitive !== undefined) {
       const [type, form] = primitive;
       return { type: [type], schema: name, branch: name, form };
     }
     const known = this.#known.get(fullName(name, namespace));
-    if (known === undefined) throw new Unfit();
+    if (known === undefined) throw new InvalidSchema();
     return { ...known, schema: known.branch };
   }
 
-  #union(given: readonly unknown[], namespace: string): Found {
-    const parts = given.map((each) => this.#find(each, namespace));
+  #union(given: readonly unknown[], namespace: string): Converted {
+    const parts = given.map((each) => this.#convert(each, namespace));
     const isPlain = new Set(parts.map(({ form }) => form)).size === parts.length;
     const names = new Set(parts.map(({ branch }) => branch));
     if (
@@ -141,7 +145,7 @@ class AvroTypes {
       parts.some(({ form }) => form === "union") ||
       names.size < parts.length
     )
-      throw new Unfit();
+      throw new InvalidSchema();
     const types = parts.map(({ type, branch }): Choices => {
       const isItself = isPlain || branch === "null";
       return isItself ? type : [`{ ${keyOf(branch)}: ${unionOf(type)} }`];
@@ -150,20 +154,20 @@ class AvroTypes {
     return { type: anyOf(types), schema, branch: "union", form: "union" };
   }
 
-  #record(given: Part, namespace: string, isRoot: boolean): Found {
+  #record(given: Part, namespace: string, isRoot: boolean): Converted {
     const { name, head, inner } = nameOf(given, namespace);
     const { fields, doc } = given;
     if (
       !Array.isArray(fields) ||
       !areNames(fields.map((field: unknown) => isPart(field) && field["name"]))
     )
-      throw new Unfit();
+      throw new InvalidSchema();
     const own = isRoot ? this.#root : this.#declarations.name(this.#wantedFor(name));
     const found = { type: [own], schema: name, branch: name, form: "object" };
-    this.#keep(name, found);
+    this.#register(name, found);
     const schemas: object[] = [];
     const members = fields.map((field: Part): Member => {
-      const { type, schema } = this.#find(field["type"], inner);
+      const { type, schema } = this.#convert(field["type"], inner);
       schemas.push({ name: field["name"], type: schema });
       return {
         name: String(field["name"]),
@@ -177,36 +181,46 @@ class AvroTypes {
     return { ...found, schema: { ...head, fields: schemas } };
   }
 
-  #enum(given: Part, namespace: string): Found {
+  #enum(given: Part, namespace: string): Converted {
     const { name, head } = nameOf(given, namespace);
     const { symbols } = given;
-    if (!Array.isArray(symbols) || symbols.length === 0 || !areNames(symbols)) throw new Unfit();
+    if (!Array.isArray(symbols) || symbols.length === 0 || !areNames(symbols))
+      throw new InvalidSchema();
     const type = this.#declarations.short(
       this.#wantedFor(name),
       symbols.map((each) => quoted(String(each))),
     );
-    return this.#keep(name, { type, schema: { ...head, symbols }, branch: name, form: "string" });
+    return this.#register(name, {
+      type,
+      schema: { ...head, symbols },
+      branch: name,
+      form: "string",
+    });
   }
 
   #wantedFor(name: string): string {
     return capital(joined([this.#root, name.slice(name.lastIndexOf(".") + 1)]));
   }
 
-  #keep(name: string, found: Found): Found {
-    if (this.#known.has(name)) throw new Unfit();
+  #register(name: string, found: Converted): Converted {
+    if (this.#known.has(name)) throw new InvalidSchema();
     this.#known.set(name, found);
     return found;
   }
 }
 
-/** The full name of a type, how its schema begins, and the namespace in it. */
+/**
+ * Returns the full name of a type, the first keys of its schema, and the namespace for nested
+ * types.
+ */
 function nameOf(given: Part, outer: string): { name: string; head: object; inner: string } {
   const { type, name, namespace = outer } = given;
-  if (typeof name !== "string" || typeof namespace !== "string") throw new Unfit();
+  if (typeof name !== "string" || typeof namespace !== "string") throw new InvalidSchema();
   const full = fullName(name, namespace);
   const parts = full.split(".");
-  if (!areNames(parts, false) || Object.hasOwn(primitives, parts.at(-1) ?? "")) throw new Unfit();
-  // With its full name, a type means the same to readers that know only one of the ways to give a namespace.
+  if (!areNames(parts, false) || Object.hasOwn(primitives, parts.at(-1) ?? ""))
+    throw new InvalidSchema();
+  // A full name means the same to all readers, also those that support only one namespace syntax.
   const isGlobal = outer !== "" && parts.length === 1;
   const head = { type, name: full, ...(isGlobal && { namespace: "" }) };
   return { name: full, head, inner: full.slice(0, Math.max(full.lastIndexOf("."), 0)) };
@@ -221,7 +235,7 @@ function areNames(names: readonly unknown[], areUnique = true): boolean {
   return areValid && (!areUnique || new Set(names).size === names.length);
 }
 
-/** Some libraries put it into the fingerprint, by which messages are recognised. */
+/** Keeps the logical type, because some libraries include it in the fingerprint of messages. */
 function logicalOf({ logicalType, precision, scale }: Part): Part {
   if (typeof logicalType !== "string") return {};
   return {

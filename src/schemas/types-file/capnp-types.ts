@@ -1,4 +1,4 @@
-/** Cap'n Proto types: what a definition describes, as types of the values that `capnpCodec` has. */
+/** Declares TypeScript types for a Cap'n Proto definition, matching the values of `capnpCodec`. */
 import type { ElementType, Field, StructLayout } from "../../codec/capnp/layout.ts";
 import { arrayOf, type Choices, type Declarations, type Member } from "./declarations.ts";
 import { capital, joined } from "./names.ts";
@@ -8,7 +8,7 @@ export class CapnpTypes {
   readonly #root: string;
   readonly #known = new Map<StructLayout, string>();
 
-  /** @param root The name for the struct, which is taken. */
+  /** @param root The name of the root struct, already taken from `Names`. */
   constructor(declarations: Declarations, root: string) {
     this.#declarations = declarations;
     this.#root = root;

@@ -1,11 +1,9 @@
-/** Declarations: the types of a file, as a schema of any notation describes them. */
+/** Collects and prints the type declarations of the generated file, for schemas of any notation. */
 import { Depth } from "./depth.ts";
 import { capital, joined, type Names } from "./names.ts";
 import { columnsMax, commentOf, keyOf } from "./text.ts";
 
-/**
- * A type: what a value can be, each in one line. An empty list stands for a value that cannot exist.
- */
+/** A type as the members of a union, each a one-line expression. An empty list is `never`. */
 export type Choices = readonly string[];
 
 export const anything: Choices = ["unknown"];
@@ -19,18 +17,18 @@ export interface Member {
 
 export interface Members {
   readonly members: readonly Member[];
-  /** What properties with other names hold; undefined if there are none. */
+  /** The type of the index signature; undefined if there is none. */
   readonly others?: Choices | undefined;
-  /** What properties hold whose names begin with a prefix, which has no special characters. */
+  /** The types of properties by the prefix of their name. A prefix has no special characters. */
   readonly prefixed?: ReadonlyMap<string, Choices>;
   /** The type that it extends. */
   readonly base?: string | undefined;
 }
 
-/** Collects declarations. What is named can be used before it is declared. */
+/** Collects declarations. A named type can be used before it is declared. */
 export class Declarations {
   readonly names: Names;
-  /** For types that are declared where another refers to them. */
+  /** Limits the nesting of types that are declared at their first reference. */
   readonly depth: Depth = new Depth();
   readonly #texts = new Map<string, string>();
 
@@ -43,14 +41,14 @@ export class Declarations {
     return [...this.#texts.values()];
   }
 
-  /** Takes a name, whose place among the declarations is here. */
+  /** Takes a unique name, and reserves the next position among the declarations for it. */
   name(wanted: string): string {
     const name = this.names.take(wanted);
     this.reserve(name);
     return name;
   }
 
-  /** The same for a name that is taken already. */
+  /** Reserves the next position for a name that is already taken. */
   reserve(name: string): void {
     this.#texts.set(name, "");
   }
@@ -60,7 +58,7 @@ export class Declarations {
     this.#texts.clear();
   }
 
-  /** Declares an object under a name from `name`. */
+  /** Declares an interface. The name must be reserved. */
   object(
     name: string,
     { members, others, prefixed, base }: Members,
@@ -79,18 +77,18 @@ export class Declarations {
     this.#declare(name, comments, `export interface ${name} ${heritage}${body}`);
   }
 
-  /** Declares another type under a name from `name`. */
+  /** Declares a type alias. The name must be reserved. */
   alias(name: string, type: Choices, comments: readonly string[]): void {
     const head = `export type ${name} =`;
     const line = `${head} ${unionOf(type)};`;
     const isShort = line.length <= columnsMax || type.length < 2;
     const text = isShort
       ? line
-      : `${head}${type.map((each) => `\n  | ${guarded(each)}`).join("")};`;
+      : `${head}${type.map((each) => `\n  | ${parenthesized(each)}`).join("")};`;
     this.#declare(name, comments, text);
   }
 
-  /** The type as it is, or a name for it if it is too long for a place within others. */
+  /** Returns the type itself, or an alias for it if it is too long to inline. */
   short(wanted: string, type: Choices): Choices {
     if (type.length < 2 || unionOf(type).length <= columnsMax / 2) return type;
     const name = this.name(wanted);
@@ -110,16 +108,16 @@ export class Declarations {
 
 export function unionOf(type: Choices): string {
   const [first = "never", ...others] = type;
-  return others.length === 0 ? first : type.map(guarded).join(" | ");
+  return others.length === 0 ? first : type.map(parenthesized).join(" | ");
 }
 
-/** The type in a place that binds closer than `|` and `&`. */
+/** Returns the type for a position that binds more tightly than `|` and `&`. */
 export function enclosed(type: Choices): string {
-  return type.length > 1 ? `(${unionOf(type)})` : guarded(unionOf(type));
+  return type.length > 1 ? `(${unionOf(type)})` : parenthesized(unionOf(type));
 }
 
-/** One that is made of several names has to be in brackets. */
-function guarded(choice: string): string {
+/** Puts an intersection in parentheses. */
+function parenthesized(choice: string): string {
   return /^[^{["']+ & /.test(choice) ? `(${choice})` : choice;
 }
 
@@ -131,7 +129,7 @@ export function mapOf(type: Choices): Choices {
   return [`{ [name: string]: ${unionOf(type)} }`];
 }
 
-/** Whatever one of the types allows. */
+/** Returns the union of the types. */
 export function anyOf(types: readonly Choices[]): Choices {
   const all = [...new Set(types.flat())];
   return all.includes("unknown") ? anything : all;

@@ -1,9 +1,9 @@
 /**
- * Depth: a limit for the schemas of others. What reads, compiles or checks a schema calls itself for
- * each level, until its stack is full.
+ * Limits the nesting of announced schemas. Parsers, compilers and validators recurse for each
+ * level, and would overflow the stack.
  */
 
-/** Ajv compiles twice as many levels. */
+/** Ajv can compile twice as many levels. */
 export const depthMax = 200;
 
 /** @returns undefined if the text is not JSON, or deeper than `depthMax`. */
@@ -24,7 +24,7 @@ function isDeeperThan(levelsMax: number, value: unknown): boolean {
   );
 }
 
-/** Counts levels where types are declared within each other. */
+/** Counts the levels of nested declarations. */
 export class Depth {
   #count = 0;
 

@@ -1,4 +1,7 @@
-/** JSON checks: which keywords of a schema a validator may check without being stricter than its program. */
+/**
+ * Selects the JSON Schema keywords that a validator can check without being stricter than their
+ * author.
+ */
 import { isPattern, type JsonRules, type Keywords, type Part, type Rules } from "./json-rules.ts";
 
 /** The keywords that the hint `ownLimits` is about. */
@@ -6,7 +9,7 @@ const limits = /^(?:(?:min|max|exclusive).*|pattern|multipleOf|enum|const|allOf)
 /** Matches text with a character that takes two UTF-16 units. */
 const astral: Rules = { keywords: { pattern: "[\\u{10000}-\\u{10ffff}]" }, isOwn: true };
 
-/** @param unchecked Gets the names of the keywords that are left out. */
+/** @param unchecked Receives the names of the omitted keywords. */
 export function checkedKeywordsOf(
   rules: Rules,
   document: JsonRules,
@@ -20,7 +23,8 @@ export function checkedKeywordsOf(
     delete keywords[name];
     unchecked.add(name);
   }
-  // Without it, Ajv 8 throws for a name that fits a pattern if the other schemas have named none.
+  // Without this, Ajv 8 throws for a name that matches a pattern if the other schemas name no
+  // property.
   const isCombined = [keywords.$ref, keywords.anyOf, keywords.allOf].some(Boolean);
   if (isCombined && keywords.patternProperties) keywords.additionalProperties ??= true;
   return document.isFromLibrary ? asLibrariesCheck(keywords, unchecked) : keywords;
@@ -30,7 +34,9 @@ export function isLenient(rules: Rules): boolean {
   return rules.hints?.includes("lenient") === true;
 }
 
-/** Libraries leave out the flags of a pattern, so it is only certain with the hint that there are none. */
+/**
+ * Libraries omit the flags of a pattern, so a pattern is exact only with the hint that it has none.
+ */
 export function hasExactPatterns({ root, isFromLibrary }: JsonRules): boolean {
   return !isFromLibrary || (typeof root === "object" && root.hints?.includes("noFlags") === true);
 }
@@ -49,8 +55,8 @@ function isCheckable(name: string, rules: Rules, document: JsonRules): boolean {
     case "patternProperties":
     case "additionalProperties": {
       const patterns = Object.keys(keywords.patternProperties ?? {});
-      // Validators refuse a schema that names a property which also fits one of its patterns. Whether one
-      // does is not tried: a pattern can take for ever.
+      // Validators reject a schema with a named property that also matches one of its patterns.
+      // This code does not test for a match, because a pattern can take unbounded time.
       const hasNames = Object.keys(keywords.properties ?? {}).length > 0;
       if (patterns.length === 0) return true;
       return !hasNames && patterns.every(isPattern) && hasExactPatterns(document);

@@ -1,9 +1,10 @@
-/** JSON loops: references that lead back to a schema without entering a part of the value. */
+/** Removes cycles of `$ref` that lead back to a schema without descending into the value. */
 import type { Part, Rules } from "./json-rules.ts";
 
 /**
- * Removes the references by which a schema applies to the same value again. Such a loop has no meaning:
- * it fills the stack of a validator, when it compiles or when it checks, and is no valid type.
+ * Removes the references by which a schema applies to the same value again. Such a cycle is
+ * meaningless: it overflows the stack of a validator, when compiling or validating, and is not a
+ * valid type.
  */
 export function cutLoops(all: readonly Rules[]): void {
   const states = new Map<Rules, "entered" | "left">();
@@ -22,7 +23,8 @@ export function cutLoops(all: readonly Rules[]): void {
         path.pop();
       } else if (typeof next === "object" && !states.has(next)) enter(next);
       else if (typeof next === "object" && states.get(next) === "entered") {
-        // The loop may close by nesting, but has a reference: cut the last, and leave what follows it.
+        // The closing edge may be nesting, but every cycle has a reference. Cut the last reference,
+        // and unwind the path behind it.
         const cut = path.findLastIndex(
           ({ rules }, at) => rules.target === (path[at + 1]?.rules ?? next),
         );

@@ -1,4 +1,4 @@
-/** JSON members: which members an object can have, and the schemas that apply to each. */
+/** Determines the properties that an object can have, and the JSON Schemas that apply to each. */
 import { hasExactPatterns } from "./json-checks.ts";
 import type { JsonRules, Part, Rules } from "./json-rules.ts";
 import { namesIn, propertyOf, requiredIn, type Variant, type Variants } from "./json-variants.ts";
@@ -30,7 +30,10 @@ export function membersOf(variant: Variant, document: JsonRules, variants: Varia
   return { named, prefixed: [], others: [], ...(!isListed && othersOf(variant, document)) };
 }
 
-/** What a schema says of a member that only others name. Patterns are never run: one can take for ever. */
+/**
+ * Returns a schema's rule for a member that only other schemas name. Patterns are never run,
+ * because one can take unbounded time.
+ */
 function unnamedIn(rules: Rules, { isFromLibrary }: JsonRules): Part {
   const { additionalProperties = true } = rules.keywords;
   // In an intersection, zod accepts a member that either side accepts.
@@ -43,12 +46,12 @@ function othersOf({ all, isPartial }: Variant, document: JsonRules): Partial<Jso
   const limiting = all.filter(({ keywords }) => keywords.additionalProperties !== undefined);
   let rest: Parts = limiting.map(({ keywords }) => keywords.additionalProperties ?? true);
   if (limiting.length === 0 && !isPartial) {
-    // Of several, the innermost takes the other members, and leaves none for the outer ones.
+    // Of several `unevaluatedProperties`, the innermost consumes all remaining members.
     const unevaluated = new Set(all.flatMap((each) => each.unevaluatedProperties ?? []));
     rest = unevaluated.size === 1 ? [...unevaluated] : [];
     const isNamed = namesIn(all).length > 0;
-    // A misspelt name should not compile where the program would ignore it. Maps by pattern are
-    // taken to have no other names.
+    // A misspelt name should not compile if the program would ignore it. A map with patterns is
+    // assumed to have no other names.
     if (
       unevaluated.size === 0 &&
       (patterns.length > 0 ? !isNamed : isNamed && document.isFromLibrary)
@@ -68,7 +71,7 @@ function patternsOf({ keywords }: Rules): readonly [string, Part][] {
   return Object.entries(keywords.patternProperties ?? {});
 }
 
-/** The text with which every match of a simple pattern begins. */
+/** Returns the literal prefix of every match of a simple pattern. */
 function prefixOf(pattern: string): string | undefined {
   if (pattern.includes("|")) return undefined;
   // A quantifier may make the last character optional.

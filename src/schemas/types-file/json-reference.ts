@@ -1,4 +1,4 @@
-/** JSON references: how the schemas in a JSON Schema lead to each other. */
+/** Resolves the `$ref` keywords within a JSON Schema document. */
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -53,7 +53,7 @@ function split(reference: string, base: Scope): readonly [scope?: Scope, fragmen
   return URL.canParse(path, base) ? [new URL(path, base).href, rest.join("#")] : [];
 }
 
-/** Zod writes ids into references as they are, such as `50%`. */
+/** Tolerates malformed escapes, because zod writes ids such as `50%` into references unescaped. */
 function decoded(step: string): string {
   try {
     return decodeURIComponent(step);

@@ -1,6 +1,7 @@
 /**
- * JSON rules: a foreign JSON Schema of any draft in the terms of draft 2020-12, with its references
- * resolved and without invalid keywords. Both the types and the check of a file are made from it.
+ * Normalizes an announced JSON Schema of any draft to draft 2020-12, with resolved references and
+ * without invalid keywords. Both the types and the validation of the generated file derive from the
+ * result.
  */
 import { type Hint, hints } from "../../codec/json-schema/hints.ts";
 import { jsonOf } from "./depth.ts";
@@ -16,7 +17,7 @@ export interface Condition {
   readonly unmet: Part;
 }
 
-/** The keywords that a file checks. They keep the order of the given schema. */
+/** The keywords that the generated file validates, in the order of the given schema. */
 export interface Keywords {
   $ref?: string;
   type?: string | readonly string[];
@@ -36,16 +37,16 @@ export interface Keywords {
   [other: string]: unknown;
 }
 
-/** One schema. */
+/** One normalized schema or subschema. */
 export interface Rules {
   readonly keywords: Keywords;
-  /** What `$ref` names; undefined if that is unknown. */
+  /** The target of `$ref`; undefined if it cannot be resolved. */
   target?: Part | undefined;
   readonly conditions?: readonly Condition[];
   readonly unevaluatedProperties?: Part | undefined;
   /** The class of a value that JSON lacks. */
   readonly instanceOf?: unknown;
-  /** Values that it refuses. */
+  /** Values that the schema rejects. */
   readonly excluded?: readonly unknown[];
   readonly description?: string | undefined;
   readonly hasDefault?: boolean;
@@ -68,14 +69,14 @@ export interface JsonRules {
 }
 
 const typeNames = new Set<unknown>("array boolean integer null number object string".split(" "));
-/** They say nothing about values. */
-const remarks = new Set(
+/** Annotation keywords, which do not restrict values. */
+const annotations = new Set(
   (
     "$schema $id $anchor $comment $vocabulary id title description default deprecated examples example " +
     "readOnly writeOnly"
   ).split(" "),
 );
-/** None of the three libraries writes these. */
+/** zod, arktype and valibot never write these keywords. */
 const handwritten = (
   "$id $anchor $dynamicRef definitions if dependencies dependentRequired dependentSchemas contains " +
   "unevaluatedProperties unevaluatedItems"
@@ -107,7 +108,7 @@ class Reader {
 
   result(): JsonRules {
     const root = this.#part(this.#given, this.#references.outermost);
-    // The list grows here, because a target may stand under an unknown keyword.
+    // The list grows during the loop, because a target may be nested under an unknown keyword.
     for (const [rules, scope] of this.#referring) {
       const found = this.#references.find(rules.keywords.$ref ?? "", scope);
       rules.target = found && this.#part(found.schema, found.scope);
@@ -129,9 +130,11 @@ class Reader {
     const keywords: Keywords = {};
     const omitted: string[] = [];
     for (const [name, value] of Object.entries(part)) {
-      const copy = Object.hasOwn(copies, name) ? copies[name]?.(value, read) : undefined;
+      const copy = Object.hasOwn(keywordReaders, name)
+        ? keywordReaders[name]?.(value, read)
+        : undefined;
       if (copy !== undefined) keywords[name] = copy;
-      else if (!remarks.has(name)) omitted.push(name);
+      else if (!annotations.has(name)) omitted.push(name);
     }
     const { description, $comment } = given;
     const { unevaluatedProperties: rest, instanceOf } = part;
@@ -150,7 +153,7 @@ class Reader {
     return rules;
   }
 
-  /** In the words of draft 2020-12, what others say in their own. */
+  /** Translates the keywords of other drafts to those of draft 2020-12. */
   #translated(given: JsonObject): JsonObject {
     const { $ref, $defs, definitions } = given;
     if (this.#isOld && typeof $ref === "string") {
@@ -168,7 +171,7 @@ class Reader {
     }
     if (nullable === true && part["type"] !== undefined)
       part["type"] = [part["type"], "null"].flat();
-    // As less is checked than the schema says, a value may fit several.
+    // With fewer checks than the original schema, a value may match several branches.
     if (oneOf !== undefined && part["anyOf"] === undefined) part["anyOf"] = oneOf;
     else if (oneOf !== undefined) part["allOf"] = [part["allOf"] ?? [], { anyOf: oneOf }].flat();
     return part;
@@ -177,8 +180,8 @@ class Reader {
 
 type Read = (given: unknown) => Part;
 
-/** What is kept of each keyword; undefined for what no validator takes. */
-const copies: Readonly<Record<string, (value: unknown, read: Read) => unknown>> = {
+/** For each keyword, returns the value to keep, or undefined if validators would reject it. */
+const keywordReaders: Readonly<Record<string, (value: unknown, read: Read) => unknown>> = {
   $ref: (value) => (typeof value === "string" ? value : undefined),
   type: (value) => {
     const types = [...new Set([value].flat())];

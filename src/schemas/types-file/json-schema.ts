@@ -1,7 +1,7 @@
 /**
- * JSON Schema: the part of a foreign schema that any validator accepts, and that refuses nothing
- * which its program accepts. A file with a schema that does not compile would fail when it is
- * imported.
+ * Reduces an announced JSON Schema to a subset that every validator compiles, and that rejects no
+ * value which the announcing program accepts. A schema that does not compile would make the
+ * generated file fail on import.
  */
 import { hints } from "../../codec/json-schema/hints.ts";
 import { depthMax, jsonOf } from "./depth.ts";
@@ -32,8 +32,8 @@ export function checkablePartOf(text: string): Checkable | undefined {
 }
 
 /**
- * Leaves out the schemas that come from an earlier file: its neurons announce only the checkable part
- * of another one, which would give poorer types.
+ * Removes the schemas that come from an earlier generated file. Its neurons announce only the
+ * reduced form of another schema, which would give less precise types.
  */
 export function originalsAmong<Known extends { readonly text?: string | undefined }>(
   schemas: readonly Known[],
@@ -51,10 +51,10 @@ export function originalsAmong<Known extends { readonly text?: string | undefine
 class Selection {
   readonly #rules: JsonRules;
   readonly #unchecked = new Set<string>();
-  /** Where each schema was written; undefined if no reference can name that place. */
+  /** The JSON pointer of each written schema; undefined if no reference can name that position. */
   readonly #pointers = new Map<Part, string | undefined>();
   readonly #references: [JsonSchema, Part][] = [];
-  /** The schemas that a validator compiles with each. */
+  /** For each schema, the subschemas that a validator compiles with it. */
   readonly #inner = new Map<Part, Part[]>();
 
   constructor(rules: JsonRules) {
@@ -104,7 +104,7 @@ class Selection {
     // "as": it was written above.
     const definitions = (root["$defs"] ?? {}) as JsonSchema;
     let count = 0;
-    // The list grows here.
+    // The list grows during the loop.
     for (const [schema, target] of this.#references) {
       if (this.#pointers.get(target) === undefined) {
         do count += 1;
@@ -119,8 +119,8 @@ class Selection {
   }
 
   /**
-   * Whether there are more than `depthMax` schemas from the root inwards, with those that references
-   * name: for a validator, these are inside, too.
+   * Whether the nesting exceeds `depthMax`. Referenced schemas count as nested, as they do for a
+   * validator.
    */
   #isTooDeep(): boolean {
     const depths = new Map<Rules, number>();
@@ -129,7 +129,7 @@ class Selection {
       const known = depths.get(part);
       if (known !== undefined) return known;
       if (outerCount === depthMax) return Number.POSITIVE_INFINITY;
-      // One that contains itself is not compiled again there.
+      // A validator does not compile a recursive schema again inside itself.
       depths.set(part, 0);
       let depth = 0;
       for (const inner of this.#inner.get(part) ?? []) {

@@ -1,4 +1,4 @@
-/** JSON types: what a JSON Schema describes, as types. */
+/** Declares TypeScript types for a JSON Schema. */
 import {
   anyOf,
   anything,
@@ -18,15 +18,15 @@ import { hasShape, stepsMax, typesOf, type Variant, Variants, valuesOf } from ".
 import { capital, joined } from "./names.ts";
 import { quoted } from "./text.ts";
 
-/** Where a schema stands. */
+/** The position of a subschema. */
 interface Place {
-  /** For a type that has to have a name here. */
+  /** The name to use if the type at this position needs one. */
   readonly name: string;
-  /** In a value, as a JSON pointer with `*` for any name or element. */
+  /** The position in a value, as a JSON pointer with `*` for any name or element. */
   readonly path: string;
 }
 
-/** The type of some schemas together. It has no type yet while it is being made. */
+/** The cached type of a combination of schemas. `type` is absent while it is being built. */
 interface Entry {
   type?: Choices;
   /** The name under which it must be declared. */
@@ -67,22 +67,22 @@ export class JsonTypes {
   }
 
   /**
-   * Declares the whole.
-   * @param name Which is taken.
-   * @param comments What to say of it, asked for when all its types are known.
+   * Declares the root type.
+   * @param name Already taken from `Names`.
+   * @param comments Returns its doc comment; called when all nested types are known.
    */
   declare(name: string, comments: () => readonly string[]): void {
     this.#declarations.reserve(name);
     this.#rootName = name;
     const parts = relevant([this.#document.root]);
-    // Many libraries give a type its definition, to which the whole only refers.
+    // Many libraries put the root type into a definition, and make the root a reference to it.
     const target = referenceIn(parts)?.target;
     const entry = { name, comments };
     this.#entries.set(this.#keyOf(parts), entry);
     this.#make(target === undefined ? parts : relevant([target]), { name, path: "" }, entry);
   }
 
-  /** The type of values that follow all of the schemas. */
+  /** Returns the type of the values that satisfy all of the schemas. */
   #typeOf(given: readonly Part[], place: Place): Choices {
     const parts = relevant(given);
     if (parts.includes(false)) return [];
@@ -90,13 +90,15 @@ export class JsonTypes {
     const known = this.#entries.get(this.#keyOf(parts));
     if (known?.type !== undefined) return known.type;
     if (known !== undefined) {
-      // It contains itself.
+      // The type is recursive.
       known.name ??= this.#declarations.name(place.name);
       return [known.name];
     }
     if (parts.length > 1) this.#combinationCount += 1;
-    const isSpent = this.#combinationCount > combinationsMax || this.#variants.stepCount > stepsMax;
-    if (this.#depth > 2 * depthMax || (isSpent && parts.length > 1)) return this.#anythingAt(place);
+    const isOverBudget =
+      this.#combinationCount > combinationsMax || this.#variants.stepCount > stepsMax;
+    if (this.#depth > 2 * depthMax || (isOverBudget && parts.length > 1))
+      return this.#anythingAt(place);
     return this.#make(parts, place, {});
   }
 
@@ -226,7 +228,7 @@ export class JsonTypes {
     );
   }
 
-  /** The type of what is in an object or an array. */
+  /** Returns the type of a property or an element. */
   #partOf(parts: readonly Part[], { name, path }: Place, step: string): Choices {
     const inner = step === "*" ? "item" : step;
     return this.#typeOf(parts, { name: capital(joined([name, inner])), path: `${path}/${step}` });
@@ -247,7 +249,10 @@ export class JsonTypes {
   }
 }
 
-/** The schemas that affect a type, each once, with the parts of a mere `allOf` in its place. */
+/**
+ * Returns the distinct schemas that affect a type. A schema with only `allOf` is replaced by its
+ * parts.
+ */
 function relevant(parts: readonly Part[]): readonly Part[] {
   const flat = parts.flatMap((part): readonly Part[] => {
     if (typeof part === "boolean") return part ? [] : [part];
@@ -264,13 +269,13 @@ function hasOnly(rules: Rules, keyword: "$ref" | "allOf" | "anyOf"): boolean {
   return !hasShape({ ...rules, keywords }) && keywords["required"] === undefined;
 }
 
-/** The only schema, if that is no more than a reference. Its target then keeps its name. */
+/** Returns the only schema if it is just a reference. Its target then keeps its name. */
 function referenceIn([only, ...others]: readonly Part[]): Rules | undefined {
   const isSingle = typeof only === "object" && others.length === 0;
   return isSingle && only.target !== undefined && hasOnly(only, "$ref") ? only : undefined;
 }
 
-/** The branches of the only schema, if that is no more than a union. */
+/** Returns the branches of the only schema if it is just a union. */
 function branchesIn([only, ...others]: readonly Part[]): readonly Part[] | undefined {
   if (typeof only !== "object" || others.length > 0) return undefined;
   const { type, ...keywords } = only.keywords;
@@ -279,7 +284,7 @@ function branchesIn([only, ...others]: readonly Part[]): readonly Part[] | undef
   return hasOnly({ ...only, keywords }, "anyOf") ? keywords.anyOf : undefined;
 }
 
-/** A choice is named after the text that distinguishes it from the others, if it has one. */
+/** Names a branch of a union after its discriminator, if it has one. */
 function choiceAt(place: Place, parts: readonly Part[]): Place {
   const members = parts
     .flatMap((part) =>

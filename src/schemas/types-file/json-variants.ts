@@ -1,12 +1,12 @@
 /**
- * JSON variants: the kinds of values that several schemas allow together. A variant has no further
- * choice, so it becomes one TypeScript type. Intersection types cannot do this: the compiler would
- * refuse in one part the nested members that another part names.
+ * Expands a combination of JSON Schemas into variants. A variant contains no further choice, so it
+ * becomes one TypeScript type. Intersection types cannot do this: the compiler would reject in one
+ * part the nested members that another part names.
  */
 import type { Condition, Part, Rules } from "./json-rules.ts";
 
 export interface Variant {
-  /** A value follows the own keywords of all of these. */
+  /** A value satisfies the direct keywords of all these schemas. */
   readonly all: readonly Rules[];
   /** True if schemas were left out that may name further members. */
   readonly isPartial: boolean;
@@ -106,7 +106,10 @@ export class Variants {
 /** Far more than the largest schemas of SchemaStore need. */
 export const stepsMax = 1_000_000;
 
-/** A schema for at least the values that fail `test`. It is exact if that tests one member by its value. */
+/**
+ * Returns a schema that allows at least the values that fail `test`. It is exact if `test` checks
+ * the value of one member.
+ */
 function negationOf(test: Part): Part {
   if (typeof test === "boolean") return !test;
   const { properties = {}, required = [], type = "object", ...others } = test.keywords;
@@ -120,7 +123,7 @@ function negationOf(test: Part): Part {
   const excluded = valuesOf([member]);
   if (excluded === undefined) return true;
   const keywords = { properties: { [name]: { keywords: {}, excluded } } };
-  // A member that is absent passes the test, unless that requires it.
+  // An absent member passes the test, unless the test requires it.
   return { keywords: { ...keywords, required: required.length > 0 ? [] : [name] } };
 }
 
@@ -128,7 +131,7 @@ function isPlain({ omitted = [] }: Rules): boolean {
   return omitted.length === 0;
 }
 
-/** Whether a schema says more about a type than which members are required. */
+/** Whether a schema constrains a type by more than its required members. */
 export function hasShape(part: Part): boolean {
   if (typeof part === "boolean") return !part;
   const { allOf = [], anyOf = [] } = part.keywords;
@@ -163,7 +166,7 @@ export function valuesOf(all: readonly Rules[]): readonly unknown[] | undefined 
     const own = "const" in keywords ? [keywords.const] : keywords.enum;
     if (own === undefined) continue;
     const allowed = new Set(own);
-    // Objects and arrays are not compared: they stay.
+    // Objects and arrays are kept without comparison.
     values = values?.filter((each) => allowed.has(each) || isComposite(each)) ?? own;
   }
   const excluded = new Set(all.flatMap((each) => each.excluded ?? []));

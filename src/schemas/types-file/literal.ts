@@ -1,9 +1,9 @@
-/** Literal: JSON as an expression of a program, laid out as formatters do it. */
+/** Prints JSON as a TypeScript literal, laid out as a code formatter would. */
 import { columnsMax, keyOf, quoted } from "./text.ts";
 
 /**
- * @param indent Of the line on which it begins.
- * @param taken How many columns of that line other text needs.
+ * @param indent The indentation of the line on which the literal begins.
+ * @param taken The number of columns of that line that other text needs.
  */
 export function literalOf(value: unknown, indent: string, taken: number): string {
   const line = inOneLine(value, columnsMax);
@@ -24,9 +24,10 @@ export function literalOf(value: unknown, indent: string, taken: number): string
 }
 
 /**
- * @param columns How many there are. Stopping there keeps what is deep from being written again for each
- *   level around it.
- * @returns undefined if a list or an object needs more, or some of it always has lines of its own.
+ * @param columns The available width. Stopping there avoids printing a deep value again for each
+ *   enclosing level.
+ * @returns undefined if an array or an object does not fit, or has a part that always takes several
+ *   lines.
  */
 function inOneLine(value: unknown, columns: number): string | undefined {
   if (typeof value !== "object" || value === null) return scalarOf(value);
@@ -59,7 +60,7 @@ function scalarOf(value: unknown): string {
   return typeof value === "string" ? quoted(value) : JSON.stringify(value);
 }
 
-/** In a literal, this one name would set the prototype. */
+/** As a plain key in a literal, `__proto__` would set the prototype. */
 function keyOfLiteral(name: string): string {
   return name === "__proto__" ? '["__proto__"]' : keyOf(name);
 }

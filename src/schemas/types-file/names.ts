@@ -1,6 +1,6 @@
-/** Names: identifiers for things with any name on the network, each used once. */
+/** Turns arbitrary names from the network into unique TypeScript identifiers. */
 
-/** Words of the language, and what the file imports, declares in functions or uses of the platform. */
+/** Keywords, globals, and the names that the generated file imports or uses in its functions. */
 const reserved = new Set(
   (
     "__esModule any arguments as async await bigint boolean break case catch class const continue debugger " +
@@ -15,25 +15,25 @@ const reserved = new Set(
   ).split(" "),
 );
 
-// Letters of newer versions of Unicode than 12.1, which TypeScript 5.4 does not know, and the blocks to
-// which more are added.
+// Letters added after Unicode 12.1, which TypeScript 5.4 does not know, and the blocks that are
+// still growing.
 const tooNew = (
   "860-89f 8b5 8be-8d2 b55 c3c c5c-c5d cdc-cdd cf3 d04 d81 ece 170d 1715 171f 180f 1ab0-1aff 1b4c " +
   "1c80-1c8f 1dfa 200c-200d 2c2f 2c5f 30fb 31bb-31bf 4db6-4dbf 9ff0-9fff a7c0-a7ff a82c ab68-ab69 ff65 " +
   "10000-10ffff"
 ).replace(/\w+/g, "\\u{$&}");
-const unfit = new RegExp(`[^\\p{ID_Continue}$]|[${tooNew}]`, "gu");
+const invalidCharacters = new RegExp(`[^\\p{ID_Continue}$]|[${tooNew}]`, "gu");
 
-/** `text` with `_` for what an identifier cannot have. */
+/** Replaces the characters that an identifier cannot contain with `_`. */
 export function identifierOf(text: string): string {
-  const fit = text.replace(unfit, "_");
+  const fit = text.replace(invalidCharacters, "_");
   return /^[\p{ID_Start}_$]/u.test(fit) ? fit : `_${fit}`;
 }
 
 /** Joins words so that each but the first begins with a capital: `dev`, `my-brewery` → `devMyBrewery`. */
 export function joined(words: readonly string[]): string {
   return words
-    .flatMap((word) => word.replace(unfit, "_").split("_"))
+    .flatMap((word) => word.replace(invalidCharacters, "_").split("_"))
     .filter((word) => word !== "")
     .map((word, at) => (at === 0 ? word : capital(word)))
     .join("");
@@ -43,13 +43,13 @@ export function capital(word: string): string {
   return word.charAt(0).toUpperCase() + word.slice(1);
 }
 
-/** The names of one file. */
+/** The identifiers that are in use in one file. */
 export class Names {
   readonly #taken = new Set(reserved);
-  /** How often each was wanted, so that the next free one is found at once. */
+  /** The last suffix of each name, so that the next free one is found immediately. */
   readonly #counts = new Map<string, number>();
 
-  /** Takes the name, or the next free one like it. */
+  /** Takes the name or, if it is in use, the name with the next free numeric suffix. */
   take(wanted: string): string {
     const name = identifierOf(wanted);
     let count = this.#counts.get(name) ?? 1;

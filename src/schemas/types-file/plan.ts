@@ -1,4 +1,7 @@
-/** Plan: what a file can have of a type, by the codec in its topic. */
+/**
+ * Decides by the codec of a topic which types, imports and codec expression the generated file
+ * gets.
+ */
 import { readLayout } from "../../codec/capnp/layout-reader.ts";
 import { reasonOf } from "../../text/cause.ts";
 import { declareAvro } from "./avro-types.ts";
@@ -11,11 +14,11 @@ import { ProtobufTypes } from "./protobuf-types.ts";
 import { quoted, templateOf } from "./text.ts";
 import type { KnownType, TypesFileOptions } from "./types-file.ts";
 
-/** How to make the codec of a neuron. */
+/** The code that creates the codec of a neuron. */
 export interface Plan {
-  /** The expression. If there is none, the user has to bring the codec. */
+  /** The codec expression. If it is absent, the user has to supply the codec. */
   readonly codec?: string | undefined;
-  /** What the expression needs, by module. */
+  /** The imports of the expression, by module. */
   readonly imports?: Readonly<Record<string, readonly string[]>>;
   /** The packages that the modules need. */
   readonly packages?: readonly string[];
@@ -25,21 +28,22 @@ export interface Plan {
   readonly isUntyped?: boolean;
 }
 
-/** Where the types go. */
+/** The destination of the declarations. */
 export interface Target extends TypesFileOptions {
   /** The name for the type of the neuron's values. */
   readonly name: string;
-  /** Comments about it so far. */
+  /** The paragraphs of its doc comment so far. */
   readonly notes: readonly string[];
   readonly declarations: Declarations;
 }
 
-/** Declares the types of a topic, and says how to make its codec. */
+/** Declares the types of a topic, and returns the code that creates its codec. */
 export function planOf(codec: string, schema: KnownType, target: Target): Plan {
   try {
     return planWith(codec, schema, target);
   } catch (cause) {
-    // Whatever is wrong with the schema: it comes from others, and the file has more types than this.
+    // The schema comes from another program, so no error in it may break the other types of the
+    // file.
     target.declarations.clear();
     target.onUnreadable?.(schema.topic, reasonOf(cause));
     return planWith(codec, { topic: schema.topic }, target);
@@ -110,7 +114,7 @@ function planOfProtobuf(schema: KnownType, target: Target): Plan | undefined {
       : `{\n  typeName: ${quoted(typeName)},\n  descriptorSet:\n    ${quoted(descriptorSet)},\n}`;
   const constant = declarations.names.take(`${name}Schema`);
   return {
-    // Users create messages with it.
+    // Exported, because users need it to create messages.
     schema: `export const ${constant}: GenMessage<${name}> = messageSchema(${definition});`,
     codec: `protobufCodec(${constant})`,
     imports: {
@@ -133,7 +137,7 @@ function planOfAvro({ notation, text }: KnownType, target: Target): Plan | undef
   const constant = declarations.names.take(`schemaOf${name}`);
   return {
     schema: declarationOf(constant, value),
-    // All values of a long arrive so.
+    // With this option, every long is decoded as a bigint.
     codec: `avroCodec<${name}>(${constant}, { int64: "bigint" })`,
     imports: { "plexo/avro": ["avroCodec"] },
     packages: ["avsc"],
@@ -165,8 +169,8 @@ function planOfBinary(
   const options = hasBigints === true ? 'undefined, { int64: "bigint" }' : "";
   const maker = `${format}Codec`;
   return {
-    // For each type, the codec has the compiler find out whether the format can carry it. That never ends
-    // for tuples that contain themselves, and fails for members that exclude each other.
+    // The codec's type parameter makes the compiler check that the format can carry the type. That
+    // check never ends for recursive tuples, and fails for mutually exclusive members.
     codec: `${maker}<unknown>(${options}) as Codec<${target.name}>`,
     imports: { [`plexo/${format}`]: [maker], plexo: ["type Codec"] },
     packages: [library],
@@ -174,7 +178,7 @@ function planOfBinary(
 }
 
 function declarationOf(constant: string, schema: unknown): string {
-  // Without a type, the compiler would relate the parts of the schema to each other.
+  // Without a type annotation, the compiler would compare the parts of the schema with each other.
   const head = `const ${constant}: ${typeof schema === "string" ? "string" : "object"} = `;
   return `${head}${literalOf(schema, "", head.length + 1)};`;
 }
@@ -205,8 +209,8 @@ function declareJson(
   const { hasBigints } = checkable.rules;
   const types = new JsonTypes(declarations, checkable);
   types.declare(name, () => {
-    const open = types.open.length > 0 ? `The schema leaves open: ${some(types.open)}.` : "";
-    const rules = unchecked.length > 0 ? `Not checked here: ${some(unchecked)}.` : "";
+    const open = types.open.length > 0 ? `The schema leaves open: ${abbreviated(types.open)}.` : "";
+    const rules = unchecked.length > 0 ? `Not checked here: ${abbreviated(unchecked)}.` : "";
     return [...notes, description ?? "", open, ...(remarks.length > 0 ? remarks : [rules])];
   });
   if (typeof schema === "boolean" || Object.keys(schema).length === 0) return { hasBigints };
@@ -216,7 +220,7 @@ function declareJson(
 
 const namedMax = 12;
 
-function some(names: readonly string[]): string {
+function abbreviated(names: readonly string[]): string {
   const rest = names.length - namedMax;
   return names.slice(0, namedMax).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }

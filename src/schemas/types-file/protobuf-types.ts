@@ -1,4 +1,6 @@
-/** Protobuf types: what a message of Protocol Buffers is, as `@bufbuild/protobuf` has its values. */
+/**
+ * Declares TypeScript types for a protobuf message, matching the values of `@bufbuild/protobuf`.
+ */
 import type { DescEnum, DescField, DescMessage, DescOneof } from "@bufbuild/protobuf";
 import {
   arrayOf,
@@ -14,7 +16,7 @@ import { quoted } from "./text.ts";
 /** Numbers of `ScalarType`, so that the library is not needed here. */
 const scalars: Readonly<Record<number, string>> = { 8: "boolean", 9: "string", 12: "Uint8Array" };
 const wideIntegers = new Set([3, 4, 6, 16, 18]);
-/** The presence of a field that may be absent, of `FeatureSet_FieldPresence`. */
+/** `FeatureSet_FieldPresence.EXPLICIT`: the field may be absent. */
 const explicit = 1;
 /** The well-known types that are imported from the library. Others are declared like any message. */
 const commonName =
@@ -28,7 +30,7 @@ export class ProtobufTypes {
   /** By full name. */
   readonly #known = new Map<string, string>();
 
-  /** @param root The name for the message, which is taken. */
+  /** @param root The name of the root message, already taken from `Names`. */
   constructor(declarations: Declarations, root: string) {
     this.#declarations = declarations;
     this.#root = root;
@@ -60,7 +62,7 @@ export class ProtobufTypes {
     };
   }
 
-  /** A oneof, of which at most one field is there. */
+  /** Converts a oneof, of which at most one field is set. */
   #choiceOf({ localName, fields }: DescOneof): Member {
     const cases = fields.map(
       (field) => `{ case: ${quoted(field.localName)}; value: ${unionOf(this.#typeOf(field))} }`,
@@ -84,15 +86,18 @@ export class ProtobufTypes {
     }
   }
 
-  /** What is in a list or a map. */
+  /** Returns the type of a list's elements or a map's values. */
   #partOf(field: DescField): Choices {
     if (field.message !== undefined) return this.#messageIn(field, field.message, false);
     if (field.scalar === undefined) return ["number"];
     return scalarOf(field.scalar, "longAsString" in field && field.longAsString);
   }
 
-  /** @param isAlone Whether the library gives the value of a wrapper, such as `Int32Value`. */
-  #messageIn({ parent }: DescField, type: DescMessage, isAlone: boolean): Choices {
+  /**
+   * @param isUnwrapped Whether the library unwraps a wrapper type, such as `Int32Value`, in this
+   *   field.
+   */
+  #messageIn({ parent }: DescField, type: DescMessage, isUnwrapped: boolean): Choices {
     const { typeName } = type;
     if (typeName === "google.protobuf.Struct" && parent.typeName !== "google.protobuf.Value") {
       return ["protobuf.JsonObject"];
@@ -102,7 +107,7 @@ export class ProtobufTypes {
     const [, common, wrapped] = commonName.exec(typeName) ?? [];
     if (common !== undefined) {
       const scalar = type.fields[0]?.scalar;
-      if (wrapped !== undefined && isAlone && scalar !== undefined) return scalarOf(scalar);
+      if (wrapped !== undefined && isUnwrapped && scalar !== undefined) return scalarOf(scalar);
       this.usesCommon = true;
       return [`common.${common}`];
     }

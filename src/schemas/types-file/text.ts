@@ -1,14 +1,17 @@
-/** Text: foreign text as a string, a key or a comment of a program, from which it cannot escape. */
+/** Escapes untrusted text for use as a string, a key or a comment in generated code. */
 
-/** The most columns of a line. */
+/** The maximum line width. */
 export const columnsMax = 100;
 
 /** Invisible characters, including those that reverse the text direction or end a line. */
-const unseen = /[\p{C}\p{Zl}\p{Zp}]/gu;
+const invisible = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
 /** A string literal, in the quotes that need fewer escapes. */
 export function quoted(text: string): string {
-  const inner = JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replace(unseen, escaped);
+  const inner = JSON.stringify(text)
+    .slice(1, -1)
+    .replaceAll('\\"', '"')
+    .replace(invisible, escaped);
   const isSingle = countOf(text, '"') > countOf(text, "'");
   return isSingle ? `'${inner.replaceAll("'", "\\'")}'` : `"${inner.replaceAll('"', '\\"')}"`;
 }
@@ -34,13 +37,13 @@ export function keyOf(name: string): string {
 }
 
 /**
- * A comment in front of a declaration: a paragraph for each text. No text can end it, or give the
+ * Returns a doc comment with a paragraph for each text. No text can close the comment, or give the
  * compiler a directive, which begins with `@`.
- * @returns No line if there is nothing to say.
+ * @returns No lines if all texts are empty.
  */
 export function commentOf(paragraphs: readonly string[], indent = ""): readonly string[] {
   const wrapped = paragraphs
-    .map((text) => wrap(harmless(text), columnsMax - indent.length - " * ".length))
+    .map((text) => wrap(escapeComment(text), columnsMax - indent.length - " * ".length))
     .filter((lines) => lines.length > 0);
   const lines = wrapped.flatMap((each, at) => (at === 0 ? each : ["", ...each]));
   const [first] = lines;
@@ -51,9 +54,9 @@ export function commentOf(paragraphs: readonly string[], indent = ""): readonly 
   return [`${indent}/**`, ...lines.map((line) => `${indent} * ${line}`.trimEnd()), `${indent} */`];
 }
 
-function harmless(text: string): string {
-  const escapedText = text.replace(unseen, " ").replaceAll("*/", "*\\/").replaceAll("@", "\\@");
-  // A package name is no directive, and people copy it.
+function escapeComment(text: string): string {
+  const escapedText = text.replace(invisible, " ").replaceAll("*/", "*\\/").replaceAll("@", "\\@");
+  // This package name is not a directive, and users copy it.
   return escapedText.replaceAll("\\@bufbuild/protobuf", "@bufbuild/protobuf");
 }
 

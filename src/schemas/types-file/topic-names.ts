@@ -1,4 +1,4 @@
-/** Topic names: what the types of topics are called in the file. */
+/** Chooses the name of each topic's type in the generated file. */
 import { capital, joined } from "./names.ts";
 
 /** A topic in its parts. */
@@ -9,8 +9,8 @@ export interface TopicParts {
 }
 
 /**
- * The names that topics want, in their order: that of the type, with as much of the namespace in front
- * as tells it from types of the same name elsewhere, and the codec behind if the type has several.
+ * Returns the preferred name of each topic: its type name, prefixed with enough of the namespace to
+ * distinguish it from types of the same name, and followed by the codec if the type has several.
  */
 export function namesOf(topics: readonly TopicParts[]): readonly string[] {
   const names = new Map<TopicParts, string>();
@@ -29,7 +29,7 @@ function nameOf({ namespace, type, codec }: TopicParts, depth: number, hasCodec:
   return hasCodec ? `${name}${capital(joined([codec]))}` : name;
 }
 
-/** How many of their last words tell different namespaces apart, or all if even these do not. */
+/** Returns how many trailing parts distinguish the namespaces, or all parts if none do. */
 function depthOf(namespaces: readonly (readonly string[])[]): number {
   const depthMax = namespaces.reduce((most, { length }) => Math.max(most, length), 0);
   let ends = namespaces.map(() => "");

@@ -1,6 +1,6 @@
 /**
- * Types file: a TypeScript file with a neuron for each type that is on a network, written from the
- * schemas. Equal types give an equal file, in whatever order they come.
+ * Writes a TypeScript file with a neuron for each type on a network, from the announced schemas.
+ * The order of the types does not affect the result.
  */
 import type { DescMessage } from "@bufbuild/protobuf";
 import { Declarations } from "./declarations.ts";
@@ -14,13 +14,13 @@ import { namesOf, type TopicParts } from "./topic-names.ts";
 export interface KnownType {
   /** `namespace.Type.codec`. */
   readonly topic: string;
-  /** That of `Schema`. */
+  /** As in `Schema`. */
   readonly notation?: string | undefined;
-  /** That of `Schema`. */
+  /** As in `Schema`. */
   readonly text?: string | undefined;
-  /** That of `Schema`. */
+  /** As in `Schema`. */
   readonly typeName?: string | undefined;
-  /** That of `Schema`, in base64. */
+  /** As in `Schema`, but in base64. */
   readonly descriptorSet?: string | undefined;
 }
 
@@ -34,7 +34,7 @@ export interface TypesFileOptions {
   readonly onUnreadable?: ((topic: string, reason: string) => void) | undefined;
 }
 
-/** A topic, and the different schemas that programs have of it. */
+/** A topic, and the distinct schemas that programs announce for it. */
 interface Topic extends TopicParts {
   readonly name: string;
   readonly schemas: readonly KnownType[];
@@ -50,7 +50,7 @@ export function typesFile(types: readonly KnownType[], options: TypesFileOptions
 
 class TypesFile {
   readonly #names = new Names();
-  /** What is imported, by module. */
+  /** The imported names, by module. */
   readonly #imports = new Map<string, Set<string>>();
   /** The constants of namespaces, by path. */
   readonly #namespaces = new Map<string, string>();
@@ -66,7 +66,7 @@ class TypesFile {
     // A topic without a namespace belongs to no neuron: it comes from a program without plexo.
     const topics = all.filter(({ namespace }) => namespace.length > 0);
     const leftOut = all.filter(({ namespace }) => namespace.length === 0).map(({ name }) => name);
-    // Before any other name, so that these depend on the topics alone.
+    // Take these names first, so that they depend only on the topics.
     const names = namesOf(topics).map((name) => this.#names.take(name));
     for (const { namespace } of topics) this.#addNamespace(namespace);
     const sections = topics.map((topic, at) => this.#sectionOf(topic, names[at] ?? ""));
@@ -118,7 +118,7 @@ class TypesFile {
     const { codec, schema } = plan;
     const path = this.#namespaces.get(topic.namespace.join(".")) ?? "";
     const given = [quoted(topic.type), path];
-    if (codec === undefined) return [this.#makerOf(topic, name, plan, given)];
+    if (codec === undefined) return [this.#factoryOf(topic, name, plan, given)];
     const neuron = call(
       `export const ${name}: Neuron<${name}> = new Neuron`,
       [...given, codec],
@@ -127,16 +127,16 @@ class TypesFile {
     return schema === undefined ? [neuron] : [schema, neuron];
   }
 
-  /** A function that makes the neuron with a codec which only the user can make. */
-  #makerOf(topic: Topic, name: string, { isUntyped }: Plan, given: readonly string[]): string {
+  /** Returns a factory function for a neuron whose codec the user has to supply. */
+  #factoryOf(topic: Topic, name: string, { isUntyped }: Plan, given: readonly string[]): string {
     this.#import("plexo", "type Codec");
     const [parameter, type] = isUntyped === true ? ["<T>", "T"] : ["", name];
-    const maker = isUntyped === true ? name : this.#names.take(`make${capital(name)}`);
+    const factory = isUntyped === true ? name : this.#names.take(`make${capital(name)}`);
     const comment =
       isUntyped === true ? commentOf([`\`${topic.name}\`, with the codec that you give it.`]) : [];
     return [
       ...comment,
-      `export function ${maker}${parameter}(codec: Codec<${type}>): Neuron<${type}> {`,
+      `export function ${factory}${parameter}(codec: Codec<${type}>): Neuron<${type}> {`,
       call("  return new Neuron", [...given, "codec"], "  "),
       "}",
     ].join("\n");
@@ -161,7 +161,7 @@ class TypesFile {
   }
 }
 
-/** Each once, in the order of their names. */
+/** Returns the distinct topics, sorted by name. */
 function topicsOf(types: readonly KnownType[]): readonly Topic[] {
   const byName = new Map<string, KnownType[]>();
   for (const type of types) {
@@ -176,14 +176,16 @@ function topicsOf(types: readonly KnownType[]): readonly Topic[] {
   });
 }
 
-/** Each once, in the order of their text. */
+/** Returns the distinct schemas, sorted by text. */
 function schemasOf(types: readonly KnownType[]): readonly KnownType[] {
-  const told = types.filter(({ text }) => text !== undefined);
-  // Of those with one text, the last is kept: one with descriptors, if there is any.
-  told.sort((one, other) => ((one.descriptorSet ?? "") < (other.descriptorSet ?? "") ? -1 : 1));
+  const announced = types.filter(({ text }) => text !== undefined);
+  // Of the schemas with the same text, the last is kept: one with descriptors, if there is any.
+  announced.sort((one, other) =>
+    (one.descriptorSet ?? "") < (other.descriptorSet ?? "") ? -1 : 1,
+  );
   const keyOf = ({ text, descriptorSet, notation }: KnownType): string =>
     `${text || descriptorSet}\n${notation}`;
-  const byText = new Map(told.map((each) => [keyOf(each), each]));
+  const byText = new Map(announced.map((each) => [keyOf(each), each]));
   return [...byText].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, each]) => each);
 }
 

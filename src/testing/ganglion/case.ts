@@ -3,60 +3,63 @@
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { GanglionOptions } from "../../ganglion/options.ts";
 
-/** What a ganglion says it can do; the suite never asks its name. */
+/** The guarantees and features of a ganglion (transport). They alone decide which cases apply. */
 export interface Capabilities {
   /**
    * Messages leave the process, and each peer is a ganglion of its own. If false, all peers of a
    * world are one ganglion, which delivers the values themselves.
    */
   readonly external: boolean;
-  /** What a peer sends reaches its own reactants too. */
+  /** A peer's messages also reach its own reactants. */
   readonly hearsItself: boolean;
-  /** What is sent to a peer that is ready arrives, once, as long as no queue is full. */
+  /** A message to a peer that is ready arrives exactly once, as long as no queue is full. */
   readonly reliable: boolean;
-  /** What arrives from one sender arrives in the order sent. */
+  /** The messages of one sender arrive in the order sent. */
   readonly ordered: boolean;
-  /** More than two peers can be joined, and each hears all others. */
+  /** More than two peers can be connected, and each receives from all others. */
   readonly manyPeers: boolean;
-  /** A peer also gets messages that it did not ask for, and counts them. If false, it gets none. */
+  /**
+   * A peer also receives and counts messages that it did not subscribe to. If false, it receives
+   * none.
+   */
   readonly bringsAll: boolean;
   /** The id of a message arrives with it. */
   readonly carriesIds: boolean;
   /**
-   * The trace of a message and the time of sending arrive with it, if its sender has noted them.
+   * The trace context and the send time of a message arrive with it, if the sender has added them.
    * Default: false, which promises nothing about them.
    */
   readonly carriesMarks?: boolean | undefined;
   /**
-   * It carries what plexuses say to each other, so that programs that start later get kept values.
-   * Default: false.
+   * The ganglion carries control messages between plexuses (`Talk`), which kept values, requests
+   * and `plexo/network` need. Default: false.
    */
   readonly carriesTalk?: boolean | undefined;
-  /** It knows how many receivers there are, so that `ready` can wait for them. */
+  /** The ganglion can count its receivers, so that `ready` can wait for them. */
   readonly knowsReceivers: boolean;
   /** A receiver whose queue is full, with policy `block`, makes the sender wait. */
   readonly backPressure: boolean;
-  /** All topics come by one stream: a receiver that blocks pauses them all. */
+  /** All topics share one stream, so a receiver that blocks pauses them all. */
   readonly oneStream: boolean;
   /**
-   * A peer can vanish without closing, and another one can take its place: the world has `vanish`.
+   * A peer can disappear without closing, and another can replace it. The world must have `vanish`.
    */
   readonly peersVanish: boolean;
 }
 
-/** A network of its own for one case, empty at first. */
+/** An isolated test network for one case, initially empty. */
 export interface GanglionWorld {
   readonly capabilities: Capabilities;
   /**
-   * Opens a ganglion with `options`. Resolves when it is joined to the open peers of this world, or
-   * at once if they have no place for it. If all peers are one ganglion, further calls return the
-   * same one and ignore their options.
+   * Opens a ganglion with `options`. Resolves when it is connected to the open peers of this world,
+   * or immediately if they have no free slot. If all peers are one ganglion, further calls return
+   * the same one and ignore their options.
    */
   peer(options?: GanglionOptions): Promise<Ganglion>;
   /**
-   * Resolves when nothing is under way: each accepted message is with a reactant, in its queue, or
-   * counted as dropped, and synchronous reactants are done. Do not call it while a full queue of one
-   * reactant holds up the others.
+   * Resolves when no message is in flight: each accepted message has reached a reactant or its
+   * queue, or is counted as dropped, and synchronous reactants have finished. Do not call it while
+   * the full queue of one reactant blocks the others.
    */
   settle(): Promise<void>;
   /**
@@ -64,7 +67,7 @@ export interface GanglionWorld {
    * `peersVanish` is true.
    */
   vanish?(peer: Ganglion): Promise<void>;
-  /** Closes every peer that is still open, and whatever else there is. */
+  /** Closes every peer that is still open, and releases all other resources of the world. */
   close(): Promise<void>;
 }
 
@@ -72,9 +75,9 @@ export interface GanglionWorld {
 export interface GanglionCase {
   /** A sentence about ganglia, for the title of a test. */
   readonly name: string;
-  /** The rule applies only to ganglia that can do all of this. */
+  /** The rule applies only to ganglia with all of these capabilities. */
   readonly needs?: readonly (keyof Capabilities)[];
-  /** The rule applies only to ganglia that cannot do this, and says what happens instead. */
+  /** The rule applies only to ganglia without this capability, and states what happens instead. */
   readonly lacks?: keyof Capabilities;
   /** Rejects with an AssertionError if the ganglion breaks the rule. */
   readonly run: (world: GanglionWorld) => Promise<void>;

@@ -1,11 +1,11 @@
-/** Waits for what follows the state of a network. */
+/** Waits until a `State` or a `Network` meets a condition. */
 import type { Subscription } from "../../subscription.ts";
 
 interface Changing {
   on(event: "change", listener: () => unknown): Subscription;
 }
 
-/** Resolves when the condition holds, which is looked at after each change. */
+/** Resolves when the condition holds. Checks it after each change. */
 export async function changed(changing: Changing, condition: () => boolean): Promise<void> {
   if (condition()) return;
   await new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-/** Messages arrive once, in order, complete and unchanged. */
+/** Cases for delivery: messages arrive once, in order, complete and unchanged. */
 import assert from "node:assert/strict";
 import { Axon } from "../../axon.ts";
 import { jsonCodec } from "../../codec/json.ts";
@@ -215,7 +215,7 @@ export const deliveryCases: readonly GanglionCase[] = [
         got.map(({ length }) => length),
         sizes,
       );
-      for (const bytes of got) assert.equal(firstFault(bytes), -1);
+      for (const bytes of got) assert.equal(firstMismatch(bytes), -1);
     },
   },
   {
@@ -324,7 +324,7 @@ function patterned(byteCount: number): Uint8Array {
 }
 
 /** The first index at which the bytes differ from the pattern; -1 if there is none. */
-function firstFault(bytes: Uint8Array): number {
+function firstMismatch(bytes: Uint8Array): number {
   for (let index = 0; index < bytes.length; index++) {
     if (bytes[index] !== patternAt(index)) return index;
   }

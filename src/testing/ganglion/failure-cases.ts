@@ -1,4 +1,4 @@
-/** Failures affect nothing else, and are counted and reported. */
+/** Cases for failures, which must be isolated, counted and reported. */
 import assert from "node:assert/strict";
 import { CodecError, UsageError } from "../../errors.ts";
 import { turn } from "../until.ts";
@@ -111,7 +111,7 @@ export const failureCases: readonly GanglionCase[] = [
       assert.deepEqual([...got], [1]);
       const { encodeErrors, sent } = sender.stats();
       assert.deepEqual({ encodeErrors, sent }, { encodeErrors: 1, sent: 20 });
-      // A failure is an incident only if nobody awaits the promise.
+      // A failure is an incident only if the caller does not await the promise.
       assert.deepEqual(incidents, []);
       void sender.transmit(countNeuron, Number.NaN);
       await turn();
@@ -143,7 +143,7 @@ export const failureCases: readonly GanglionCase[] = [
       process.on("unhandledRejection", listener);
       void sender.transmit(new Date());
       void sender.transmitRaw("not a topic", noCount);
-      // Node reports rejections after the microtasks of a turn.
+      // Node reports rejections after the microtasks of a tick.
       await turn();
       await turn();
       process.off("unhandledRejection", listener);

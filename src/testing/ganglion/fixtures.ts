@@ -1,4 +1,4 @@
-/** The common parts of the cases in the ganglion suite: neurons, peers, gates and logs. */
+/** The shared fixtures of the ganglion suite: neurons, peers and assertions. */
 import assert from "node:assert/strict";
 import { bytesCodec } from "../../codec/bytes.ts";
 import type { Codec } from "../../codec/codec.ts";

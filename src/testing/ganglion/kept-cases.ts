@@ -1,6 +1,4 @@
-/**
- * Values that are kept for programs that start later, on plexuses that are joined by the ganglion.
- */
+/** Cases for kept values (like retained messages), between plexuses that the ganglion connects. */
 import assert from "node:assert/strict";
 import { stringCodec } from "../../codec/string.ts";
 import type { Ganglion } from "../../ganglion/ganglion.ts";
@@ -116,7 +114,7 @@ export const keptCases: readonly GanglionCase[] = [
 
 const plexuses = new WeakMap<Ganglion, Plexus>();
 
-/** The plexus around a peer. Where all peers are one ganglion, it is always the same. */
+/** Returns the plexus around a peer. If all peers are one ganglion, they share one plexus. */
 export function plexusOf(peer: Ganglion): Plexus {
   const plexus = plexuses.get(peer) ?? new Plexus({ ganglia: [peer] });
   plexuses.set(peer, plexus);

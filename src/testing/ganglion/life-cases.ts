@@ -1,4 +1,4 @@
-/** Opening, closing, disappearing, and releasing all resources. */
+/** Cases for the lifecycle: opening, closing, crashing, and releasing all resources. */
 import assert from "node:assert/strict";
 import { Axon } from "../../axon.ts";
 import { ClosedError } from "../../errors.ts";

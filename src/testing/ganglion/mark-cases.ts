@@ -1,4 +1,6 @@
-/** What a plexus notes on its messages goes with them: the trace and the time of sending. */
+/**
+ * Cases for the metadata that a plexus adds to its messages: the trace context and the send time.
+ */
 import assert from "node:assert/strict";
 import { Plexus } from "../../plexus.ts";
 import type { GanglionCase, GanglionWorld } from "./case.ts";
@@ -39,7 +41,7 @@ interface ArrivedMarks {
   readonly isTimely: boolean | undefined;
 }
 
-/** Sends messages with trace and time. @returns What arrived of these, for each message that did. */
+/** Sends messages with a trace and a send time. @returns The metadata of each received message. */
 async function marksOfArrivals(world: GanglionWorld): Promise<readonly ArrivedMarks[]> {
   const { sender, receiver } = await twoPeers(world);
   const got: ArrivedMarks[] = [];

@@ -1,4 +1,4 @@
-/** Plexuses that are joined by the ganglion, and tell each other what they are. */
+/** Cases for discovery: plexuses that the ganglion connects describe themselves to each other. */
 import { Network } from "../../network/network.ts";
 import { Plexus } from "../../plexus.ts";
 import type { GanglionCase } from "./case.ts";

@@ -1,4 +1,4 @@
-/** PlexusWorld: a world whose peers are plexuses, each with a ganglion of another world inside. */
+/** A test world whose peers are plexuses, each wrapping a ganglion of another world. */
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { GanglionOptions } from "../../ganglion/options.ts";
 import { Plexus } from "../../plexus.ts";
@@ -31,7 +31,10 @@ export class PlexusWorld implements GanglionWorld {
     return plexus;
   }
 
-  /** The inner world sees messages between the ganglia. The counters of a plexus show those inside it. */
+  /**
+   * The inner world tracks messages between ganglia. The counters of a plexus reveal those inside
+   * it.
+   */
   async settle(): Promise<void> {
     let before: string;
     do {
@@ -48,7 +51,8 @@ export class PlexusWorld implements GanglionWorld {
   }
 
   async close(): Promise<void> {
-    // First the inner world, which knows how long its ganglia need: the first call of `close` decides that.
+    // Close the inner world first: it knows the linger time of its ganglia, and the first `close`
+    // sets it.
     await this.#world.close();
     await Promise.all([...this.#plexuses.values()].map((plexus) => plexus.close()));
   }

@@ -1,4 +1,4 @@
-/** Questions and answers between plexuses that are joined by the ganglion. */
+/** Cases for request/reply between plexuses that the ganglion connects. */
 import assert from "node:assert/strict";
 import { stringCodec } from "../../codec/string.ts";
 import { AnswerError, NoAnswerError } from "../../errors.ts";
@@ -18,7 +18,7 @@ const Price: Question<string, string> = new Question(
 
 /** A request that only finds out whether a responder is known. */
 const probe = "probe";
-const patient = { timeoutMs: 25_000 };
+const longTimeout = { timeoutMs: 25_000 };
 
 export const questionCases: readonly GanglionCase[] = [
   {
@@ -26,17 +26,17 @@ export const questionCases: readonly GanglionCase[] = [
     needs: ["carriesTalk"],
     async run(world) {
       const [bar, table] = [plexusOf(await world.peer()), plexusOf(await world.peer())];
-      const answerer = async function* (ale: string): AsyncGenerator<string> {
+      const handler = async function* (ale: string): AsyncGenerator<string> {
         await Promise.resolve();
         if (ale === "wine") throw new AnswerError("no wine");
         yield `${ale}: 4`;
         yield `${ale}: 5`;
       };
-      const subscription = bar.answer(Price, answerer);
+      const subscription = bar.answer(Price, handler);
       await subscription.ready;
-      // What a bar offers is under way for a moment.
+      // The responder's offer takes a moment to reach the requester.
       await world.settle();
-      assert.equal(await askedSoon(() => table.ask(Price, "stout")), "stout: 5");
+      assert.equal(await askWithRetry(() => table.ask(Price, "stout")), "stout: 5");
       const parts: unknown[] = [];
       for await (const { value, error } of table.askAll(Price, "pils")) parts.push(value ?? error);
       assert.deepEqual(parts, ["pils: 4", "pils: 5"]);
@@ -60,9 +60,9 @@ export const questionCases: readonly GanglionCase[] = [
         }
       };
       await bar.answer(Price, (ale) => (ale === probe ? ale : pour())).ready;
-      await askedSoon(() => table.ask(Price, probe));
+      await askWithRetry(() => table.ask(Price, probe));
       let readCount = 0;
-      for await (const { value, error } of table.askAll(Price, "stout", patient)) {
+      for await (const { value, error } of table.askAll(Price, "stout", longTimeout)) {
         assert.equal(error ?? value.trimEnd(), `${readCount++}`);
         if (readCount === 1) await world.settle();
         assert.ok(madeCount - readCount <= 40, `${madeCount} parts made, ${readCount} read`);
@@ -84,11 +84,11 @@ export const questionCases: readonly GanglionCase[] = [
         await gate.opened;
         return ale;
       }).ready;
-      await askedSoon(() => table.ask(Price, probe));
+      await askWithRetry(() => table.ask(Price, probe));
       const ales = ["stout", "pils", "porter"];
-      const replies = Promise.all(ales.map((ale) => table.ask(Price, ale, patient)));
+      const replies = Promise.all(ales.map((ale) => table.ask(Price, ale, longTimeout)));
       await until("all handlers have started", () => startedCount === ales.length);
-      const closing = bar.close({ lingerMs: patient.timeoutMs });
+      const closing = bar.close({ lingerMs: longTimeout.timeoutMs });
       await turn();
       gate.open();
       assert.deepEqual(await replies, ales);
@@ -110,14 +110,14 @@ export const questionCases: readonly GanglionCase[] = [
       };
       await join();
       await join();
-      await askedSoon(() => table.ask(Price, probe));
+      await askWithRetry(() => table.ask(Price, probe));
       const sent: string[] = [];
       let hasJoined = false;
       const joining = join().finally(() => (hasJoined = true));
       for (let left = 20; left > 0; left -= hasJoined ? 1 : 0) {
         const ale = `ale ${sent.length}`;
         sent.push(ale);
-        assert.equal(await table.ask(Price, ale, patient), ale);
+        assert.equal(await table.ask(Price, ale, longTimeout), ale);
         await turn();
       }
       await joining;
@@ -137,8 +137,8 @@ export const questionCases: readonly GanglionCase[] = [
   },
 ];
 
-/** Asks again until an answerer is known. */
-async function askedSoon(ask: () => Promise<string>): Promise<string> {
+/** Retries the request until a responder is known. */
+async function askWithRetry(ask: () => Promise<string>): Promise<string> {
   for (let left = 20; ; left--) {
     try {
       return await ask();

@@ -1,4 +1,4 @@
-/** Knowing that a message sent now will arrive. */
+/** Cases for `ready`, which guarantees that a message sent now will arrive. */
 import assert from "node:assert/strict";
 import { ClosedError, UsageError } from "../../errors.ts";
 import { turn } from "../until.ts";

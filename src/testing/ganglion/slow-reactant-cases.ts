@@ -1,4 +1,4 @@
-/** A slow reactant: its queue, the policy of a full queue, and which messages have to wait. */
+/** Cases for a slow reactant: its queue, the policy of a full queue, and back pressure. */
 import assert from "node:assert/strict";
 import { TransportError } from "../../errors.ts";
 import type { Ganglion, TransmitOptions } from "../../ganglion/ganglion.ts";
@@ -20,14 +20,14 @@ import {
   twoPeers,
 } from "./fixtures.ts";
 
-// A message that fills the buffers of a system noticeably, and a number of them that exceeds these
-// buffers and a queue of 1000 by far.
+// A message size that fills socket buffers quickly, and a message count that far exceeds those
+// buffers plus a queue of 1000.
 const pressureBytes = 16_384;
 const pressureMessagesMax = 16_384;
 // Enough if no sender has to wait, with less load for the network.
 const lightPressureBytes = 4_096;
-// After this many turns of the event loop, a message counts as waiting for its receiver.
-const patientTurns = 50;
+// After this many ticks of the event loop, a message counts as blocked by its receiver.
+const blockedTickCount = 50;
 
 export const slowReactantCases: readonly GanglionCase[] = [
   {
@@ -148,8 +148,8 @@ export const slowReactantCases: readonly GanglionCase[] = [
       while (droppedBy(slow.sender, slow.receiver) === 0 && count < pressureMessagesMax) {
         await slow.sender.transmitRaw(blobNeuron, numbered(count, lightPressureBytes));
         count += 1;
-        // The receiver may be in this process, and needs its turn.
-        if (count % patientTurns === 0) await turn();
+        // The receiver may be in this process, and needs the event loop.
+        if (count % blockedTickCount === 0) await turn();
       }
       assert.ok(droppedBy(slow.sender, slow.receiver) > 0, "nothing was dropped");
       slow.gate.open();
@@ -198,7 +198,7 @@ export const slowReactantCases: readonly GanglionCase[] = [
     name: "a sender that waits for a slow reactant goes on when the subscription ends",
     needs: ["backPressure", "reliable"],
     async run(world) {
-      // What is still under way when the case ends is of no interest.
+      // Messages that are still in flight when the case ends do not matter.
       const { sender, receiver } = await twoPeers(world, { lingerMs: 0 });
       incidentsOf(receiver);
       const gate = makeGate();
@@ -217,8 +217,8 @@ export const slowReactantCases: readonly GanglionCase[] = [
     async run(world) {
       const { log, gate, sender, receiver } = await blockedReactant(world);
       await sender.react(textNeuron, () => void log.push("back")).ready;
-      // The other direction is free. By the time its answers arrive, everything sent before has
-      // arrived, too.
+      // The opposite direction is not blocked. When its messages have arrived, everything sent
+      // earlier has arrived too.
       for (const round of numbers(10)) {
         await receiver.transmit(textNeuron, "back");
         await until("the other direction has answered", () => log.length === round + 1);
@@ -272,8 +272,8 @@ function assertQueueFull({ receiver, incidents }: SlowReactant, count: number): 
 }
 
 /**
- * Sends to a reactant until its queue is full and one message waits for it, and then one of another
- * topic.
+ * Sends to a reactant until its queue is full and one more message is blocked. Then sends a message
+ * of another topic.
  */
 async function blockedReactant(world: GanglionWorld): Promise<{
   readonly sender: Ganglion;
@@ -328,7 +328,7 @@ async function isPending(promise: Promise<void>): Promise<boolean> {
   };
   promise.then(settled, settled);
   await Promise.resolve();
-  for (let turns = 0; state.isPending && turns < patientTurns; turns++) await turn();
+  for (let turns = 0; state.isPending && turns < blockedTickCount; turns++) await turn();
   return state.isPending;
 }
 

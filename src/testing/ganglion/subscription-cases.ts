@@ -1,4 +1,4 @@
-/** Who receives which messages, and from when until when: subscriptions, raw ones, patterns and filters. */
+/** Cases for subscriptions: their lifetime, raw reactants, patterns and filters. */
 import assert from "node:assert/strict";
 import { UsageError } from "../../errors.ts";
 import type { Ganglion } from "../../ganglion/ganglion.ts";

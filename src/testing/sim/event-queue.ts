@@ -1,6 +1,6 @@
 /**
- * EventQueue: future events, earliest first, and for equal times in the order of `push`. A binary heap
- * with reusable slots, so that an event allocates nothing.
+ * A queue of future events, earliest first, and for equal times in the order of `push`. It is a
+ * binary heap with reusable slots, so that an event allocates nothing.
  */
 export class EventQueue<Target, Payload> {
   /** The time of the event taken last. */
@@ -32,7 +32,7 @@ export class EventQueue<Target, Payload> {
     this.#targets[slot] = target;
     this.#payloads[slot] = payload;
     this.#heap.push(slot);
-    this.#rise(this.#heap.length - 1);
+    this.#siftUp(this.#heap.length - 1);
   }
 
   /** Takes the next event into `atMs`, `target` and `payload`. @returns false if there is none. */
@@ -43,7 +43,7 @@ export class EventQueue<Target, Payload> {
     const last = heap.pop() ?? slot;
     if (heap.length > 0) {
       heap[0] = last;
-      this.#sink();
+      this.#siftDown();
     }
     this.atMs = this.#times[slot] ?? 0;
     this.target = this.#targets[slot];
@@ -55,7 +55,7 @@ export class EventQueue<Target, Payload> {
     return true;
   }
 
-  #rise(from: number): void {
+  #siftUp(from: number): void {
     const heap = this.#heap;
     const slot = heap[from] ?? 0;
     let index = from;
@@ -69,7 +69,7 @@ export class EventQueue<Target, Payload> {
     heap[index] = slot;
   }
 
-  #sink(): void {
+  #siftDown(): void {
     const heap = this.#heap;
     const slot = heap[0] ?? 0;
     let index = 0;

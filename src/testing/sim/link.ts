@@ -1,4 +1,4 @@
-/** Link: the connection from one simulated node to another, with its faults. */
+/** The one-way connection from one simulated node to another, with its faults. */
 import { UsageError } from "../../errors.ts";
 import type { Random } from "../random.ts";
 
@@ -14,7 +14,9 @@ export interface LinkFaults {
   readonly delayMaxMs: number;
   /** Share of messages that do not wait for the ones sent before them, and so may overtake them. */
   readonly reordering: number;
-  /** Share of messages that stray: they arrive up to `strayDelayMaxMs` later, when nobody expects them. */
+  /**
+   * Share of messages that arrive unusually late: up to `strayDelayMaxMs` after their normal delay.
+   */
   readonly strays: number;
   readonly strayDelayMaxMs: number;
 }
@@ -50,7 +52,7 @@ export function checkFaults(faults: LinkFaults): void {
 
 export class Link {
   faults: LinkFaults;
-  /** While it is true, new messages are lost. Messages under way arrive. */
+  /** While true, new messages are lost. Messages in flight still arrive. */
   isCut = false;
   #lastArrivalMs = 0;
 

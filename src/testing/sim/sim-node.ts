@@ -1,3 +1,4 @@
+/** A node of the simulated network: runs one state machine, with its own clock. */
 import { UsageError } from "../../errors.ts";
 import type { Machine } from "../../protocol/machine.ts";
 import type { Link } from "./link.ts";
@@ -27,10 +28,10 @@ export interface SimNodeOptions {
  */
 const tickMs = 2 ** -10;
 
-/** A machine that wants more wakes than this at one time would stop the simulation. */
+/** A machine that requests more wakes than this at one instant would stall the simulation. */
 const wakesAtOnceMax = 1_000;
 
-/** A place in a simulated network where a machine runs, crashes and is started again. */
+/** A host in a simulated network, on which a state machine runs, crashes and restarts. */
 export class SimNode<Input, Output> {
   readonly index: number;
   readonly name: string;
@@ -67,7 +68,7 @@ export class SimNode<Input, Output> {
     return this.#machine !== undefined;
   }
 
-  /** Runs `machine` from now on; one that ran before is forgotten, as by {@link crash}. */
+  /** Runs `machine` from now on. An earlier machine is discarded, as by {@link crash}. */
   start(machine: Machine<Input, Output>): void {
     this.crash();
     this.#machine = machine;
@@ -75,8 +76,8 @@ export class SimNode<Input, Output> {
   }
 
   /**
-   * Forgets the machine, with all that it has not put out yet. Messages under way to this node reach
-   * the next machine that is started here, or nobody.
+   * Discards the machine and its pending outputs. Messages in flight to this node reach the next
+   * machine that is started here, or are lost.
    */
   crash(): void {
     this.#machine = undefined;
@@ -90,7 +91,7 @@ export class SimNode<Input, Output> {
     this.#settle();
   }
 
-  /** Sends `message` to every other node, and to itself if it hears itself. */
+  /** Sends `message` to every other node, and to this one if `hearsItself` is set. */
   broadcast(message: Input): void {
     this.#host.broadcast(this, message);
   }
@@ -137,7 +138,7 @@ export class SimNode<Input, Output> {
     } finally {
       this.#isSettling = false;
     }
-    this.#orderWake();
+    this.#scheduleWake();
   }
 
   #performAll(): void {
@@ -150,7 +151,7 @@ export class SimNode<Input, Output> {
     }
   }
 
-  #orderWake(): void {
+  #scheduleWake(): void {
     const deadlineMs = this.#machine?.deadlineMs;
     if (deadlineMs === undefined) return;
     const nowMs = this.#host.now();
@@ -173,7 +174,7 @@ export class SimNode<Input, Output> {
   }
 }
 
-/** The next multiple of a tick. */
+/** Rounds up to a multiple of `tickMs`. */
 export function toTick(timeMs: number): number {
   return Math.ceil(timeMs / tickMs) * tickMs;
 }
