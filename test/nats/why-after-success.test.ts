@@ -88,7 +88,7 @@ test.concurrent.for([
     expectFailure(
       context,
       both,
-      /^wrong connection: office does not hear cellar.*\(prefix plant8\)/,
+      /^wrong connection: office receives nothing from cellar.*\(prefix plant8\)/,
     ),
     expectFailure(context, [url + query], atNew),
     expectFailure(context, [url], atOld),

@@ -232,7 +232,7 @@ const failures = {
       };
       return { urls, plant };
     },
-    /^wrong filter: office does not hear cellar/,
+    /^wrong filter: office receives nothing from cellar/,
   ],
   "the listener gets another sender's address": [
     onLine(async ({ office, urls }, scene) => {
@@ -241,7 +241,7 @@ const failures = {
       await start(scene, "office", attic.url);
       urls.push(attic.url);
     }),
-    /^wrong connection: office does not hear cellar: they are not connected.* → name the sender's/,
+    /^wrong connection: office receives nothing from cellar: they are not connected.* → name the sender's/,
   ],
   "nothing listens at the address": [replaced(() => {}), /^wrong connection: .*ECONNREFUSED/],
   "another transport listens at the address": [
@@ -254,7 +254,7 @@ const failures = {
       const again = await scene.open("office", [cellar.url], { visibility: "hidden" });
       again.plexus.react(Temperature, () => {});
     }),
-    /^unseen no-answer: Somebody gets/,
+    /^unseen no-answer: An unidentified program receives/,
   ],
   ...Object.fromEntries(
     ["cut", "stall"].map((how) => [
@@ -295,7 +295,7 @@ const failures = {
       };
       return { urls: [url], plant };
     },
-    /^wrong connection: cellar has refused a program.* → a pair has two ends/,
+    /^wrong connection: cellar has refused a program.* → a pair has two/,
   ],
   "the listener moves to another multicast port": [
     async (scene) => {

@@ -139,5 +139,5 @@ test.concurrent.for([
   await cellar.plexus.ready(topic);
   await cellar.plexus.transmit(line.Temperature, 11);
   await scene.open("office", [url]);
-  await finds([url], /cellar has refused .* → a pair has two ends/);
+  await finds([url], /cellar has refused .* → a pair has two/);
 });

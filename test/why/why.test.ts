@@ -254,7 +254,7 @@ test("the receiver does not name the sender's address", async () => {
   const [finding, ...others] = await findingsOf(topic, url, atticUrl);
   expect(finding).toMatchObject({
     cause: "connection",
-    text: "office does not hear cellar: they are not connected",
+    text: "office receives nothing from cellar: they are not connected",
     remedy: `name the sender's address in the receiver's URL: peers=${address}`,
   });
   expect(others).toEqual([]);
@@ -270,7 +270,7 @@ test("a program between two networks does not know the type", async () => {
   const [finding] = await findingsOf(topic, url);
   expect(finding).toMatchObject({
     cause: "bridge",
-    text: `office does not hear cellar: hall is between them, but does not forward ${topic}`,
+    text: `office receives nothing from cellar: hall is between them, but does not forward ${topic}`,
   });
   await hall.adapt("dev.>");
   await cellar.ready(topic);
@@ -360,7 +360,7 @@ test("who hides is not taken for nobody", async () => {
   expect(findings.map(({ state }) => state)).not.toContain("wrong");
   expect(findings[0]).toMatchObject({
     cause: "no-answer",
-    text: `Somebody gets ${topic} from cellar, but does not identify itself`,
+    text: `An unidentified program receives ${topic} from cellar`,
   });
 });
 
