@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { bytesCodec, CodecError, stringCodec, UsageError } from "plexo";
 import { onOneLine } from "../text/one-line.ts";
 import { type Decoder, isSelfDescribing, transcoderOf } from "./decoder.ts";
-import { faultOfJsonLine } from "./json-line.ts";
+import { explainJsonError } from "./payload/json-error-hint.ts";
 
 /** The codec's name in a topic. */
 export function codecNameOf(topic: string): string {
@@ -159,7 +159,7 @@ function readJsonLine(line: string): Uint8Array | undefined {
   // Concatenated files have byte order marks in the middle.
   const text = line.replace(/^\ufeff/, "");
   if (text.trim() === "") return undefined;
-  checkJson(text, faultOfJsonLine);
+  checkJson(text, explainJsonError);
   // `trim` also removes characters that are not white space in JSON, but those have failed the check.
   return stringCodec.encode(text.trim());
 }

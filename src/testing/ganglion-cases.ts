@@ -16,12 +16,12 @@ import type { Capabilities, GanglionCase, GanglionWorld } from "./ganglion/case.
 import { deliveryCases } from "./ganglion/delivery-cases.ts";
 import { failureCases } from "./ganglion/failure-cases.ts";
 import { keptCases } from "./ganglion/kept-cases.ts";
-import { lifeCases } from "./ganglion/life-cases.ts";
-import { markCases } from "./ganglion/mark-cases.ts";
+import { lifecycleCases } from "./ganglion/lifecycle-cases.ts";
+import { metadataCases } from "./ganglion/metadata-cases.ts";
 import { networkCases } from "./ganglion/network-cases.ts";
 import { inPlexus, PlexusWorld } from "./ganglion/plexus-world.ts";
-import { questionCases } from "./ganglion/question-cases.ts";
 import { readinessCases } from "./ganglion/readiness-cases.ts";
+import { requestCases } from "./ganglion/request-cases.ts";
 import { slowReactantCases } from "./ganglion/slow-reactant-cases.ts";
 import { subscriptionCases } from "./ganglion/subscription-cases.ts";
 
@@ -30,15 +30,15 @@ export type { Capabilities, GanglionCase, GanglionWorld } from "./ganglion/case.
 /** All cases of the suite; `ganglionCasesFor` picks those that a ganglion has to pass. */
 export const ganglionCases: readonly GanglionCase[] = [
   ...deliveryCases,
-  ...markCases,
+  ...metadataCases,
   ...keptCases,
-  ...questionCases,
+  ...requestCases,
   ...networkCases,
   ...subscriptionCases,
   ...failureCases,
   ...slowReactantCases,
   ...readinessCases,
-  ...lifeCases,
+  ...lifecycleCases,
 ];
 
 /**

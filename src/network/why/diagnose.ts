@@ -2,9 +2,9 @@
 import { systemClock } from "../../io/clock.ts";
 import type { Network } from "../network.ts";
 import { type ExplainOptions, explain, type Finding } from "./explain.ts";
-import { busyMsMin, isWorking } from "./listener.ts";
-import { Picture } from "./picture.ts";
-import { requestTopicOf } from "./requests.ts";
+import { busyMsMin, isWorking } from "./listener-findings.ts";
+import { requestTopicOf } from "./request-findings.ts";
+import { TopicSnapshot } from "./topic-snapshot.ts";
 import { reportMs } from "./traffic.ts";
 
 const checkMs = 150;
@@ -28,10 +28,10 @@ export async function diagnose(
   const startMs = systemClock.nowMs();
   for (let wasLate = false; ; ) {
     const findings = explain(network, topic, options);
-    const picture = new Picture(network, requestTopicOf(network, topic) ?? topic);
-    const watchedMs = picture.nowMs - startMs;
+    const snapshot = new TopicSnapshot(network, requestTopicOf(network, topic) ?? topic);
+    const watchedMs = snapshot.nowMs - startMs;
     // After a blocked event loop, unread reports wait in the sockets, so allow more time.
-    if (watchedMs >= (wasLate ? 2 * watchMsMax : neededMs(findings, picture))) return findings;
+    if (watchedMs >= (wasLate ? 2 * watchMsMax : neededMs(findings, snapshot))) return findings;
     const sleptMs = systemClock.nowMs();
     await new Promise<void>((resolve) => systemClock.startTimer(checkMs, resolve));
     wasLate = systemClock.nowMs() - sleptMs > reportMs;
@@ -39,8 +39,8 @@ export async function diagnose(
 }
 
 /** Returns how long the type must be watched before these findings are reliable. */
-function neededMs(findings: readonly Finding[], picture: Picture): number {
-  const { from, to, listeners } = picture;
+function neededMs(findings: readonly Finding[], snapshot: TopicSnapshot): number {
+  const { from, to, listeners } = snapshot;
   const isWrong = findings.some(({ state }) => state === "wrong");
   // A program behind a bridge may be reported a little later.
   const isMissing = findings.some(({ cause }) => cause.startsWith("nobody-"));
@@ -49,13 +49,13 @@ function neededMs(findings: readonly Finding[], picture: Picture): number {
   if (listeners.length === 0) return watchMsMin;
   // With several listeners, the failure of another one may not be known yet.
   if (isWrong && to.length === 1) return watchMsMin;
-  const isSending = from.some((node) => picture.traffic(node).isSending);
+  const isSending = from.some((node) => snapshot.traffic(node).isSending);
   const mayArrive = findings.some(
     ({ cause, state }) => cause === "connection" && state === "unseen",
   );
   if (isSending && mayArrive) return watchMsMax;
   const isClear = to.every(
-    (node) => isWorking(node, picture) && picture.traffic(node).stallMs < busyMsMin,
+    (node) => isWorking(node, snapshot) && snapshot.traffic(node).stallMs < busyMsMin,
   );
   return isClear && (isSending || from.length === 0) ? watchMsMin : watchMs;
 }

@@ -1,14 +1,14 @@
 /** Traces a type from its senders to its listeners, and reports where its messages stop. */
 import { checkTopic } from "../../topic.ts";
 import type { Network } from "../network.ts";
-import { findingsAt } from "./arrival.ts";
-import { connectionFindings } from "./end-troubles.ts";
+import { findingsAt } from "./arrival-findings.ts";
 import type { Finding, FindingCause, Obstacles } from "./finding.ts";
-import { missingEnd } from "./missing-end.ts";
-import { strays } from "./namesakes.ts";
-import { nearPatterns } from "./patterns.ts";
-import { Picture } from "./picture.ts";
-import { requesterFinding, requestTopicOf } from "./requests.ts";
+import { missingSideFindings } from "./missing-side-findings.ts";
+import { nearPatterns } from "./pattern-findings.ts";
+import { requesterFinding, requestTopicOf } from "./request-findings.ts";
+import { connectionFindings } from "./sender-findings.ts";
+import { strayTopicFindings } from "./similar-topic-findings.ts";
+import { TopicSnapshot } from "./topic-snapshot.ts";
 
 export type { Finding, FindingCause, Obstacles };
 
@@ -36,8 +36,8 @@ export function explain(
   { obstacles = () => [] }: ExplainOptions = {},
 ): readonly Finding[] {
   checkTopic(topic);
-  const picture = new Picture(network, requestTopicOf(network, topic) ?? topic);
-  const findings = findingsOf(picture, obstacles);
+  const snapshot = new TopicSnapshot(network, requestTopicOf(network, topic) ?? topic);
+  const findings = findingsOf(snapshot, obstacles);
   // Several pairs of programs may have the same trouble.
   const distinct = new Map(findings.map((each) => [each.text, each]));
   return [...distinct.values()].toSorted(
@@ -45,12 +45,13 @@ export function explain(
   );
 }
 
-function findingsOf(picture: Picture, obstacles: Obstacles): readonly Finding[] {
-  const { from, listeners } = picture;
-  const arrivals = listeners.flatMap((each) => findingsAt(each, picture, obstacles));
-  if (from.length === 0) return missingEnd("sender", picture, arrivals);
-  const requests = from.flatMap((each) => requesterFinding(each, picture) ?? []);
-  if (listeners.length === 0) return [...missingEnd("receiver", picture, []), ...requests];
-  const nearMisses = [...strays(picture), ...nearPatterns(picture)];
-  return [...arrivals, ...requests, ...connectionFindings(picture, undefined), ...nearMisses];
+function findingsOf(snapshot: TopicSnapshot, obstacles: Obstacles): readonly Finding[] {
+  const { from, listeners } = snapshot;
+  const arrivals = listeners.flatMap((each) => findingsAt(each, snapshot, obstacles));
+  if (from.length === 0) return missingSideFindings("sender", snapshot, arrivals);
+  const requests = from.flatMap((each) => requesterFinding(each, snapshot) ?? []);
+  if (listeners.length === 0)
+    return [...missingSideFindings("receiver", snapshot, []), ...requests];
+  const nearMisses = [...strayTopicFindings(snapshot), ...nearPatterns(snapshot)];
+  return [...arrivals, ...requests, ...connectionFindings(snapshot, undefined), ...nearMisses];
 }

@@ -55,7 +55,7 @@ export type FindingCause =
   /** The missing program may use another port, network or key, which cannot be seen from here. */
   | "elsewhere";
 
-export type End = "sender" | "receiver";
+export type Side = "sender" | "receiver";
 
 /** One result of a diagnosis: a fact about the path of a type's messages. */
 export interface Finding {

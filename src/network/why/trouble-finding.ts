@@ -1,7 +1,7 @@
 /** Maps an incident that a program reports about a type to a finding. */
 import type { Trouble } from "../network.ts";
 import type { Finding } from "./finding.ts";
-import { ageOf } from "./picture.ts";
+import { ageOf } from "./topic-snapshot.ts";
 import { ageText } from "./traffic.ts";
 
 type Meaning = Pick<Finding, "cause" | "text" | "remedy">;

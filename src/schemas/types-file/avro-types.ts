@@ -2,21 +2,21 @@
 import {
   anyOf,
   arrayOf,
-  type Choices,
   type Declarations,
   type Member,
   mapOf,
+  type TypeUnion,
   unionOf,
 } from "./declarations.ts";
-import { jsonOf } from "./depth.ts";
-import { capital, joined } from "./names.ts";
-import { keyOf, quoted } from "./text.ts";
+import { jsonOf } from "./depth-limit.ts";
+import { keyOf, quoted } from "./escape.ts";
+import { camelJoin, capitalize } from "./identifiers.ts";
 
 type Part = Readonly<Record<string, unknown>>;
 
 /** The result of converting a schema, or a part of one. */
 interface Converted {
-  readonly type: Choices;
+  readonly type: TypeUnion;
   /**
    * The schema without what a reader of the same schema does not need, such as defaults, which may
    * be invalid.
@@ -146,7 +146,7 @@ class AvroTypes {
       names.size < parts.length
     )
       throw new InvalidSchema();
-    const types = parts.map(({ type, branch }): Choices => {
+    const types = parts.map(({ type, branch }): TypeUnion => {
       const isItself = isPlain || branch === "null";
       return isItself ? type : [`{ ${keyOf(branch)}: ${unionOf(type)} }`];
     });
@@ -199,7 +199,7 @@ class AvroTypes {
   }
 
   #wantedFor(name: string): string {
-    return capital(joined([this.#root, name.slice(name.lastIndexOf(".") + 1)]));
+    return capitalize(camelJoin([this.#root, name.slice(name.lastIndexOf(".") + 1)]));
   }
 
   #register(name: string, found: Converted): Converted {

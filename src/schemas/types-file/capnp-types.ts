@@ -1,7 +1,7 @@
 /** Declares TypeScript types for a Cap'n Proto definition, matching the values of `capnpCodec`. */
 import type { ElementType, Field, StructLayout } from "../../codec/capnp/layout.ts";
-import { arrayOf, type Choices, type Declarations, type Member } from "./declarations.ts";
-import { capital, joined } from "./names.ts";
+import { arrayOf, type Declarations, type Member, type TypeUnion } from "./declarations.ts";
+import { camelJoin, capitalize } from "./identifiers.ts";
 
 export class CapnpTypes {
   readonly #declarations: Declarations;
@@ -34,12 +34,12 @@ export class CapnpTypes {
     this.#declarations.object(name, { members }, [...comments, rule]);
   }
 
-  #typeOf(field: Field, owner: string): Choices {
+  #typeOf(field: Field, owner: string): TypeUnion {
     switch (field.kind) {
       case "void":
         return ["true"];
       case "group":
-        return this.#structOf(field.layout, capital(joined([owner, field.name])));
+        return this.#structOf(field.layout, capitalize(camelJoin([owner, field.name])));
       case "pointer":
         return this.#elementOf(field.to);
       default:
@@ -47,7 +47,7 @@ export class CapnpTypes {
     }
   }
 
-  #elementOf(type: ElementType | Extract<Field, { kind: "boolean" | "number" }>): Choices {
+  #elementOf(type: ElementType | Extract<Field, { kind: "boolean" | "number" }>): TypeUnion {
     switch (type.kind) {
       case "boolean":
         return ["boolean"];
@@ -60,11 +60,11 @@ export class CapnpTypes {
       case "list":
         return arrayOf(this.#declarations.depth.inner(() => this.#elementOf(type.of)));
       case "struct":
-        return this.#structOf(type.layout, capital(joined([this.#root, type.layout.name])));
+        return this.#structOf(type.layout, capitalize(camelJoin([this.#root, type.layout.name])));
     }
   }
 
-  #structOf(layout: StructLayout, wanted: string): Choices {
+  #structOf(layout: StructLayout, wanted: string): TypeUnion {
     const known = this.#known.get(layout);
     if (known !== undefined) return [known];
     const name = this.#declarations.name(wanted);

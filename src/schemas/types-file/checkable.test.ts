@@ -5,9 +5,9 @@ import { tries } from "../../../test/support/tries.ts";
 import { avroCodec } from "../../codec/avro.ts";
 import { jsonSchemaCodec } from "../../codec/json-schema.ts";
 import { declareAvro } from "./avro-types.ts";
+import { checkablePartOf } from "./checkable-schema.ts";
 import { Declarations } from "./declarations.ts";
-import { checkablePartOf } from "./json-schema.ts";
-import { Names } from "./names.ts";
+import { Names } from "./identifiers.ts";
 
 const oddities = fc.constantFrom<unknown>(
   ...[null, true, -1, 0.5, 3, "", "a", "^a", "(", "string", "object", "#", "#/$defs/a", "b.json"],

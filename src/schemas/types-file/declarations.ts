@@ -1,16 +1,16 @@
 /** Collects and prints the type declarations of the generated file, for schemas of any notation. */
-import { Depth } from "./depth.ts";
-import { capital, joined, type Names } from "./names.ts";
-import { columnsMax, commentOf, keyOf } from "./text.ts";
+import { Depth } from "./depth-limit.ts";
+import { columnsMax, commentOf, keyOf } from "./escape.ts";
+import { camelJoin, capitalize, type Names } from "./identifiers.ts";
 
 /** A type as the members of a union, each a one-line expression. An empty list is `never`. */
-export type Choices = readonly string[];
+export type TypeUnion = readonly string[];
 
-export const anything: Choices = ["unknown"];
+export const anything: TypeUnion = ["unknown"];
 
 export interface Member {
   readonly name: string;
-  readonly type: Choices;
+  readonly type: TypeUnion;
   readonly isOptional: boolean;
   readonly comment?: string | undefined;
 }
@@ -18,9 +18,9 @@ export interface Member {
 export interface Members {
   readonly members: readonly Member[];
   /** The type of the index signature; undefined if there is none. */
-  readonly others?: Choices | undefined;
+  readonly others?: TypeUnion | undefined;
   /** The types of properties by the prefix of their name. A prefix has no special characters. */
-  readonly prefixed?: ReadonlyMap<string, Choices>;
+  readonly prefixed?: ReadonlyMap<string, TypeUnion>;
   /** The type that it extends. */
   readonly base?: string | undefined;
 }
@@ -78,7 +78,7 @@ export class Declarations {
   }
 
   /** Declares a type alias. The name must be reserved. */
-  alias(name: string, type: Choices, comments: readonly string[]): void {
+  alias(name: string, type: TypeUnion, comments: readonly string[]): void {
     const head = `export type ${name} =`;
     const line = `${head} ${unionOf(type)};`;
     const isShort = line.length <= columnsMax || type.length < 2;
@@ -89,7 +89,7 @@ export class Declarations {
   }
 
   /** Returns the type itself, or an alias for it if it is too long to inline. */
-  short(wanted: string, type: Choices): Choices {
+  short(wanted: string, type: TypeUnion): TypeUnion {
     if (type.length < 2 || unionOf(type).length <= columnsMax / 2) return type;
     const name = this.name(wanted);
     this.alias(name, type, []);
@@ -97,7 +97,7 @@ export class Declarations {
   }
 
   #typeOf(owner: string, { name, type, isOptional }: Member): string {
-    const short = this.short(capital(joined([owner, name])), type);
+    const short = this.short(capitalize(camelJoin([owner, name])), type);
     return unionOf(isOptional && !short.includes("unknown") ? [...short, "undefined"] : short);
   }
 
@@ -106,13 +106,13 @@ export class Declarations {
   }
 }
 
-export function unionOf(type: Choices): string {
+export function unionOf(type: TypeUnion): string {
   const [first = "never", ...others] = type;
   return others.length === 0 ? first : type.map(parenthesized).join(" | ");
 }
 
 /** Returns the type for a position that binds more tightly than `|` and `&`. */
-export function enclosed(type: Choices): string {
+export function enclosed(type: TypeUnion): string {
   return type.length > 1 ? `(${unionOf(type)})` : parenthesized(unionOf(type));
 }
 
@@ -121,16 +121,16 @@ function parenthesized(choice: string): string {
   return /^[^{["']+ & /.test(choice) ? `(${choice})` : choice;
 }
 
-export function arrayOf(type: Choices): Choices {
+export function arrayOf(type: TypeUnion): TypeUnion {
   return [`${enclosed(type)}[]`];
 }
 
-export function mapOf(type: Choices): Choices {
+export function mapOf(type: TypeUnion): TypeUnion {
   return [`{ [name: string]: ${unionOf(type)} }`];
 }
 
 /** Returns the union of the types. */
-export function anyOf(types: readonly Choices[]): Choices {
+export function anyOf(types: readonly TypeUnion[]): TypeUnion {
   const all = [...new Set(types.flat())];
   return all.includes("unknown") ? anything : all;
 }

@@ -1,5 +1,5 @@
 /** Determines the properties that an object can have, and the JSON Schemas that apply to each. */
-import { hasExactPatterns } from "./json-checks.ts";
+import { hasExactPatterns } from "./checkable-keywords.ts";
 import type { JsonRules, Part, Rules } from "./json-rules.ts";
 import { namesIn, propertyOf, requiredIn, type Variant, type Variants } from "./json-variants.ts";
 

@@ -4,8 +4,8 @@
  * result.
  */
 import { type Hint, hints } from "../../codec/json-schema/hints.ts";
-import { jsonOf } from "./depth.ts";
-import { cutLoops } from "./json-loops.ts";
+import { jsonOf } from "./depth-limit.ts";
+import { cutLoops } from "./json-ref-cycles.ts";
 import { isObject, type JsonObject, References, type Scope } from "./json-reference.ts";
 
 export type Part = Rules | boolean;

@@ -1,22 +1,23 @@
 /** Declares TypeScript types for a JSON Schema. */
+
+import type { Checkable } from "./checkable-schema.ts";
 import {
   anyOf,
   anything,
   arrayOf,
-  type Choices,
   type Declarations,
   enclosed,
   type Member,
   mapOf,
+  type TypeUnion,
   unionOf,
 } from "./declarations.ts";
-import { depthMax } from "./depth.ts";
+import { depthMax } from "./depth-limit.ts";
+import { quoted } from "./escape.ts";
+import { camelJoin, capitalize } from "./identifiers.ts";
 import { type JsonMembers, membersOf } from "./json-members.ts";
 import type { JsonRules, Part, Rules } from "./json-rules.ts";
-import type { Checkable } from "./json-schema.ts";
 import { hasShape, stepsMax, typesOf, type Variant, Variants, valuesOf } from "./json-variants.ts";
-import { capital, joined } from "./names.ts";
-import { quoted } from "./text.ts";
 
 /** The position of a subschema. */
 interface Place {
@@ -28,7 +29,7 @@ interface Place {
 
 /** The cached type of a combination of schemas. `type` is absent while it is being built. */
 interface Entry {
-  type?: Choices;
+  type?: TypeUnion;
   /** The name under which it must be declared. */
   name?: string;
   readonly comments?: () => readonly string[];
@@ -83,7 +84,7 @@ export class JsonTypes {
   }
 
   /** Returns the type of the values that satisfy all of the schemas. */
-  #typeOf(given: readonly Part[], place: Place): Choices {
+  #typeOf(given: readonly Part[], place: Place): TypeUnion {
     const parts = relevant(given);
     if (parts.includes(false)) return [];
     if (parts.length === 0) return this.#anythingAt(place);
@@ -102,7 +103,7 @@ export class JsonTypes {
     return this.#make(parts, place, {});
   }
 
-  #make(parts: readonly Part[], place: Place, entry: Entry): Choices {
+  #make(parts: readonly Part[], place: Place, entry: Entry): TypeUnion {
     this.#entries.set(this.#keyOf(parts), entry);
     this.#depth += 1;
     const type = this.#choicesOf(parts, place, entry);
@@ -115,7 +116,7 @@ export class JsonTypes {
     return entry.type;
   }
 
-  #choicesOf(parts: readonly Part[], place: Place, entry: Entry): Choices {
+  #choicesOf(parts: readonly Part[], place: Place, entry: Entry): TypeUnion {
     const reference = referenceIn(parts);
     if (reference !== undefined) return this.#referenceTo(reference, place);
     const branches = branchesIn(parts);
@@ -128,18 +129,18 @@ export class JsonTypes {
     return anyOf(variants.map((each) => this.#variantOf(each, choiceAt(place, each.all))));
   }
 
-  #referenceTo({ keywords: { $ref = "" }, target = true }: Rules, place: Place): Choices {
+  #referenceTo({ keywords: { $ref = "" }, target = true }: Rules, place: Place): TypeUnion {
     const parts = relevant([target]);
     const isKnown = this.#entries.has(this.#keyOf(parts));
     if (isKnown || typeof target === "boolean") return this.#typeOf(parts, place);
     const wanted = $ref.slice($ref.lastIndexOf("/") + 1);
-    const name = this.#declarations.name(capital(joined([this.#rootName, wanted])));
+    const name = this.#declarations.name(capitalize(camelJoin([this.#rootName, wanted])));
     const comments = (): readonly string[] => [target.description ?? ""];
     return this.#make(parts, { name, path: place.path }, { name, comments });
   }
 
   /** @param entry Given if the variant is the only one: an interface can then take its name. */
-  #variantOf(variant: Variant, place: Place, entry?: Entry): Choices {
+  #variantOf(variant: Variant, place: Place, entry?: Entry): TypeUnion {
     const { all } = variant;
     const instance = all.map((each) => classes.get(each.instanceOf)).find(Boolean);
     if (instance !== undefined) return [instance];
@@ -156,12 +157,12 @@ export class JsonTypes {
     );
   }
 
-  #listOf(all: readonly Rules[], place: Place): Choices {
+  #listOf(all: readonly Rules[], place: Place): TypeUnion {
     const lists = all.map(({ keywords }) => keywords);
     const most = (counts: number[]): number => counts.reduce((a, b) => Math.max(a, b), 0);
     const placedCount = most(lists.map(({ prefixItems = [] }) => prefixItems.length));
     const minItems = most(lists.map((each) => each.minItems ?? 0));
-    const typeAt = (at: number, step: string): Choices => {
+    const typeAt = (at: number, step: string): TypeUnion => {
       const parts = lists.map((each) => each.prefixItems?.[at] ?? each.items ?? true);
       return this.#partOf(parts, place, step);
     };
@@ -177,7 +178,7 @@ export class JsonTypes {
     return [`[${[...placed, ...rest.map((each) => `...${each}`)].join(", ")}]`];
   }
 
-  #objectOf(variant: Variant, place: Place, entry: Entry = {}): Choices {
+  #objectOf(variant: Variant, place: Place, entry: Entry = {}): TypeUnion {
     const members = membersOf(variant, this.#document, this.#variants);
     if (members.named.length + members.prefixed.length === 0) {
       return mapOf(anyOf(members.others.map((parts) => this.#partOf(parts, place, "*"))));
@@ -195,7 +196,7 @@ export class JsonTypes {
       return { name, type, isOptional, comment: comment.find(Boolean) || undefined };
     });
     // The compiler requires that an index signature allows the members that it covers.
-    const signature = (prefix: string, choices: readonly (readonly Part[])[]): Choices => {
+    const signature = (prefix: string, choices: readonly (readonly Part[])[]): TypeUnion => {
       if (choices.some((parts) => relevant(parts).length === 0)) return anything;
       const covered = members.filter(({ name }) => name.startsWith(prefix));
       return anyOf([
@@ -207,7 +208,7 @@ export class JsonTypes {
     const prefixes = prefixed
       .map(({ prefix }) => prefix)
       .filter((own, _, all) => !all.some((other) => other !== own && own.startsWith(other)));
-    const signatureOf = (own: string): [string, Choices] => {
+    const signatureOf = (own: string): [string, TypeUnion] => {
       const choices = prefixed.filter(({ prefix }) => prefix.startsWith(own));
       return [
         own,
@@ -229,12 +230,15 @@ export class JsonTypes {
   }
 
   /** Returns the type of a property or an element. */
-  #partOf(parts: readonly Part[], { name, path }: Place, step: string): Choices {
+  #partOf(parts: readonly Part[], { name, path }: Place, step: string): TypeUnion {
     const inner = step === "*" ? "item" : step;
-    return this.#typeOf(parts, { name: capital(joined([name, inner])), path: `${path}/${step}` });
+    return this.#typeOf(parts, {
+      name: capitalize(camelJoin([name, inner])),
+      path: `${path}/${step}`,
+    });
   }
 
-  #anythingAt({ path }: Place): Choices {
+  #anythingAt({ path }: Place): TypeUnion {
     this.#open.add(path === "" ? "/" : path);
     return anything;
   }
@@ -296,7 +300,7 @@ function choiceAt(place: Place, parts: readonly Part[]): Place {
     return each.const ?? (isTag ? each.enum?.[0] : undefined);
   });
   const word = words.find((each) => typeof each === "string");
-  return word === undefined ? place : { ...place, name: joined([place.name, word]) };
+  return word === undefined ? place : { ...place, name: camelJoin([place.name, word]) };
 }
 
 /** The types that schemas most likely mean if they only have keywords for objects or arrays. */

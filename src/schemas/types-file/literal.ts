@@ -1,5 +1,5 @@
 /** Prints JSON as a TypeScript literal, laid out as a code formatter would. */
-import { columnsMax, keyOf, quoted } from "./text.ts";
+import { columnsMax, keyOf, quoted } from "./escape.ts";
 
 /**
  * @param indent The indentation of the line on which the literal begins.

@@ -4,14 +4,14 @@
 import type { DescEnum, DescField, DescMessage, DescOneof } from "@bufbuild/protobuf";
 import {
   arrayOf,
-  type Choices,
   type Declarations,
   type Member,
   mapOf,
+  type TypeUnion,
   unionOf,
 } from "./declarations.ts";
-import { capital, joined } from "./names.ts";
-import { quoted } from "./text.ts";
+import { quoted } from "./escape.ts";
+import { camelJoin, capitalize } from "./identifiers.ts";
 
 /** Numbers of `ScalarType`, so that the library is not needed here. */
 const scalars: Readonly<Record<number, string>> = { 8: "boolean", 9: "string", 12: "Uint8Array" };
@@ -71,7 +71,7 @@ export class ProtobufTypes {
     return { name: localName, type, isOptional: false };
   }
 
-  #typeOf(field: DescField): Choices {
+  #typeOf(field: DescField): TypeUnion {
     switch (field.fieldKind) {
       case "scalar":
         return scalarOf(field.scalar, field.longAsString);
@@ -87,7 +87,7 @@ export class ProtobufTypes {
   }
 
   /** Returns the type of a list's elements or a map's values. */
-  #partOf(field: DescField): Choices {
+  #partOf(field: DescField): TypeUnion {
     if (field.message !== undefined) return this.#messageIn(field, field.message, false);
     if (field.scalar === undefined) return ["number"];
     return scalarOf(field.scalar, "longAsString" in field && field.longAsString);
@@ -97,7 +97,7 @@ export class ProtobufTypes {
    * @param isUnwrapped Whether the library unwraps a wrapper type, such as `Int32Value`, in this
    *   field.
    */
-  #messageIn({ parent }: DescField, type: DescMessage, isUnwrapped: boolean): Choices {
+  #messageIn({ parent }: DescField, type: DescMessage, isUnwrapped: boolean): TypeUnion {
     const { typeName } = type;
     if (typeName === "google.protobuf.Struct" && parent.typeName !== "google.protobuf.Value") {
       return ["protobuf.JsonObject"];
@@ -111,14 +111,14 @@ export class ProtobufTypes {
       this.usesCommon = true;
       return [`common.${common}`];
     }
-    const name = this.#declarations.name(capital(joined([this.#root, type.name])));
+    const name = this.#declarations.name(capitalize(camelJoin([this.#root, type.name])));
     this.#declarations.depth.inner(() => this.#declareAs(name, type, []));
     return [name];
   }
 }
 
 /** @param isLongText Whether the field has the option `jstype = JS_STRING`. */
-function scalarOf(type: number, isLongText = false): Choices {
+function scalarOf(type: number, isLongText = false): TypeUnion {
   if (isLongText && wideIntegers.has(type)) return ["string"];
   return [scalars[type] ?? (wideIntegers.has(type) ? "bigint" : "number")];
 }

@@ -1,5 +1,5 @@
 /** Chooses the name of each topic's type in the generated file. */
-import { capital, joined } from "./names.ts";
+import { camelJoin, capitalize } from "./identifiers.ts";
 
 /** A topic in its parts. */
 export interface TopicParts {
@@ -25,8 +25,8 @@ export function namesOf(topics: readonly TopicParts[]): readonly string[] {
 }
 
 function nameOf({ namespace, type, codec }: TopicParts, depth: number, hasCodec: boolean): string {
-  const name = depth === 0 ? type : capital(joined([...namespace.slice(-depth), type]));
-  return hasCodec ? `${name}${capital(joined([codec]))}` : name;
+  const name = depth === 0 ? type : capitalize(camelJoin([...namespace.slice(-depth), type]));
+  return hasCodec ? `${name}${capitalize(camelJoin([codec]))}` : name;
 }
 
 /** Returns how many trailing parts distinguish the namespaces, or all parts if none do. */
@@ -36,7 +36,7 @@ function depthOf(namespaces: readonly (readonly string[])[]): number {
   let depth = 0;
   while (depth < depthMax && new Set(ends).size < namespaces.length) {
     depth += 1;
-    ends = ends.map((end, at) => joined([namespaces[at]?.at(-depth) ?? "", end]));
+    ends = ends.map((end, at) => camelJoin([namespaces[at]?.at(-depth) ?? "", end]));
   }
   return depth;
 }

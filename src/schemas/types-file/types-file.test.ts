@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkablePartOf } from "./json-schema.ts";
+import { checkablePartOf } from "./checkable-schema.ts";
 import { typesFile } from "./types-file.ts";
 
 function told(topic, schema) {

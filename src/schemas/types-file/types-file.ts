@@ -3,11 +3,11 @@
  * The order of the types does not affect the result.
  */
 import type { DescMessage } from "@bufbuild/protobuf";
+import { originalsAmong } from "./checkable-schema.ts";
+import { type CodecPlan, planOf } from "./codec-plan.ts";
 import { Declarations } from "./declarations.ts";
-import { originalsAmong } from "./json-schema.ts";
-import { capital, joined, Names } from "./names.ts";
-import { type Plan, planOf } from "./plan.ts";
-import { columnsMax, commentOf, quoted } from "./text.ts";
+import { columnsMax, commentOf, quoted } from "./escape.ts";
+import { camelJoin, capitalize, Names } from "./identifiers.ts";
 import { namesOf, type TopicParts } from "./topic-names.ts";
 
 /** A type on the network, as its programs describe it. */
@@ -88,7 +88,7 @@ class TypesFile {
 
   #addNamespace(parts: readonly string[]): void {
     const path = parts.join(".");
-    if (!this.#namespaces.has(path)) this.#namespaces.set(path, this.#names.take(joined(parts)));
+    if (!this.#namespaces.has(path)) this.#namespaces.set(path, this.#names.take(camelJoin(parts)));
   }
 
   #sectionOf(topic: Topic, name: string): string {
@@ -111,7 +111,7 @@ class TypesFile {
     return [...declarations.texts, ...this.#neuronOf(topic, name, plan)].join("\n\n");
   }
 
-  #neuronOf(topic: Topic, name: string, plan: Plan): readonly string[] {
+  #neuronOf(topic: Topic, name: string, plan: CodecPlan): readonly string[] {
     this.#import("plexo", "Namespace", "Neuron");
     for (const [module, names] of Object.entries(plan.imports ?? {}))
       this.#import(module, ...names);
@@ -128,10 +128,15 @@ class TypesFile {
   }
 
   /** Returns a factory function for a neuron whose codec the user has to supply. */
-  #factoryOf(topic: Topic, name: string, { isUntyped }: Plan, given: readonly string[]): string {
+  #factoryOf(
+    topic: Topic,
+    name: string,
+    { isUntyped }: CodecPlan,
+    given: readonly string[],
+  ): string {
     this.#import("plexo", "type Codec");
     const [parameter, type] = isUntyped === true ? ["<T>", "T"] : ["", name];
-    const factory = isUntyped === true ? name : this.#names.take(`make${capital(name)}`);
+    const factory = isUntyped === true ? name : this.#names.take(`make${capitalize(name)}`);
     const comment =
       isUntyped === true ? commentOf([`\`${topic.name}\`, with the codec that you give it.`]) : [];
     return [

@@ -5,16 +5,16 @@ import { turn } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import {
   assertArrived,
-  assertCausesTold,
+  assertCausesReported,
   assertDropped,
   countNeuron,
   droppedBy,
   incidentsOf,
-  noCount,
   numbers,
   sendCounts,
   textNeuron,
   twoPeers,
+  undecodableBytes,
 } from "./fixtures.ts";
 
 export const failureCases: readonly GanglionCase[] = [
@@ -39,7 +39,7 @@ export const failureCases: readonly GanglionCase[] = [
       for (const cause of [thrown, rejected]) {
         assert.equal(failures.filter((each) => each.cause === cause).length, 2);
       }
-      assertCausesTold(failures);
+      assertCausesReported(failures);
       for (const { topic, ganglion } of failures) {
         assert.deepEqual([topic, ganglion], [countNeuron.name, receiver.name]);
       }
@@ -86,7 +86,7 @@ export const failureCases: readonly GanglionCase[] = [
       const incidents = incidentsOf(receiver);
       const got: number[] = [];
       await receiver.react(countNeuron, (count) => void got.push(count)).ready;
-      await sender.transmitRaw(countNeuron, noCount);
+      await sender.transmitRaw(countNeuron, undecodableBytes);
       await sender.transmit(countNeuron, 7);
       await world.settle();
       assert.deepEqual(got, [7]);
@@ -94,7 +94,7 @@ export const failureCases: readonly GanglionCase[] = [
       assertDropped(receiver, incidents, { reason: "undecodable", count: 1, topic });
       assert.equal(receiver.stats().decodeErrors, 1);
       assert.ok(incidents.find(({ kind }) => kind === "dropped")?.cause instanceof CodecError);
-      assertCausesTold(incidents);
+      assertCausesReported(incidents);
     },
   },
   {
@@ -119,7 +119,7 @@ export const failureCases: readonly GanglionCase[] = [
         incidents.map(({ kind, topic }) => ({ kind, topic })),
         [{ kind: "transmit-failed", topic: countNeuron.name }],
       );
-      assertCausesTold(incidents);
+      assertCausesReported(incidents);
     },
   },
   {
@@ -142,7 +142,7 @@ export const failureCases: readonly GanglionCase[] = [
       const listener = (reason: unknown): void => void unhandled.push(reason);
       process.on("unhandledRejection", listener);
       void sender.transmit(new Date());
-      void sender.transmitRaw("not a topic", noCount);
+      void sender.transmitRaw("not a topic", undecodableBytes);
       // Node reports rejections after the microtasks of a tick.
       await turn();
       await turn();

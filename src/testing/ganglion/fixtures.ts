@@ -19,7 +19,7 @@ export const textNeuron: Neuron<string> = new Neuron("Text", namespace, stringCo
 export const blobNeuron: Neuron<Uint8Array> = new Neuron("Blob", namespace, bytesCodec);
 
 /** Bytes that `countNeuron` cannot decode. */
-export const noCount: Uint8Array = Uint8Array.of(0xff, 0x00);
+export const undecodableBytes: Uint8Array = Uint8Array.of(0xff, 0x00);
 
 export interface TwoPeers {
   readonly sender: Ganglion;
@@ -64,7 +64,7 @@ export function incidentsOf(ganglion: Ganglion): Incident[] {
 }
 
 /** @throws {AssertionError} unless the message of every incident contains the message of its cause. */
-export function assertCausesTold(incidents: readonly Incident[]): void {
+export function assertCausesReported(incidents: readonly Incident[]): void {
   for (const { message, cause } of incidents) {
     if (cause instanceof Error) assert.ok(message.includes(cause.message), message);
   }

@@ -11,9 +11,9 @@ import {
   countNeuron,
   incidentsOf,
   namespace,
-  noCount,
   textNeuron,
   twoPeers,
+  undecodableBytes,
 } from "./fixtures.ts";
 
 export const subscriptionCases: readonly GanglionCase[] = [
@@ -109,9 +109,9 @@ export const subscriptionCases: readonly GanglionCase[] = [
       const got: number[][] = [];
       await receiver.react(countNeuron, () => assert.fail("there is no value")).ready;
       await receiver.reactRaw(countNeuron, (bytes) => void got.push([...bytes])).ready;
-      await sender.transmitRaw(countNeuron, noCount);
+      await sender.transmitRaw(countNeuron, undecodableBytes);
       await world.settle();
-      assert.deepEqual(got, [[...noCount]]);
+      assert.deepEqual(got, [[...undecodableBytes]]);
     },
   },
   {
@@ -128,9 +128,9 @@ export const subscriptionCases: readonly GanglionCase[] = [
       await receiver.reactRaw("dev.plexo.>", log(">")).ready;
       await receiver.react(countNeuron, () => void got.push("typed")).ready;
       await sender.transmit(countNeuron, 1);
-      await sender.transmitRaw("dev.plexo.suite.Unheard.json", noCount);
-      await sender.transmitRaw("dev.plexo.other.Unheard.json", noCount);
-      await sender.transmitRaw("dev.other.suite.Unheard.json", noCount);
+      await sender.transmitRaw("dev.plexo.suite.Unheard.json", undecodableBytes);
+      await sender.transmitRaw("dev.plexo.other.Unheard.json", undecodableBytes);
+      await sender.transmitRaw("dev.other.suite.Unheard.json", undecodableBytes);
       await world.settle();
       assert.deepEqual(got.sort(), [
         "* dev.plexo.suite.Count.json",
@@ -166,13 +166,13 @@ export const subscriptionCases: readonly GanglionCase[] = [
       incidentsOf(peer);
       const unfit = ["", ".X.json", "a..b", "a.b.", "a b", "a\tb", "a.\u0000.b", "x".repeat(246)];
       for (const topic of unfit) {
-        await assert.rejects(peer.transmitRaw(topic, noCount), UsageError, topic);
+        await assert.rejects(peer.transmitRaw(topic, undecodableBytes), UsageError, topic);
         await assert.rejects(peer.adapt(topic), UsageError, topic);
         assert.throws(() => peer.reactRaw(topic, () => {}), UsageError, topic);
       }
       for (const pattern of ["a.>.b", "a.b*", ">>", "a..*", "* *", `${"x".repeat(245)}.*`]) {
         assert.throws(() => peer.reactRaw(pattern, () => {}), UsageError, pattern);
-        await assert.rejects(peer.transmitRaw(pattern, noCount), UsageError, pattern);
+        await assert.rejects(peer.transmitRaw(pattern, undecodableBytes), UsageError, pattern);
       }
     },
   },
@@ -191,7 +191,7 @@ export const subscriptionCases: readonly GanglionCase[] = [
       for (const refused of [ignored.name, textNeuron.name, "dev.other.Count.json"]) {
         assert.equal(sender.capable(refused), false, refused);
         assert.throws(() => receiver.reactRaw(refused, () => {}), UsageError, refused);
-        await assert.rejects(sender.transmitRaw(refused, noCount), UsageError, refused);
+        await assert.rejects(sender.transmitRaw(refused, undecodableBytes), UsageError, refused);
         await assert.rejects(sender.adapt(refused), UsageError, refused);
         await assert.rejects(sender.ready(refused), UsageError, refused);
       }
@@ -224,7 +224,7 @@ function abortable(
 ): readonly ((options: { readonly signal: AbortSignal }) => Promise<void>)[] {
   return [
     (options) => ganglion.transmit(countNeuron, 1, options),
-    (options) => ganglion.transmitRaw(countNeuron, noCount, options),
+    (options) => ganglion.transmitRaw(countNeuron, undecodableBytes, options),
     (options) => ganglion.adapt(countNeuron, options),
     (options) => ganglion.ready(countNeuron, options),
   ];

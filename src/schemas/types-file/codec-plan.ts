@@ -6,16 +6,16 @@ import { readLayout } from "../../codec/capnp/layout-reader.ts";
 import { reasonOf } from "../../text/cause.ts";
 import { declareAvro } from "./avro-types.ts";
 import { CapnpTypes } from "./capnp-types.ts";
+import { checkablePartOf } from "./checkable-schema.ts";
 import type { Declarations } from "./declarations.ts";
-import { checkablePartOf } from "./json-schema.ts";
+import { quoted, templateOf } from "./escape.ts";
 import { JsonTypes } from "./json-types.ts";
 import { literalOf } from "./literal.ts";
 import { ProtobufTypes } from "./protobuf-types.ts";
-import { quoted, templateOf } from "./text.ts";
 import type { KnownType, TypesFileOptions } from "./types-file.ts";
 
 /** The code that creates the codec of a neuron. */
-export interface Plan {
+export interface CodecPlan {
   /** The codec expression. If it is absent, the user has to supply the codec. */
   readonly codec?: string | undefined;
   /** The imports of the expression, by module. */
@@ -38,7 +38,7 @@ export interface Target extends TypesFileOptions {
 }
 
 /** Declares the types of a topic, and returns the code that creates its codec. */
-export function planOf(codec: string, schema: KnownType, target: Target): Plan {
+export function planOf(codec: string, schema: KnownType, target: Target): CodecPlan {
   try {
     return planWith(codec, schema, target);
   } catch (cause) {
@@ -50,7 +50,7 @@ export function planOf(codec: string, schema: KnownType, target: Target): Plan {
   }
 }
 
-function planWith(codec: string, schema: KnownType, target: Target): Plan {
+function planWith(codec: string, schema: KnownType, target: Target): CodecPlan {
   // Node 20 has no zstd, and a file that needs it would not load there.
   const [, inner, compression] = /^(.+)_(brotli|gzip)$/.exec(codec) ?? [];
   if (inner !== undefined) {
@@ -86,7 +86,7 @@ function planWith(codec: string, schema: KnownType, target: Target): Plan {
   }
 }
 
-function planOfCapnp({ notation, text }: KnownType, target: Target): Plan | undefined {
+function planOfCapnp({ notation, text }: KnownType, target: Target): CodecPlan | undefined {
   const { name, notes, declarations } = target;
   if (notation !== "capnp" || text === undefined) return undefined;
   new CapnpTypes(declarations, name).declare(readLayout(text), [
@@ -101,7 +101,7 @@ function planOfCapnp({ notation, text }: KnownType, target: Target): Plan | unde
   };
 }
 
-function planOfProtobuf(schema: KnownType, target: Target): Plan | undefined {
+function planOfProtobuf(schema: KnownType, target: Target): CodecPlan | undefined {
   const { notation, text, typeName = "", descriptorSet } = schema;
   const { name, notes, declarations, messageSchema } = target;
   if (notation !== "protobuf" || text === undefined || messageSchema === undefined)
@@ -129,7 +129,7 @@ function planOfProtobuf(schema: KnownType, target: Target): Plan | undefined {
   };
 }
 
-function planOfAvro({ notation, text }: KnownType, target: Target): Plan | undefined {
+function planOfAvro({ notation, text }: KnownType, target: Target): CodecPlan | undefined {
   const { name, notes, declarations } = target;
   if (notation !== "avro" || text === undefined) return undefined;
   const value = declareAvro(declarations, name, text, notes);
@@ -144,7 +144,7 @@ function planOfAvro({ notation, text }: KnownType, target: Target): Plan | undef
   };
 }
 
-function planOfJson(schema: KnownType, target: Target): Plan {
+function planOfJson(schema: KnownType, target: Target): CodecPlan {
   const { value } = declareJson(schema, target);
   const { name } = target;
   if (value === undefined) {
@@ -164,7 +164,7 @@ function planOfBinary(
   target: Target,
   format: "msgpack" | "cbor",
   library: string,
-): Plan {
+): CodecPlan {
   const { hasBigints } = declareJson(schema, target, "Nothing checks its values on arrival.");
   const options = hasBigints === true ? 'undefined, { int64: "bigint" }' : "";
   const maker = `${format}Codec`;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkablePartOf } from "./json-schema.ts";
+import { checkablePartOf } from "./checkable-schema.ts";
 
 function checkable(schema) {
   const { schema: kept, unchecked } = checkablePartOf(JSON.stringify(schema));

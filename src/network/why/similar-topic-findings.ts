@@ -1,36 +1,39 @@
 /** Reports types whose topics are nearly the same, as after a typo. */
 import type { NetworkType } from "../network.ts";
-import type { End, Finding } from "./finding.ts";
-import { type Namesake, namesakeOf } from "./names.ts";
-import { listed, type Picture } from "./picture.ts";
+import type { Finding, Side } from "./finding.ts";
+import { findSimilarTopic, type SimilarTopic } from "./similar-topic.ts";
+import { listed, type TopicSnapshot } from "./topic-snapshot.ts";
 
-interface Found extends Namesake {
+interface Found extends SimilarTopic {
   readonly type: NetworkType;
 }
 
 /** Reports a similar type that has only the side which this type lacks. */
-export function lonelyNamesake(missing: End, picture: Picture): Finding | undefined {
+export function unpairedSimilarFinding(
+  missing: Side,
+  snapshot: TopicSnapshot,
+): Finding | undefined {
   // A subscription by pattern does not count as a use of this name.
-  const isUsed = picture.from.length > 0 || picture.network.type(picture.topic) !== undefined;
-  const found = find(picture, (type) => {
+  const isUsed = snapshot.from.length > 0 || snapshot.network.type(snapshot.topic) !== undefined;
+  const found = find(snapshot, (type) => {
     return !isUsed || (missing === "sender" ? lacksListeners(type) : lacksSenders(type));
   });
   if (found === undefined) return undefined;
   if (isUsed)
-    return mismatchFinding(missing, picture, found, found.isDoubtful ? "unseen" : "wrong");
+    return mismatchFinding(missing, snapshot, found, found.isDoubtful ? "unseen" : "wrong");
   const { type, cause, difference, remedy } = found;
   const users = [...nodesOf(type.senders), ...nodesOf(type.listeners)];
-  const text = `Nobody uses ${picture.topic}, but ${picture.who(users, "uses", "use")} ${type.topic}`;
+  const text = `Nobody uses ${snapshot.topic}, but ${snapshot.namesWithVerb(users, "uses", "use")} ${type.topic}`;
   return { cause, state: "wrong", text, evidence: `they differ ${difference}`, remedy };
 }
 
 /** Reports a similar type that has the missing side, even if it has the other side too. */
-export function likeNamesake(missing: End, picture: Picture): Finding | undefined {
-  const found = find(picture, ({ senders, listeners }) => {
+export function similarTopicFinding(missing: Side, snapshot: TopicSnapshot): Finding | undefined {
+  const found = find(snapshot, ({ senders, listeners }) => {
     return (missing === "sender" ? senders : listeners).length > 0;
   });
-  if (found?.isSlip !== true) return undefined;
-  return mismatchFinding(missing, picture, found, found.isCertain ? "wrong" : "unseen");
+  if (found?.isTypo !== true) return undefined;
+  return mismatchFinding(missing, snapshot, found, found.isCertain ? "wrong" : "unseen");
 }
 
 /** More findings of this kind would hide the others. */
@@ -39,7 +42,7 @@ const straysMax = 5;
 /**
  * For a name that no program uses, such as a bare type name, reports the topics that contain it.
  */
-export function completedNames({ topic, network }: Picture): readonly Finding[] {
+export function partialNameFindings({ topic, network }: TopicSnapshot): readonly Finding[] {
   if (network.type(topic) !== undefined) return [];
   const wanted = `.${topic.toLowerCase()}.`;
   const topics = network.types.flatMap((each) => {
@@ -58,16 +61,16 @@ export function completedNames({ topic, network }: Picture): readonly Finding[] 
 }
 
 /** For a type with senders and listeners, reports similar types that lack one of the two. */
-export function strays(picture: Picture): readonly Finding[] {
-  const { topic, network } = picture;
+export function strayTopicFindings(snapshot: TopicSnapshot): readonly Finding[] {
+  const { topic, network } = snapshot;
   const findings = network.types.flatMap((type): Finding | [] => {
     if (type.topic === topic || !(lacksListeners(type) || lacksSenders(type))) return [];
-    const similar = namesakeOf(topic, [type.topic]);
-    if (similar?.isSlip !== true) return [];
+    const similar = findSimilarTopic(topic, [type.topic]);
+    if (similar?.isTypo !== true) return [];
     const { cause, difference, remedy } = similar;
     const text = lacksSenders(type)
-      ? `${picture.who(nodesOf(type.listeners), "listens", "listen")} to ${type.topic}, which nobody sends`
-      : `${picture.who(nodesOf(type.senders), "sends", "send")} ${type.topic}, to which nobody listens`;
+      ? `${snapshot.namesWithVerb(nodesOf(type.listeners), "listens", "listen")} to ${type.topic}, which nobody sends`
+      : `${snapshot.namesWithVerb(nodesOf(type.senders), "sends", "send")} ${type.topic}, to which nobody listens`;
     return {
       cause,
       state: "note",
@@ -80,11 +83,11 @@ export function strays(picture: Picture): readonly Finding[] {
 }
 
 function find(
-  { topic, network }: Picture,
+  { topic, network }: TopicSnapshot,
   isFit: (type: NetworkType) => boolean,
 ): Found | undefined {
   const types = network.types.filter((type) => type.topic !== topic && isFit(type));
-  const similar = namesakeOf(
+  const similar = findSimilarTopic(
     topic,
     types.map((type) => type.topic),
   );
@@ -94,19 +97,21 @@ function find(
 
 /** Reports that the missing sender or receiver uses the similar topic. */
 function mismatchFinding(
-  missing: End,
-  picture: Picture,
+  missing: Side,
+  snapshot: TopicSnapshot,
   { type, cause, difference, remedy, isCertain }: Found,
   state: Finding["state"],
 ): Finding {
-  const { topic } = picture;
+  const { topic } = snapshot;
   const [sent, senders, subscribed, listeners] =
     missing === "sender"
-      ? [type.topic, nodesOf(type.senders), topic, picture.to]
-      : [topic, picture.from, type.topic, nodesOf(type.listeners)];
+      ? [type.topic, nodesOf(type.senders), topic, snapshot.to]
+      : [topic, snapshot.from, type.topic, nodesOf(type.listeners)];
   const listening =
-    listeners.length === 0 ? "nobody listens" : picture.who(listeners, "listens", "listen");
-  const text = `${picture.who(senders, "sends", "send")} ${sent}, and ${listening} to ${subscribed}`;
+    listeners.length === 0
+      ? "nobody listens"
+      : snapshot.namesWithVerb(listeners, "listens", "listen");
+  const text = `${snapshot.namesWithVerb(senders, "sends", "send")} ${sent}, and ${listening} to ${subscribed}`;
   const alternative = isCertain ? "" : `; if they are two types, start the ${missing}`;
   const evidence = `they differ ${difference}`;
   return { cause, state, text, evidence, remedy: `${remedy}${alternative}` };

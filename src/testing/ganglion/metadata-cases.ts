@@ -11,7 +11,7 @@ const trace = {
   tracestate: "rojo=00f067aa0ba902b7",
 };
 
-export const markCases: readonly GanglionCase[] = [
+export const metadataCases: readonly GanglionCase[] = [
   {
     name: "a message brings its trace and the time of sending",
     needs: ["carriesMarks"],

@@ -31,15 +31,15 @@ export function identifierOf(text: string): string {
 }
 
 /** Joins words so that each but the first begins with a capital: `dev`, `my-brewery` → `devMyBrewery`. */
-export function joined(words: readonly string[]): string {
+export function camelJoin(words: readonly string[]): string {
   return words
     .flatMap((word) => word.replace(invalidCharacters, "_").split("_"))
     .filter((word) => word !== "")
-    .map((word, at) => (at === 0 ? word : capital(word)))
+    .map((word, at) => (at === 0 ? word : capitalize(word)))
     .join("");
 }
 
-export function capital(word: string): string {
+export function capitalize(word: string): string {
   return word.charAt(0).toUpperCase() + word.slice(1);
 }
 

@@ -2,23 +2,23 @@
  * Reports what blocks the path from a sender to a listener: a filter, a bridge, or no connection.
  */
 import { type NetworkNode, placesOf } from "../network.ts";
-import { remedyOf } from "./end-troubles.ts";
 import type { Finding } from "./finding.ts";
-import { listed, type Picture } from "./picture.ts";
+import { remedyOf } from "./sender-findings.ts";
+import { listed, type TopicSnapshot } from "./topic-snapshot.ts";
 import { isAllKnown, type Way, wayBetween } from "./ways.ts";
 
 /** Returns undefined if the path is open. */
-export function wayFinding(
+export function pathFinding(
   sender: string,
   listener: string,
-  picture: Picture,
+  snapshot: TopicSnapshot,
 ): Finding | undefined {
-  const { topic, nodes } = picture;
+  const { topic, nodes } = snapshot;
   const [from, to] = [nodes.get(sender), nodes.get(listener)];
   if (from === undefined || to === undefined) return undefined;
   const path = wayBetween(from, to, [...nodes.values()], {
-    forwards: (node) => picture.forwards(node) !== false,
-    withheldFrom: (node) => picture.traffic(node).latest.withheldFrom,
+    forwards: (node) => snapshot.forwards(node) !== false,
+    withheldFrom: (node) => snapshot.traffic(node).latest.withheldFrom,
   });
   const text = `${to.name} receives nothing from ${from.name}`;
   switch (path.state) {
@@ -33,15 +33,15 @@ export function wayFinding(
         remedy: "change relevant, ignored or codecs there",
       };
     case "other-bridge":
-      return bridgeFinding(text, path, picture);
+      return bridgeFinding(text, path, snapshot);
     case "none":
-      return separationFinding(text, from, to, picture);
+      return separationFinding(text, from, to, snapshot);
   }
 }
 
-function bridgeFinding(text: string, { bridge }: Way, picture: Picture): Finding {
-  const { topic } = picture;
-  const patterns = picture.patternsOf(bridge?.id ?? "");
+function bridgeFinding(text: string, { bridge }: Way, snapshot: TopicSnapshot): Finding {
+  const { topic } = snapshot;
+  const patterns = snapshot.patternsOf(bridge?.id ?? "");
   const name = bridge?.name ?? "a program";
   if (bridge?.links.length === 1) {
     return {
@@ -68,17 +68,17 @@ function separationFinding(
   text: string,
   from: NetworkNode,
   to: NetworkNode,
-  picture: Picture,
+  snapshot: TopicSnapshot,
 ): Finding {
   const places = `${from.name} is at ${listed(placesOf(from))}, ${to.name} at ${listed(placesOf(to))}`;
   const failures = [from, to].flatMap(({ id, name }) => {
-    const last = picture.connectionTroubles(id).at(-1);
+    const last = snapshot.connectionTroubles(id).at(-1);
     return last === undefined ? [] : `${name} reports: ${last.message}`;
   });
   const isTaken = [from, to].some(({ id }) => {
-    return picture.connectionTroubles(id).at(-1)?.code === "address-in-use";
+    return snapshot.connectionTroubles(id).at(-1)?.code === "address-in-use";
   });
-  const isCertain = isAllKnown([...picture.nodes.values()]);
+  const isCertain = isAllKnown([...snapshot.nodes.values()]);
   const address = from.transports
     .map((each) => /^pubsub:\/\/(.+:\d+)$/.exec(each)?.[1])
     .find((each) => each !== undefined);

@@ -1,48 +1,48 @@
 /** Turns the incidents of senders, and the connection errors of programs, into findings. */
 
 import type { NetworkNode, Trouble } from "../network.ts";
-import type { End, Finding } from "./finding.ts";
-import { ageOf, countOf, isRecent, type Picture } from "./picture.ts";
+import type { Finding, Side } from "./finding.ts";
+import { ageOf, countOf, isRecent, type TopicSnapshot } from "./topic-snapshot.ts";
 import { durationText } from "./traffic.ts";
 import { troubleFinding } from "./trouble-finding.ts";
 import { transportsBetween } from "./ways.ts";
 
 /** @param listener The node that should get the messages, if there is one. */
-export function sendingTrouble(
+export function senderFinding(
   sender: string,
   listener: string | undefined,
-  picture: Picture,
+  snapshot: TopicSnapshot,
 ): Finding | undefined {
-  const [from, to] = [sender, listener ?? ""].map((each) => picture.nodes.get(each));
+  const [from, to] = [sender, listener ?? ""].map((each) => snapshot.nodes.get(each));
   const others = from && to ? transportsElsewhere(from, to) : [];
-  for (const trouble of picture.troubles.toReversed()) {
+  for (const trouble of snapshot.troubles.toReversed()) {
     const { node, ganglion = "" } = trouble;
     if (node !== sender || others.includes(ganglion) || !isRecent(trouble)) continue;
-    const finding = troubleFinding(trouble, "sending", picture.name(sender), picture.topic);
+    const finding = troubleFinding(trouble, "sending", snapshot.name(sender), snapshot.topic);
     if (finding === undefined) continue;
-    const isFew = listener !== undefined && hasArrivedSince(trouble, listener, picture);
+    const isFew = listener !== undefined && hasArrivedSince(trouble, listener, snapshot);
     return { ...finding, state: isFew ? "note" : "wrong" };
   }
-  return encodingFinding(sender, picture);
+  return encodingFinding(sender, snapshot);
 }
 
 /** A program that catches the rejections of `transmit` has no incident, only a count. */
-function encodingFinding(sender: string, picture: Picture): Finding | undefined {
-  const traffic = picture.traffic(sender);
+function encodingFinding(sender: string, snapshot: TopicSnapshot): Finding | undefined {
+  const traffic = snapshot.traffic(sender);
   const count = traffic.growth(({ activity }) => activity?.unencodableCount);
   if (count <= 0) return undefined;
   return {
     cause: "not-sent",
     state: traffic.isSending ? "note" : "wrong",
-    text: `${picture.name(sender)} transmits values that do not fit the codec of ${picture.topic}`,
+    text: `${snapshot.name(sender)} transmits values that do not fit the codec of ${snapshot.topic}`,
     evidence: `${countOf(count, "value was", "values were")} rejected in the last ${durationText(traffic.watchedMs)}`,
     remedy: "transmit rejects with a CodecError that names the field: log it",
   };
 }
 
 /** An incident that affected only a few messages does not explain why none arrives. */
-function hasArrivedSince(trouble: Trouble, listener: string, picture: Picture): boolean {
-  const { isReceiving, arrived, latest, watchedMs } = picture.traffic(listener);
+function hasArrivedSince(trouble: Trouble, listener: string, snapshot: TopicSnapshot): boolean {
+  const { isReceiving, arrived, latest, watchedMs } = snapshot.traffic(listener);
   if (isReceiving) return true;
   if (arrived !== undefined) return arrived.ageMs <= ageOf(trouble);
   return ageOf(trouble) > watchedMs && trouble.count < latest.deliveredCount;
@@ -61,12 +61,15 @@ function transportsElsewhere(from: NetworkNode, to: NetworkNode): readonly strin
  * may be behind one of these connections.
  * @param missing Undefined if the type has both a sender and a receiver.
  */
-export function connectionFindings(picture: Picture, missing: End | undefined): readonly Finding[] {
-  const users = missing === "sender" ? picture.to : picture.from;
+export function connectionFindings(
+  snapshot: TopicSnapshot,
+  missing: Side | undefined,
+): readonly Finding[] {
+  const users = missing === "sender" ? snapshot.to : snapshot.from;
   return [...new Set(users)].flatMap((node) => {
-    const troubles = picture.connectionTroubles(node);
+    const troubles = snapshot.connectionTroubles(node);
     const last = troubles.findLast((each) => {
-      return each.what !== "connection-lost" && !isResolved(each, picture.nodes.get(node));
+      return each.what !== "connection-lost" && !isResolved(each, snapshot.nodes.get(node));
     });
     if (last === undefined) return [];
     const isRefusal = last.what === "peer-refused";
@@ -77,12 +80,12 @@ export function connectionFindings(picture: Picture, missing: End | undefined): 
       state:
         missing === undefined
           ? "note"
-          : concernsOtherPeer(last, missing, picture)
+          : concernsOtherPeer(last, missing, snapshot)
             ? "unseen"
             : "wrong",
       text: isRefusal
-        ? `${picture.name(node)} has refused ${who}`
-        : `A connection of ${picture.name(node)} has failed`,
+        ? `${snapshot.name(node)} has refused ${who}`
+        : `A connection of ${snapshot.name(node)} has failed`,
       evidence: last.message,
       remedy: remedyOf(last.code),
     } satisfies Finding;
@@ -93,9 +96,9 @@ export function connectionFindings(picture: Picture, missing: End | undefined): 
  * Whether the missing side has had a working connection, so that the error may concern another
  * peer.
  */
-function concernsOtherPeer(trouble: Trouble, missing: End, picture: Picture): boolean {
+function concernsOtherPeer(trouble: Trouble, missing: Side, snapshot: TopicSnapshot): boolean {
   if (trouble.what === "peer-refused" || trouble.code !== undefined) return false;
-  const { latest, arrived } = picture.traffic(trouble.node);
+  const { latest, arrived } = snapshot.traffic(trouble.node);
   if (missing === "receiver") return (latest.receiverCount ?? 0) > 0;
   return arrived !== undefined && arrived.ageMs < ageOf(trouble);
 }

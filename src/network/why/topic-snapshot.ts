@@ -22,7 +22,7 @@ const namesMax = 5;
 /** The counters of a program without traffic of the type. */
 const unused = { reactantCount: 1, deliveredCount: 0, waitingCount: 0, withheldFrom: [] } as const;
 
-export class Picture {
+export class TopicSnapshot {
   readonly topic: string;
   readonly network: Network;
   readonly nowMs: number = systemClock.nowMs();
@@ -142,7 +142,7 @@ export class Picture {
   }
 
   /** Returns the names, followed by the verb in the singular or the plural. */
-  who(nodes: readonly string[], one: string, several: string): string {
+  namesWithVerb(nodes: readonly string[], one: string, several: string): string {
     return `${this.names(nodes)} ${new Set(nodes).size === 1 ? one : several}`;
   }
 }

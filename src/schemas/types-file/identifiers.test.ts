@@ -1,6 +1,6 @@
 import { isIdentifierPart, isIdentifierStart, ScriptTarget } from "typescript";
 import { expect, test } from "vitest";
-import { identifierOf, Names } from "./names.ts";
+import { identifierOf, Names } from "./identifiers.ts";
 
 test("a name is an identifier, is free, and is none of the language", () => {
   const names = new Names();

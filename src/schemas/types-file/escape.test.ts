@@ -2,8 +2,8 @@ import { runInThisContext } from "node:vm";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { tries } from "../../../test/support/tries.ts";
+import { commentOf, quoted, templateOf } from "./escape.ts";
 import { literalOf } from "./literal.ts";
-import { commentOf, quoted, templateOf } from "./text.ts";
 
 /** Text with what ends strings, comments and lines, and what nobody sees. */
 const text = fc

@@ -4,8 +4,8 @@
  * generated file fail on import.
  */
 import { hints } from "../../codec/json-schema/hints.ts";
-import { depthMax, jsonOf } from "./depth.ts";
-import { checkedKeywordsOf, isLenient } from "./json-checks.ts";
+import { checkedKeywordsOf, isLenient } from "./checkable-keywords.ts";
+import { depthMax, jsonOf } from "./depth-limit.ts";
 import { isObject } from "./json-reference.ts";
 import { type JsonRules, type Part, type Rules, rulesOf } from "./json-rules.ts";
 

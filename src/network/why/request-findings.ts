@@ -1,7 +1,7 @@
 /** Checks whether a responder replies now, and whether a requester receives its replies. */
 import type { Network } from "../network.ts";
 import type { Finding } from "./finding.ts";
-import { countOf, type Picture } from "./picture.ts";
+import { countOf, type TopicSnapshot } from "./topic-snapshot.ts";
 import { durationText } from "./traffic.ts";
 
 /** A single failed request does not count as a problem. */
@@ -24,21 +24,21 @@ export function requestTopicOf(network: Network, topic: string): string | undefi
 }
 
 /** True if its handler has succeeded between the samples, or has sent parts of a reply stream. */
-export function isReplying(node: string, picture: Picture): boolean {
-  const traffic = picture.traffic(node);
+export function isReplying(node: string, snapshot: TopicSnapshot): boolean {
+  const traffic = snapshot.traffic(node);
   if (traffic.outcomes("handled", "ok") > 0) return true;
   // Several request types may have the same reply type.
   const isAtWork = traffic.isLegacy ? traffic.isSucceeding : traffic.stallMs > 0;
-  return isAtWork && picture.replyTraffic(node)?.isSending === true;
+  return isAtWork && snapshot.replyTraffic(node)?.isSending === true;
 }
 
 /** Requests that reach a responder, and get no successful reply. */
-export function responderFindings(node: string, picture: Picture): readonly Finding[] {
-  const traffic = picture.traffic(node);
+export function responderFindings(node: string, snapshot: TopicSnapshot): readonly Finding[] {
+  const traffic = snapshot.traffic(node);
   if (!traffic.isResponder || !traffic.isReceiving) return [];
-  const { topic } = picture;
-  const name = picture.name(node);
-  const replies = isReplying(node, picture) || picture.replyTraffic(node)?.isSending === true;
+  const { topic } = snapshot;
+  const name = snapshot.name(node);
+  const replies = isReplying(node, snapshot) || snapshot.replyTraffic(node)?.isSending === true;
   const within = `in the last ${durationText(traffic.watchedMs)}`;
   const errorCount = traffic.outcomes("handled", "error");
   const lateCount = traffic.outcomes("handled", "cancelled", "expired");
@@ -78,8 +78,8 @@ export function responderFindings(node: string, picture: Picture): readonly Find
 }
 
 /** Calls of `ask` that have ended without a reply between the samples. */
-export function requesterFinding(node: string, picture: Picture): Finding | undefined {
-  const traffic = picture.traffic(node);
+export function requesterFinding(node: string, snapshot: TopicSnapshot): Finding | undefined {
+  const traffic = snapshot.traffic(node);
   const failures = Object.keys(remedies)
     .map((reason) => ({ reason, count: traffic.outcomes("asked", reason) }))
     .filter(({ count }) => count > 0)
@@ -93,7 +93,7 @@ export function requesterFinding(node: string, picture: Picture): Finding | unde
   return {
     cause: "no-reply",
     state: isAll ? "wrong" : "note",
-    text: `${picture.name(node)} gets no reply to ${isAll ? "its" : "some"} requests of ${picture.topic}`,
+    text: `${snapshot.name(node)} gets no reply to ${isAll ? "its" : "some"} requests of ${snapshot.topic}`,
     evidence: `in the last ${durationText(traffic.watchedMs)}: ${outcomes}, ${replyCount} with a reply`,
     remedy: remedies[first.reason],
   };

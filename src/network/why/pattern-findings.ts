@@ -1,15 +1,15 @@
 /** Reports patterns that were probably meant to match a topic, but do not. */
 import { matches } from "../../topic.ts";
 import type { Finding } from "./finding.ts";
-import { namesakeOf } from "./names.ts";
-import type { Picture } from "./picture.ts";
+import { findSimilarTopic } from "./similar-topic.ts";
+import type { TopicSnapshot } from "./topic-snapshot.ts";
 
 /** More findings of this kind would hide the others. */
 const findingsMax = 5;
 
 /** Reports the listeners whose patterns almost match the topic. */
-export function nearPatterns(picture: Picture): readonly Finding[] {
-  const { topic, to, patterns } = picture;
+export function nearPatterns(snapshot: TopicSnapshot): readonly Finding[] {
+  const { topic, to, patterns } = snapshot;
   const findings = patterns.flatMap(({ node, pattern, isListened }): Finding | [] => {
     const miss = isListened && !to.includes(node) ? missOf(pattern, topic) : undefined;
     if (miss === undefined) return [];
@@ -17,7 +17,7 @@ export function nearPatterns(picture: Picture): readonly Finding[] {
     return {
       cause: "pattern",
       state: to.length > 0 ? "note" : isOnlyCandidate ? "wrong" : "unseen",
-      text: `${picture.name(node)} listens to ${pattern}, which does not match ${topic}`,
+      text: `${snapshot.name(node)} listens to ${pattern}, which does not match ${topic}`,
       evidence: miss.evidence,
       remedy: miss.remedy,
     };
@@ -48,8 +48,8 @@ function missOf(pattern: string, topic: string): Miss | undefined {
     const evidence = "> stands for at least one further part";
     return { evidence, remedy: `write "${topic}"`, isCertain: true };
   }
-  const similar = namesakeOf(topic, [filled.join(".")]);
-  if (similar?.isSlip !== true) return undefined;
+  const similar = findSimilarTopic(topic, [filled.join(".")]);
+  if (similar?.isTypo !== true) return undefined;
   const evidence = `they differ ${similar.difference}`;
   return { evidence, remedy: "correct the pattern", isCertain: false };
 }

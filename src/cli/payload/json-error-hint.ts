@@ -7,7 +7,7 @@ const otherQuotes = /['\u2018-\u201f\u00ab\u00bb]/;
  * Names the likely mistake.
  * @param parserError The message of `JSON.parse` for `line`.
  */
-export function faultOfJsonLine(line: string, parserError: string): string {
+export function explainJsonError(line: string, parserError: string): string {
   const text = line.trimEnd();
   // V8 names no position when the text ends too early.
   const position = Number(/ at position (\d+)/.exec(parserError)?.[1] ?? text.length);

@@ -1,8 +1,8 @@
 /** Checks what happens to the messages that reach a reactant or a request handler. */
 import type { Trouble, TypeListener } from "../network.ts";
 import type { Finding, Obstacles } from "./finding.ts";
-import { ageOf, countOf, isRecent, type Picture } from "./picture.ts";
-import { isReplying, responderFindings } from "./requests.ts";
+import { isReplying, responderFindings } from "./request-findings.ts";
+import { ageOf, countOf, isRecent, type TopicSnapshot } from "./topic-snapshot.ts";
 import { durationText, type Traffic } from "./traffic.ts";
 import { troubleFinding } from "./trouble-finding.ts";
 
@@ -22,41 +22,41 @@ const legacyCountMax = 20;
 const legacyDelayMs = 3_600_000;
 
 /** Whether messages arrive now, and are handled without an error. */
-export function isWorking(node: string, picture: Picture): boolean {
-  const traffic = picture.traffic(node);
-  return traffic.isResponder ? isReplying(node, picture) : traffic.isSucceeding;
+export function isWorking(node: string, snapshot: TopicSnapshot): boolean {
+  const traffic = snapshot.traffic(node);
+  return traffic.isResponder ? isReplying(node, snapshot) : traffic.isSucceeding;
 }
 
 /** Returns the problems at a listener, the most specific first. */
 export function listenerFindings(
   listener: TypeListener,
-  picture: Picture,
+  snapshot: TopicSnapshot,
   obstacles: Obstacles,
 ): readonly Finding[] {
   const { node } = listener;
-  const busy = busyFinding(node, picture) ?? backlogFinding(node, picture);
-  const troubles = troublesAt(node, picture).flatMap((trouble) => {
-    const state = stateOf(trouble, node, busy, picture);
-    const { isResponder } = picture.traffic(node);
+  const busy = busyFinding(node, snapshot) ?? backlogFinding(node, snapshot);
+  const troubles = troublesAt(node, snapshot).flatMap((trouble) => {
+    const state = stateOf(trouble, node, busy, snapshot);
+    const { isResponder } = snapshot.traffic(node);
     const side = isResponder ? "responding" : "receiving";
     const finding =
-      schemaFinding(trouble, listener, picture, obstacles) ??
-      troubleFinding(trouble, side, picture.name(node), picture.topic);
+      schemaFinding(trouble, listener, snapshot, obstacles) ??
+      troubleFinding(trouble, side, snapshot.name(node), snapshot.topic);
     if (state === undefined || finding === undefined) return [];
     if (state !== "unseen") return { ...finding, state };
     const evidence = `${finding.evidence}; plexo 0.2 does not report whether the failures continue`;
     return { ...finding, state, evidence };
   });
-  return [...troubles, ...(busy ? [busy] : []), ...responderFindings(node, picture)];
+  return [...troubles, ...(busy ? [busy] : []), ...responderFindings(node, snapshot)];
 }
 
 /**
  * Newest first. If very many types fail, some have only a counter, so this builds a trouble from
  * it.
  */
-function troublesAt(node: string, picture: Picture): readonly Trouble[] {
-  const troubles = picture.troubles.filter((each) => each.node === node).toReversed();
-  const { activity, arrived } = picture.traffic(node);
+function troublesAt(node: string, snapshot: TopicSnapshot): readonly Trouble[] {
+  const troubles = snapshot.troubles.filter((each) => each.node === node).toReversed();
+  const { activity, arrived } = snapshot.traffic(node);
   const { failingCount, failedCount = 0, undecodableCount = 0 } = activity;
   if (!failingCount || troubles.some(isFailure)) return troubles;
   const what = failedCount > undecodableCount ? "reactant-failed" : "undecodable";
@@ -74,10 +74,10 @@ function stateOf(
   trouble: Trouble,
   node: string,
   busy: Finding | undefined,
-  picture: Picture,
+  snapshot: TopicSnapshot,
 ): Finding["state"] | undefined {
-  const traffic = picture.traffic(node);
-  const works = isWorking(node, picture);
+  const traffic = snapshot.traffic(node);
+  const works = isWorking(node, snapshot);
   const note = isRecent(trouble) ? "note" : undefined;
   // A server refuses a subscription only once, but for good. The next message clears the trouble.
   if (trouble.what === "connection-failed") return works ? undefined : "wrong";
@@ -102,14 +102,14 @@ function legacyStateOf(trouble: Trouble, traffic: Traffic): Finding["state"] | u
 function schemaFinding(
   { what, count }: Trouble,
   { node, schema: reader }: TypeListener,
-  picture: Picture,
+  snapshot: TopicSnapshot,
   obstaclesBetween: Obstacles,
 ): Omit<Finding, "state"> | undefined {
   if (what !== "undecodable" || reader === undefined) return undefined;
-  for (const { node: sender, schema: writer } of picture.senders) {
+  for (const { node: sender, schema: writer } of snapshot.senders) {
     const obstacle = writer && obstaclesBetween(reader, writer).find(({ isDoubt }) => !isDoubt);
     if (obstacle === undefined) continue;
-    const [from, to] = [picture.name(sender), picture.name(node)];
+    const [from, to] = [snapshot.name(sender), snapshot.name(node)];
     const place = obstacle.path === "" ? "" : ` at ${obstacle.path}`;
     const reason = obstacle.reason.replace(/the (reader|writer)/g, (_, role) => {
       return role === "reader" ? to : from;
@@ -125,26 +125,26 @@ function schemaFinding(
 }
 
 /** Detects a reactant that finishes calls more slowly than messages arrive. */
-function backlogFinding(node: string, picture: Picture): Finding | undefined {
-  const traffic = picture.traffic(node);
+function backlogFinding(node: string, snapshot: TopicSnapshot): Finding | undefined {
+  const traffic = snapshot.traffic(node);
   const growth = traffic.growth((each) => each.waitingCount);
   const { waitingCount } = traffic.latest;
   if (growth <= 0 || waitingCount < backlogMin) return undefined;
   return {
     cause: "reactant-busy",
     state: "note",
-    text: `${picture.name(node)} falls behind: ${countOf(waitingCount, "message waits", "messages wait")}`,
+    text: `${snapshot.name(node)} falls behind: ${countOf(waitingCount, "message waits", "messages wait")}`,
     evidence: `its queue has grown by ${growth} in the last ${durationText(traffic.watchedMs)}`,
     remedy: "make its calls faster, or raise their concurrency",
   };
 }
 
-function busyFinding(node: string, picture: Picture): Finding | undefined {
-  const traffic = picture.traffic(node);
+function busyFinding(node: string, snapshot: TopicSnapshot): Finding | undefined {
+  const traffic = snapshot.traffic(node);
   const { stallMs, isResponder, activity, latest } = traffic;
   const { waitingCount } = latest;
   // A reply stream keeps its handler running. The handler is not stuck while it sends parts.
-  const partAgeMs = picture.replyTraffic(node)?.sent?.ageMs ?? Infinity;
+  const partAgeMs = snapshot.replyTraffic(node)?.sent?.ageMs ?? Infinity;
   if (stallMs < busyMsMin || (partAgeMs < stallMs && waitingCount === 0)) return undefined;
   const hasNewer = (traffic.arrived?.ageMs ?? Infinity) < stallMs;
   const longestMs = activity.stall?.longestMs ?? 0;
@@ -158,7 +158,7 @@ function busyFinding(node: string, picture: Picture): Finding | undefined {
   return {
     cause: "reactant-busy",
     state: isHanging ? (isUnsure ? "unseen" : "wrong") : "note",
-    text: `The ${what} of ${picture.name(node)} is busy${waitingCount > 0 ? waiting : ""}`,
+    text: `The ${what} of ${snapshot.name(node)} is busy${waitingCount > 0 ? waiting : ""}`,
     evidence: `it has finished no call for ${span}${before}`,
     remedy: "check what it awaits; the option concurrency allows several calls at once",
   };

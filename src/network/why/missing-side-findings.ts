@@ -1,69 +1,73 @@
 /** Explains a type that has no sender, or no receiver. */
 import type { NetworkNode } from "../network.ts";
-import { connectionFindings, sendingTrouble } from "./end-troubles.ts";
-import type { End, Finding } from "./finding.ts";
-import { completedNames, likeNamesake, lonelyNamesake } from "./namesakes.ts";
-import { nearPatterns } from "./patterns.ts";
-import { countOf, isRecent, listed, type Picture } from "./picture.ts";
-import { arrivalFinding } from "./timing.ts";
+import type { Finding, Side } from "./finding.ts";
+import { nearPatterns } from "./pattern-findings.ts";
+import { connectionFindings, senderFinding } from "./sender-findings.ts";
+import {
+  partialNameFindings,
+  similarTopicFinding,
+  unpairedSimilarFinding,
+} from "./similar-topic-findings.ts";
+import { arrivalFinding } from "./timing-findings.ts";
+import { countOf, isRecent, listed, type TopicSnapshot } from "./topic-snapshot.ts";
 import { isAllKnown, transportsBetween } from "./ways.ts";
 
 /** Until the longest pause is known, a sender counts as missing after this many intervals. */
 const lateIntervalCount = 20;
 
 /** @param arrivals The findings at the listeners. */
-export function missingEnd(
-  end: End,
-  picture: Picture,
+export function missingSideFindings(
+  end: Side,
+  snapshot: TopicSnapshot,
   arrivals: readonly Finding[],
 ): readonly Finding[] {
-  const { to, listeners } = picture;
+  const { to, listeners } = snapshot;
   // Messages that arrive come from a program that does not describe itself, or runs only briefly.
   const timings = to.flatMap((node) => {
-    const { arrived, isReceiving } = picture.traffic(node);
+    const { arrived, isReceiving } = snapshot.traffic(node);
     return arrived === undefined || isReceiving ? [] : { node, arrived };
   });
   const found = [
     ...arrivals,
-    ...timings.map((each) => arrivalFinding(each.node, each.arrived, picture)),
+    ...timings.map((each) => arrivalFinding(each.node, each.arrived, snapshot)),
   ];
   const isOnTime = timings.some(({ arrived: { ageMs, intervalMs = 0, overdueMs } }) => {
     return intervalMs > 0 && ageMs <= (overdueMs ?? lateIntervalCount * intervalMs);
   });
-  if (isOnTime || to.some((node) => picture.traffic(node).isReceiving)) return found;
+  if (isOnTime || to.some((node) => snapshot.traffic(node).isReceiving)) return found;
   const hasServed = listeners.some(({ deliveredCount }) => deliveredCount > 0);
-  const similar = hasServed ? undefined : lonelyNamesake(end, picture);
+  const similar = hasServed ? undefined : unpairedSimilarFinding(end, snapshot);
   if (similar?.state === "wrong") return [similar];
-  const like = similar ?? likeNamesake(end, picture);
+  const like = similar ?? similarTopicFinding(end, snapshot);
   if (like?.state === "wrong") return [like];
-  const near = end === "receiver" ? nearPatterns(picture) : completedNames(picture);
+  const near = end === "receiver" ? nearPatterns(snapshot) : partialNameFindings(snapshot);
   if (near.some(({ state }) => state === "wrong")) return near;
   // A problem at the side that is present may be why the other side is not visible.
   const troubles = [
     ...arrivals,
-    ...picture.from.flatMap((each) => sendingTrouble(each, undefined, picture) ?? []),
-    ...connectionFindings(picture, end),
+    ...snapshot.from.flatMap((each) => senderFinding(each, undefined, snapshot) ?? []),
+    ...connectionFindings(snapshot, end),
   ];
   return [
-    ...(end === "sender" ? receiveOnlyFindings(picture) : unknownReceiverFindings(picture)),
+    ...(end === "sender" ? receiveOnlyFindings(snapshot) : unknownReceiverFindings(snapshot)),
     ...troubles,
-    absenceFinding(end, picture, troubles.length > 0),
+    absenceFinding(end, snapshot, troubles.length > 0),
     ...found.slice(arrivals.length),
     ...(like === undefined ? [] : [like]),
     ...near,
-    ...hiddenPeerFindings(end, picture),
+    ...hiddenPeerFindings(end, snapshot),
     {
       cause: "elsewhere",
       state: "unseen",
       text: `If the ${end} runs, it has another URL, port or key, is behind a firewall, or is stopped`,
       remedy: `compare the URL of the ${end} with the one used here; npx plexo doctor there shows the rest`,
     },
-    ...(hasHiddenUsers(picture) ? [hiddenClientFinding(end, picture.topic)] : []),
+    ...(hasHiddenUsers(snapshot) ? [hiddenClientFinding(end, snapshot.topic)] : []),
   ];
 }
 
 /** On NATS and on custom transports, clients can take part without describing themselves. */
-function hasHiddenUsers({ nodes }: Picture): boolean {
+function hasHiddenUsers({ nodes }: TopicSnapshot): boolean {
   return [...nodes.values()].some(({ links, transports }) => {
     return links.some(({ hears }, index) => {
       return hears === undefined && transports[index]?.startsWith("multicast") !== true;
@@ -71,7 +75,7 @@ function hasHiddenUsers({ nodes }: Picture): boolean {
   });
 }
 
-function hiddenClientFinding(missing: End, topic: string): Finding {
+function hiddenClientFinding(missing: Side, topic: string): Finding {
   return {
     cause: "stranger",
     state: "unseen",
@@ -84,60 +88,62 @@ function hiddenClientFinding(missing: End, topic: string): Finding {
 }
 
 /** @param hasReason Whether another finding explains why the missing side is not visible. */
-function absenceFinding(missing: End, picture: Picture, hasReason: boolean): Finding {
-  const { nodes, listeners } = picture;
+function absenceFinding(missing: Side, snapshot: TopicSnapshot, hasReason: boolean): Finding {
+  const { nodes, listeners } = snapshot;
   const who = nodes.size === 0 ? "No program was found, so none" : "None of the programs found";
-  const bridges = missing === "receiver" ? bridgesOf(picture) : [];
-  const forwarding = bridges.flatMap((each) => (picture.forwards(each) === true ? each.id : []));
+  const bridges = missing === "receiver" ? bridgesOf(snapshot) : [];
+  const forwarding = bridges.flatMap((each) => (snapshot.forwards(each) === true ? each.id : []));
   const behind =
     forwarding.length === 0
       ? []
-      : [`${picture.who(forwarding, "forwards", "forward")} it, but no listener is behind`];
+      : [
+          `${snapshot.namesWithVerb(forwarding, "forwards", "forward")} it, but no listener is behind`,
+        ];
   const arrived = listeners.flatMap(({ node, deliveredCount }) => {
     const count = countOf(deliveredCount, "message", "messages");
-    return deliveredCount === 0 ? [] : `${picture.name(node)} has received ${count} before`;
+    return deliveredCount === 0 ? [] : `${snapshot.name(node)} has received ${count} before`;
   });
-  const names = nodes.size === 0 ? [] : [`programs found: ${picture.names([...nodes.keys()])}`];
+  const names = nodes.size === 0 ? [] : [`programs found: ${snapshot.names([...nodes.keys()])}`];
   const isUnsure =
     hasReason ||
     nodes.size === 0 ||
-    hasHiddenUsers(picture) ||
+    hasHiddenUsers(snapshot) ||
     [...nodes.values()].some(({ links }) => links.some(({ isFiltered }) => isFiltered)) ||
     (arrived.length > 0 && !isAllKnown([...nodes.values()])) ||
     // plexo 0.2 does not count the receivers of what it forwards.
-    bridges.some(({ id }) => picture.traffic(id).isLegacy) ||
-    nodesWithUnknownReceivers(picture).length > 0;
+    bridges.some(({ id }) => snapshot.traffic(id).isLegacy) ||
+    nodesWithUnknownReceivers(snapshot).length > 0;
   return {
     cause: missing === "sender" ? "nobody-sends" : "nobody-listens",
     state: isUnsure ? "unseen" : "wrong",
-    text: `${who} ${missing === "sender" ? "has sent" : "listens to"} ${picture.topic}`,
+    text: `${who} ${missing === "sender" ? "has sent" : "listens to"} ${snapshot.topic}`,
     evidence:
-      [...presentSideText(missing, picture), ...behind, ...arrived, ...names].join("; ") ||
+      [...presentSideText(missing, snapshot), ...behind, ...arrived, ...names].join("; ") ||
       undefined,
     remedy: `start the ${missing}${arrived.length > 0 ? " again, or resume it if it is paused" : ""}`,
   };
 }
 
 /** Describes the programs on the side that is present, if there are any. */
-function presentSideText(missing: End, picture: Picture): readonly string[] {
-  const { from, to, senders } = picture;
+function presentSideText(missing: Side, snapshot: TopicSnapshot): readonly string[] {
+  const { from, to, senders } = snapshot;
   if (missing === "sender") {
-    const isRequest = to.every((node) => picture.traffic(node).isResponder);
+    const isRequest = to.every((node) => snapshot.traffic(node).isResponder);
     const who = isRequest
-      ? picture.who(to, "responds", "respond")
-      : picture.who(to, "listens", "listen");
+      ? snapshot.namesWithVerb(to, "responds", "respond")
+      : snapshot.namesWithVerb(to, "listens", "listen");
     return to.length === 0 ? [] : [`${who} to it`];
   }
   const isTrying = senders.length === 0;
   const sends = isTrying
-    ? picture.who(from, "wants to send", "want to send")
-    : picture.who(from, "sends", "send");
+    ? snapshot.namesWithVerb(from, "wants to send", "want to send")
+    : snapshot.namesWithVerb(from, "sends", "send");
   return [`${sends} it`];
 }
 
 /** Programs that transmit the type, but whose transports cannot send. */
-function receiveOnlyFindings(picture: Picture): readonly Finding[] {
-  const { topic, nodes, troubles } = picture;
+function receiveOnlyFindings(snapshot: TopicSnapshot): readonly Finding[] {
+  const { topic, nodes, troubles } = snapshot;
   return troubles.filter(isRecent).flatMap(({ what, node }) => {
     const { name, links = [], transports = [] } = nodes.get(node) ?? {};
     const isReceiveOnly =
@@ -154,24 +160,24 @@ function receiveOnlyFindings(picture: Picture): readonly Finding[] {
 }
 
 /** Returns the bridges that receive the type from its senders, directly or through each other. */
-function bridgesOf(picture: Picture): readonly NetworkNode[] {
-  const { nodes, senders } = picture;
-  const bridges = [...nodes.values()].filter((each) => picture.forwards(each) !== false);
+function bridgesOf(snapshot: TopicSnapshot): readonly NetworkNode[] {
+  const { nodes, senders } = snapshot;
+  const bridges = [...nodes.values()].filter((each) => snapshot.forwards(each) !== false);
   const reached = new Set(senders.flatMap(({ node }) => nodes.get(node) ?? []));
   // Iterating a Set also visits the members that are added during the loop.
   for (const from of reached) {
     for (const to of bridges) if (transportsBetween(from, to).length > 0) reached.add(to);
   }
-  return [...reached].filter(({ id }) => !picture.from.includes(id));
+  return [...reached].filter(({ id }) => !snapshot.from.includes(id));
 }
 
 /** The senders and bridges that count more receivers than are known. */
-function nodesWithUnknownReceivers(picture: Picture): readonly string[] {
-  const { senders, listeners, nodes } = picture;
+function nodesWithUnknownReceivers(snapshot: TopicSnapshot): readonly string[] {
+  const { senders, listeners, nodes } = snapshot;
   if (listeners.length > 0) return [];
   const ids = new Set([...nodes.values()].flatMap(({ links }) => links.map(({ id }) => id)));
-  const bridges = [...nodes.values()].filter((each) => picture.forwards(each) !== false);
-  const sources = [...senders.flatMap(({ node }) => nodes.get(node) ?? []), ...bridgesOf(picture)];
+  const bridges = [...nodes.values()].filter((each) => snapshot.forwards(each) !== false);
+  const sources = [...senders.flatMap(({ node }) => nodes.get(node) ?? []), ...bridgesOf(snapshot)];
   return sources.flatMap((from) => {
     const isPair = (transport: string | undefined): boolean =>
       transport?.startsWith("pair") === true;
@@ -182,23 +188,23 @@ function nodesWithUnknownReceivers(picture: Picture): readonly string[] {
     const subscribed = bridges.flatMap((to) => {
       return to === from ? [] : transportsBetween(from, to).filter((each) => !isPair(each));
     });
-    const { receiverCount = 0 } = picture.traffic(from.id).latest;
+    const { receiverCount = 0 } = snapshot.traffic(from.id).latest;
     return receiverCount > pairs.length + subscribed.length ? from.id : [];
   });
 }
 
 /** Reports receivers that a sender counts, but that do not describe themselves. */
-function unknownReceiverFindings(picture: Picture): readonly Finding[] {
-  const sources = nodesWithUnknownReceivers(picture);
+function unknownReceiverFindings(snapshot: TopicSnapshot): readonly Finding[] {
+  const sources = nodesWithUnknownReceivers(snapshot);
   const [first] = sources;
   if (first === undefined) return [];
-  const { receiverCount = 0 } = picture.traffic(first).latest;
+  const { receiverCount = 0 } = snapshot.traffic(first).latest;
   return [
     {
       cause: "no-answer",
       state: "unseen",
-      text: `An unidentified program receives ${picture.topic} from ${picture.names(sources)}`,
-      evidence: `${picture.name(first)} has ${countOf(receiverCount, "receiver", "receivers")}`,
+      text: `An unidentified program receives ${snapshot.topic} from ${snapshot.names(sources)}`,
+      evidence: `${snapshot.name(first)} has ${countOf(receiverCount, "receiver", "receivers")}`,
       remedy:
         "it may be stopped (Ctrl-Z, a debugger, an endless loop), be hidden, or have plexo 0.1",
     },
@@ -206,7 +212,7 @@ function unknownReceiverFindings(picture: Picture): readonly Finding[] {
 }
 
 /** Reports programs that may be the missing side, but do not describe themselves. */
-function hiddenPeerFindings(missing: End, { topic, nodes }: Picture): readonly Finding[] {
+function hiddenPeerFindings(missing: Side, { topic, nodes }: TopicSnapshot): readonly Finding[] {
   return [...nodes.values()].flatMap(({ name, links, transports }) => {
     const findings: Finding[] = [];
     const strangers = links.flatMap((link) => link.strangers ?? []);

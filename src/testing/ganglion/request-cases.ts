@@ -20,7 +20,7 @@ const Price: Question<string, string> = new Question(
 const probe = "probe";
 const longTimeout = { timeoutMs: 25_000 };
 
-export const questionCases: readonly GanglionCase[] = [
+export const requestCases: readonly GanglionCase[] = [
   {
     name: "a question gets its answer, also in parts, or the error of the answerer",
     needs: ["carriesTalk"],

@@ -4,10 +4,10 @@ import { avroCodec } from "../../codec/avro.ts";
 import { jsonSchemaCodec } from "../../codec/json-schema.ts";
 import { messageSchema } from "../../codec/protobuf.ts";
 import { declareAvro } from "./avro-types.ts";
+import { checkablePartOf } from "./checkable-schema.ts";
 import { Declarations } from "./declarations.ts";
-import { depthMax } from "./depth.ts";
-import { checkablePartOf } from "./json-schema.ts";
-import { Names } from "./names.ts";
+import { depthMax } from "./depth-limit.ts";
+import { Names } from "./identifiers.ts";
 import { typesFile } from "./types-file.ts";
 
 function chain(count, linkOf) {

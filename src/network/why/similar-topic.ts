@@ -2,7 +2,7 @@
 import { nearestTopic } from "../../checks/nearest-topic.ts";
 import { similarTopic } from "../../topic.ts";
 
-export interface Namesake {
+export interface SimilarTopic {
   readonly topic: string;
   readonly cause: "other-codec" | "other-name";
   /** Completes the sentence "they differ …". */
@@ -11,7 +11,7 @@ export interface Namesake {
   /** False for names that may differ on purpose. */
   readonly isCertain: boolean;
   /** True if only a few letters differ. */
-  readonly isSlip: boolean;
+  readonly isTypo: boolean;
   /** True if one name is only a prefix of the other, so that they may well be two types. */
   readonly isDoubtful?: boolean;
 }
@@ -19,7 +19,10 @@ export interface Namesake {
 const certain = { isCertain: true, isSlip: true } as const;
 
 /** Returns the entry of `topics` that was probably meant to be `topic`. */
-export function namesakeOf(topic: string, topics: readonly string[]): Namesake | undefined {
+export function findSimilarTopic(
+  topic: string,
+  topics: readonly string[],
+): SimilarTopic | undefined {
   const similar = similarTopic(topic, topics);
   if (similar?.difference === "codec") {
     const difference = `in the codec, the last part: ${lastPart(similar.topic)} and ${lastPart(topic)}`;
@@ -44,7 +47,7 @@ export function namesakeOf(topic: string, topics: readonly string[]): Namesake |
   const isCertain = other.toLowerCase() === topic.toLowerCase();
   const difference = differenceOf(other, topic);
   const [isSlip, isDoubtful] = [kind === "slip", kind === "abbreviation"];
-  return { topic: other, cause, difference, remedy, isCertain, isSlip, isDoubtful };
+  return { topic: other, cause, difference, remedy, isCertain, isTypo: isSlip, isDoubtful };
 }
 
 function differenceOf(one: string, other: string): string {

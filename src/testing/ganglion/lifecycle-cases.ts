@@ -11,14 +11,14 @@ import {
   countNeuron,
   droppedBy,
   incidentsOf,
-  noCount,
   numbers,
   sendCounts,
   textNeuron,
   twoPeers,
+  undecodableBytes,
 } from "./fixtures.ts";
 
-export const lifeCases: readonly GanglionCase[] = [
+export const lifecycleCases: readonly GanglionCase[] = [
   {
     name: "a ganglion may be closed several times, also by `await using`",
     async run(world) {
@@ -42,7 +42,7 @@ export const lifeCases: readonly GanglionCase[] = [
       await receiver.close();
       await assert.rejects(sender.transmit(countNeuron, 1), ClosedError);
       await assert.rejects(sender.transmit({ no: "neuron" }), ClosedError);
-      await assert.rejects(sender.transmitRaw(countNeuron, noCount), ClosedError);
+      await assert.rejects(sender.transmitRaw(countNeuron, undecodableBytes), ClosedError);
       await assert.rejects(sender.adapt(countNeuron), ClosedError);
       await assert.rejects(sender.adapt("dev.>"), ClosedError);
       await assert.rejects(sender.ready(countNeuron), ClosedError);
