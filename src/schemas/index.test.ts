@@ -206,6 +206,10 @@ describe("loadSchema", () => {
     expect(JSON.stringify(obstacles)).toContain("count");
   });
 
+  test.each(["null", "5", "[]"])("reads the JSON %s as a schema without rules", async (text) => {
+    expect((await loadSchema({ notation: "json-schema", text })).text).toBe("{}");
+  });
+
   test.each([
     undefined,
     "{}",
@@ -213,7 +217,6 @@ describe("loadSchema", () => {
     { notation: "xsd", text: "" },
     { notation: "__proto__", text: "" },
     ...["json-schema", "avro", "capnp", "protobuf"].map((notation) => ({ notation, text: "{" })),
-    ...["null", "5", "[]"].map((text) => ({ notation: "json-schema", text })),
   ])("rejects %j", async (schema) => {
     await expect(loadSchema(schema as never)).rejects.toThrow(UsageError);
   });

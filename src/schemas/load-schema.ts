@@ -38,7 +38,7 @@ export async function loadSchema(schema: SchemaText): Promise<Schema> {
 
 /** Wraps the document as a Standard Schema, so that no validator has to be installed. */
 function jsonSchemaOf(schema: SchemaText): Schema | undefined {
-  // "as": the comparison ignores what is not a schema.
+  // "as": the codec reads anything but an object as a schema without rules.
   const document = parseSchemaText(schema) as Record<string, unknown>;
   const validate = (value: unknown): { value: unknown } => ({ value });
   const jsonSchema = { input: () => document, output: () => document };
