@@ -16,7 +16,7 @@ export interface SimilarTopic {
   readonly isDoubtful?: boolean;
 }
 
-const certain = { isCertain: true, isSlip: true } as const;
+const certain = { isCertain: true, isTypo: true } as const;
 
 /** Returns the entry of `topics` that was probably meant to be `topic`. */
 export function findSimilarTopic(
@@ -46,8 +46,8 @@ export function findSimilarTopic(
   const remedy = "share the module that makes the neuron, or correct the spelling";
   const isCertain = other.toLowerCase() === topic.toLowerCase();
   const difference = differenceOf(other, topic);
-  const [isSlip, isDoubtful] = [kind === "slip", kind === "abbreviation"];
-  return { topic: other, cause, difference, remedy, isCertain, isTypo: isSlip, isDoubtful };
+  const [isTypo, isDoubtful] = [kind === "slip", kind === "abbreviation"];
+  return { topic: other, cause, difference, remedy, isCertain, isTypo: isTypo, isDoubtful };
 }
 
 function differenceOf(one: string, other: string): string {
