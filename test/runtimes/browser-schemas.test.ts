@@ -8,7 +8,8 @@ let script: OutputChunk;
 let page: typeof import("./schemas-page.ts");
 
 beforeAll(async () => {
-  ({ script, page } = await loadPage<typeof page>("test/runtimes/schemas-page.ts", vi.fn()));
+  const loaded = await loadPage("test/runtimes/schemas-page.ts", vi.fn());
+  [script, page] = [loaded.script, loaded.page as typeof page];
 });
 
 function objectWith(type: string): SchemaText {

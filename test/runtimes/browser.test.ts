@@ -8,7 +8,8 @@ let page: typeof import("./page.ts");
 const warn = vi.fn();
 
 beforeAll(async () => {
-  ({ script, page } = await loadPage<typeof page>("test/runtimes/page.ts", warn));
+  const loaded = await loadPage("test/runtimes/page.ts", warn);
+  [script, page] = [loaded.script, loaded.page as typeof page];
 });
 
 test("a bundle for browsers contains no module of Node", () => {

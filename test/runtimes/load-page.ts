@@ -5,10 +5,10 @@ import { createContext, runInContext } from "node:vm";
 import { type OutputChunk, rolldown } from "rolldown";
 
 /** @returns The bundle, made of the built package as users get it, and its exports. */
-export async function loadPage<Page>(
+export async function loadPage(
   path: string,
   warn: (text: string) => void,
-): Promise<{ readonly script: OutputChunk; readonly page: Page }> {
+): Promise<{ readonly script: OutputChunk; readonly page: unknown }> {
   const build = await rolldown({
     input: resolve(path),
     platform: "browser",
@@ -18,7 +18,7 @@ export async function loadPage<Page>(
   const { output } = await build.generate({ format: "iife", name: "page", codeSplitting: false });
   await build.close();
   const [script] = output;
-  const page = runInContext(`${script.code}; page`, createContext(browserGlobals(warn))) as Page;
+  const page: unknown = runInContext(`${script.code}; page`, createContext(browserGlobals(warn)));
   return { script, page };
 }
 
