@@ -47,7 +47,7 @@ export function findSimilarTopic(
   const isCertain = other.toLowerCase() === topic.toLowerCase();
   const difference = differenceOf(other, topic);
   const [isTypo, isDoubtful] = [kind === "slip", kind === "abbreviation"];
-  return { topic: other, cause, difference, remedy, isCertain, isTypo: isTypo, isDoubtful };
+  return { topic: other, cause, difference, remedy, isCertain, isTypo, isDoubtful };
 }
 
 function differenceOf(one: string, other: string): string {
