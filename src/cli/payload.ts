@@ -1,10 +1,9 @@
 /** Prints and reads payloads. The codec's name, the last part of a topic, decides how. */
 import { Buffer } from "node:buffer";
-import { bytesCodec, type Codec, CodecError, stringCodec, UsageError } from "plexo";
+import { bytesCodec, CodecError, stringCodec, UsageError } from "plexo";
 import { onOneLine } from "../text/one-line.ts";
-import { type Decoder, selfDescribingCodec } from "./decoder.ts";
-import { exactJsonOf } from "./exact-json.ts";
-import { faultOfJsonLine } from "./json-line.ts";
+import { type Decoder, isSelfDescribing, transcoderOf } from "./decoder.ts";
+import { explainJsonError } from "./payload/json-error-hint.ts";
 
 /** The codec's name in a topic. */
 export function codecNameOf(topic: string): string {
@@ -25,13 +24,13 @@ const binaryCodecNames: ReadonlySet<string> = new Set([
   "structured-clone",
 ]);
 
-/** A topic or pattern of MQTT as it is written here: with dots, `*` and `>`. */
+/** Converts an MQTT topic or pattern to plexo's syntax, with dots, `*` and `>`. */
 export function ownTopicOf(topic: string): string {
   const parts = topic.split("/").map((part) => (part === "#" ? ">" : part === "+" ? "*" : part));
   return parts.join(".");
 }
 
-/** True for the codecs of plexo, compressed or encrypted too, which adds to the name after a `_`. */
+/** True for the codecs of plexo, also with the suffix (after `_`) of compression or encryption. */
 export function isKnownCodec(codecName: string): boolean {
   const known = ["json", stringCodec.name, ...binaryCodecNames];
   return known.some((each) => `${codecName}_`.startsWith(`${each}_`));
@@ -141,36 +140,36 @@ export async function payloadReaderOf(
 ): Promise<PayloadReader> {
   const codecName = codecNameOf(topic);
   if (others.includes(codecName)) return readJsonLine;
-  const codec = await selfDescribingCodec(codecName);
-  const reader = codec === undefined ? readers.get(codecName) : readerFor(codec);
+  if (isSelfDescribing(codecName)) return await transcodingReader(codecName);
+  const reader = readers.get(codecName);
   if (reader !== undefined) return reader;
   const known = [...readers.keys(), "msgpack", "cbor", ...others].join(", ");
   const own = ownTopicOf(topic);
   const proposal = readers.has(codecNameOf(own)) ? own : `${own}.json`;
-  const fault = isKnownCodec(codecName)
+  const problem = isKnownCodec(codecName)
     ? `has the codec ${codecName}, which cannot be typed in`
     : `does not end in a codec that can be typed in, such as ${proposal}`;
-  throw new UsageError(`topic ${topic} ${fault}; a topic to send to ends in one of: ${known}`, {
+  throw new UsageError(`topic ${topic} ${problem}; a topic to send to ends in one of: ${known}`, {
     details: { topic, codecName },
   });
 }
 
 /** Checks that the text is JSON, but sends it unchanged, so that no number is rounded. */
 function readJsonLine(line: string): Uint8Array | undefined {
-  // Files that were joined have byte order marks in the middle.
+  // Concatenated files have byte order marks in the middle.
   const text = line.replace(/^\ufeff/, "");
   if (text.trim() === "") return undefined;
-  checkJson(text, faultOfJsonLine);
+  checkJson(text, explainJsonError);
   // `trim` also removes characters that are not white space in JSON, but those have failed the check.
   return stringCodec.encode(text.trim());
 }
 
-/** Reads lines of JSON for another codec. */
-function readerFor(codec: Codec<unknown>): PayloadReader {
+/** Returns a reader that encodes lines of JSON as MessagePack or CBOR. */
+async function transcodingReader(codecName: string): Promise<PayloadReader> {
+  const { fromJson } = await transcoderOf(codecName);
   return (line) => {
     const json = readJsonLine(line);
-    if (json === undefined) return undefined;
-    return codec.encode(exactJsonOf(json));
+    return json && fromJson(stringCodec.decode(json));
   };
 }
 
@@ -188,7 +187,7 @@ function readHexLine(line: string): Uint8Array {
   return new Uint8Array(Buffer.from(digits, "hex"));
 }
 
-/** @param explain Adds to the parser's message what the user can do. */
+/** @param explain Adds a remedy to the parser's message. */
 function checkJson(
   text: string,
   explain = (_text: string, parserError: string): string => parserError,

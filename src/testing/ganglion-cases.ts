@@ -1,5 +1,5 @@
 /**
- * The rules for every ganglion, as a list of cases for any test runner:
+ * The conformance suite for ganglia (transports), as a list of cases for any test runner:
  *
  *     for (const { name, run } of ganglionCasesFor(capabilities)) {
  *       test(name, async () => {
@@ -16,12 +16,12 @@ import type { Capabilities, GanglionCase, GanglionWorld } from "./ganglion/case.
 import { deliveryCases } from "./ganglion/delivery-cases.ts";
 import { failureCases } from "./ganglion/failure-cases.ts";
 import { keptCases } from "./ganglion/kept-cases.ts";
-import { lifeCases } from "./ganglion/life-cases.ts";
-import { markCases } from "./ganglion/mark-cases.ts";
+import { lifecycleCases } from "./ganglion/lifecycle-cases.ts";
+import { metadataCases } from "./ganglion/metadata-cases.ts";
 import { networkCases } from "./ganglion/network-cases.ts";
 import { inPlexus, PlexusWorld } from "./ganglion/plexus-world.ts";
-import { questionCases } from "./ganglion/question-cases.ts";
 import { readinessCases } from "./ganglion/readiness-cases.ts";
+import { requestCases } from "./ganglion/request-cases.ts";
 import { slowReactantCases } from "./ganglion/slow-reactant-cases.ts";
 import { subscriptionCases } from "./ganglion/subscription-cases.ts";
 
@@ -30,20 +30,20 @@ export type { Capabilities, GanglionCase, GanglionWorld } from "./ganglion/case.
 /** All cases of the suite; `ganglionCasesFor` picks those that a ganglion has to pass. */
 export const ganglionCases: readonly GanglionCase[] = [
   ...deliveryCases,
-  ...markCases,
+  ...metadataCases,
   ...keptCases,
-  ...questionCases,
+  ...requestCases,
   ...networkCases,
   ...subscriptionCases,
   ...failureCases,
   ...slowReactantCases,
   ...readinessCases,
-  ...lifeCases,
+  ...lifecycleCases,
 ];
 
 /**
- * Those that a ganglion with these capabilities has to pass: by itself, and once more inside a
- * plexus, which uses another part of it.
+ * Returns the cases that a ganglion with these capabilities has to pass: once alone, and once
+ * inside a plexus, which uses other methods of the ganglion.
  */
 export function ganglionCasesFor(capabilities: Capabilities): GanglionCase[] {
   const inside = ganglionCasesAlone(inPlexus(capabilities));
@@ -56,7 +56,7 @@ export function ganglionCasesFor(capabilities: Capabilities): GanglionCase[] {
   ];
 }
 
-/** Those that it has to pass by itself. */
+/** Returns the cases that the ganglion has to pass without a plexus. */
 export function ganglionCasesAlone(capabilities: Capabilities): GanglionCase[] {
   return ganglionCases.filter(
     ({ needs = [], lacks }) =>

@@ -1,0 +1,58 @@
+/** Explains why a line is not one JSON text, and suggests a fix. */
+
+/** Typed or pasted in place of `"`, which shells and word processors replace. */
+const otherQuotes = /['\u2018-\u201f\u00ab\u00bb]/;
+
+/**
+ * Names the likely mistake.
+ * @param parserError The message of `JSON.parse` for `line`.
+ */
+export function explainJsonError(line: string, parserError: string): string {
+  const text = line.trimEnd();
+  // V8 names no position when the text ends too early.
+  const position = Number(/ at position (\d+)/.exec(parserError)?.[1] ?? text.length);
+  if (/after JSON at/.test(parserError)) {
+    return explainSurplus(text, text.slice(position).trimStart());
+  }
+  if (/ at position |end of JSON/.test(parserError) && position >= text.length) {
+    return `the value does not end on this line, and each message needs one line; ${remedyOf(text)}`;
+  }
+  if (!/^\s*(?:["\d{[]|-\d|(?:true|false|null)\b)/.test(text)) {
+    const isQuoted = otherQuotes.test(text.trimStart().charAt(0));
+    return `${parserError}; ${isQuoted ? quotesAdvice : titleAdvice}`;
+  }
+  const before = text.slice(0, position).trimEnd().at(-1);
+  // V8 names either the position or the character.
+  const found = /Unexpected token '(.)'/u.exec(parserError)?.[1] ?? text.charAt(position);
+  if (found === /,\s*([}\]])/.exec(text)?.[1]) {
+    return `JSON allows no comma before ${found}; leave it out`;
+  }
+  const isName = before === "{" || before === ",";
+  return isName || otherQuotes.test(found) ? `${parserError}; ${quotesAdvice}` : parserError;
+}
+
+const quotesAdvice =
+  'names and strings need double quotes ("), and an object or a list needs none around it';
+const tableAdvice = "convert a table to JSON with: mlr --icsv --ojsonl cat";
+const titleAdvice =
+  "each line has to be a JSON value, so leave out titles and comments; " +
+  `plain text needs a topic that ends in string_UTF-8, and ${tableAdvice}`;
+
+function explainSurplus(text: string, surplus: string): string {
+  if (/^,\s*$/.test(surplus)) {
+    return "a comma follows the value; leave out the commas between lines";
+  }
+  if (surplus.startsWith(",")) {
+    const isTable = !/^\s*[{[]/.test(text);
+    const remedy = isTable ? tableAdvice : "give each a line of its own, without commas between";
+    return `more than one value on this line; ${remedy}`;
+  }
+  return `more than one value on this line; ${remedyOf("")}`;
+}
+
+function remedyOf(text: string): string {
+  const remedy = "jq -c . writes each value on a line of its own";
+  return text.trimStart().startsWith("[")
+    ? `${remedy}, and jq -c ".[]" each item of a list`
+    : remedy;
+}

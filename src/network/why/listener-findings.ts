@@ -1,0 +1,165 @@
+/** Checks what happens to the messages that reach a reactant or a request handler. */
+import type { Trouble, TypeListener } from "../network.ts";
+import type { Finding, Obstacles } from "./finding.ts";
+import { isReplying, responderFindings } from "./request-findings.ts";
+import { ageOf, countOf, isRecent, type TopicSnapshot } from "./topic-snapshot.ts";
+import { durationText, type Traffic } from "./traffic.ts";
+import { troubleFinding } from "./trouble-finding.ts";
+
+/** A reactant that has finished no call for this long is busy. */
+export const busyMsMin = 400;
+/**
+ * A call counts as hanging after this time, or after twice the longest earlier stall if that is
+ * more.
+ */
+const hangMsMin = 2_000;
+/** A shorter queue does not count as a backlog. */
+const backlogMin = 10;
+/** After this many failures in a row, a reactant counts as broken. */
+const failingCountMin = 3;
+/** plexo 0.2 reports this many failures immediately, and further ones up to an hour late. */
+const legacyCountMax = 20;
+const legacyDelayMs = 3_600_000;
+
+/** Whether messages arrive now, and are handled without an error. */
+export function isWorking(node: string, snapshot: TopicSnapshot): boolean {
+  const traffic = snapshot.traffic(node);
+  return traffic.isResponder ? isReplying(node, snapshot) : traffic.isSucceeding;
+}
+
+/** Returns the problems at a listener, the most specific first. */
+export function listenerFindings(
+  listener: TypeListener,
+  snapshot: TopicSnapshot,
+  obstacles: Obstacles,
+): readonly Finding[] {
+  const { node } = listener;
+  const busy = busyFinding(node, snapshot) ?? backlogFinding(node, snapshot);
+  const troubles = troublesAt(node, snapshot).flatMap((trouble) => {
+    const state = stateOf(trouble, node, busy, snapshot);
+    const { isResponder } = snapshot.traffic(node);
+    const side = isResponder ? "responding" : "receiving";
+    const finding =
+      schemaFinding(trouble, listener, snapshot, obstacles) ??
+      troubleFinding(trouble, side, snapshot.name(node), snapshot.topic);
+    if (state === undefined || finding === undefined) return [];
+    if (state !== "unseen") return { ...finding, state };
+    const evidence = `${finding.evidence}; plexo 0.2 does not report whether the failures continue`;
+    return { ...finding, state, evidence };
+  });
+  return [...troubles, ...(busy ? [busy] : []), ...responderFindings(node, snapshot)];
+}
+
+/**
+ * Newest first. If very many types fail, some have only a counter, so this builds a trouble from
+ * it.
+ */
+function troublesAt(node: string, snapshot: TopicSnapshot): readonly Trouble[] {
+  const troubles = snapshot.troubles.filter((each) => each.node === node).toReversed();
+  const { activity, arrived } = snapshot.traffic(node);
+  const { failingCount, failedCount = 0, undecodableCount = 0 } = activity;
+  if (!failingCount || troubles.some(isFailure)) return troubles;
+  const what = failedCount > undecodableCount ? "reactant-failed" : "undecodable";
+  const last = new Date(Date.now() - (arrived?.ageMs ?? 0));
+  const count = Math.max(failedCount, undecodableCount);
+  return [{ node, what, message: "", count, last }, ...troubles];
+}
+
+function isFailure({ what }: Trouble): boolean {
+  return what === "reactant-failed" || what === "undecodable";
+}
+
+/** Undefined for a trouble that no longer matters. */
+function stateOf(
+  trouble: Trouble,
+  node: string,
+  busy: Finding | undefined,
+  snapshot: TopicSnapshot,
+): Finding["state"] | undefined {
+  const traffic = snapshot.traffic(node);
+  const works = isWorking(node, snapshot);
+  const note = isRecent(trouble) ? "note" : undefined;
+  // A server refuses a subscription only once, but for good. The next message clears the trouble.
+  if (trouble.what === "connection-failed") return works ? undefined : "wrong";
+  if (!isFailure(trouble)) return busy?.state === "wrong" && note ? "wrong" : note;
+  if (traffic.isLegacy) return legacyStateOf(trouble, traffic) ?? note;
+  const { failingCount = 0, failedCount = 0, finishedCount = 0 } = traffic.activity;
+  if (works || failingCount === 0) return note;
+  const hasNeverWorked = finishedCount <= failedCount;
+  return hasNeverWorked || failingCount >= failingCountMin ? "wrong" : "note";
+}
+
+function legacyStateOf(trouble: Trouble, traffic: Traffic): Finding["state"] | undefined {
+  const isDecoded = trouble.what === "undecodable" && traffic.isSucceeding;
+  if (isDecoded || ageOf(trouble) > legacyDelayMs) return undefined;
+  if (isRecent(trouble) && trouble.count >= traffic.latest.deliveredCount) return "wrong";
+  // The call count of plexo 0.2 includes failed calls.
+  const mayLast = trouble.count >= legacyCountMax || ageOf(trouble) < traffic.watchedMs;
+  return mayLast ? "unseen" : undefined;
+}
+
+/** Values may fit although the schemas differ, so this reports only after a message was refused. */
+function schemaFinding(
+  { what, count }: Trouble,
+  { node, schema: reader }: TypeListener,
+  snapshot: TopicSnapshot,
+  obstaclesBetween: Obstacles,
+): Omit<Finding, "state"> | undefined {
+  if (what !== "undecodable" || reader === undefined) return undefined;
+  for (const { node: sender, schema: writer } of snapshot.senders) {
+    const obstacle = writer && obstaclesBetween(reader, writer).find(({ isDoubt }) => !isDoubt);
+    if (obstacle === undefined) continue;
+    const [from, to] = [snapshot.name(sender), snapshot.name(node)];
+    const place = obstacle.path === "" ? "" : ` at ${obstacle.path}`;
+    const reason = obstacle.reason.replace(/the (reader|writer)/g, (_, role) => {
+      return role === "reader" ? to : from;
+    });
+    return {
+      cause: "schema",
+      text: `${to} cannot read what ${from} sends: their schemas differ${place}`,
+      evidence: `${reason}; ${countOf(count, "message was", "messages were")} refused`,
+      remedy: "give both programs the same version of the type",
+    };
+  }
+  return undefined;
+}
+
+/** Detects a reactant that finishes calls more slowly than messages arrive. */
+function backlogFinding(node: string, snapshot: TopicSnapshot): Finding | undefined {
+  const traffic = snapshot.traffic(node);
+  const growth = traffic.growth((each) => each.waitingCount);
+  const { waitingCount } = traffic.latest;
+  if (growth <= 0 || waitingCount < backlogMin) return undefined;
+  return {
+    cause: "reactant-busy",
+    state: "note",
+    text: `${snapshot.name(node)} falls behind: ${countOf(waitingCount, "message waits", "messages wait")}`,
+    evidence: `its queue has grown by ${growth} in the last ${durationText(traffic.watchedMs)}`,
+    remedy: "make its calls faster, or raise their concurrency",
+  };
+}
+
+function busyFinding(node: string, snapshot: TopicSnapshot): Finding | undefined {
+  const traffic = snapshot.traffic(node);
+  const { stallMs, isResponder, activity, latest } = traffic;
+  const { waitingCount } = latest;
+  // A reply stream keeps its handler running. The handler is not stuck while it sends parts.
+  const partAgeMs = snapshot.replyTraffic(node)?.sent?.ageMs ?? Infinity;
+  if (stallMs < busyMsMin || (partAgeMs < stallMs && waitingCount === 0)) return undefined;
+  const hasNewer = (traffic.arrived?.ageMs ?? Infinity) < stallMs;
+  const longestMs = activity.stall?.longestMs ?? 0;
+  const isHanging = (waitingCount > 0 || hasNewer) && stallMs > Math.max(hangMsMin, 2 * longestMs);
+  const [what, unit] = isResponder ? ["handler", "request"] : ["reactant", "message"];
+  const waiting = `, and ${countOf(waitingCount, `${unit} waits`, `${unit}s wait`)}`;
+  const before = longestMs < busyMsMin ? "" : `; it has taken up to ${durationText(longestMs)}`;
+  const span = traffic.isLegacy ? `at least ${durationText(stallMs)}` : durationText(stallMs);
+  // plexo 0.2 does not report how long its calls usually take.
+  const isUnsure = traffic.isLegacy && latest.deliveredCount > latest.reactantCount;
+  return {
+    cause: "reactant-busy",
+    state: isHanging ? (isUnsure ? "unseen" : "wrong") : "note",
+    text: `The ${what} of ${snapshot.name(node)} is busy${waitingCount > 0 ? waiting : ""}`,
+    evidence: `it has finished no call for ${span}${before}`,
+    remedy: "check what it awaits; the option concurrency allows several calls at once",
+  };
+}

@@ -1,0 +1,72 @@
+/** Resolves the `$ref` keywords within a JSON Schema document. */
+
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+/** The URL against which the references of a schema are resolved. */
+export type Scope = string;
+
+interface Found {
+  readonly schema: unknown;
+  readonly scope: Scope;
+}
+
+/** Finds schemas by JSON pointer, `$id` and `$anchor`. It never loads another document. */
+export class References {
+  readonly outermost: Scope = "plexo://schema/root";
+  readonly #byUrl = new Map<string, Found>();
+  readonly #idKeyword: string;
+
+  constructor(root: unknown, idKeyword: string) {
+    this.#idKeyword = idKeyword;
+    this.#byUrl.set(this.outermost, { schema: root, scope: this.outermost });
+  }
+
+  /** Registers the names of a schema, and returns the scope inside it. */
+  enter(schema: JsonObject, outer: Scope): Scope {
+    const [id, $anchor] = [schema[this.#idKeyword], schema["$anchor"]];
+    const [scope = outer, fragment] = typeof id === "string" ? split(id, outer) : [];
+    const anchors = [fragment, $anchor].filter((each) => typeof each === "string" && each !== "");
+    for (const url of [scope, ...anchors.map((each) => `${scope}#${String(each)}`)]) {
+      if (!this.#byUrl.has(url)) this.#byUrl.set(url, { schema, scope: outer });
+    }
+    return scope;
+  }
+
+  /** @returns undefined if the document has no such schema. */
+  find(reference: string, from: Scope): Found | undefined {
+    const [scope, fragment = ""] = split(reference, from);
+    if (scope === undefined) return undefined;
+    if (fragment === "") return this.#byUrl.get(scope);
+    if (!fragment.startsWith("/")) return this.#byUrl.get(`${scope}#${fragment}`);
+    let schema = this.#byUrl.get(scope)?.schema;
+    for (const step of fragment.split("/").slice(1)) {
+      schema = memberOf(schema, decoded(step).replaceAll("~1", "/").replaceAll("~0", "~"));
+    }
+    return isObject(schema) || typeof schema === "boolean" ? { schema, scope } : undefined;
+  }
+}
+
+/** The document that a reference names, and the text after `#`. */
+function split(reference: string, base: Scope): readonly [scope?: Scope, fragment?: string] {
+  const [path = "", ...rest] = reference.split("#");
+  if (path === "") return [base, rest.join("#")];
+  return URL.canParse(path, base) ? [new URL(path, base).href, rest.join("#")] : [];
+}
+
+/** Tolerates malformed escapes, because zod writes ids such as `50%` into references unescaped. */
+function decoded(step: string): string {
+  try {
+    return decodeURIComponent(step);
+  } catch {
+    return step;
+  }
+}
+
+function memberOf(value: unknown, name: string): unknown {
+  const isThere = typeof value === "object" && value !== null && Object.hasOwn(value, name);
+  return isThere ? Reflect.get(value, name) : undefined;
+}
+
+export function isObject(value: unknown): value is JsonObject {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
