@@ -1,4 +1,4 @@
-/** `plexo answer`: answers questions with the output of a command. */
+/** `plexo answer`: replies to each request with the output of a command. */
 import { AnswerError, Plexus } from "plexo";
 import { makeDecoder } from "./decoder.ts";
 import { placesOf } from "./hearing.ts";
@@ -12,9 +12,9 @@ import { chooseVia, joinAll } from "./via.ts";
 export interface AnswerOptions {
   /** The command and its arguments. */
   readonly command: readonly string[];
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
-  /** The topic of the answers. Default: that of the question, with `Answer` after its type. */
+  /** The reply topic. Default: the request topic, with `Answer` appended to its type. */
   readonly answerTopic: string | undefined;
   /** How many commands may run at once. */
   readonly jobs: number;
@@ -22,21 +22,21 @@ export interface AnswerOptions {
 }
 
 /**
- * Answers until the user interrupts it, which is its usual end.
+ * Serves requests until the user interrupts the command, which is a normal exit.
  * @returns The exit code.
  * @throws {UsageError} if a topic or a URL is malformed. @throws {TransportError}
  */
 export async function answer(topic: string, options: AnswerOptions, shell: Shell): Promise<number> {
   const { answerTopic = usualAnswerTopic(topic), command, quiet } = options;
-  // First, because a mistake in this topic would also show in that of the answer.
+  // Check the request topic first, because a mistake in it would also show in the reply topic.
   await payloadReaderOf(topic);
   const question = rawQuestion(topic, answerTopic);
   const codecName = codecNameOf(topic);
   const decode = await makeDecoder(codecName);
   const readPayload = await payloadReaderOf(answerTopic);
   const plexus = new Plexus({ name: `plexo answer ${command[0] ?? ""}` });
-  const tellNoMore = tellIncidents(plexus, shell, options);
-  const readAnswer = (text: string): Uint8Array | undefined => {
+  const stopReports = tellIncidents(plexus, shell, options);
+  const readReply = (text: string): Uint8Array | undefined => {
     try {
       return readPayload(text);
     } catch (cause) {
@@ -46,18 +46,18 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
       throw new AnswerError(what, { cause });
     }
   };
-  const answerer = async (payload: Uint8Array, { signal }: { readonly signal: AbortSignal }) => {
+  const handler = async (payload: Uint8Array, { signal }: { readonly signal: AbortSignal }) => {
     const line = lineOfPayload(codecName, payload, decode);
     const printed = await runCommand(command, { input: `${line}\n`, signal, stderr: shell.stderr });
     const text = printed.replace(/\r?\n$/, "");
-    const answered = readAnswer(text);
-    if (answered !== undefined) return answered;
+    const reply = readReply(text);
+    if (reply !== undefined) return reply;
     throw new AnswerError(`${command[0]} has printed nothing`);
   };
   try {
     const via = chooseVia(options.via, shell.env);
     const ganglia = await joinAll(plexus, via, {});
-    await plexus.answer(question, answerer, { concurrency: options.jobs }).ready;
+    await plexus.answer(question, handler, { concurrency: options.jobs }).ready;
     if (!quiet) {
       tell(
         shell,
@@ -66,7 +66,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
     }
     await interrupted(shell.interruption);
   } finally {
-    tellNoMore();
+    stopReports();
     await plexus.close();
   }
   return exitCodes.done;

@@ -21,9 +21,9 @@ import { exitCodes, type Shell } from "./shell.ts";
 import { chooseVia, joinAll } from "./via.ts";
 
 export interface AskOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
-  /** The reply topic; undefined if it is to be taken from the responders. */
+  /** The reply topic; undefined to use the one that the responders announce. */
   readonly answerTopic: string | undefined;
   readonly timeoutMs: number;
   /** Whether to ask all responders. */
@@ -59,8 +59,8 @@ export async function ask(
   const payload = message?.payload ?? new Uint8Array(0);
   const givenTopic = options.answerTopic ?? (isSubject ? usualAnswerTopic(topic) : undefined);
   if (givenTopic !== undefined) rawQuestion(topic, givenTopic);
-  const endsMs = Date.now() + options.timeoutMs;
-  const leftMs = (): number => Math.max(1, endsMs - Date.now());
+  const deadlineMs = Date.now() + options.timeoutMs;
+  const leftMs = (): number => Math.max(1, deadlineMs - Date.now());
   const plexus = new Plexus({ visibility: "hidden" });
   const stopReports = tellIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
@@ -136,7 +136,10 @@ async function printReplies(
   return isAnswered;
 }
 
-/** The data that a handler has added to an error, as a member of the line; empty without any. */
+/**
+ * The data that a handler attached to an error, as a member of the JSON line; empty if there is
+ * none.
+ */
 function dataOf(error: AnswerError | NoAnswerError): string {
   const hasData = error instanceof AnswerError && error.data !== undefined;
   return hasData ? `,"data":${onOneLine(JSON.stringify(error.data))}` : "";
@@ -168,16 +171,16 @@ async function findAnswerTopic(
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise<string>((resolve, reject) => {
-      const look = (): void => {
+      const check = (): void => {
         const found = find();
         if (found !== undefined) resolve(found);
       };
-      network.on("change", look);
+      network.on("change", check);
       interruption.addEventListener("abort", () => reject(interruption.reason as Error), {
         once: true,
       });
-      timer = setTimeout(() => reject(nobodyError(topic, via)), timeoutMs);
-      look();
+      timer = setTimeout(() => reject(noResponderError(topic, via)), timeoutMs);
+      check();
     });
   } finally {
     clearTimeout(timer);
@@ -189,7 +192,7 @@ function endsInCodec(name: string): boolean {
   return isWhole(name) && isKnownCodec(codecNameOf(name));
 }
 
-function nobodyError(topic: string, via: readonly string[]): NoAnswerError {
+function noResponderError(topic: string, via: readonly string[]): NoAnswerError {
   return new NoAnswerError(
     "nobody",
     `nobody is there who answers ${topic}; start plexo answer, or a program that calls answer()` +

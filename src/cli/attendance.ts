@@ -1,38 +1,38 @@
-/** Attendance: whether a receiver is on a transport, or has been. */
+/** Tracks whether a transport has, or has had, a receiver for a topic. */
 import { type Ganglion, UsageError } from "plexo";
 
 export class Attendance {
   readonly ganglion: Ganglion;
-  readonly #coming: Promise<void>;
-  #isAttended = false;
+  readonly #ready: Promise<void>;
+  #hasReceiver = false;
 
   constructor(ganglion: Ganglion, topic: string) {
     this.ganglion = ganglion;
-    this.#coming = ganglion.ready(topic, { receivers: 1, watchers: true }).then(
+    this.#ready = ganglion.ready(topic, { receivers: 1, watchers: true }).then(
       () => {
-        this.#isAttended = true;
+        this.#hasReceiver = true;
       },
       (cause: unknown) => {
-        // This error means that the transport cannot know its receivers, so there may be some. Any
-        // other means that it was closed.
-        this.#isAttended = cause instanceof UsageError;
+        // A `UsageError` means that the transport cannot count its receivers, so there may be some.
+        // Any other error means that the transport was closed.
+        this.#hasReceiver = cause instanceof UsageError;
       },
     );
   }
 
-  /** True once there was a receiver, or if that cannot be known. */
+  /** True once a receiver has appeared, or if the transport cannot count receivers. */
   get isAttended(): boolean {
-    return this.#isAttended;
+    return this.#hasReceiver;
   }
 
-  /** The same, but waits up to `graceMs` for a receiver that is about to connect. */
+  /** Like `hasReceiver`, but waits up to `graceMs` for a receiver that is about to connect. */
   async isAttendedWithin(graceMs: number): Promise<boolean> {
     let timer: NodeJS.Timeout | undefined;
-    const over = new Promise<void>((resolve) => {
+    const timeout = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, graceMs);
     });
-    await Promise.race([this.#coming, over]);
+    await Promise.race([this.#ready, timeout]);
     clearTimeout(timer);
-    return this.#isAttended;
+    return this.#hasReceiver;
   }
 }

@@ -1,4 +1,7 @@
-/** Audience: the subscribers of a topic and their schemas, as they announce them. */
+/**
+ * Discovers the subscribers of a topic and the schemas that they announce, and encodes messages by
+ * those.
+ */
 import { setImmediate as nextTick } from "node:timers/promises";
 import { CodecError, type Plexus, UsageError } from "plexo";
 import type { Network, NetworkType, SchemaText, TypeListener } from "plexo/network";
@@ -10,26 +13,26 @@ import { readSchema, type SchemaReader } from "./schema-reader.ts";
 
 type Encoder = NonNullable<SchemaReader["encode"]>;
 
-/** How long a look may take, however large the network is. */
-const lookMsMax = 3_000;
-/** How long to wait for more replies after the last one, if some may still be under way. */
+/** The time limit for discovery, however large the network is. */
+const discoveryMsMax = 3_000;
+/** How long to wait for more replies after the last one, if some may still be in flight. */
 const stragglerMs = 60;
-/** Beyond it, schemas are read again when they are needed. */
+/** The size of the cache of schema readers. A full cache is cleared. */
 const readersMax = 100;
-const nobody: readonly TypeListener[] = [];
+const noListeners: readonly TypeListener[] = [];
 
 export class Audience {
   readonly #plexus: Plexus;
   readonly #topic: string;
   readonly #signal: AbortSignal;
-  /** By `keyOfSchema`. A string says why the schema cannot be read. */
+  /** Keyed by `keyOfSchema`. A string is the reason why the schema cannot be read. */
   readonly #readers = new Map<string, Promise<SchemaReader | string>>();
   #network: Network | undefined;
   #type: NetworkType | undefined;
-  /** Made of `#type`. */
+  /** Cached; derived from `#type`. */
   #encoders: Promise<readonly Encoder[]> | undefined;
-  #lookEndsMs = 0;
-  /** How many programs have not replied; undefined while replies are expected. */
+  #discoveryDeadlineMs = 0;
+  /** How many programs have not replied; undefined while replies are still expected. */
   #missingCount: number | undefined;
   #wake = (): void => {};
 
@@ -39,9 +42,9 @@ export class Audience {
     this.#signal = signal;
   }
 
-  /** The same array until something changes. */
+  /** The subscribers. Returns the same array until something changes. */
   get listeners(): readonly TypeListener[] {
-    return this.#type?.listeners ?? nobody;
+    return this.#type?.listeners ?? noListeners;
   }
 
   nameOf(node: string): string {
@@ -57,50 +60,52 @@ export class Audience {
   }
 
   /**
-   * Call it once. It asks the network, and resolves as soon as the subscribers are probably known. They
-   * are followed until `close`.
+   * Queries the network, and resolves as soon as the subscribers are probably known. Tracks them
+   * until `close`. Call it once.
    * @param timeoutMs How long to wait for receivers that have not described themselves.
    * @throws {Interruption}
    */
-  async look(timeoutMs: number = lookMsMax): Promise<void> {
+  async look(timeoutMs: number = discoveryMsMax): Promise<void> {
     const { Network } = await import("plexo/network");
     const network = new Network(this.#plexus);
     this.#network = network;
-    this.#lookEndsMs = performance.now() + lookMsMax;
-    const endsMs = performance.now() + timeoutMs;
+    this.#discoveryDeadlineMs = performance.now() + discoveryMsMax;
+    const deadlineMs = performance.now() + timeoutMs;
     network.on("change", (change) => {
-      if (change.kind === "type" && change.topic === this.#topic) this.#take(change.type);
+      if (change.kind === "type" && change.topic === this.#topic) this.#setType(change.type);
     });
     network.ready.then(
       ({ missingCount }) => {
         this.#missingCount = missingCount;
-        this.#take(network.type(this.#topic));
+        this.#setType(network.type(this.#topic));
       },
       // The command has ended.
       () => {},
     );
-    // Multicast and NATS are `ready` only after a quiet time, which good messages need not wait for.
-    while (this.#isLooking && performance.now() < endsMs) {
+    // Multicast and NATS are `ready` only after a quiet period, which valid messages need not wait
+    // for.
+    while (this.#isDiscovering && performance.now() < deadlineMs) {
       const { listeners } = this;
       const hasMore = listeners.length === 0 || (await this.#hasMoreReceivers());
       const hasBridge = network.nodes.some(({ transports }) => transports.length > 1);
       const mayBeAll = hasMore !== true && !hasBridge;
-      // A schema may follow the description of its type.
+      // A schema may arrive after the description of its type.
       const hasSchemas = listeners.every(({ schema }) => schema !== undefined);
-      if ((mayBeAll && hasMore === false && hasSchemas) || !this.#isLooking) return;
+      if ((mayBeAll && hasMore === false && hasSchemas) || !this.#isDiscovering) return;
       await this.changed(stragglerMs);
       if (mayBeAll && this.listeners === listeners) return;
     }
   }
 
-  /** Waits for the programs that `look` did not wait for. @throws {Interruption} */
+  /** Waits for the programs that `discover` did not wait for. @throws {Interruption} */
   async lookFully(): Promise<void> {
-    while (this.#isLooking) await this.changed(this.#lookEndsMs - performance.now());
+    while (this.#isDiscovering) await this.changed(this.#discoveryDeadlineMs - performance.now());
   }
 
   /** Whether the topic may have receivers that do not describe themselves. */
   async hasUnknown(): Promise<boolean> {
-    // Subscribers by pattern are not listed. A bridge has patterns too, but its subscribers are.
+    // Pattern subscribers are not listed. A bridge has patterns too, but the subscribers behind it
+    // are listed.
     const mayMatch = this.#network?.nodes.some(
       ({ id, hasPatterns, transports }) =>
         hasPatterns === true &&
@@ -110,10 +115,10 @@ export class Audience {
     return (await this.#hasMoreReceivers()) ?? (this.#missingCount !== 0 || mayMatch === true);
   }
 
-  /** Resolves at the next news about the topic, or after `timeoutMs`. @throws {Interruption} */
+  /** Resolves at the next update about the topic, or after `timeoutMs`. @throws {Interruption} */
   async changed(timeoutMs: number): Promise<void> {
     this.#signal.throwIfAborted();
-    const { promise, wake } = alarm(timeoutMs, this.#signal);
+    const { promise, wake } = wakeableDelay(timeoutMs, this.#signal);
     this.#wake = wake;
     await promise;
     this.#signal.throwIfAborted();
@@ -132,15 +137,16 @@ export class Audience {
   }
 
   /**
-   * Encodes each JSON message by the first schema that it fits: those of subscribers, or else of senders.
+   * Encodes each JSON message by the first schema that it fits. Uses the schemas of the
+   * subscribers, or those of the senders if no subscriber has one.
    * @throws {CodecError} if a message fits none. @throws {UsageError} if no schema can be read.
    */
   async encode(messages: readonly Message[]): Promise<readonly Uint8Array[]> {
     try {
       return await this.#encode(messages);
     } catch {
-      // Another schema may be on its way, perhaps of a subscriber that has just restarted.
-      if (this.#isLooking) await this.lookFully();
+      // Another schema may be about to arrive, perhaps from a subscriber that has just restarted.
+      if (this.#isDiscovering) await this.lookFully();
       else if (this.listeners.length === 0) await this.#awaitListener();
       return await this.#encode(messages);
     }
@@ -150,29 +156,32 @@ export class Audience {
     this.#network?.close();
   }
 
-  get #isLooking(): boolean {
-    return this.#missingCount === undefined && performance.now() < this.#lookEndsMs;
+  get #isDiscovering(): boolean {
+    return this.#missingCount === undefined && performance.now() < this.#discoveryDeadlineMs;
   }
 
-  /** Waits only if a schema was announced earlier. */
+  /** Waits for a subscriber, but only if a schema was announced earlier. */
   async #awaitListener(): Promise<void> {
-    const endsMs = performance.now() + (this.#readers.size > 0 ? lookMsMax : 0);
-    while (this.listeners.length === 0 && performance.now() < endsMs) {
-      await this.changed(endsMs - performance.now());
+    const deadlineMs = performance.now() + (this.#readers.size > 0 ? discoveryMsMax : 0);
+    while (this.listeners.length === 0 && performance.now() < deadlineMs) {
+      await this.changed(deadlineMs - performance.now());
     }
   }
 
   /** Whether there are more receivers than known subscribers; undefined if a transport cannot know. */
   async #hasMoreReceivers(): Promise<boolean | undefined> {
     const [some, more] = await Promise.all(
-      [1, this.listeners.length + 1].map((each) => this.#has(each)),
+      [1, this.listeners.length + 1].map((each) => this.#hasReceivers(each)),
     );
-    // A pair refuses to wait for two receivers, but can count one.
+    // A pair throws when asked to wait for two receivers, but can count one.
     return some === undefined ? undefined : more === true;
   }
 
-  /** Undefined if the transports cannot know, or can never have so many. */
-  async #has(receivers: number): Promise<boolean | undefined> {
+  /**
+   * Whether the topic has this many receivers; undefined if the transports cannot count them, or
+   * can never have so many.
+   */
+  async #hasReceivers(receivers: number): Promise<boolean | undefined> {
     const controller = new AbortController();
     const ready = this.#plexus.ready(this.#topic, { receivers, signal: controller.signal }).then(
       () => true,
@@ -186,10 +195,10 @@ export class Audience {
   async #encode(messages: readonly Message[]): Promise<readonly Uint8Array[]> {
     this.#encoders ??= this.#findEncoders();
     const encoders = await this.#encoders;
-    return messages.map((each) => encoded(each, encoders));
+    return messages.map((each) => encodeByFirstFit(each, encoders));
   }
 
-  #take(type: NetworkType | undefined): void {
+  #setType(type: NetworkType | undefined): void {
     this.#type = type;
     this.#encoders = undefined;
     this.#wake();
@@ -200,7 +209,7 @@ export class Audience {
       ends.flatMap(({ schema }) => schema ?? []);
     const own = schemasOf(this.listeners);
     const schemas = own.length > 0 ? own : schemasOf(this.#type?.senders);
-    // The shortest is usually the oldest, which newer subscribers can read.
+    // The shortest schema is usually the oldest, and newer subscribers can read its messages.
     schemas.sort((one, other) => one.text.length - other.text.length);
     const readers = await Promise.all(schemas.map((each) => this.readerOf(each)));
     const encoders = readers.flatMap((each) =>
@@ -219,7 +228,7 @@ export class Audience {
 }
 
 /** @throws {CodecError} with the reason of the last encoder. */
-function encoded({ place, payload }: Message, encoders: readonly Encoder[]): Uint8Array {
+function encodeByFirstFit({ place, payload }: Message, encoders: readonly Encoder[]): Uint8Array {
   let cause: unknown;
   for (const encode of encoders) {
     try {
@@ -234,8 +243,8 @@ function encoded({ place, payload }: Message, encoders: readonly Encoder[]): Uin
   });
 }
 
-/** A promise that resolves after `timeoutMs`, at the abort of `signal`, or at a call of `wake`. */
-function alarm(
+/** A promise that resolves after `timeoutMs`, when `signal` aborts, or when `wake` is called. */
+function wakeableDelay(
   timeoutMs: number,
   signal: AbortSignal,
 ): { promise: Promise<void>; wake: () => void } {

@@ -1,6 +1,6 @@
 /**
- * Batch files: on Windows, the commands that npm installs are .cmd files. Node neither finds them in
- * PATH nor starts them, because only cmd can.
+ * Finds and quotes Windows batch files. The commands that npm installs there are .cmd files, which
+ * Node neither finds in PATH nor starts, because only cmd can run them.
  */
 import { statSync } from "node:fs";
 import { extname, resolve } from "node:path";
@@ -10,7 +10,10 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** In the order in which Windows tries them. */
 const extensions = [".com", ".exe", ".bat", ".cmd"];
 
-/** The path of the batch file that Windows would run for `name`; undefined if it is no batch file. */
+/**
+ * The path of the batch file that Windows would run for `name`; undefined if `name` is not a batch
+ * file.
+ */
 export function findBatchFile(name: string, env: Environment): string | undefined {
   const hasExtension = extensions.includes(extname(name).toLowerCase());
   const names = hasExtension ? [name] : extensions.map((extension) => name + extension);
@@ -22,7 +25,7 @@ export function findBatchFile(name: string, env: Environment): string | undefine
 }
 
 /**
- * The line for cmd that runs a batch file, with each argument as text.
+ * The cmd command line that runs a batch file, with each argument passed literally.
  * @throws {RangeError} if an argument has a line break, at which cmd would end the command.
  */
 export function batchLineOf(path: string, args: readonly string[]): string {
@@ -33,8 +36,8 @@ export function batchLineOf(path: string, args: readonly string[]): string {
 }
 
 /**
- * cmd does not know `\"`, so a quote is doubled; then nothing is ever outside the quotes. The program
- * that gets the argument halves the backslashes before a quote.
+ * cmd does not understand `\"`, so a quote is doubled, which keeps all text inside the quotes.
+ * Backslashes before a quote are doubled too, because the receiving program halves them.
  */
 function quoted(arg: string): string {
   if (/^[\w./:\\-]+$/.test(arg)) return arg;

@@ -1,9 +1,12 @@
-/** Finds topics to listen to that probably match nothing: those of MQTT, and those that end in no codec. */
+/**
+ * Hints for topics that probably match nothing: MQTT-style topics, and topics that lack a codec.
+ */
 import { codecNameOf, isKnownCodec, ownTopicOf } from "./payload.ts";
 
 /**
- * Undefined if the topic looks right. Only a hint, because a custom codec may have any name.
- * @param isWhole True where no pattern may be proposed.
+ * Returns undefined if the topic looks right. This is only a hint, because a custom codec may have
+ * any name.
+ * @param isWhole True if the command needs a full topic, so that no pattern may be suggested.
  */
 export function codecHint(topic: string, isWhole = false): string | undefined {
   if (isKnownCodec(codecNameOf(topic))) return undefined;
@@ -17,7 +20,10 @@ export function codecHint(topic: string, isWhole = false): string | undefined {
   return `${topic} does not end in a known codec, such as json; did you mean "${proposal}"?`;
 }
 
-/** A pattern for all codecs; undefined if `topic` ends in one, or in a wildcard for it. */
+/**
+ * Widens `topic` to a pattern for all codecs; undefined if it already ends in a codec or a wildcard
+ * for one.
+ */
 function widerThan(topic: string): string | undefined {
   const last = codecNameOf(topic);
   if (last === ">" || isKnownCodec(last)) return undefined;

@@ -1,4 +1,4 @@
-/** `plexo completion`: the script with which a shell completes the command. */
+/** `plexo completion`: generates the tab-completion script for a shell. */
 import type { Command } from "commander";
 import { bashScript } from "./completion/bash.ts";
 import { fishScript } from "./completion/fish.ts";
@@ -14,7 +14,9 @@ const scripts: Readonly<Record<ShellName, (program: CommandWords) => string>> = 
   fish: fishScript,
 };
 
-/** The words are in the script, because starting `plexo` at each press of Tab would take too long. */
+/**
+ * The script contains all words, because starting `plexo` at each press of Tab would be too slow.
+ */
 export function completionOf(program: Command, shell: ShellName): string {
   return scripts[shell](wordsOf(program));
 }

@@ -4,17 +4,17 @@ import { type Command, InvalidArgumentError } from "commander";
 import { jsonOption } from "./options.ts";
 
 export interface DoctorOptions {
-  /** The interface for multicast. Nothing is sent to any other; without one, only to loopback. */
+  /** The interface to test multicast on; nothing is sent on any other. Default: loopback only. */
   readonly interface?: string;
-  /** The TCP ports that somebody wants to listen at; without any, the usual ones are examined. */
+  /** The TCP ports that the user wants to listen on. Default: the usual ports. */
   readonly port?: readonly number[];
-  /** The UDP port of multicast. */
+  /** The UDP port for multicast. */
   readonly multicastPort: number;
-  /** Whether a terminal gets JSON, too. */
+  /** Print JSON even on a terminal. */
   readonly json?: true;
 }
 
-/** @param run Examines the machine. */
+/** @param run Checks the machine. */
 export function addDoctor(program: Command, run: (options: DoctorOptions) => Promise<void>): void {
   program
     .command("doctor")
@@ -32,7 +32,7 @@ export function addDoctor(program: Command, run: (options: DoctorOptions) => Pro
     .action(run);
 }
 
-/** An empty name, as from an unset variable, would mean the default interface. */
+/** Rejects an empty name, as from an unset variable, which would select the default interface. */
 function parseName(text: string): string {
   if (text !== "") return text;
   throw new InvalidArgumentError("Give a name or an address, or leave the option out");

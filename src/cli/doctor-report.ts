@@ -1,10 +1,10 @@
-/** What `plexo doctor` says in the end. */
+/** Formats the findings of `plexo doctor` for a terminal. */
 import type { Finding } from "./doctor/finding.ts";
 import { entriesOf, type Paper, wrapped } from "./report.ts";
 
 const noBreakSpace = "\u00A0";
 
-/** What `plexo doctor` prints. */
+/** The findings, followed by a one-line summary. */
 export function reportOf(findings: readonly Finding[], paper: Paper): string {
   const wrongCount = findings.filter(({ state }) => state === "wrong").length;
   const verdict =
@@ -15,7 +15,10 @@ export function reportOf(findings: readonly Finding[], paper: Paper): string {
   return [entries, "", ...wrapped(verdict, paper.columns)].join("\n");
 }
 
-/** Half a command does something else when it is pasted, so no line ends within one. */
+/**
+ * Prevents line breaks inside commands, because half a command does something else when it is
+ * pasted.
+ */
 function withWholeCommands(finding: Finding): Finding {
   let { remedy } = finding;
   if (remedy === undefined) return finding;

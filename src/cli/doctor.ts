@@ -1,4 +1,4 @@
-/** `plexo doctor`: looks at this machine, and says what would keep plexo from working here. */
+/** `plexo doctor`: checks this machine for problems that would keep plexo from working. */
 import process from "node:process";
 import { onOneLine } from "../text/one-line.ts";
 import type { Finding } from "./doctor/finding.ts";
@@ -18,14 +18,14 @@ import { LineOutput } from "./output.ts";
 import { Screen } from "./screen.ts";
 import { exitCodes, type Shell } from "./shell.ts";
 
-/** How many files are open at most while everything is examined. */
-const ownFiles = 40;
+/** The most files that the checks themselves have open at once. */
+const checkFilesMax = 40;
 
 /** The default ports of pub/sub and pairs. */
 const usualPorts = [5570, 5580];
 
 /**
- * Prints what it finds: text on a terminal, otherwise a JSON object on each line.
+ * Prints the findings: text on a terminal, otherwise one JSON object per line.
  * @returns 1 if something is wrong.
  * @throws {UsageError} if there is no such interface.
  * @throws {TransportError} if standard output cannot be written.
@@ -47,14 +47,14 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
   const isNamed = given !== undefined;
   const node = examineNode(process.versions.node);
   const machine = [node, examineClock(Date.now(), process.versions["tz"])];
-  // Looking at the network needs plexo itself.
+  // The network checks run plexo itself.
   if (node.state === "wrong")
-    return [...machine, untried("this Node may be unable to run that check")];
-  // Counted first, while nothing else is open.
+    return [...machine, skippedFinding("this Node may be unable to run that check")];
+  // Count the open files first, before the checks open any.
   const files = await countFiles();
   machine.push(judgeFiles(files));
-  if (files.limit - files.count < ownFiles) {
-    return [...machine, untried("that needs more open files than are allowed here")];
+  if (files.limit - files.count < checkFilesMax) {
+    return [...machine, skippedFinding("that needs more open files than are allowed here")];
   }
   const home = await findHome({ interface: given, port });
   const isWanted = wanted !== undefined;
@@ -71,7 +71,7 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
   return [...known, ...found.flat()];
 }
 
-function untried(why: string): Finding {
+function skippedFinding(why: string): Finding {
   return {
     check: "network",
     state: "unseen",

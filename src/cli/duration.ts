@@ -1,11 +1,10 @@
-/** Durations as people type them: `10s`, `500ms`, `2m`. */
+/** Parses durations such as `10s`, `500ms` and `2m`. */
 import { UsageError } from "plexo";
 
 const unitMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
 
 /**
- * The longest delay for a timer of Node: 2^31 - 1 ms, some 24 days. With a longer one it would fire at
- * once.
+ * The longest delay of a Node timer: 2^31 - 1 ms, about 24 days. A longer timer would fire at once.
  */
 const durationMsMax = 2_147_483_647;
 
@@ -23,7 +22,7 @@ export function parseDuration(text: string): number {
       },
     );
   }
-  // "as": the expression accepts no other unit.
+  // "as": the regular expression accepts no other unit.
   const durationMs = Math.round(Number(digits) * unitMs[unit as keyof typeof unitMs]);
   if (durationMs > durationMsMax) {
     throw new UsageError(`a duration of ${text} is too long; at most 596h are accepted`, {

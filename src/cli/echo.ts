@@ -1,4 +1,4 @@
-/** `plexo echo`: prints every message of some topics, a line of JSON each. */
+/** `plexo echo`: prints every message of the given topics as a line of JSON. */
 import { Plexus, TransportError } from "plexo";
 import { type End, firstEnd } from "./end.ts";
 import {
@@ -17,22 +17,22 @@ import { exitCodes, type Shell, tell } from "./shell.ts";
 import { Tap } from "./tap.ts";
 
 export interface EchoOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
-  /** Ends after this many messages. */
+  /** Exit after this many messages. */
   readonly count?: number | undefined;
-  /** Ends after this time. */
+  /** Exit after this time. */
   readonly forMs?: number | undefined;
-  /** Begins with what senders keep of the topics. */
+  /** Start with the kept values (retained messages) of the topics. */
   readonly kept: boolean;
   readonly quiet: boolean;
 }
 
 /**
- * Prints messages until there were `count`, the time is over, nobody reads the output any more, or the
- * user interrupts it. Without `count`, that is the usual end.
+ * Prints messages until `count` is reached, the time is up, the output pipe is closed, or the user
+ * interrupts the command. Without `count`, each of these is a normal exit.
  * @returns The exit code.
- * @throws {UsageError} if a topic or a URL is malformed, or a URL brings no messages.
+ * @throws {UsageError} if a topic or a URL is malformed, or a URL cannot receive messages.
  * @throws {TransportError} if a transport cannot be opened, the output cannot be written, or fewer than
  *   `count` messages arrived in time. @throws {Interruption} before `count`.
  */
@@ -43,7 +43,7 @@ export async function echo(
 ): Promise<number> {
   const via = chooseHearing(options.via, shell.env);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
-  const tellNoMore = tellIncidents(plexus, shell, options);
+  const stopReports = tellIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
   const readings = new Readings(plexus, (line) => {
     if (!options.quiet) tell(shell, line);
@@ -53,7 +53,8 @@ export async function echo(
   let silence: NodeJS.Timeout | undefined;
   try {
     const keptNeurons = options.kept ? [...new Set(topics)].map(keptNeuronOf) : [];
-    // Before the transports are opened, so that a malformed topic opens none and no message is missed.
+    // Subscribe before the transports open, so that a malformed topic opens none and no message is
+    // missed.
     for (const topic of topics) {
       if (!options.kept) tap.add(topic);
     }
@@ -61,7 +62,7 @@ export async function echo(
     const places = placesOf(await joinToHear(plexus, via), via);
     for (const neuron of keptNeurons) {
       void tap.addKept(neuron).then((missingCount) => {
-        if (missingCount > 0 && !options.quiet) tellMissing(neuron.name, missingCount, shell);
+        if (missingCount > 0 && !options.quiet) reportMissing(neuron.name, missingCount, shell);
       });
     }
     silence = tellSilence({ topics, places, isSilent: () => tap.taken === 0 }, options, shell);
@@ -74,7 +75,7 @@ export async function echo(
   } finally {
     clearTimeout(silence);
     tap.close();
-    tellNoMore();
+    stopReports();
     await leave(plexus);
   }
   await output.finish();
@@ -82,12 +83,12 @@ export async function echo(
   return exitCodes.done;
 }
 
-function tellMissing(topic: string, count: number, shell: Shell): void {
+function reportMissing(topic: string, count: number, shell: Shell): void {
   const who = count === 1 ? "1 program" : `${count} programs`;
   tell(shell, `no answer from ${who}; the values of ${topic} kept there are missing`);
 }
 
-/** Fails if a requested count was not reached, unless the reader of the output has left. */
+/** Throws if a requested count was not reached, unless the output pipe was closed. */
 function checkCountReached(
   end: End,
   printed: number,

@@ -1,10 +1,11 @@
-/** Encoding: turns input into UTF-8 if it begins with the byte order mark of UTF-16. */
+/** Detects UTF-16 input, and converts it to UTF-8. */
 import { Buffer } from "node:buffer";
 import { TextDecoder } from "node:util";
 import { CodecError } from "plexo";
 
 /**
- * Windows PowerShell, for one, saves text in UTF-16 with such a mark. Anything else passes unchanged.
+ * Converts input that begins with a UTF-16 byte order mark, as Windows PowerShell writes it. Other
+ * input passes unchanged.
  * @throws {CodecError} if what follows the mark is not UTF-16.
  */
 export async function* asUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -14,9 +15,9 @@ export async function* asUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
     let bytes = chunk;
     if (begin !== undefined) {
       bytes = Buffer.concat([begin, chunk]);
-      const mayGoOn = bytes.length === 0 || (bytes.length === 1 && (bytes[0] ?? 0) >= 0xfe);
-      begin = mayGoOn ? bytes : undefined;
-      if (mayGoOn) continue;
+      const isIncomplete = bytes.length === 0 || (bytes.length === 1 && (bytes[0] ?? 0) >= 0xfe);
+      begin = isIncomplete ? bytes : undefined;
+      if (isIncomplete) continue;
       decoder = decoderOf(bytes);
     }
     yield decoder === undefined ? bytes : recoded(decoder, bytes);
@@ -31,7 +32,7 @@ function decoderOf([first, second]: Uint8Array): TextDecoder | undefined {
   return undefined;
 }
 
-/** @param bytes Undefined at the end. */
+/** @param bytes Undefined at the end of the input. */
 function recoded(decoder: TextDecoder, bytes?: Uint8Array): Uint8Array {
   try {
     return Buffer.from(decoder.decode(bytes, { stream: bytes !== undefined }));
@@ -41,18 +42,18 @@ function recoded(decoder: TextDecoder, bytes?: Uint8Array): Uint8Array {
 }
 
 /**
- * Whether a line is UTF-16 without a mark that was read as UTF-8: every other character is a control
- * character, NUL for Latin letters.
+ * Whether a line is UTF-16 without a byte order mark that was decoded as UTF-8. Then every second
+ * character is a control character, NUL for Latin letters.
  */
 export function looksLikeUtf16(line: string): boolean {
   return line.length > 1 && (hasControlFrom(line, 0) || hasControlFrom(line, 1));
 }
 
-const unitsToSee = 100;
+const sampleLength = 100;
 
 /** Whether every second character from `start` on is below U+0007, as the high bytes of most scripts are. */
 function hasControlFrom(line: string, start: number): boolean {
-  for (let index = start; index < Math.min(line.length, unitsToSee); index += 2) {
+  for (let index = start; index < Math.min(line.length, sampleLength); index += 2) {
     if (line.charCodeAt(index) > 6) return false;
   }
   return true;

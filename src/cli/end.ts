@@ -1,22 +1,22 @@
-/** End: what ends a command that listens. */
+/** Waits for the first event that stops a long-running command. */
 
 export type End = "full" | "time over" | "reader gone" | "interrupted";
 
-interface OtherEnds {
-  /** Ends after this time. */
+interface StopConditions {
+  /** Stop after this time. */
   readonly forMs?: number | undefined;
-  /** Resolves when there is enough. */
+  /** Resolves when the command has printed enough messages. */
   readonly full?: Promise<void>;
 }
 
-/** @throws {TransportError} (rejects) as `readerGone` does. */
+/** @throws {TransportError} (rejects) if `readerGone` rejects. */
 export async function firstEnd(
   readerGone: Promise<void>,
   interruption: AbortSignal,
-  { forMs, full }: OtherEnds,
+  { forMs, full }: StopConditions,
 ): Promise<End> {
   let timer: NodeJS.Timeout | undefined;
-  const ends: Promise<End>[] = [
+  const reasons: Promise<End>[] = [
     ...(full === undefined ? [] : [full.then((): End => "full")]),
     readerGone.then(() => "reader gone"),
     new Promise((resolve) => {
@@ -25,14 +25,14 @@ export async function firstEnd(
     }),
   ];
   if (forMs !== undefined) {
-    ends.push(
+    reasons.push(
       new Promise((resolve) => {
         timer = setTimeout(resolve, forMs, "time over");
       }),
     );
   }
   try {
-    return await Promise.race(ends);
+    return await Promise.race(reasons);
   } finally {
     clearTimeout(timer);
   }

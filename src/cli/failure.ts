@@ -1,4 +1,4 @@
-/** Failures: how each is reported to the user, and its exit code. */
+/** Reports the failure of a command to the user, and chooses the exit code. */
 import { inspect } from "node:util";
 import { CommanderError } from "commander";
 import { PlexoError, UsageError } from "plexo";
@@ -6,25 +6,25 @@ import { habitHint } from "./habits.ts";
 import { exitCodes, Interruption, type Shell, tell } from "./shell.ts";
 
 /**
- * Tells the user on one line why a command has failed.
+ * Prints one line that says why a command has failed.
  * @param helpCommand The command that shows the correct usage.
  * @returns The exit code.
  */
 export function tellFailure(cause: unknown, helpCommand: string, shell: Shell): number {
   if (cause instanceof Interruption) return cause.exitCode;
-  if (cause instanceof CommanderError) return tellCallFailure(cause, helpCommand, shell);
+  if (cause instanceof CommanderError) return reportUsageError(cause, helpCommand, shell);
   if (cause instanceof PlexoError) tell(shell, cause.message);
   else tell(shell, `a bug of plexo: ${String(cause)}; PLEXO_DEBUG=1 adds where it happened`);
   tellStack(cause, shell);
   return cause instanceof UsageError ? exitCodes.usage : exitCodes.failed;
 }
 
-/** Prints all that is known of `cause`, if PLEXO_DEBUG is set. */
+/** Prints `cause` with its stack trace and details, if PLEXO_DEBUG is set. */
 export function tellStack(cause: unknown, shell: Shell): void {
   if (isSet(shell.env["PLEXO_DEBUG"])) shell.stderr.write(`${inspect(cause)}\n`);
 }
 
-function tellCallFailure(cause: CommanderError, helpCommand: string, shell: Shell): number {
+function reportUsageError(cause: CommanderError, helpCommand: string, shell: Shell): number {
   // If no command was given, the help has been printed already.
   if (cause.code !== "commander.help") {
     const message = cause.message.replace(/^error: |\.$/g, "").replaceAll("\n", " ");

@@ -1,13 +1,13 @@
-/** Habits: what users of other tools type first, and what it is called here. */
+/** Suggests plexo's name for a command or option that users know from other tools. */
 import type { CommanderError } from "commander";
 
-const ownNames: ReadonlyMap<string, string> = new Map([
+const aliases: ReadonlyMap<string, string> = new Map([
   ...["sub", "subscribe", "listen", "tail"].map((name) => [name, "echo"] as const),
   ...["pub", "publish", "produce"].map((name) => [name, "send"] as const),
   ["-v", "-V"],
 ]);
 
-/** What belongs after the message of `error`; often nothing. */
+/** The hint to append to the message of a command-line error; often empty. */
 export function habitHint({ code, message }: CommanderError, helpCommand: string): string {
   const isUnknownOption = code === "commander.unknownOption";
   if (isUnknownOption && helpCommand === "plexo help send" && !message.includes("Did you mean")) {
@@ -15,6 +15,6 @@ export function habitHint({ code, message }: CommanderError, helpCommand: string
   }
   const isUnknown = isUnknownOption || code === "commander.unknownCommand";
   if (!isUnknown || helpCommand !== "plexo help") return "";
-  const name = ownNames.get(/'(.+?)'/.exec(message)?.[1] ?? "");
+  const name = aliases.get(/'(.+?)'/.exec(message)?.[1] ?? "");
   return name === undefined ? "" : ` (Did you mean ${name}?)`;
 }

@@ -1,4 +1,4 @@
-/** Hearing: for commands that listen on several transports, and forward nothing between them. */
+/** Opens the transports of a command that only listens, and forwards nothing between them. */
 import { type Ganglion, type Plexus, UsageError } from "plexo";
 import { codecHint } from "./codec-hint.ts";
 import { reasonHint } from "./reason-hint.ts";
@@ -8,12 +8,12 @@ import { checkHears, chooseVia, joinAll, withLoginHidden } from "./via.ts";
 /** All transports of a command are in one segment, so that it forwards nothing between them. */
 export const segment = "plexo echo";
 
-/** After this time without a message, a command says that it listens, and where. */
+/** After this time without a message, a command reports where it is listening. */
 const silenceMs = 1_000;
 
 /**
- * As `chooseVia`.
- * @throws {UsageError} if a URL brings no messages.
+ * Like `chooseVia`, for a command that listens.
+ * @throws {UsageError} if a URL cannot receive messages.
  */
 export function chooseHearing(given: readonly string[], env: Shell["env"]): readonly string[] {
   const via = chooseVia(given, env);
@@ -22,8 +22,8 @@ export function chooseHearing(given: readonly string[], env: Shell["env"]): read
 }
 
 /**
- * As `joinAll`.
- * @throws {UsageError} also if the URLs say that the transports are in different segments.
+ * Like `joinAll`, but puts all transports into one segment.
+ * @throws {UsageError} also if the URLs name different segments.
  */
 export async function joinToHear(
   plexus: Plexus,
@@ -34,23 +34,26 @@ export async function joinToHear(
   return ganglia;
 }
 
-/** The names of transports, for people: those that were opened by `via`. */
+/** The names of the transports that were opened for the URLs in `via`, for display. */
 export function placesOf(ganglia: readonly Ganglion[], via: readonly string[]): string {
-  // One that only subscribes has no address of its own.
+  // A transport that only subscribes has no address in its name, so show its URL.
   const places = ganglia.map(({ name }, index) =>
     name.includes("://") ? name : withLoginHidden(via[index] ?? name),
   );
   return places.join(", ");
 }
 
-/** Enough to say goodbye. The rest of the default time is for messages, and a listener sends none. */
+/**
+ * Enough to send the close notice. The default is longer to flush messages, but a listener sends
+ * none.
+ */
 const lingerMs = 20;
 
 export async function leave(plexus: Plexus): Promise<void> {
   await plexus.close({ lingerMs });
 }
 
-/** Says which topics probably match nothing. */
+/** Prints a hint for each topic that probably matches nothing. */
 export function tellTopicHints(topics: readonly string[], shell: Shell, areWhole = false): void {
   for (const topic of topics) {
     const hint = codecHint(topic, areWhole);
@@ -60,12 +63,15 @@ export function tellTopicHints(topics: readonly string[], shell: Shell, areWhole
 
 interface Listening {
   readonly topics: readonly string[];
-  /** See `placesOf`. */
+  /** The transports, as `describeTransports` returns them. */
   readonly places: string;
   readonly isSilent: () => boolean;
 }
 
-/** Says where the command listens, if there is no message for a second. Clear the timer at the end. */
+/**
+ * Reports where the command is listening if no message arrives within a second. The caller must
+ * clear the timer.
+ */
 export function tellSilence(
   { topics, places, isSilent }: Listening,
   { quiet, via }: { readonly quiet: boolean; readonly via: readonly string[] },

@@ -1,4 +1,4 @@
-/** The text of `plexo help` after the list of options. */
+/** The help texts that follow the list of options in `plexo help` and `plexo help COMMAND`. */
 import { openable } from "../ganglion/openable.ts";
 import { lineBytesMax } from "./lines.ts";
 

@@ -1,4 +1,4 @@
-/** `plexo hz`: how often messages come, and how large they are. */
+/** `plexo hz`: measures the message rate and the data rate of topics. */
 import { Plexus, TransportError } from "plexo";
 import { firstEnd } from "./end.ts";
 import {
@@ -17,11 +17,11 @@ import { exitCodes, type Shell, tell } from "./shell.ts";
 import type { Column } from "./table.ts";
 
 export interface HzOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
-  /** The time that the figures cover. */
+  /** The period that the statistics cover. */
   readonly windowMs: number;
-  /** Ends after that time. */
+  /** Exit after one window. */
   readonly once: boolean;
   readonly json: boolean;
   readonly quiet: boolean;
@@ -31,7 +31,7 @@ interface Row extends Figures {
   /** ISO 8601, as in `plexo echo`. */
   readonly time: string;
   readonly topic: string;
-  /** The time that the figures cover. */
+  /** The period that the statistics cover. */
   readonly seconds: number;
 }
 
@@ -58,9 +58,9 @@ function numberColumn(
 const updateMs = 1_000;
 
 /**
- * Prints figures for each topic every second, and those of the whole time at the end.
+ * Prints the statistics of each topic every second, and those of the whole run at the end.
  * @returns The exit code.
- * @throws {UsageError} if the topic or a URL is malformed, or a URL brings no messages.
+ * @throws {UsageError} if the topic or a URL is malformed, or a URL cannot receive messages.
  * @throws {TransportError} if a transport cannot be opened, the output cannot be written, or no
  *   message arrived with `once`.
  */
@@ -70,7 +70,7 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
   const isFaint = ({ messages }: Row): boolean => messages === 0;
   const output = new RowOutput(columns, { json: options.json, isFaint }, shell);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
-  const tellNoMore = tellIncidents(plexus, output.shell, options);
+  const stopReports = tellIncidents(plexus, output.shell, options);
   const meters = new Meters(windowMs, () => {
     tell(output.shell, `more than ${topicsMax} topics; later ones are not measured`);
   });
@@ -92,25 +92,25 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
     await output.finish(meters.total());
   } finally {
     for (const timer of timers) clearTimeout(timer);
-    tellNoMore();
+    stopReports();
     await leave(plexus);
   }
   return exitCodes.done;
 }
 
-/** Senders can make up any number of topics. */
+/** Limits memory, because senders can use any number of topics. */
 const topicsMax = 10_000;
 
-/** A meter for each topic. */
+/** One meter per topic. */
 class Meters {
   readonly #windowMs: number;
   readonly #meters = new Map<string, Meter>();
   readonly #startMs = performance.now();
-  #tellFull: () => void;
+  #onFull: () => void;
 
-  constructor(windowMs: number, tellFull: () => void) {
+  constructor(windowMs: number, onFull: () => void) {
     this.#windowMs = windowMs;
-    this.#tellFull = tellFull;
+    this.#onFull = onFull;
   }
 
   get isEmpty(): boolean {
@@ -121,8 +121,8 @@ class Meters {
     let meter = this.#meters.get(topic);
     if (meter === undefined) {
       if (this.#meters.size >= topicsMax) {
-        this.#tellFull();
-        this.#tellFull = () => {};
+        this.#onFull();
+        this.#onFull = () => {};
         return;
       }
       meter = new Meter(this.#windowMs);
@@ -131,12 +131,12 @@ class Meters {
     meter.take(bytes, performance.now());
   }
 
-  /** The figures of the last time, by topic. */
+  /** The statistics of the last window, sorted by topic. */
   recent(): Row[] {
     return this.#rows((meter, nowMs) => meter.recent(nowMs), this.#windowMs);
   }
 
-  /** The figures since the beginning, by topic. */
+  /** The statistics since the start, sorted by topic. */
   total(): Row[] {
     return this.#rows((meter, nowMs) => meter.total(nowMs), Number.POSITIVE_INFINITY);
   }

@@ -1,4 +1,4 @@
-/** Prints incidents to standard error, one per line, but only a few per second of those that repeat. */
+/** Prints incidents to standard error, one per line, and rate-limits those that repeat. */
 
 import type { Ganglion, Incident } from "plexo";
 import { subjectOfIncident, textOfIncident } from "../text/incident-text.ts";
@@ -22,16 +22,16 @@ export function tellIncidents(
     },
     () => performance.now(),
   );
-  let isOver = options.quiet;
-  let hasToldStray = false;
+  let isStopped = options.quiet;
+  let hasReportedStray = false;
   // Stays subscribed even when it prints nothing: without a listener, incidents become process warnings.
   ganglion.on("incident", (incident) => {
-    if (isOver || incident.kind === "transmit-failed") return;
-    // Each transport has reported it, too.
+    if (isStopped || incident.kind === "transmit-failed") return;
+    // Skip the plexus's own incident: each of its transports has reported the same.
     if (incident.kind === "nobody-listens" && incident.ganglion === ganglion.name) return;
     if (!isStray(incident)) printer.take(incident);
-    else if (!hasToldStray) {
-      hasToldStray = true;
+    else if (!hasReportedStray) {
+      hasReportedStray = true;
       const { topic, ganglion: pair } = incident;
       tell(
         shell,
@@ -41,12 +41,14 @@ export function tellIncidents(
     }
   });
   return () => {
-    isOver = true;
+    isStopped = true;
     printer.flush();
   };
 }
 
-/** Whether a message came only because a pair sends everything to any peer. */
+/**
+ * Whether a message arrived only because its transport, like a pair, sends every topic to its peer.
+ */
 function isStray({ reason, ganglion = "" }: Incident): boolean {
   return reason === "unclaimed" && /^pair\b/.test(ganglion);
 }
@@ -54,13 +56,13 @@ function isStray({ reason, ganglion = "" }: Incident): boolean {
 const windowMs = 1_000;
 const linesPerWindowMax = 5;
 
-/** The part without streams and clocks. */
+/** The rate limiter, without streams and clocks. */
 export class IncidentPrinter {
   readonly #print: (line: string, cause?: unknown) => void;
   readonly #nowMs: () => number;
   #windowEndMs = Number.NEGATIVE_INFINITY;
   #printed = 0;
-  #unsaid = 0;
+  #suppressedCount = 0;
   readonly #news = new News();
 
   /** @param nowMs Monotonic milliseconds. */
@@ -70,8 +72,8 @@ export class IncidentPrinter {
   }
 
   /**
-   * Prints `incident`, or only counts it if it repeats earlier ones and this second has had enough
-   * lines.
+   * Prints `incident`. Only counts it if it repeats an earlier one and this second's limit of lines
+   * is reached.
    */
   take(incident: Incident): void {
     const nowMs = this.#nowMs();
@@ -80,19 +82,19 @@ export class IncidentPrinter {
       this.#windowEndMs = nowMs + windowMs;
       this.#printed = 0;
     }
-    const isNews = this.#news.isNew(incident.kind, subjectOfIncident(incident));
-    if (!isNews && this.#printed >= linesPerWindowMax) {
-      this.#unsaid += 1;
+    const isNew = this.#news.isNew(incident.kind, subjectOfIncident(incident));
+    if (!isNew && this.#printed >= linesPerWindowMax) {
+      this.#suppressedCount += 1;
       return;
     }
     this.#printed += 1;
     this.#print(textOfIncident(incident), incident.cause);
   }
 
-  /** Prints how many incidents were only counted. */
+  /** Prints how many incidents were suppressed. */
   flush(): void {
-    if (this.#unsaid === 0) return;
-    this.#print(`${this.#unsaid} more incidents are not shown`);
-    this.#unsaid = 0;
+    if (this.#suppressedCount === 0) return;
+    this.#print(`${this.#suppressedCount} more incidents are not shown`);
+    this.#suppressedCount = 0;
   }
 }

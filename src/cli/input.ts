@@ -1,11 +1,11 @@
-/** Input: the messages that `plexo send` sends, from its arguments or from standard input. */
+/** Reads the messages to send from command-line arguments or from standard input. */
 import type { Readable } from "node:stream";
 import { CodecError, UsageError } from "plexo";
 import { lineError, readLines } from "./lines.ts";
 import type { PayloadReader } from "./payload.ts";
 
 export interface Message {
-  /** What errors call it, such as `line 3`. */
+  /** The position in the input, for error messages, such as `line 3`. */
   readonly place: string;
   readonly payload: Uint8Array;
 }
@@ -25,15 +25,16 @@ export function inputOfArguments(
       if (payload !== undefined) return { place, payload };
     } catch (cause) {
       if (!(cause instanceof CodecError)) throw cause;
-      throw new UsageError(`${place}: ${faultOf(cause)}`, { cause, details: { text } });
+      throw new UsageError(`${place}: ${describeError(cause)}`, { cause, details: { text } });
     }
     throw new UsageError(`${place} is blank, and JSON needs a value, such as null`);
   });
 }
 
 /**
- * No way to write `"` in an argument works in cmd, PowerShell and POSIX shells alike. So a JSON object or
- * array without any may have `'` instead. A string may not: `'{"n":1}'` arrives from cmd as `'{n:1}'`.
+ * cmd, PowerShell and POSIX shells have no common way to write `"` in an argument. So a JSON object
+ * or array without any `"` may use `'` instead. A JSON string may not: `'{"n":1}'` arrives from cmd
+ * as `'{n:1}'`.
  */
 function readArgument(text: string, readPayload: PayloadReader): Uint8Array | undefined {
   try {
@@ -46,7 +47,10 @@ function readArgument(text: string, readPayload: PayloadReader): Uint8Array | un
   }
 }
 
-/** For an argument that may be any text: JSON with `'` for `"` becomes JSON, and other text stays. */
+/**
+ * For an argument that may be any text: converts JSON written with `'` for `"`, and leaves other
+ * text unchanged.
+ */
 export function asJsonIfSingleQuoted(text: string): string {
   const json = withDoubleQuotes(text) ?? text;
   try {
@@ -57,7 +61,10 @@ export function asJsonIfSingleQuoted(text: string): string {
   }
 }
 
-/** Undefined unless `text` looks like an object or array without `"`. `\'` is an apostrophe. */
+/**
+ * Replaces `'` with `"`, and `\'` with an apostrophe. Undefined unless `text` looks like an object
+ * or array without `"`.
+ */
 function withDoubleQuotes(text: string): string | undefined {
   if (!/^\s*[[{][^"]*$/.test(text)) return undefined;
   return text.replaceAll(/\\.|'/g, (token) =>
@@ -65,8 +72,11 @@ function withDoubleQuotes(text: string): string | undefined {
   );
 }
 
-/** The parser's words with what helps in a shell; what `cause` itself advises is for lines of a file. */
-function faultOf({ message, cause }: CodecError): string {
+/**
+ * The parser's message with advice on shell quoting. The error's own advice is meant for lines of a
+ * file.
+ */
+function describeError({ message, cause }: CodecError): string {
   if (!(cause instanceof SyntaxError)) return message;
   return (
     `not JSON: ${cause.message}; shells remove quotes and spaces, so put each message in ` +
@@ -75,7 +85,7 @@ function faultOf({ message, cause }: CodecError): string {
 }
 
 /**
- * One message for each line, as soon as it is there.
+ * Yields one message for each line, as soon as the line is complete.
  * @throws {CodecError} if one does not fit its codec. @throws {TransportError} if `stream` cannot be read.
  */
 export async function* inputOfLines(

@@ -1,12 +1,12 @@
-/** `plexo keygen`: creates a file with new keys for TCP connections. */
+/** `plexo keygen`: creates a file with a new CURVE key pair. */
 
 /**
- * Creates the file.
- * @returns The public key, which belongs in the files of the peers.
- * @throws {TransportError} if there is such a file, or it cannot be created.
+ * Creates the key file.
+ * @returns The public key, to be added to the key files of the peers.
+ * @throws {TransportError} if the file exists, or cannot be created.
  */
 export async function keygen(file: string): Promise<string> {
-  // Loaded here, because no other command makes keys.
+  // Loaded lazily, because no other command creates keys.
   const { createCurveFile } = await import("plexo/curve");
   const { publicKey } = await createCurveFile(file);
   return publicKey;

@@ -1,4 +1,4 @@
-/** Lines: splits a byte stream at line feeds. The longest accepted line limits the memory. */
+/** Splits a byte stream into lines. A maximum line length bounds the memory. */
 import { addAbortSignal, type Readable } from "node:stream";
 import { CodecError, TransportError } from "plexo";
 import { asUtf8, looksLikeUtf16 } from "./encoding.ts";
@@ -6,7 +6,7 @@ import { asUtf8, looksLikeUtf16 } from "./encoding.ts";
 export interface Line {
   /** Counts from 1, empty lines included. */
   readonly number: number;
-  /** Without the line feed, or carriage return and line feed, at its end. */
+  /** Without the trailing LF or CRLF. */
   readonly text: string;
 }
 
@@ -20,7 +20,7 @@ const byteOrderMark = "\ufeff";
 /**
  * Reads the lines of a stream in UTF-8, or in UTF-16 with a byte order mark. Text after the last line feed
  * is a line too. A byte order mark at the start of the stream is not part of it.
- * @param signal Ends the reading and the stream. Its reason is thrown.
+ * @param signal Stops reading and destroys the stream. Its reason is thrown.
  * @throws {CodecError} if a line is too long or not UTF-8, or if only carriage returns end the lines.
  * @throws {TransportError} if the stream cannot be read.
  */
@@ -40,7 +40,7 @@ async function* readChunks(stream: Readable, signal: AbortSignal): AsyncGenerato
   }
 }
 
-/** The part without I/O. */
+/** The splitting itself, without I/O. */
 export class LineSplitter {
   readonly #bytesMax: number;
   // The current line is in the first `#held` bytes of a buffer that doubles. A list of chunks would
@@ -53,7 +53,7 @@ export class LineSplitter {
     this.#bytesMax = bytesMax;
   }
 
-  /** The lines that `chunk` ends, oldest first. Take them all before the next call. */
+  /** Yields the lines that `chunk` completes, in order. Consume them all before the next call. */
   *push(chunk: Uint8Array): Generator<Line> {
     let start = 0;
     for (;;) {
@@ -65,12 +65,12 @@ export class LineSplitter {
     this.#hold(chunk.subarray(start));
   }
 
-  /** The line without a line feed at the end of the stream, if there is one. */
+  /** Yields the last line, if the stream does not end in a line feed. */
   *end(): Generator<Line> {
     if (this.#held === 0) return;
     const endsInReturn = this.#buffer[this.#held - 1] === carriageReturn;
     const line = this.#finish(new Uint8Array(0));
-    // Without one at the end they are part of the text: programs that show progress write them.
+    // Carriage returns count as text unless the input ends in one: progress displays write them.
     if (endsInReturn && line.number === 1 && line.text.includes("\r")) {
       throw lineError(
         1,
@@ -136,10 +136,10 @@ export class LineSplitter {
   }
 }
 
-// Only a byte order mark at the start of the stream is not part of the text.
+// Keeps byte order marks, because only one at the start of the stream is to be removed.
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** A line that cannot be sent, named by its number. */
+/** The error for a line that cannot be sent, with the line's number. */
 export function lineError(number: number, why: string, cause?: unknown): CodecError {
   return new CodecError(`line ${number}: ${why}`, {
     ...(cause === undefined ? {} : { cause }),

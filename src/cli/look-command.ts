@@ -1,4 +1,4 @@
-/** The command lines of `plexo ls`, `plexo nodes` and `plexo types`, which look at a network. */
+/** The command lines of `plexo ls`, `plexo nodes` and `plexo types`, which inspect a network. */
 import type { Command } from "commander";
 import { lsHelp, nodesHelp, typesHelp } from "./help.ts";
 import type { LookOptions } from "./look.ts";
@@ -6,7 +6,7 @@ import { jsonOption, quietOption, viaOption } from "./options.ts";
 import type { Shell } from "./shell.ts";
 
 // The options in the form that commander returns.
-interface LookFlags {
+interface InspectFlags {
   readonly via?: readonly string[];
   readonly watch?: boolean;
   readonly json?: boolean;
@@ -36,8 +36,8 @@ export function addLooks(program: Command, shell: Shell, finish: (exitCode: numb
   )
     .argument("[pattern]", patternHelp, ">")
     .addHelpText("after", lsHelp)
-    .action(async (pattern: string, flags: LookFlags) => {
-      // No other command loads what these need.
+    .action(async (pattern: string, flags: InspectFlags) => {
+      // Loaded lazily, so that other commands start faster.
       const { ls } = await import("./look.ts");
       finish(await ls(pattern, optionsOf(flags), shell));
     });
@@ -49,7 +49,7 @@ export function addLooks(program: Command, shell: Shell, finish: (exitCode: numb
     ),
   )
     .addHelpText("after", nodesHelp)
-    .action(async (flags: LookFlags) => {
+    .action(async (flags: InspectFlags) => {
       const { nodes } = await import("./look.ts");
       finish(await nodes(optionsOf(flags), shell));
     });
@@ -60,7 +60,7 @@ export function addLooks(program: Command, shell: Shell, finish: (exitCode: numb
   )
     .argument("[pattern]", patternHelp, ">")
     .addHelpText("after", typesHelp)
-    .action(async (pattern: string, flags: LookFlags) => {
+    .action(async (pattern: string, flags: InspectFlags) => {
       const { types } = await import("./types.ts");
       finish(await types(pattern, optionsOf(flags), shell));
     });
@@ -71,6 +71,6 @@ function optionsOf({
   watch = false,
   json = false,
   quiet = false,
-}: LookFlags): LookOptions {
+}: InspectFlags): LookOptions {
   return { via, watch, json, quiet };
 }

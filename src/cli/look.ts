@@ -1,4 +1,4 @@
-/** `plexo ls` and `plexo nodes`: who is on the network, and which types they exchange. */
+/** `plexo ls` and `plexo nodes`: list the message types and the programs on a network. */
 import { type Network, type NetworkNode, type NetworkType, placesOf } from "plexo/network";
 import { firstEnd } from "./end.ts";
 import { countText } from "./quantity.ts";
@@ -9,21 +9,21 @@ import { Unrated } from "./unrated.ts";
 import { lookAtNetwork, tellNothing, type ViewOptions } from "./view.ts";
 
 export interface LookOptions extends ViewOptions {
-  /** Goes on until the user interrupts it. */
+  /** Keep updating until the user interrupts the command. */
   readonly watch: boolean;
   readonly json: boolean;
 }
 
-/** What is printed, and how it is found. */
-interface View<Row extends object> {
+/** The columns of a listing, and the source of its rows. */
+interface Listing<Row extends object> {
   readonly columns: readonly Column<Row>[];
-  /** The member that tells rows apart. */
+  /** The member that identifies a row. */
   readonly key: keyof Row & string;
   readonly rows: (network: Network) => readonly Row[];
-  /** What programs report a little later; nothing if it is absent. */
+  /** Tracks data that programs report a little later; absent if there is no such data. */
   readonly missing?: (network: Network) => { readonly isEmpty: boolean };
-  /** Printed if there is none. */
-  readonly nothing: string;
+  /** Printed if there are no rows. */
+  readonly emptyText: string;
 }
 
 interface TypeRow {
@@ -34,7 +34,7 @@ interface TypeRow {
   readonly hasUnknownSender: true | undefined;
   readonly listeners: readonly string[];
   readonly perSecond: number | undefined;
-  /** Of all senders together, since each began. */
+  /** The total of all senders, since each started. */
   readonly sentCount: number;
   /** ISO 8601. */
   readonly lastSent: string | undefined;
@@ -69,14 +69,14 @@ const nodeColumns: readonly Column<NetworkNode>[] = [
 ];
 
 /**
- * Prints the types that somebody sends or listens to.
- * @param pattern Only those that match.
+ * Prints the types that have a sender or a subscriber.
+ * @param pattern Selects the topics to print.
  * @returns The exit code.
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be opened, or
  *   the output cannot be written.
  */
 export async function ls(pattern: string, options: LookOptions, shell: Shell): Promise<number> {
-  return await look(
+  return await printListing(
     {
       columns: typeColumns,
       key: "topic",
@@ -85,42 +85,42 @@ export async function ls(pattern: string, options: LookOptions, shell: Shell): P
         return network.matching(pattern).map((type) => rowOf(type, names));
       },
       missing: (network) => new Unrated(network, pattern),
-      nothing: "no types are used",
+      emptyText: "no types are used",
     },
     options,
     shell,
   );
 }
 
-/** Prints the plexuses that are there. See `ls`. */
+/** Prints the plexuses on the network. See `ls`. */
 export async function nodes(options: LookOptions, shell: Shell): Promise<number> {
-  const view: View<NetworkNode> = {
+  const listing: Listing<NetworkNode> = {
     columns: nodeColumns,
     key: "id",
     rows: (network) => network.nodes,
-    nothing: "no programs were found",
+    emptyText: "no programs were found",
   };
-  return await look(view, options, shell);
+  return await printListing(listing, options, shell);
 }
 
-/** By then, programs have reported what they did not know at first. */
+/** How long to wait for data that programs report late, such as rates. */
 const lateMsMax = 700;
-/** Time between attempts to find that they have. */
-const checkMs = 50;
+/** How often to check for that data. */
+const pollMs = 50;
 
-async function look<Row extends object>(
-  { columns, key, rows, missing, nothing }: View<Row>,
+async function printListing<Row extends object>(
+  { columns, key, rows, missing, emptyText }: Listing<Row>,
   { json, watch, ...options }: LookOptions,
   shell: Shell,
 ): Promise<number> {
   const output = new RowOutput(columns, { json, key }, shell);
   await lookAtNetwork(options, output.shell, async (network, places) => {
     const first = rows(network);
-    if (!options.quiet && first.length === 0) tellNothing(nothing, places, output.shell);
+    if (!options.quiet && first.length === 0) tellNothing(emptyText, places, output.shell);
     const late = missing?.(network);
     if (watch) {
       output.update(first);
-      await follow(network, () => output.update(rows(network)), output);
+      await watchChanges(network, () => output.update(rows(network)), output);
     } else if (late?.isEmpty === false) {
       if (output.canReplace) output.update(first);
       await untilEmpty(late);
@@ -132,16 +132,18 @@ async function look<Row extends object>(
 
 /** Resolves when nothing is missing any more, or after `lateMsMax`. */
 async function untilEmpty(missing: { readonly isEmpty: boolean }): Promise<void> {
-  const endMs = performance.now() + lateMsMax;
-  while (!missing.isEmpty && performance.now() < endMs) {
-    await new Promise((resolve) => setTimeout(resolve, checkMs));
+  const deadlineMs = performance.now() + lateMsMax;
+  while (!missing.isEmpty && performance.now() < deadlineMs) {
+    await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }
 
 const updateMs = 250;
 
-/** Calls `update` after changes, until the user interrupts it or the reader of `output` has left. */
-async function follow(
+/**
+ * Calls `update` after changes, until the user interrupts the command or the output pipe is closed.
+ */
+async function watchChanges(
   network: Network,
   update: () => void,
   output: Pick<RowOutput<object>, "isBehind" | "readerGone" | "shell">,
@@ -149,14 +151,14 @@ async function follow(
   const { stdout, interruption } = output.shell;
   const sizeNow = (): string => `${stdout.columns} ${stdout.rows}`;
   let size = sizeNow();
-  let isNew = false;
-  // Many come together, so that they are only noted here.
+  let hasChanged = false;
+  // Changes come in bursts, so only set a flag here.
   const changes = network.on("change", () => {
-    isNew = true;
+    hasChanged = true;
   });
   const timer = setInterval(() => {
-    if (output.isBehind || (!isNew && size === sizeNow())) return;
-    isNew = false;
+    if (output.isBehind || (!hasChanged && size === sizeNow())) return;
+    hasChanged = false;
     size = sizeNow();
     update();
   }, updateMs);

@@ -1,7 +1,7 @@
-/** Loss: messages that a transport accepted and did not deliver. */
+/** Summarizes the messages that a transport accepted but did not deliver. */
 import type { Counts, DropReason, Stats } from "plexo";
 
-/** The drop reasons that concern messages to be sent. */
+/** The drop reasons that apply to outgoing messages. */
 const reasons = [
   "queue-full",
   "timed-out",
@@ -13,8 +13,8 @@ const reasons = [
 ] as const satisfies readonly DropReason[];
 
 /**
- * Describes how many messages of a topic were lost, and why, by the counters of the transports they
- * were sent on. Undefined if none was lost.
+ * Describes how many messages of a topic were lost, and why, from the counters of the transports.
+ * Returns undefined if none was lost.
  */
 export function describeLoss(
   stats: readonly Pick<Stats, "dropped" | "topics">[],
@@ -30,15 +30,15 @@ export function describeLoss(
   if (total === 0) return undefined;
   const parts = counts.filter(({ count }) => count > 0);
   const why = parts.map(({ reason, count }) => `${count} ${reason}`).join(", ");
-  // Nobody knows whether an unconfirmed message has arrived.
+  // An unconfirmed message may or may not have arrived.
   const isCertain = parts.every(({ reason }) => reason !== "unconfirmed");
   const what = isCertain ? "were not sent" : "may not have arrived";
   return `messages that ${what}: ${total} (${why})`;
 }
 
 /**
- * How many messages were published without a subscriber. Messages that arrived may be counted as
- * `unclaimed`, too.
+ * How many messages were published without a subscriber. Subtracts the received messages, which can
+ * count as `unclaimed` too.
  */
 function unclaimedOf(counts: Counts | undefined): number {
   return Math.max(0, (counts?.dropped.unclaimed ?? 0) - (counts?.received ?? 0));

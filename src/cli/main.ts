@@ -1,11 +1,12 @@
 #!/usr/bin/env node
 /**
- * The command `plexo`. Node keeps its compiled code for the next call, which saves about a tenth of the
- * processor time for sending a message.
+ * The entry point of the `plexo` command. Enables Node's compile cache, which saves about a tenth
+ * of the CPU time for sending a message.
  */
 import module from "node:module";
 
-// "as": Node has this from 22.8 on, the types of Node 20 do not.
+// "as": Node has this function since 22.8, but the types of Node 20 lack it.
 (module as { enableCompileCache?: () => unknown }).enableCompileCache?.();
-// Only what is imported after that is kept. Without `await`, which a bundle in CommonJS cannot have here.
+// Only modules imported from here on are cached. No `await`: a CommonJS bundle cannot have it at
+// the top level.
 void import("./process.ts").then(({ start }) => start());

@@ -4,7 +4,7 @@ import { onOneLine } from "../text/one-line.ts";
 import type { Decoder } from "./decoder.ts";
 import { codecNameOf, printPayload } from "./payload.ts";
 
-/** What is printed of an impulse besides its payload. */
+/** The metadata of a message that is printed with its payload. */
 export type MessageFacts = Pick<Impulse, "topic" | "id"> &
   Partial<Pick<Impulse, "sentAt" | "delivery">>;
 
@@ -24,7 +24,7 @@ export function printMessage(
   const idMember =
     id === undefined ? "" : `"id":"${id.origin.toString(16).padStart(16, "0")}-${id.sequence}",`;
   const timeMembers = timeMember("sentAt", sentAt) + timeMember("storedAt", delivery?.storedAt);
-  // The sender may have put any text into a topic that a pattern matched.
+  // A topic that a pattern matched may contain any characters.
   const topicText = onOneLine(JSON.stringify(topic));
   const payloadMembers = printPayload(codecNameOf(topic), bytes, decode);
   return `{"time":"${arrival.toISOString()}","topic":${topicText},${idMember}${timeMembers}${payloadMembers}}`;

@@ -1,42 +1,43 @@
-/** Meter: how often messages come, and how large they are, recently and overall. */
+/**
+ * Measures the message rate, the data rate and the gaps of one topic, in a sliding window and
+ * overall.
+ */
 
 export interface Figures {
   readonly messages: number;
   /** Undefined after a single message: a rate needs the time between two. */
   readonly messagesPerSecond?: number;
   readonly bytesPerSecond?: number;
-  /** The times between one message and the next. The longest may not be over yet. */
+  /** The times between consecutive messages. The longest may be the current silence. */
   readonly gapMsMin?: number;
   readonly gapMsMax?: number;
 }
 
-/**
- * The recent period is kept in this many parts, so that a meter takes the same memory at any rate.
- */
-const partCount = 10;
+/** The window is stored in this many buckets, so that a meter takes the same memory at any rate. */
+const bucketCount = 10;
 
-interface Part {
+interface Bucket {
   readonly startMs: number;
   readonly tally: Tally;
 }
 
 /** All times are monotonic milliseconds. */
 export class Meter {
-  readonly #partMs: number;
+  readonly #bucketMs: number;
   readonly #total = new Tally();
-  #parts: readonly Part[] = [];
+  #buckets: readonly Bucket[] = [];
   #lastMs: number | undefined;
 
-  /** @param windowMs The length of the recent period. */
+  /** @param windowMs The length of the sliding window. */
   constructor(windowMs: number) {
-    this.#partMs = windowMs / partCount;
+    this.#bucketMs = windowMs / bucketCount;
   }
 
   take(bytes: number, nowMs: number): void {
-    let part = this.#parts.at(-1);
-    if (part === undefined || nowMs - part.startMs >= this.#partMs) {
+    let part = this.#buckets.at(-1);
+    if (part === undefined || nowMs - part.startMs >= this.#bucketMs) {
       part = { startMs: nowMs, tally: new Tally() };
-      this.#parts = [...this.#partsAt(nowMs), part];
+      this.#buckets = [...this.#bucketsAt(nowMs), part];
     }
     const gapMs = this.#lastMs === undefined ? undefined : nowMs - this.#lastMs;
     part.tally.add(bytes, gapMs);
@@ -44,10 +45,10 @@ export class Meter {
     this.#lastMs = nowMs;
   }
 
-  /** The figures of the recent period. */
+  /** The statistics of the sliding window. */
   recent(nowMs: number): Figures {
     const sum = new Tally();
-    for (const { tally } of this.#partsAt(nowMs)) sum.include(tally);
+    for (const { tally } of this.#bucketsAt(nowMs)) sum.include(tally);
     return sum.figures(this.#silenceMs(nowMs));
   }
 
@@ -55,8 +56,8 @@ export class Meter {
     return this.#total.figures(this.#silenceMs(nowMs));
   }
 
-  #partsAt(nowMs: number): readonly Part[] {
-    return this.#parts.filter(({ startMs }) => nowMs - startMs < this.#partMs * partCount);
+  #bucketsAt(nowMs: number): readonly Bucket[] {
+    return this.#buckets.filter(({ startMs }) => nowMs - startMs < this.#bucketMs * bucketCount);
   }
 
   #silenceMs(nowMs: number): number {
@@ -66,7 +67,7 @@ export class Meter {
 
 class Tally {
   #messages = 0;
-  // Of the messages that had one before them.
+  // These cover only the messages that had a predecessor.
   #gaps = 0;
   #gapsMs = 0;
   #bytes = 0;

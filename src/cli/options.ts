@@ -1,4 +1,4 @@
-/** Options that several commands have, and how their values are read. */
+/** Options that several commands share, and parsers for their values. */
 import { InvalidArgumentError, Option } from "commander";
 import { UsageError } from "plexo";
 import { openable } from "../ganglion/openable.ts";
@@ -38,7 +38,7 @@ export function durationOf(text: string): number {
   }
 }
 
-/** A duration that cannot be 0. */
+/** Parses a duration that must not be 0. */
 export function spanOf(text: string): number {
   const durationMs = durationOf(text);
   if (durationMs > 0) return durationMs;

@@ -1,4 +1,4 @@
-/** LineOutput: writes lines to a stream as fast as its reader takes them, until the reader leaves. */
+/** Writes lines to a stream with backpressure, until the reader closes the pipe. */
 import type { Writable } from "node:stream";
 import { TransportError } from "plexo";
 
@@ -7,15 +7,15 @@ const batchUnitsMax = 64 * 1024;
 
 export class LineOutput {
   /**
-   * Resolves when the reader of the pipe has left, as `head` does when it has enough.
+   * Resolves when the reader closes the pipe, as `head` does when it has enough.
    * @throws {TransportError} (rejects) if the stream cannot be written for another reason.
    */
   readonly readerGone: Promise<void>;
   readonly #stream: Writable;
   #batch = "";
-  #behind: Gate | undefined;
-  #isUsed = false;
-  #isOver = false;
+  #drained: Latch | undefined;
+  #hasWritten = false;
+  #isClosed = false;
 
   constructor(stream: Writable) {
     this.#stream = stream;
@@ -23,7 +23,7 @@ export class LineOutput {
     this.readerGone = new Promise((resolve, reject) => {
       // Never removed: writes made before the first error fail as well.
       stream.on("error", (cause: NodeJS.ErrnoException) => {
-        this.#isOver = true;
+        this.#isClosed = true;
         this.#release();
         if (cause.code === "EPIPE") resolve();
         else reject(outputError(cause));
@@ -34,42 +34,42 @@ export class LineOutput {
 
   /**
    * Writes `line`, at the latest at the end of the current microtasks.
-   * @returns A promise if the reader is slow: write no more until it is settled.
+   * @returns A promise if the reader is slow: write no more until it settles.
    */
   write(line: string): Promise<void> | undefined {
-    if (this.#isOver) return undefined;
-    this.#isUsed = true;
+    if (this.#isClosed) return undefined;
+    this.#hasWritten = true;
     if (this.#batch === "") queueMicrotask(() => this.#flush());
     this.#batch += `${line}\n`;
     if (this.#batch.length >= batchUnitsMax) this.#flush();
-    return this.#behind?.caughtUp;
+    return this.#drained?.caughtUp;
   }
 
   /**
-   * Resolves when every line is written, or the reader has left.
+   * Resolves when every line is written, or the reader has closed the pipe.
    * @throws {TransportError} if the stream cannot be written.
    */
   async finish(): Promise<void> {
     this.#flush();
-    if (this.#isUsed) await allWritten(this.#stream);
+    if (this.#hasWritten) await allWritten(this.#stream);
   }
 
   #flush(): void {
     const batch = this.#batch;
     this.#batch = "";
-    if (batch === "" || this.#isOver || this.#stream.write(batch)) return;
-    this.#behind ??= shutGate();
+    if (batch === "" || this.#isClosed || this.#stream.write(batch)) return;
+    this.#drained ??= closedLatch();
   }
 
   #release(): void {
-    this.#behind?.open();
-    this.#behind = undefined;
+    this.#drained?.open();
+    this.#drained = undefined;
   }
 }
 
 /**
- * Resolves when everything written to `stream` is out, or its reader has left. Call it only if
- * something was written: an empty write fails on a full device.
+ * Resolves when `stream` is flushed, or its reader has closed the pipe. Call it only if something
+ * was written: an empty write fails on a full device.
  * @throws {TransportError} if the stream cannot be written.
  */
 export async function allWritten(stream: Writable): Promise<void> {
@@ -82,12 +82,12 @@ export async function allWritten(stream: Writable): Promise<void> {
   if (cause && cause.code !== "EPIPE") throw outputError(cause);
 }
 
-interface Gate {
+interface Latch {
   readonly caughtUp: Promise<void>;
   open(): void;
 }
 
-function shutGate(): Gate {
+function closedLatch(): Latch {
   let open = (): void => {};
   const caughtUp = new Promise<void>((resolve) => {
     open = resolve;

@@ -1,11 +1,11 @@
-/** Connects the program with its process. */
+/** Connects the program to the process: arguments, standard streams, signals and the exit code. */
 import { constants } from "node:os";
 import process from "node:process";
 import { tellFailure } from "./failure.ts";
 import { run } from "./program.ts";
 import { exitCodes, Interruption, type Shell } from "./shell.ts";
 
-/** Runs the program, and ends the process after it. */
+/** Runs the program, and then exits the process. */
 export function start(): void {
   const interruption = new AbortController();
   for (const name of ["SIGINT", "SIGTERM"] as const) {
@@ -16,17 +16,18 @@ export function start(): void {
   const { stdin, stdout, stderr, env } = process;
   const shell: Shell = { stdin, stdout, stderr, env, interruption: interruption.signal };
 
-  // A reader that leaves early, as in `plexo help | head`, is no failure.
+  // A reader that closes the pipe early, as in `plexo help | head`, is not a failure.
   for (const stream of [stdout, stderr]) stream.on("error", () => {});
 
   process.on("uncaughtException", (cause) => {
     process.exit(tellFailure(cause, "plexo help", shell));
   });
 
-  // Should the process end before the command has.
+  // Applies if the process exits before the command has finished.
   process.exitCode = exitCodes.failed;
   void run(process.argv.slice(2), shell).then((exitCode) => {
-    // A module loaded by `schema` may keep the process alive, so it is ended here, after all output is written.
+    // A module loaded by `schema` may keep the process alive, so exit explicitly once all output is
+    // written.
     stderr.write("", () => process.exit(exitCode));
   });
 }

@@ -1,4 +1,4 @@
-/** The program: parses the command line of `plexo` and runs the commands. */
+/** Parses the command line of `plexo` and runs the command. */
 import { Argument, Command, CommanderError, Option } from "commander";
 import { version } from "../version.ts";
 import { PathArgument } from "./completion/words.ts";
@@ -42,7 +42,7 @@ export async function run(args: readonly string[], shell: Shell): Promise<number
     },
   });
   try {
-    await program.parseAsync(args, { from: "user" }).catch(passOverEarlyEnd);
+    await program.parseAsync(args, { from: "user" }).catch(ignoreEarlyExit);
     if (hasPrinted) await allWritten(shell.stdout);
     return exitCode;
   } catch (cause) {
@@ -53,18 +53,18 @@ export async function run(args: readonly string[], shell: Shell): Promise<number
 }
 
 /** Ignores the error that commander throws after printing the help or the version. */
-function passOverEarlyEnd(cause: unknown): void {
+function ignoreEarlyExit(cause: unknown): void {
   if (!(cause instanceof CommanderError) || cause.exitCode !== 0) throw cause;
 }
 
-interface Ends {
+interface Callbacks {
   /** Prints output of the program itself, such as its help. */
   readonly print: (text: string) => void;
   /** Called when a command has ended. */
   readonly finish: (exitCode: number) => void;
 }
 
-function makeProgram(shell: Shell, { print, finish }: Ends): Command {
+function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
   const program = new Command("plexo")
     .description("Send and receive typed messages from the command line.")
     .version(version)
@@ -74,7 +74,7 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     .configureOutput({
       writeOut: print,
       writeErr: (text) => shell.stderr.write(text),
-      // `tellFailure` reports all errors.
+      // `reportFailure` reports all errors.
       outputError: () => {},
     })
     .addHelpText("after", programHelp);
@@ -133,7 +133,7 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     .addHelpText("after", hzHelp)
     .action(async (topic: string, options: HzFlags) => {
       const { via = [], window: windowMs, once = false, json = false, quiet = false } = options;
-      // Others need not load what shows figures.
+      // Loaded lazily, so that other commands start faster.
       const { hz } = await import("./hz.ts");
       finish(await hz(topic, { via, windowMs, once, json, quiet }, shell));
     });
@@ -164,7 +164,7 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     finish(await why(topic, options, shell));
   });
   addDoctor(program, async (options) => {
-    // No other command loads what this one needs.
+    // Loaded lazily, so that other commands start faster.
     const { doctor } = await import("./doctor.ts");
     finish(await doctor(options, shell));
   });
@@ -184,12 +184,12 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     .addArgument(new Argument("<shell>").choices(shells))
     .addHelpText("after", completionHelp)
     .action((name: ShellName) => print(completionOf(program, name)));
-  const helped = new Argument("[command]");
+  const helpArgument = new Argument("[command]");
   program
-    // The built-in one answers an unknown command with the general help.
+    // Replaces commander's own help command, which prints the general help for an unknown command.
     .command("help")
     .description("display help for command")
-    .addArgument(helped)
+    .addArgument(helpArgument)
     .action(async (name: string | undefined) => {
       const command = program.commands.find((each) => each.name() === name);
       if (command === undefined && name !== undefined) {
@@ -197,8 +197,9 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
       }
       (command ?? program).outputHelp();
     });
-  // Only for completion: with `choices`, other names would get another error than by themselves.
-  helped.argChoices = program.commands.map((each) => each.name());
+  // Only for completion. With `choices`, `plexo help NAME` would reject an unknown name with a
+  // different error than `plexo NAME`.
+  helpArgument.argChoices = program.commands.map((each) => each.name());
   return program;
 }
 

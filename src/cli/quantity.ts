@@ -1,4 +1,4 @@
-/** Quantities for people: three digits are enough, and the unit is chosen to fit. */
+/** Formats counts, sizes and durations for display, with about three digits and a fitting unit. */
 
 /** Such as `0.25`, `12.5` or `1,200`. */
 export function countText(count: number): string {

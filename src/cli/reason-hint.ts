@@ -1,12 +1,12 @@
-/** Reason hint: the command that looks for the reason when no message gets through. */
+/** Suggests the `plexo why` command to run when no message gets through. */
 import process from "node:process";
 import { UsageError } from "plexo";
 import { checkHears, withLoginHidden } from "./via.ts";
 
 /**
- * Begins with a semicolon. Empty where `plexo why` could see nobody: it takes a whole topic, and URLs that
- * bring messages. Also empty if the command cannot be quoted.
- * @param via The URLs that the user has given, if not by the environment.
+ * Returns a hint that begins with a semicolon. It is empty if `plexo why` cannot help, which needs
+ * a full topic and URLs that can receive, or if the command cannot be quoted.
+ * @param via The URLs from the command line, without those from the environment.
  */
 export function reasonHint(
   topic: string,
@@ -30,12 +30,12 @@ function hears(url: string): boolean {
   }
 }
 
-/** What cmd, PowerShell or a POSIX shell interprets even in double quotes. */
+/** Characters that cmd, PowerShell or a POSIX shell interprets even in double quotes. */
 const activeInQuotes = /["$`!\u201c-\u201e\p{Cc}]|\\(?:\\|$)|%[a-z_][^%]*%/iu;
 
 /**
- * In a form that all shells take, if there is one. Otherwise for a POSIX shell; on Windows undefined,
- * because cmd and PowerShell have no form in common.
+ * Quotes `text` in a form that all shells accept, if there is one. Otherwise quotes it for a POSIX
+ * shell, or returns undefined on Windows, because cmd and PowerShell have no form in common.
  */
 function quoted(text: string, platform: string): string | undefined {
   if (/^\w[\w:/.@+-]*$|^--via$/.test(text)) return text;

@@ -1,5 +1,5 @@
 /**
- * Refusals: reports the messages of `send` that subscribers refuse.
+ * Reports the messages of `plexo send` that subscribers refuse as invalid.
  *
  * A schema can be stricter than the check behind it: `z.coerce.number()` and `z.number()` have the same
  * JSON Schema. And some receivers announce nothing. So every message is sent, and one that violates a
@@ -17,22 +17,25 @@ import { Subscriber, type Verdict } from "./subscriber.ts";
 interface Target {
   readonly listener: TypeListener;
   readonly subscriber: Subscriber;
-  /** A string says why its schema cannot be read; undefined if it announces none. */
+  /**
+   * A string is the reason why the subscriber's schema cannot be read; undefined if it announces
+   * none.
+   */
   readonly reader: SchemaReader | string | undefined;
 }
 
 /** One message at one subscriber. */
 interface Delivery extends Omit<Target, "reader"> {
   readonly misfits: readonly Misfit[];
-  /** Undefined while it is awaited. */
+  /** Undefined while the verdict is pending. */
   verdict: Verdict | undefined;
 }
 
 /** Further messages are only counted. */
 const linesMax = 10;
-/** How many subscribers, and misfits, a line names. */
+/** The most subscribers, and the most schema violations, that one line names. */
 const namedMax = 3;
-/** A key or a rule can be as long as the message or the schema. */
+/** Truncates a violation, because a key or a rule can be as long as the message or the schema. */
 const misfitLengthMax = 200;
 const pollMs = 100;
 
@@ -42,7 +45,7 @@ export class Refusals {
   readonly #audience: Audience;
   readonly #shell: Shell;
   readonly #isQuiet: boolean;
-  /** What `#targets` were made of. */
+  /** The listeners from which `#targets` was built. */
   #listeners: readonly TypeListener[] = [];
   #targets: readonly Target[] = [];
   #lineCount = 0;
@@ -58,12 +61,12 @@ export class Refusals {
     const audience = this.#audience;
     if (audience.listeners !== this.#listeners) await this.#update();
     let deliveries = this.#predict(payload);
-    if (deliveries.some(isAwaited)) {
+    if (deliveries.some(isPending)) {
       await audience.lookFully();
       await this.#update();
       deliveries = this.#predict(payload);
     }
-    const awaited = deliveries.filter(isAwaited);
+    const awaited = deliveries.filter(isPending);
     for (const { listener, subscriber } of awaited) {
       subscriber.catchUp(listener, audience.refusedCountOf(listener.node));
     }
@@ -81,7 +84,7 @@ export class Refusals {
     if (count > 0) tell(this.#shell, `more messages that do not fit a schema: ${count}`);
   }
 
-  /** Follows the changes of the audience: subscribers join, leave, and report their counters. */
+  /** Rebuilds the targets after subscribers have joined, left or reported their counters. */
   async #update(): Promise<void> {
     const audience = this.#audience;
     this.#listeners = audience.listeners;
@@ -122,12 +125,12 @@ export class Refusals {
   async #awaitVerdicts(deliveries: readonly Delivery[]): Promise<void> {
     const audience = this.#audience;
     let elapsedMs = 0;
-    while (deliveries.some(isAwaited)) {
+    while (deliveries.some(isPending)) {
       const beforeMs = performance.now();
       await audience.changed(pollMs);
       // Time in which this process was paused does not count: it could not receive a report.
       elapsedMs += Math.min(performance.now() - beforeMs, pollMs);
-      for (const delivery of deliveries.filter(isAwaited)) {
+      for (const delivery of deliveries.filter(isPending)) {
         const { subscriber, misfits } = delivery;
         const now = audience.listeners.find(({ node }) => node === delivery.listener.node);
         delivery.verdict =
@@ -150,11 +153,11 @@ export class Refusals {
     if (this.#isQuiet && !isByAll) return;
     if (!isFirstFailure) this.#lineCount += 1;
     if (!isFirstFailure && this.#lineCount > linesMax) return;
-    const names = some(
+    const names = listFirst(
       unfit.map(({ listener }) => this.#audience.nameOf(listener.node)),
       ", ",
     );
-    const reasons = some(
+    const reasons = listFirst(
       unfit.flatMap(({ misfits }) => misfits.map(textOf)),
       "; ",
     );
@@ -168,7 +171,7 @@ export class Refusals {
   }
 }
 
-function isAwaited({ verdict }: Delivery): boolean {
+function isPending({ verdict }: Delivery): boolean {
   return verdict === undefined;
 }
 
@@ -177,7 +180,7 @@ function textOf({ pointer, reason }: Misfit): string {
   return text.length > misfitLengthMax ? `${text.slice(0, misfitLengthMax)}…` : text;
 }
 
-function some(texts: readonly string[], separator: string): string {
+function listFirst(texts: readonly string[], separator: string): string {
   const distinct = [...new Set(texts)];
   const rest = distinct.length - namedMax;
   return distinct.slice(0, namedMax).join(separator) + (rest > 0 ? ` and ${rest} more` : "");

@@ -1,7 +1,7 @@
-/** Report: findings as text for a terminal. */
+/** Formats the findings of `plexo doctor` and `plexo why` for a terminal. */
 import { onOneLine } from "../text/one-line.ts";
 
-/** What a report says about one thing. */
+/** One finding. */
 export interface Entry {
   readonly state: keyof typeof colors;
   readonly text: string;
@@ -16,12 +16,12 @@ export interface Paper {
 
 const order = ["ok", "unseen", "note", "wrong"] as const;
 
-/** Escape codes, since not every Node that comes here has `styleText`. */
+/** Raw escape codes, because not every Node version that runs this has `styleText`. */
 const colors = { ok: 32, unseen: 36, note: 33, wrong: 31 } as const;
 
 const indent = 8;
 
-/** The worst comes last, next to the prompt. */
+/** Sorts the worst findings last, next to the prompt. */
 export function entriesOf(entries: readonly Entry[], paper: Paper): string {
   const sorted = order.flatMap((state) => entries.filter((each) => each.state === state));
   return sorted.map((each) => entryOf(each, paper)).join("\n");
@@ -30,7 +30,7 @@ export function entriesOf(entries: readonly Entry[], paper: Paper): string {
 function entryOf({ state, text, evidence, remedy }: Entry, paper: Paper): string {
   const label = state.padEnd(indent);
   const shown = paper.hasColor ? `\u001B[${colors[state]}m${label}\u001B[39m` : label;
-  // On a screen, what is in order needs no evidence.
+  // On a terminal, findings that are ok need no evidence.
   const details = state === "ok" ? [] : [evidence, remedy && `→ ${remedy}`];
   const lines = [text, ...details.filter((each) => each !== undefined)].flatMap((each) =>
     wrapped(each, paper.columns - indent),
@@ -38,7 +38,10 @@ function entryOf({ state, text, evidence, remedy }: Entry, paper: Paper): string
   return lines.map((line, index) => (index === 0 ? shown : " ".repeat(indent)) + line).join("\n");
 }
 
-/** Breaks a text between words. A longer word has a line of its own, so that it can be copied. */
+/**
+ * Wraps text between words. A word longer than `width` gets a line of its own, so that it can be
+ * copied.
+ */
 export function wrapped(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   // The name of a program can contain any characters.

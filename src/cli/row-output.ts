@@ -1,4 +1,4 @@
-/** RowOutput: rows for people and for programs: a table on a terminal, else a JSON object a line. */
+/** Prints rows as a table on a terminal, and otherwise as one JSON object per line. */
 import { onOneLine } from "../text/one-line.ts";
 import { LineOutput } from "./output.ts";
 import { RowNews } from "./row-news.ts";
@@ -9,57 +9,64 @@ import { type Column, tableOf } from "./table.ts";
 export interface RowOptions<Row> {
   /** Prints JSON on a terminal, too. */
   readonly json: boolean;
-  /** Whether a row matters less than others. */
+  /** Whether to dim a row. */
   readonly isFaint?: (row: Row) => boolean;
-  /** The member that tells rows apart. With it, programs get only what has changed, and what has gone. */
+  /**
+   * The member that identifies a row. If given, JSON output has only the rows that changed or are
+   * gone.
+   */
   readonly key?: keyof Row & string;
 }
 
-/** At least as many rows as a screen has that does not report its size. */
+/** The number of rows to lay out at least, for terminals that do not report their size. */
 const shownMin = 24;
 
-/** The rows themselves are what programs get, so their members need names that last. */
+/** JSON output is the rows themselves, so their member names must stay stable. */
 export class RowOutput<Row extends object> {
-  /** The shell for reporting errors, which do not disturb the table there. */
+  /** The shell to report errors on: its standard error does not disturb the table. */
   readonly shell: Shell;
   readonly #columns: readonly Column<Row>[];
   readonly #options: RowOptions<Row>;
   readonly #output: LineOutput;
   readonly #screen: Screen | undefined;
-  readonly #news: RowNews<Row> | undefined;
+  readonly #changes: RowNews<Row> | undefined;
   #isBehind = false;
 
   constructor(columns: readonly Column<Row>[], options: RowOptions<Row>, shell: Shell) {
     this.#columns = columns;
     this.#options = options;
     this.#output = new LineOutput(shell.stdout);
-    if (options.key !== undefined) this.#news = new RowNews(options.key);
+    if (options.key !== undefined) this.#changes = new RowNews(options.key);
     if (shell.stdout.isTTY === true && !options.json) this.#screen = new Screen(shell);
     const { stdin, stdout, env, interruption } = shell;
     const stderr = this.#screen?.stderr ?? shell.stderr;
     this.shell = { stdin, stdout, stderr, env, interruption };
   }
 
-  /** Whether a program has not read yet what it got. Wait then: it needs only the latest rows. */
+  /** Whether the reader lags behind. Skip updates meanwhile: it needs only the latest rows. */
   get isBehind(): boolean {
     return this.#isBehind;
   }
 
-  /** Whether the next rows can take the place of these. */
+  /** Whether the next rows can overwrite the current ones. */
   get canReplace(): boolean {
     return this.#screen?.canReplace === true;
   }
 
-  /** As `LineOutput.readerGone`. */
+  /** See `LineOutput.readerGone`. */
   get readerGone(): Promise<void> {
     return this.#output.readerGone;
   }
 
-  /** Prints rows that the next ones replace, on a terminal. Programs get them all, or with a `key` the news. */
+  /**
+   * On a terminal, replaces the table. As JSON, prints all rows, or only the changes if there is a
+   * `key`.
+   */
   update(rows: readonly Row[]): void {
     if (this.#screen === undefined) this.#printJson(rows);
     else {
-      // There may be thousands, which take long to lay out. The screen counts those that it has no room for.
+      // Laying out thousands of rows is slow. Empty placeholders suffice for those that the screen
+      // only counts.
       const shown = rows.slice(0, Math.max(shownMin, this.shell.stdout.rows ?? 0));
       const others = new Array<string>(rows.length - shown.length).fill("");
       this.#screen.replace([...this.#linesOf(shown, this.#screen), ...others]);
@@ -68,7 +75,7 @@ export class RowOutput<Row extends object> {
 
   /**
    * Prints the last rows, and resolves when everything is written.
-   * @throws {TransportError} (rejects) if it cannot be.
+   * @throws {TransportError} (rejects) if the output cannot be written.
    */
   async finish(rows: readonly Row[]): Promise<void> {
     if (this.#screen === undefined) this.#printJson(rows);
@@ -82,7 +89,7 @@ export class RowOutput<Row extends object> {
   }
 
   #printJson(rows: readonly Row[]): void {
-    const lines = this.#news?.take(rows) ?? rows.map((row) => JSON.stringify(row));
+    const lines = this.#changes?.take(rows) ?? rows.map((row) => JSON.stringify(row));
     let caughtUp: Promise<void> | undefined;
     for (const line of lines) caughtUp = this.#output.write(onOneLine(line));
     if (caughtUp === undefined) return;

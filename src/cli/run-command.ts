@@ -1,4 +1,7 @@
-/** Runs a command for a request. The request reaches it only as input, never in its arguments. */
+/**
+ * Runs the command of `plexo answer` for one request. The request goes to its standard input, never
+ * into its arguments.
+ */
 import {
   type ChildProcess,
   type ChildProcessWithoutNullStreams,
@@ -14,20 +17,20 @@ import { batchLineOf, findBatchFile } from "./batch-file.ts";
 
 export interface RunOptions {
   readonly input: string;
-  /** Ends it. */
+  /** Kills the command. */
   readonly signal: AbortSignal;
-  /** Gets what it says on its standard error. */
+  /** Receives the command's standard error. */
   readonly stderr: Writable;
 }
 
-/** Nobody expects a longer answer. */
+/** The longest accepted reply. */
 const outputBytesMax = 64 * 1024 * 1024;
-/** The asker gets this much of the end of its standard error. */
+/** The requester gets this much of the end of the command's standard error. */
 const errorLengthMax = 500;
 
 /**
- * Resolves with its standard output. @throws {AnswerError} if it fails, with the end of its standard
- * error.
+ * Resolves with the command's standard output.
+ * @throws {AnswerError} if the command fails; the message has the end of its standard error.
  */
 export async function runCommand(
   [file = "", ...args]: readonly string[],
@@ -35,7 +38,7 @@ export async function runCommand(
 ): Promise<string> {
   const child = await start(file, args);
   const chunks: Buffer[] = [];
-  let [byteCount, lastWords] = [0, ""];
+  let [byteCount, errorTail] = [0, ""];
   const overflow = new AbortController();
   child.stdout.on("data", (chunk: Buffer) => {
     byteCount += chunk.length;
@@ -47,21 +50,24 @@ export async function runCommand(
   });
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     stderr.write(text);
-    lastWords = (lastWords + text).slice(-errorLengthMax);
+    errorTail = (errorTail + text).slice(-errorLengthMax);
   });
   // A command may end without reading the request.
   child.stdin.on("error", () => {});
   child.stdin.end(input);
-  const end = await endOf(child, [signal, overflow.signal]);
+  const end = await waitForExit(child, [signal, overflow.signal]);
   if (byteCount > outputBytesMax) {
     throw new AnswerError(`${file} has printed more than ${outputBytesMax} bytes`);
   }
   if (end === 0) return Buffer.concat(chunks).toString();
-  const words = lastWords.trim();
+  const words = errorTail.trim();
   throw new AnswerError(`${file} ended with ${end}${words === "" ? "" : `: ${words}`}`);
 }
 
-/** @throws {AnswerError} if it cannot be started. Node throws some of the causes, and emits others. */
+/**
+ * @throws {AnswerError} if the command cannot be started. Node throws some such errors, and emits
+ *   others.
+ */
 async function start(
   file: string,
   args: readonly string[],
@@ -85,8 +91,11 @@ function spawnBatchFile(path: string, args: readonly string[]): ChildProcessWith
   });
 }
 
-/** The exit code, or the signal that ended it. Kills it when one of `signals` aborts. */
-async function endOf(
+/**
+ * Resolves with the exit code, or the signal that ended the child. Kills the child when one of
+ * `signals` aborts.
+ */
+async function waitForExit(
   child: ChildProcess,
   signals: readonly AbortSignal[],
 ): Promise<number | string> {
@@ -95,10 +104,10 @@ async function endOf(
     return await new Promise((resolve) => {
       abort = () => {
         kill(child);
-        // Nobody waits for its output any more.
+        // The output is no longer needed, so do not wait for it.
         resolve("SIGTERM");
       };
-      // After the start, an error only means that it could not be killed.
+      // After the start, an error only means that the child could not be killed.
       child.on("error", () => {});
       child.once("close", (code, signalName) => resolve(code ?? signalName ?? "no exit code"));
       for (const signal of signals) signal.addEventListener("abort", abort);
@@ -109,7 +118,9 @@ async function endOf(
   }
 }
 
-/** On Windows it also kills what the command has started: the child of a batch file does the work. */
+/**
+ * On Windows this kills the whole process tree, because the child of a batch file does the work.
+ */
 function kill(child: ChildProcess): void {
   // The id of a process that has exited may belong to another one.
   if (process.platform !== "win32" || child.exitCode !== null) child.kill();
@@ -119,7 +130,7 @@ function kill(child: ChildProcess): void {
   }
 }
 
-/** By its whole path, because Windows would look in the current folder first. */
+/** Returns the full path, because Windows would search the current folder first. */
 function systemProgram(name: string): string {
   return join(process.env["SystemRoot"] ?? "C:\\Windows", "System32", name);
 }

@@ -1,4 +1,4 @@
-/** Screen: lines on a terminal that are replaced by newer ones, while errors appear above them. */
+/** A region of a terminal that is redrawn in place, while errors appear above it. */
 import { Writable } from "node:stream";
 import type { Shell } from "./shell.ts";
 import { widthOf } from "./table.ts";
@@ -7,7 +7,7 @@ import { widthOf } from "./table.ts";
 const sizeDefault = { columns: 80, rows: 24 } as const;
 
 export class Screen {
-  /** For errors, in place of that of the shell. */
+  /** Use this instead of the shell's standard error: it prints above the region. */
   readonly stderr: Writable;
   readonly #shell: Shell;
   #lines: readonly string[] = [];
@@ -34,7 +34,7 @@ export class Screen {
     return !this.#isDumb && !this.#shell.env["NO_COLOR"];
   }
 
-  /** Whether new lines take the place of those before, rather than follow them. */
+  /** Whether new lines overwrite the previous ones, rather than follow them. */
   get canReplace(): boolean {
     return !this.#isDumb;
   }
@@ -44,7 +44,7 @@ export class Screen {
     return this.#shell.env["TERM"] === "dumb";
   }
 
-  /** Shows `lines`, as far as there is room, in place of those before. Each may contain others. */
+  /** Replaces the previous lines with as many of `lines` as fit. A line may contain line breaks. */
   replace(lines: readonly string[]): void {
     const rowsMax = (this.#shell.stdout.rows || sizeDefault.rows) - 1;
     let shown = lines;
@@ -56,7 +56,7 @@ export class Screen {
     this.#lines = shown;
   }
 
-  /** Shows all `lines` in place of those before, and leaves them there. */
+  /** Replaces the previous lines with all `lines`, and leaves those on the terminal. */
   finish(lines: readonly string[]): void {
     this.#write(lines);
     this.#lines = [];
@@ -67,7 +67,9 @@ export class Screen {
     if (text !== "") this.#shell.stdout.write(text);
   }
 
-  /** Moves to the first line shown, and erases everything from there on. */
+  /**
+   * The escape sequence that moves to the first line shown, and erases everything from there on.
+   */
   get #erasure(): string {
     if (this.#lines.length === 0 || this.#isDumb) return "";
     const rows = this.#lines.reduce((sum, line) => sum + this.#rowsOf(line), 0);
@@ -84,7 +86,10 @@ export class Screen {
     return end === -1 ? lines.length : end;
   }
 
-  /** A long line takes several, and so do others in a terminal that has become narrower. */
+  /**
+   * How many terminal rows a line takes. It wraps if it is long, or if the terminal has become
+   * narrower.
+   */
   #rowsOf(line: string): number {
     const rowsOfPart = (part: string): number => {
       return Math.max(1, Math.ceil(widthOf(part) / this.columns));

@@ -16,7 +16,7 @@ import { chooseVia, joinAll } from "./via.ts";
 export interface SendOptions {
   /** The messages; if there are none, the lines of standard input are sent. */
   readonly messages: readonly string[];
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
   /** How long to wait for a receiver; 0 for no wait. */
   readonly waitMs: number;
@@ -30,17 +30,16 @@ const connectGraceMs = 1_000;
 /** Over multicast it takes more than a second to learn that a receiver does not describe itself. */
 const multicastLookMs = 400;
 /**
- * A receiver that was there may be slow, so it gets at least this much time, even if `--wait` is
- * shorter.
+ * The least time that a known receiver gets, even if `--wait` is shorter, because it may be slow.
  */
-const patienceMsMin = 10_000;
+const timeoutMsMin = 10_000;
 
 /**
- * Sends until the input ends, then waits for messages under way.
+ * Sends until the input ends, then waits for the messages in flight.
  * @returns The exit code; not 0 if messages were lost, or every subscriber refused one. Both are
  *   reported.
- * @throws {UsageError} if the topic, a URL or an argument is malformed, a URL accepts no messages, or
- *   messages of the topic's codec cannot be typed in. Nothing is sent then.
+ * @throws {UsageError} if the topic, a URL or an argument is malformed, a URL cannot send, or
+ *   messages of the topic's codec cannot be entered as text. Nothing is sent then.
  * @throws {CodecError} if a line cannot be encoded. Earlier lines are sent. Also if no announced
  *   schema can encode an argument. Nothing is sent then.
  * @throws {TransportError} if a transport cannot be opened, there is no receiver in time, or it accepts
@@ -49,27 +48,27 @@ const patienceMsMin = 10_000;
 export async function send(topic: string, options: SendOptions, shell: Shell): Promise<number> {
   checkNoPattern(topic);
   const readPayload = await payloadReaderOf(topic, schemaCodecNames);
-  const isTyped = options.messages.length > 0;
+  const hasArguments = options.messages.length > 0;
   const given = inputOfArguments(options.messages, readPayload);
   const via = chooseVia(options.via, shell.env);
   for (const url of via) checkSends(url);
-  const patienceMs = Math.max(options.waitMs, patienceMsMin);
-  const patience = { sendTimeoutMs: patienceMs, lingerMs: patienceMs };
+  const sendTimeoutMs = Math.max(options.waitMs, timeoutMsMin);
+  const timeouts = { sendTimeoutMs, lingerMs: sendTimeoutMs };
   // Otherwise a publisher would drop messages for a slow subscriber.
-  const transport = { ...patience, queue: { policy: "block" } } as const;
-  const plexus = new Plexus({ name: "plexo send", ...patience });
-  const tellNoMore = tellIncidents(plexus, shell, options);
+  const transport = { ...timeouts, queue: { policy: "block" } } as const;
+  const plexus = new Plexus({ name: "plexo send", ...timeouts });
+  const stopReports = tellIncidents(plexus, shell, options);
   const sender = new Sender(plexus, topic, options, shell);
   let loss: string | undefined;
   try {
-    // Before the transports are opened, so that a malformed topic opens none.
+    // Check the topic before the transports open, so that a malformed topic opens none.
     await plexus.adapt(topic);
-    for (const ganglion of await joinAll(plexus, via, transport)) sender.attend(ganglion);
-    if (!isTyped && shell.stdin.isTTY === true && !options.quiet) {
+    for (const ganglion of await joinAll(plexus, via, transport)) sender.watchReceivers(ganglion);
+    if (!hasArguments && shell.stdin.isTTY === true && !options.quiet) {
       const keys = process.platform === "win32" ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
       tell(shell, `each line is sent as one message of ${topic}; ${keys} the input`);
     }
-    if (isTyped) await sender.send(given);
+    if (hasArguments) await sender.send(given);
     else {
       for await (const line of inputOfLines(shell.stdin, readPayload, shell.interruption)) {
         await sender.send([line]);
@@ -77,9 +76,9 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
     }
   } finally {
     sender.endChecks();
-    await sender.leaveUnattended();
+    await sender.closeUnusedTransports();
     await plexus.close();
-    tellNoMore();
+    stopReports();
     loss = sender.loss;
     if (loss !== undefined) tell(shell, loss);
   }
@@ -109,14 +108,14 @@ class Sender {
   readonly #topic: string;
   readonly #options: SendOptions;
   readonly #interruption: AbortSignal;
-  readonly #attendances: Attendance[] = [];
-  readonly #audience: Audience;
+  readonly #receiverWatches: Attendance[] = [];
+  readonly #subscribers: Audience;
   /** Whether messages are given as JSON, and encoded by an announced schema. */
   readonly #isBySchema: boolean;
   readonly #refusals: Refusals | undefined;
   /**
-   * A receiver was there, or that cannot be known. The transports may notice it later than the
-   * plexus.
+   * True once a receiver has appeared, or if receivers cannot be counted. The transports may notice
+   * a receiver later than the plexus.
    */
   #hasReceiver = false;
   #sent = 0;
@@ -126,20 +125,20 @@ class Sender {
     this.#topic = topic;
     this.#options = options;
     this.#interruption = shell.interruption;
-    this.#audience = new Audience(plexus, topic, shell.interruption);
+    this.#subscribers = new Audience(plexus, topic, shell.interruption);
     const codecName = codecNameOf(topic);
     this.#isBySchema = needsSchema(codecName);
     const isChecked = options.check && isCheckable(codecName);
-    this.#refusals = isChecked ? new Refusals(this.#audience, shell, options) : undefined;
+    this.#refusals = isChecked ? new Refusals(this.#subscribers, shell, options) : undefined;
   }
 
-  /** Looks for receivers on `ganglion`, too. */
-  attend(ganglion: Ganglion): void {
-    this.#attendances.push(new Attendance(ganglion, this.#topic));
+  /** Adds `ganglion` to the transports that are watched for receivers. */
+  watchReceivers(ganglion: Ganglion): void {
+    this.#receiverWatches.push(new Attendance(ganglion, this.#topic));
   }
 
-  get #isAttended(): boolean {
-    return this.#hasReceiver || this.#attendances.some((each) => each.isAttended);
+  get #hasAnyReceiver(): boolean {
+    return this.#hasReceiver || this.#receiverWatches.some((each) => each.isAttended);
   }
 
   /** True if every subscriber has refused one of the messages. */
@@ -149,22 +148,23 @@ class Sender {
 
   /**
    * Encodes all messages, and then sends them.
-   * @throws {CodecError} if one needs a schema, and fits none. @throws {UsageError} if there is none.
+   * @throws {CodecError} if a message needs a schema and fits none. @throws {UsageError} if there
+   *   is no schema.
    * @throws {TransportError} if there is no receiver in time, or no room in a queue.
    */
   async send(messages: readonly Message[]): Promise<void> {
-    const audience = this.#audience;
+    const audience = this.#subscribers;
     const isBySchema = this.#isBySchema;
     const refusals = this.#refusals;
     let payloads: readonly Uint8Array[] | undefined;
     for (const [index, message] of messages.entries()) {
       const { place } = message;
       this.#interruption.throwIfAborted();
-      // Before each message, because a publisher stores nothing for an absent subscriber.
+      // Wait before each message, because a publisher stores nothing for an absent subscriber.
       if (this.#options.waitMs > 0) await this.#awaitReceiver(place);
-      // After the wait, so that the receiver is among the programs that are asked.
-      const needsLook = this.#sent === 0 && (isBySchema || refusals !== undefined);
-      if (needsLook) await audience.look(this.#lookMs);
+      // Discover after the wait, so that the query reaches the receiver.
+      const needsDiscovery = this.#sent === 0 && (isBySchema || refusals !== undefined);
+      if (needsDiscovery) await audience.look(this.#discoveryMs);
       if (isBySchema) payloads ??= await audience.encode(messages);
       const payload = payloads?.[index] ?? message.payload;
       const transmit = (): Promise<void> => this.#transmit(place, payload);
@@ -173,8 +173,8 @@ class Sender {
   }
 
   /** How long the first message waits for receivers to describe themselves; undefined for the default. */
-  get #lookMs(): number | undefined {
-    const hasMulticast = this.#attendances.some(({ ganglion }) =>
+  get #discoveryMs(): number | undefined {
+    const hasMulticast = this.#receiverWatches.some(({ ganglion }) =>
       ganglion.name.startsWith("multicast:"),
     );
     if (hasMulticast) return multicastLookMs;
@@ -183,19 +183,20 @@ class Sender {
 
   endChecks(): void {
     this.#refusals?.end();
-    this.#audience.close();
+    this.#subscribers.close();
   }
 
   async #transmit(place: string, payload: Uint8Array): Promise<void> {
     this.#sent += 1;
     const signal = this.#interruption;
-    // Without a receiver, no place in a queue will become free.
-    const isPatient = this.#options.waitMs > 0 || this.#isAttended;
-    const options = isPatient ? { signal } : { signal, timeoutMs: connectGraceMs };
+    // Without a receiver, a full queue never drains.
+    const mayWait = this.#options.waitMs > 0 || this.#hasAnyReceiver;
+    const options = mayWait ? { signal } : { signal, timeoutMs: connectGraceMs };
     try {
       await this.#plexus.transmitRaw(this.#topic, payload, options);
     } catch (cause) {
-      // A subscriber has left. Its waiting messages are counted, and there may be others.
+      // A subscriber has left. Its queued messages are counted as lost, and other subscribers may
+      // remain.
       if (cause instanceof ClosedError) return;
       if (!(cause instanceof TransportError)) throw cause;
       throw new TransportError(`${place}: ${cause.message}`, {
@@ -206,28 +207,28 @@ class Sender {
   }
 
   /**
-   * If no receiver was required, closes the transports that have none, whose messages would wait in
+   * With `--wait 0`, closes the transports that have no receiver, whose messages would wait in
    * vain.
    */
-  async leaveUnattended(): Promise<void> {
+  async closeUnusedTransports(): Promise<void> {
     if (this.#options.waitMs > 0 || this.#sent === 0) return;
     await Promise.all(
-      this.#attendances.map(async (each) => {
-        const isAttended = await each.isAttendedWithin(connectGraceMs);
-        if (!isAttended) await each.ganglion.close({ lingerMs: 0 });
+      this.#receiverWatches.map(async (each) => {
+        const hasReceiver = await each.isAttendedWithin(connectGraceMs);
+        if (!hasReceiver) await each.ganglion.close({ lingerMs: 0 });
       }),
     );
   }
 
   /** Describes the lost messages; undefined if there are none. Read it after everything is closed. */
   get loss(): string | undefined {
-    if (this.#sent > 0 && !this.#isAttended) {
+    if (this.#sent > 0 && !this.#hasAnyReceiver) {
       return (
         `messages that were not sent: ${this.#sent}; there was no receiver for ` +
         `${this.#topic}; start one, or raise --wait${this.#interfaceHint}`
       );
     }
-    const stats = this.#attendances.map(({ ganglion }) => ganglion.stats());
+    const stats = this.#receiverWatches.map(({ ganglion }) => ganglion.stats());
     const loss = describeLoss(stats, this.#topic);
     return loss && `${loss}; the receiver was away or too slow, or refused the connection`;
   }
@@ -235,7 +236,7 @@ class Sender {
   /** @throws {TransportError} if no receiver comes in time. @throws {Interruption} */
   async #awaitReceiver(place: string): Promise<void> {
     const isFirst = this.#sent === 0;
-    const waitMs = isFirst ? this.#options.waitMs : Math.max(this.#options.waitMs, patienceMsMin);
+    const waitMs = isFirst ? this.#options.waitMs : Math.max(this.#options.waitMs, timeoutMsMin);
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_resolve, reject) => {
       timer = setTimeout(() => reject(this.#noReceiver(place, waitMs)), waitMs);
@@ -244,7 +245,7 @@ class Sender {
     const ready = this.#plexus
       .ready(this.#topic, { receivers: 1, watchers: true, signal })
       .catch((cause: unknown) => {
-        // This error means that the transport cannot know its receivers, so there may be some.
+        // A `UsageError` means that the transport cannot count its receivers, so there may be some.
         if (!(cause instanceof UsageError)) throw cause;
       });
     try {
@@ -265,9 +266,12 @@ class Sender {
     );
   }
 
-  /** Empty without multicast, which does not pass from one interface of a machine to another. */
+  /**
+   * A hint for transports that, like multicast, do not pass between the interfaces of a machine;
+   * else empty.
+   */
   get #interfaceHint(): string {
-    const interfaces = this.#attendances.flatMap(
+    const interfaces = this.#receiverWatches.flatMap(
       ({ ganglion }) => /^multicast:.*\?interface=(.+)$/.exec(ganglion.name)?.[1] ?? [],
     );
     if (interfaces.length === 0) return "";

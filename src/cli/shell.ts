@@ -1,4 +1,4 @@
-/** Shell: the parts of the process that a command uses, so that tests can replace them. */
+/** The parts of the process that a command uses, as an interface that tests can replace. */
 import type { Readable, Writable } from "node:stream";
 import { onOneLine } from "../text/one-line.ts";
 
@@ -19,7 +19,7 @@ export interface Shell {
 /** The exit codes of commands. */
 export const exitCodes = { done: 0, failed: 1, usage: 2 } as const;
 
-/** The end of a command by a signal. */
+/** The error for a command that a signal has interrupted. */
 export class Interruption extends Error {
   /** As in shells: 128 plus the signal's number. */
   readonly exitCode: number;

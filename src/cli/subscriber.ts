@@ -1,8 +1,13 @@
-/** Subscriber: what `send` expects of one subscriber, and what its counters say about a message. */
+/**
+ * Infers from one subscriber's counters whether it refused a message of `plexo send`, and predicts
+ * that for later messages.
+ */
 import type { TypeListener } from "plexo/network";
 import type { Misfit } from "./json-check.ts";
 
-/** `partly`: one callback of the program refused the message, and another may have received it. */
+/**
+ * `partly`: one callback of the subscriber refused the message, and another may have received it.
+ */
 export type Verdict = "refused" | "partly" | "accepted" | "unknown";
 
 /** Programs report their counters twice a second. */
@@ -11,18 +16,18 @@ const countersMs = 600;
 const verdictMsMax = 5_000;
 /** plexo 0.2 reports further undecodable messages only after ten seconds or more. */
 const promptRefusalsMax = 20;
-/** Each wait for a verdict delays the input. */
+/** Limits the waits for verdicts, because each delays the input. */
 const waitsMax = 8;
 
 export class Subscriber {
-  /** False once its schema has turned out to be unusable. */
+  /** False once the subscriber's schema has turned out to be unusable. */
   isChecked = true;
-  /** The counters that it will report after the messages so far. */
+  /** The counters that the subscriber is expected to report after the messages so far. */
   #deliveredCount: number;
   #refusedCount: number;
-  /** Rules of its schema that it does not enforce, or for which that is not known. */
+  /** Schema rules that the subscriber does not enforce, or is not known to enforce. */
   readonly #ignored = new Set<string>();
-  /** By the rules that a message violated. */
+  /** Earlier verdicts, keyed by the rules that the message violated. */
   readonly #refusals = new Map<string, Verdict>();
   #waitCount = 0;
   /** When, in the current wait, a refusal was first seen. */
@@ -33,12 +38,15 @@ export class Subscriber {
     this.#refusedCount = refusedCount;
   }
 
-  /** The misfits for which it may refuse a message. */
+  /** The schema violations for which the subscriber may refuse a message. */
   relevant(misfits: readonly Misfit[]): readonly Misfit[] {
     return misfits.filter((each) => !this.#ignored.has(ruleOf(each)));
   }
 
-  /** The verdict on a message with these misfits; undefined if it is worth a wait. */
+  /**
+   * The predicted verdict on a message with these violations; undefined if the caller should wait
+   * for one.
+   */
   expected(misfits: readonly Misfit[]): Verdict | undefined {
     if (misfits.length === 0) return "accepted";
     return (
@@ -46,7 +54,10 @@ export class Subscriber {
     );
   }
 
-  /** Call it before a message whose verdict is awaited: other senders change the counters, too. */
+  /**
+   * Call this before sending a message whose verdict is awaited: other senders change the counters
+   * too.
+   */
   catchUp({ deliveredCount }: TypeListener, refusedCount: number): void {
     this.#deliveredCount = Math.max(this.#deliveredCount, deliveredCount);
     this.#refusedCount = Math.max(this.#refusedCount, refusedCount);
@@ -61,7 +72,7 @@ export class Subscriber {
   ): Verdict | undefined {
     const isDelivered = listener.deliveredCount > this.#deliveredCount;
     if (refusedCount > this.#refusedCount) {
-      // The refusal may be of another sender's message.
+      // The subscriber may have refused another sender's message.
       const isDoubt = misfits.every((each) => each.isDoubt);
       if (listener.reactantCount === 1 && !isDoubt) return "refused";
       if (isDelivered) return isDoubt ? "unknown" : "partly";
@@ -69,7 +80,7 @@ export class Subscriber {
       return elapsedMs < this.#refusedAtMs + 2 * countersMs ? undefined : "refused";
     }
     const mayBeSilent = refusedCount >= promptRefusalsMax;
-    // The call may be for a message of another sender, so a refusal gets time to arrive.
+    // The delivered message may be another sender's, so give a refusal time to arrive.
     if (isDelivered) {
       if (elapsedMs < countersMs) return undefined;
       const hasOthers = listener.deliveredCount > this.#deliveredCount + listener.reactantCount;
@@ -78,7 +89,7 @@ export class Subscriber {
     return elapsedMs < verdictMsMax ? undefined : "unknown";
   }
 
-  /** Remembers an awaited verdict for later messages with the same misfits. */
+  /** Remembers an awaited verdict for later messages with the same violations. */
   learn(misfits: readonly Misfit[], verdict: Verdict): void {
     this.#waitCount += 1;
     this.#refusedAtMs = undefined;
@@ -92,7 +103,10 @@ export class Subscriber {
   }
 }
 
-/** The items of an array usually share their rules. */
+/**
+ * Identifies the violated rule. Ignores array indexes, because the items of an array usually share
+ * their rules.
+ */
 function ruleOf({ pointer, reason }: Misfit): string {
   return `${pointer.replace(/\/\d+(?=\/|$)/g, "/*")} ${reason}`;
 }

@@ -1,55 +1,58 @@
-/** Table: rows in aligned columns that fit a terminal. */
+/** Lays out rows in aligned columns that fit a terminal. */
 import measure from "fast-string-truncated-width";
 import { onOneLine } from "../text/one-line.ts";
 
 export interface Column<Row> {
   readonly title: string;
   /**
-   * What a person sees of a row; of a list as much as there is room for, and how many more there are.
-   * Control characters in it are shown, not sent to the terminal.
+   * The text of this column for a row. A list shows as many items as fit, and the number of the
+   * rest. Control characters are escaped, not sent to the terminal.
    */
   readonly cell: (row: Row) => Cell;
-  /** Numbers are aligned right, and never cut: a part of one would mislead. */
+  /** Numbers are aligned right, and never truncated, which would mislead. */
   readonly isNumber?: boolean;
-  /** Left out of a narrow terminal, the last such column first. */
+  /** Omitted on a narrow terminal, the last such column first. */
   readonly isExtra?: boolean;
 }
 
 type Cell = string | readonly string[];
 
 export interface TableOptions<Row> {
-  /** In columns of the terminal. */
+  /** In terminal columns. */
   readonly width: number;
   readonly hasColor: boolean;
-  /** Whether a row matters less than others. */
+  /** Whether to dim a row. */
   readonly isFaint?: ((row: Row) => boolean) | undefined;
 }
 
 const space = "  ";
 
 /**
- * The rows of a table, headings first; some have several lines. The first column says what a row is about, so it stays whole: if it
- * is too wide for its column, it has a line of its own above the rest. Lists are the first to give way.
+ * Returns the rows of a table, headings first; a row may have several lines. The first column
+ * identifies a row, so it stays whole: a cell that is too wide gets a line of its own above the
+ * rest. Lists shrink first.
  */
 export function tableOf<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
   { width, hasColor, isFaint }: TableOptions<Row>,
 ): string[] {
-  const lanes = fitted(
-    columns.map((column) => laneOf(column, rows)),
+  const layouts = fitted(
+    columns.map((column) => layoutOf(column, rows)),
     width,
   );
   const styled = (line: string, style: keyof typeof styles): string =>
     hasColor ? `\u001b[${styles[style]}m${line}\u001b[0m` : line;
-  const titles = lanes.map(({ title }) => title);
+  const titles = layouts.map(({ title }) => title);
   return [
-    styled(lineOf(lanes, titles), "bold"),
+    styled(lineOf(layouts, titles), "bold"),
     ...rows.map((row, index) => {
-      const [key = "", ...cells] = lanes.map((lane) => lane.cells[index] ?? "");
-      const lines = hasRoom(lanes[0], key)
-        ? [lineOf(lanes, [key, ...cells])]
-        : [cut(textOf(key), width * keyLinesMax), lineOf(lanes, ["", ...cells])].filter(Boolean);
+      const [key = "", ...cells] = layouts.map((layout) => layout.cells[index] ?? "");
+      const lines = hasRoom(layouts[0], key)
+        ? [lineOf(layouts, [key, ...cells])]
+        : [truncate(textOf(key), width * keyLinesMax), lineOf(layouts, ["", ...cells])].filter(
+            Boolean,
+          );
       const isStyled = isFaint?.(row) === true;
       return lines.map((line) => (isStyled ? styled(line, "faint") : line)).join("\n");
     }),
@@ -58,36 +61,36 @@ export function tableOf<Row>(
 
 const styles = { bold: 1, faint: 2 } as const;
 
-/** What somebody has made up may be longer than any screen. */
+/** Limits the first cell, because a topic or name from the network can have any length. */
 const keyLinesMax = 4;
 
-/** How many columns of a terminal `text` takes: two for a Chinese character, none for what colours it. */
+/** How many terminal columns `text` takes: two for a Chinese character, none for a colour code. */
 export function widthOf(text: string): number {
   return measure(text).width;
 }
 
-/** A column with its cells. */
-interface Lane {
+/** A column with its cells and widths. */
+interface ColumnLayout {
   readonly title: string;
   readonly cells: readonly Cell[];
   readonly isNumber: boolean;
   readonly isExtra: boolean;
   readonly isList: boolean;
   readonly width: number;
-  /** Of a list, the room for the first name and the number of the others. */
+  /** For a list, the width of the first name and the count of the others. */
   readonly widthMin: number;
 }
 
-/** Rather than cut a name that is not longer, another column is left out. */
+/** An extra column is omitted rather than truncate a name up to this width. */
 const listWidthMax = 42;
-const listWidthLeast = 12;
-/** For this much room in the first column, others are left out. */
+const listWidthMin = 12;
+/** Extra columns are omitted to give the first column this width. */
 const keyWidthMin = 24;
 
-function laneOf<Row>(
+function layoutOf<Row>(
   { title, cell, isNumber = false, isExtra = false }: Column<Row>,
   rows: readonly Row[],
-): Lane {
+): ColumnLayout {
   const cells = rows.map((row) => {
     const given = cell(row);
     return typeof given === "string" ? onOneLine(given) : given.map(onOneLine);
@@ -106,45 +109,48 @@ function textOf(cell: Cell): string {
   return typeof cell === "string" ? cell : cell.join(", ");
 }
 
-function hasRoom(lane: Lane | undefined, cell: Cell): boolean {
-  return lane === undefined || widthOf(textOf(cell)) <= lane.width;
+function hasRoom(layout: ColumnLayout | undefined, cell: Cell): boolean {
+  return layout === undefined || widthOf(textOf(cell)) <= layout.width;
 }
 
-function fitted([key, ...others]: readonly Lane[], widthMax: number): readonly Lane[] {
+function fitted(
+  [key, ...others]: readonly ColumnLayout[],
+  widthMax: number,
+): readonly ColumnLayout[] {
   if (key === undefined) return [];
-  const roomBeside = (widthMinOf: (lane: Lane) => number): number =>
-    widthMax - totalOf(others.map((lane) => ({ width: widthMinOf(lane) }))) - space.length;
+  const roomBeside = (widthMinOf: (layout: ColumnLayout) => number): number =>
+    widthMax - totalOf(others.map((layout) => ({ width: widthMinOf(layout) }))) - space.length;
   const last = others.findLast(({ isExtra }) => isExtra);
   if (roomBeside(({ widthMin }) => widthMin) < Math.min(key.width, keyWidthMin) && last) {
-    return fitted([key, ...others.filter((lane) => lane !== last)], widthMax);
+    return fitted([key, ...others.filter((layout) => layout !== last)], widthMax);
   }
-  const room = roomBeside(leastOf);
+  const room = roomBeside(shrunkWidthOf);
   const widths = [key.title, ...key.cells.map(textOf)].map(widthOf);
   const width = Math.max(widthOf(key.title), ...widths.filter((each) => each <= room));
   const rest = widthMax - width - space.length;
-  return [{ ...key, width }, ...narrowed(narrowed(others, rest, leastOf), rest, () => 1)];
+  return [{ ...key, width }, ...narrowed(narrowed(others, rest, shrunkWidthOf), rest, () => 1)];
 }
 
-/** To this width a column is made narrower, rather than that a topic needs a line of its own. */
-function leastOf({ title, width, widthMin, isList }: Lane): number {
-  return isList ? Math.min(widthMin, Math.max(widthOf(title), listWidthLeast)) : width;
+/** The width to which a column shrinks before the first cell gets a line of its own. */
+function shrunkWidthOf({ title, width, widthMin, isList }: ColumnLayout): number {
+  return isList ? Math.min(widthMin, Math.max(widthOf(title), listWidthMin)) : width;
 }
 
 /**
- * Takes from the widest column that may give way, again and again, until all fit or none may. Numbers may
- * not.
+ * Repeatedly shrinks the widest column, until all fit or none can shrink. Number columns never
+ * shrink.
  */
 function narrowed(
-  lanes: readonly Lane[],
+  layouts: readonly ColumnLayout[],
   widthMax: number,
-  widthMinOf: (lane: Lane) => number,
-): readonly Lane[] {
+  widthMinOf: (layout: ColumnLayout) => number,
+): readonly ColumnLayout[] {
   const capped = (width: number): number => Math.max(1, Math.min(width, widthMax));
-  const narrower = lanes.map((lane) => {
-    return { ...lane, width: lane.isNumber ? lane.width : capped(lane.width) };
+  const narrower = layouts.map((layout) => {
+    return { ...layout, width: layout.isNumber ? layout.width : capped(layout.width) };
   });
   while (totalOf(narrower) > widthMax) {
-    const able = narrower.filter((lane) => !lane.isNumber && lane.width > widthMinOf(lane));
+    const able = narrower.filter((layout) => !layout.isNumber && layout.width > widthMinOf(layout));
     const [first, ...others] = able;
     if (first === undefined) break;
     others.reduce((widest, each) => (each.width > widest.width ? each : widest), first).width -= 1;
@@ -152,25 +158,25 @@ function narrowed(
   return narrower;
 }
 
-function totalOf(lanes: readonly { readonly width: number }[]): number {
-  return lanes.reduce((sum, { width }) => sum + width, space.length * (lanes.length - 1));
+function totalOf(layouts: readonly { readonly width: number }[]): number {
+  return layouts.reduce((sum, { width }) => sum + width, space.length * (layouts.length - 1));
 }
 
-function lineOf(lanes: readonly Lane[], cells: readonly Cell[]): string {
-  return lanes
-    .map((lane, index) => aligned(cells[index] ?? "", lane))
+function lineOf(layouts: readonly ColumnLayout[], cells: readonly Cell[]): string {
+  return layouts
+    .map((layout, index) => aligned(cells[index] ?? "", layout))
     .join(space)
     .trimEnd();
 }
 
-function aligned(cell: Cell, { width, isNumber }: Lane): string {
+function aligned(cell: Cell, { width, isNumber }: ColumnLayout): string {
   const text = typeof cell === "string" ? cell : listWithin(cell, width);
-  const fitting = isNumber ? text : cut(text, width);
+  const fitting = isNumber ? text : truncate(text, width);
   const padding = " ".repeat(Math.max(0, width - widthOf(fitting)));
   return isNumber ? padding + fitting : fitting + padding;
 }
 
-/** As many names as have room, and how many there are besides: `cellar, hall +37`. */
+/** As many names as fit, and the number of the rest: `cellar, hall +37`. */
 function listWithin(names: readonly string[], width: number): string {
   for (let count = Math.min(names.length, width); count > 0; count -= 1) {
     const text = names.slice(0, count).join(", ") + restAfter(count, names);
@@ -178,7 +184,7 @@ function listWithin(names: readonly string[], width: number): string {
   }
   const [first = "-"] = names;
   const rest = restAfter(1, names);
-  return cut(first, Math.max(1, width - rest.length)) + rest;
+  return truncate(first, Math.max(1, width - rest.length)) + rest;
 }
 
 function firstOf(names: readonly string[]): string {
@@ -189,9 +195,9 @@ function restAfter(count: number, { length }: readonly string[]): string {
   return length > count ? ` +${length - count}` : "";
 }
 
-function cut(text: string, width: number): string {
+function truncate(text: string, width: number): string {
   if (widthOf(text) <= width) return text;
-  // More than that at each end is never shown.
+  // Slice first, because no more than this is ever shown at either end.
   const end = text.slice(-width * unitsPerColumnMax);
   const tail = charactersWithin(charactersOf(end).reverse(), Math.floor((width - 1) / 2)).reverse();
   const start = text.slice(0, width * unitsPerColumnMax);
@@ -199,12 +205,15 @@ function cut(text: string, width: number): string {
   return `${head.join("")}…${tail.join("")}`;
 }
 
-/** Letters can carry marks, and an emoji consists of several. */
+/**
+ * The most UTF-16 code units per column: letters can carry marks, and an emoji has several code
+ * points.
+ */
 const unitsPerColumnMax = 10;
 
-/** What a reader takes for one character may be several code points. */
+/** Splits text into graphemes, each of which may be several code points. */
 function charactersOf(text: string): string[] {
-  // It takes longer to make than a whole table, and topics seldom need it.
+  // Creating a segmenter takes longer than a whole table, and topics seldom need one.
   if (/^[\x20-\x7e]*$/.test(text)) return text.split("");
   segmenter ??= new Intl.Segmenter("en");
   return Array.from(segmenter.segment(text), ({ segment }) => segment);
@@ -212,7 +221,7 @@ function charactersOf(text: string): string[] {
 
 let segmenter: Intl.Segmenter | undefined;
 
-/** The first of `characters` that have room in `width`. */
+/** The leading `characters` that fit in `width`. */
 function charactersWithin(characters: readonly string[], width: number): string[] {
   let taken = 0;
   const end = characters.findIndex((character) => {

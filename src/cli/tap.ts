@@ -1,18 +1,18 @@
-/** Tap: the subscriptions to some topics, which print their messages in the order in which they come. */
+/** Subscribes to the topics of `plexo echo`, and prints their messages in order of arrival. */
 import { ClosedError, type Impulse, type Neuron, type Plexus, type Subscription } from "plexo";
 import { type MessageFacts, printMessage } from "./message.ts";
 import type { LineOutput } from "./output.ts";
 import type { Reading, Readings } from "./readings.ts";
 
 /**
- * How many messages of each topic or pattern wait if the reader of the output is slow. As many transports
- * may wait besides.
+ * How many messages of each topic or pattern are queued if the reader of the output is slow. As
+ * many transports may be blocked in addition.
  */
 const queue = { limit: 64, policy: "block" } as const;
 
-/** If more is held back, the transports wait. */
+/** If more bytes are held back, the transports are blocked. */
 const heldBytesMax = 64 * 1024 * 1024;
-/** What a held message takes besides its payload, roughly. */
+/** The approximate overhead of a held message. */
 const heldBytesEach = 500;
 
 interface Message {
@@ -35,54 +35,55 @@ export class Tap {
   readonly full: Promise<void>;
   readonly #parts: TapParts;
   readonly #subscriptions: Subscription[] = [];
-  // Overlapping topics and patterns bring the same impulse more than once.
+  // Overlapping topics and patterns deliver the same impulse more than once.
   readonly #seen = new WeakSet<Impulse>();
-  /** Messages behind one of which it is not yet known how to read it, that one first. */
+  /** A message that waits for its schema, followed by all later messages. */
   readonly #held = new Set<Message>();
   #heldBytes = 0;
   #caughtUp: Promise<void> | undefined;
-  #taken = 0;
+  #received = 0;
   #printed = 0;
   #isClosed = false;
-  #tellFull: () => void = () => {};
+  #resolveFull: () => void = () => {};
 
   constructor(parts: TapParts) {
     this.#parts = parts;
     this.full = new Promise((resolve) => {
-      this.#tellFull = resolve;
+      this.#resolveFull = resolve;
     });
   }
 
-  /** How many messages have come. */
+  /** How many messages have arrived. */
   get taken(): number {
-    return this.#taken;
+    return this.#received;
   }
 
   get printed(): number {
     return this.#printed;
   }
 
-  /** Resolves when all messages so far are printed; undefined if they are. */
+  /** Resolves when all messages so far are printed; undefined if they already are. */
   get caughtUp(): Promise<void> | undefined {
     return this.#caughtUp;
   }
 
   add(topic: string): void {
-    const take = (bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined =>
-      this.#take(bytes, impulse);
-    this.#subscriptions.push(this.#parts.plexus.reactRaw(topic, take, { queue }));
+    const receive = (bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined =>
+      this.#receive(bytes, impulse);
+    this.#subscriptions.push(this.#parts.plexus.reactRaw(topic, receive, { queue }));
   }
 
   /**
-   * Prints what senders keep of a topic, and then goes on as `add` does.
-   * @returns How many plexuses did not answer.
+   * Prints the kept values of a topic, and then subscribes as `add` does.
+   * @returns How many plexuses did not reply.
    */
   async addKept(neuron: Neuron<Uint8Array>): Promise<number> {
     const { plexus } = this.#parts;
     const state = plexus.state(neuron);
-    // The transports do not wait meanwhile, since the answers come by them, too.
-    const take = (bytes: Uint8Array, impulse: Impulse): void => void this.#take(bytes, impulse);
-    const beginning = plexus.react(neuron, take, { kept: true });
+    // No backpressure meanwhile, because the snapshots arrive over the same transports.
+    const receive = (bytes: Uint8Array, impulse: Impulse): void =>
+      void this.#receive(bytes, impulse);
+    const snapshot = plexus.react(neuron, receive, { kept: true });
     try {
       const { missingCount } = await state.ready;
       this.add(neuron.name);
@@ -91,37 +92,35 @@ export class Tap {
       if (cause instanceof ClosedError) return 0;
       throw cause;
     } finally {
-      beginning.unsubscribe();
+      snapshot.unsubscribe();
       state.close();
     }
   }
 
-  /** Takes no more messages. */
+  /** Stops accepting messages. */
   close(): void {
     this.#isClosed = true;
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
   }
 
-  /**
-   * Returns a promise while the transports have to wait, because the reader of the output is slow.
-   */
-  #take(bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined {
-    if (this.#isClosed || this.#taken === this.#parts.count) return undefined;
+  /** Returns a promise for backpressure if the reader of the output is slow. */
+  #receive(bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined {
+    if (this.#isClosed || this.#received === this.#parts.count) return undefined;
     if (this.#seen.has(impulse)) return undefined;
     this.#seen.add(impulse);
-    this.#taken += 1;
+    this.#received += 1;
     const reading = this.#parts.readings.of(impulse);
     const arrival = new Date();
     if (this.#caughtUp === undefined && reading.ready === undefined) {
       return this.#print({ bytes, impulse, arrival, reading });
     }
     const { topic, id, sentAt, delivery } = impulse;
-    const facts = { topic, id, sentAt, delivery };
-    // The transport uses its buffer again.
-    this.#held.add({ bytes: Uint8Array.from(bytes), impulse: facts, arrival, reading });
+    const metadata = { topic, id, sentAt, delivery };
+    // Copy the bytes, because the transport reuses its buffer.
+    this.#held.add({ bytes: Uint8Array.from(bytes), impulse: metadata, arrival, reading });
     this.#heldBytes += bytes.length + heldBytesEach;
     this.#caughtUp ??= this.#catchUp();
-    // Not before, since the schema that is awaited comes by the same transports.
+    // Block only at the limit, because the awaited schema arrives over the same transports.
     return this.#heldBytes > heldBytesMax ? this.#caughtUp : undefined;
   }
 
@@ -139,7 +138,7 @@ export class Tap {
     const line = printMessage(bytes, impulse, arrival, reading.decode);
     const wait = this.#parts.output.write(line);
     this.#printed += 1;
-    if (this.#printed === this.#parts.count) this.#tellFull();
+    if (this.#printed === this.#parts.count) this.#resolveFull();
     return wait;
   }
 }

@@ -1,9 +1,12 @@
-/** Unrated: the types whose senders do not know yet how often they send, which they count for half a second. */
+/**
+ * Tracks the types whose senders have not reported a rate yet. Senders measure it for half a
+ * second.
+ */
 import type { Network } from "plexo/network";
 
 export class Unrated {
   readonly #network: Network;
-  /** Of those that were there at first; it gets shorter. */
+  /** The initial topics whose rate may still be missing. The list only shrinks. */
   readonly #topics: string[];
 
   constructor(network: Network, pattern: string) {
@@ -11,7 +14,10 @@ export class Unrated {
     this.#topics = network.matching(pattern).map(({ topic }) => topic);
   }
 
-  /** Asks only for one that was not known before, since there may be thousands, and all change together. */
+  /**
+   * Stops at the first topic without a rate and never rechecks the others: there may be thousands,
+   * and all change together.
+   */
   get isEmpty(): boolean {
     for (let topic = this.#topics.at(-1); topic !== undefined; topic = this.#topics.at(-1)) {
       const { senders = [], perSecond } = this.#network.type(topic) ?? {};

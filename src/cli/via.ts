@@ -1,4 +1,4 @@
-/** Via: the transports of a command, from its options or the environment. */
+/** Chooses and opens the transports of a command, from `--via` or the environment. */
 import { type Ganglion, type OpenOptions, openGanglion, type Plexus, UsageError } from "plexo";
 
 /** The default. It needs no address, so commands without options reach each other. */
@@ -20,8 +20,9 @@ function splitUrls(text: string): readonly string[] {
 }
 
 /**
- * Opens all `urls` and joins them to `plexus`, which closes them.
- * @throws {UsageError} if a URL is malformed. @throws {TransportError} if the system refuses.
+ * Opens all `urls` and adds them to `plexus`, which closes them.
+ * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be
+ *   opened.
  */
 export async function joinAll(
   plexus: Plexus,
@@ -57,7 +58,7 @@ export function checkHears(url: string): void {
   );
 }
 
-/** For printed text, which may be kept in a log. */
+/** Hides the credentials in a URL, because printed text may end up in a log. */
 export function withLoginHidden(url: string): string {
   return url.replace(/:\/\/.*@/, "://LOGIN@");
 }

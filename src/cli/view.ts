@@ -1,4 +1,4 @@
-/** Looks at a network for a command. */
+/** Gives a command a view of the programs and types on a network. */
 import { Plexus } from "plexo";
 import { Network } from "plexo/network";
 import { leave, placesOf } from "./hearing.ts";
@@ -9,14 +9,14 @@ import { type Shell, tell } from "./shell.ts";
 import { chooseVia } from "./via.ts";
 
 export interface ViewOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
   readonly quiet: boolean;
 }
 
 /**
- * Calls `action` when everybody has answered, with the places where that was. The command itself
- * stays hidden.
+ * Calls `action` once all programs have replied, with the network and the names of its transports.
+ * The command itself stays hidden from other programs.
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be opened.
  */
 export async function lookAtNetwork<T>(
@@ -26,7 +26,7 @@ export async function lookAtNetwork<T>(
 ): Promise<T> {
   const urls = chooseVia(via, shell.env);
   const plexus = new Plexus({ watches: "network", visibility: "hidden" });
-  const tellNoMore = tellIncidents(plexus, shell, { quiet });
+  const stopReports = tellIncidents(plexus, shell, { quiet });
   try {
     const places = placesOf(await joinToLook(plexus, urls), urls);
     const network = new Network(plexus);
@@ -42,12 +42,12 @@ export async function lookAtNetwork<T>(
     }
     return await action(network, places);
   } finally {
-    tellNoMore();
+    stopReports();
     await leave(plexus);
   }
 }
 
-/** Says that nothing was found, and why that may be. */
+/** Reports that nothing was found, and a possible reason. */
 export function tellNothing(what: string, places: string, shell: Shell): void {
   tell(shell, `${what} at ${places}; programs with plexo 0.1 cannot be seen`);
 }

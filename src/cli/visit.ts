@@ -1,4 +1,4 @@
-/** Visit: connects to a program by the URL and the key file that the program has itself. */
+/** Connects to a listening program with that program's own URL and CURVE key file. */
 import { type Ganglion, openGanglion, UsageError } from "plexo";
 import type { CurveOptions } from "plexo/curve";
 import { segment } from "./hearing.ts";
@@ -14,43 +14,47 @@ export interface Host {
 }
 
 /**
- * Opens the URL of a program that listens. Where that names a key file, it is probably that of the program,
- * in which the server's key is not called so.
- * @throws {UsageError} if a URL is malformed, or the program does not admit whoever has its own keys.
+ * Connects to a program that listens. A key file in the URL is probably the program's own, which
+ * has the server's public key as its own key rather than in a `server` line.
+ * @throws {UsageError} if a URL is malformed, or the program does not admit a client that uses the
+ *   program's own keys.
  */
 export async function visit({ url, peersUrl, address }: Host): Promise<Ganglion> {
   const file = new URLSearchParams(url.split("?")[1]).get("curve");
   if (file === null || file === "") return await openGanglion(url, { segment });
-  // Loaded here, because few looks need keys.
+  // Loaded lazily, because most URLs have no keys.
   const { curve, readCurveFile } = await import("plexo/curve");
   const options = await readCurveFile(file);
-  const visitor = asVisitor(options, address);
-  if (visitor !== undefined) {
+  const client = asClient(options, address);
+  if (client !== undefined) {
     return await openGanglion(withoutParameter(url, "curve"), {
       segment,
-      curve: await curve(visitor),
+      curve: await curve(client),
     });
   }
-  // They admit it, and pass on what the program says.
+  // The program's peers admit its key, and forward its description.
   if (peersUrl !== undefined) return await openGanglion(peersUrl, { segment });
   if (options.servers?.["*"] !== undefined) return await openGanglion(url, { segment });
-  throw refusal(file, options, { url, address });
+  throw notAdmittedError(file, options, { url, address });
 }
 
 /**
- * The keys with which the owner of a key file admits a visitor. It is the server there, and so its public
- * key is the server's.
- * @returns Undefined if it admits only others.
+ * Derives client options from a server's key file: the file's own public key is the server key.
+ * @returns Undefined if the server does not admit its own key as a client.
  */
-function asVisitor(options: CurveOptions, address: string): CurveOptions | undefined {
+function asClient(options: CurveOptions, address: string): CurveOptions | undefined {
   const { keys, clients = [], servers = {} } = options;
-  // The file is that of a client, or made for looking, too.
+  // The file already names this server: it is a client's file, or was prepared for inspection.
   if (Object.hasOwn(servers, address)) return options;
   if (!clients.includes("*") && !clients.includes(keys.publicKey)) return undefined;
   return { ...options, servers: { ...servers, [address]: keys.publicKey } };
 }
 
-function refusal(file: string, { keys }: CurveOptions, { url, address }: Host): UsageError {
+function notAdmittedError(
+  file: string,
+  { keys }: CurveOptions,
+  { url, address }: Host,
+): UsageError {
   const bare = withoutParameter(url, "curve");
   const clientUrl = `${bare}${bare.includes("?") ? "&" : "?"}curve=FILE`;
   return new UsageError(

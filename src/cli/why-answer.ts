@@ -1,15 +1,14 @@
-/** Answer: whether the peer of a connection is stopped, or a firewall blocks it. */
+/** Explains peers that do not reply: a paused program, or a firewall that drops the connection. */
 import { connect } from "node:net";
 import type { Finding } from "plexo/network";
 
-/** A connection on a local network is there much sooner. */
+/** Connecting on a local network takes much less than this. */
 const connectMs = 500;
 
 /**
- * What silence means.
- * @param missingCount How many of the programs there have not answered; undefined if that is not
- *   known yet.
- * @param nodeCount How many have.
+ * Returns findings about the programs that have not replied.
+ * @param missingCount How many programs have not replied; undefined if that is not known yet.
+ * @param nodeCount How many programs have replied.
  */
 export async function checkAnswer(
   urls: readonly string[],
@@ -18,11 +17,14 @@ export async function checkAnswer(
 ): Promise<readonly Finding[]> {
   if (missingCount !== undefined && missingCount > 0) {
     const who = missingCount === 1 ? "A program is" : `${missingCount} programs are`;
-    return [stillFinding(`${who} there and does not answer`, "it was heard a moment ago")];
+    return [unresponsiveFinding(`${who} there and does not answer`, "it was heard a moment ago")];
   }
   if (missingCount !== undefined) return [];
   if (nodeCount > 0) {
-    const finding = stillFinding("Not all programs there have answered", "some have, within 3 s");
+    const finding = unresponsiveFinding(
+      "Not all programs there have answered",
+      "some have, within 3 s",
+    );
     return [{ ...finding, state: "unseen" }];
   }
   const addresses = urls.flatMap(addressesOf);
@@ -32,12 +34,15 @@ export async function checkAnswer(
 
 async function findingAt({ host, port }: Address): Promise<readonly Finding[]> {
   const place = `${host}:${port}`;
-  const answer = await answerOf({ host, port });
-  // The ganglion has reported it.
-  if (answer === "refused") return [];
-  if (answer === "accepted") {
+  const result = await probe({ host, port });
+  // The transport has already reported the refusal.
+  if (result === "refused") return [];
+  if (result === "accepted") {
     return [
-      stillFinding(`The program at ${place} does not answer`, "it was connected, and said nothing"),
+      unresponsiveFinding(
+        `The program at ${place} does not answer`,
+        "it was connected, and said nothing",
+      ),
     ];
   }
   return [
@@ -52,7 +57,7 @@ async function findingAt({ host, port }: Address): Promise<readonly Finding[]> {
   ];
 }
 
-function stillFinding(text: string, evidence: string): Finding {
+function unresponsiveFinding(text: string, evidence: string): Finding {
   const remedy = "check whether it is stopped (Ctrl-Z, a debugger), or busy in an endless loop";
   return { cause: "no-answer", state: "wrong", text, evidence, remedy };
 }
@@ -73,12 +78,12 @@ function addressesOf(url: string): readonly Address[] {
   });
 }
 
-type Answer = "accepted" | "refused" | "silent";
+type ProbeResult = "accepted" | "refused" | "silent";
 
-function answerOf(address: Address): Promise<Answer> {
+function probe(address: Address): Promise<ProbeResult> {
   return new Promise((resolve) => {
     const socket = connect(address);
-    const settle = (result: Answer): void => {
+    const settle = (result: ProbeResult): void => {
       clearTimeout(timer);
       socket.destroy();
       resolve(result);

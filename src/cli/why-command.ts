@@ -8,7 +8,7 @@ interface WhyFlags {
   readonly json?: boolean;
 }
 
-/** @param run Looks, and prints what it finds. */
+/** @param run Diagnoses the topic, and prints the findings. */
 export function addWhy(
   program: Command,
   run: (topic: string, options: WhyOptions) => Promise<void>,

@@ -1,4 +1,6 @@
-/** Machine: what on this machine keeps others from it. */
+/**
+ * Runs the checks of `plexo doctor` that can explain why other programs do not reach this machine.
+ */
 import { type Ganglion, UsageError } from "plexo";
 import type { MulticastInterface } from "plexo/epgm";
 import type { Finding } from "plexo/network";
@@ -8,8 +10,8 @@ import { examineInterface, examineLoop, findHome } from "./doctor/multicast.ts";
 import { hostOf } from "./looking.ts";
 
 /**
- * Examines the interfaces that the command uses.
- * @param urls Those of the ganglia. They may name an interface.
+ * Checks the interfaces that the command uses.
+ * @param urls The URLs of the ganglia, which may name an interface.
  */
 export async function examineMachine(
   ganglia: readonly Ganglion[],
@@ -35,11 +37,11 @@ export async function examineMachine(
   return [...found.flat(), ...(await examineListeners(urls))].flatMap(findingOf);
 }
 
-/** Whether the firewall lets others connect to what listens here. */
+/** Checks whether the firewall admits connections to the ports that the URLs listen on. */
 async function examineListeners(urls: readonly string[]): Promise<readonly MachineFinding[]> {
   const found = await Promise.all(
     urls.flatMap(listenerOf).map(async ({ host, port }) => {
-      const home = await findOwn(host, port);
+      const home = await findLocalInterface(host, port);
       if (home === undefined || home.internal) return [];
       const findings = await examineFirewall({
         home,
@@ -66,8 +68,8 @@ function listenerOf(url: string): readonly Listener[] {
   return [{ host: isEverywhere ? undefined : host, port: Number(port) }];
 }
 
-/** The interface with this address; undefined if it is that of another machine. */
-async function findOwn(
+/** The interface with this address; undefined if the address belongs to another machine. */
+async function findLocalInterface(
   host: string | undefined,
   port: number,
 ): Promise<MulticastInterface | undefined> {
@@ -81,10 +83,10 @@ async function findOwn(
 
 function findingOf(finding: MachineFinding): Finding | [] {
   const { check, state, text, evidence, remedy, details } = finding;
-  // Whether the switch needs IGMP cannot be seen from here.
+  // This machine cannot see whether the switch needs IGMP.
   const isIgmp = details?.["protocol"] === "igmp";
   if (state !== "wrong" && !isIgmp) return [];
-  // Without a network the programs of this machine still hear each other.
+  // Without a network, the programs on this machine still reach each other.
   const isCertain = check !== "interface" && !isIgmp;
   return { cause: "machine", state: isCertain ? "wrong" : "unseen", text, evidence, remedy };
 }

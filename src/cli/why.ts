@@ -1,4 +1,4 @@
-/** `plexo why`: says where the messages of a type end. */
+/** `plexo why`: finds out where the messages of a type get lost. */
 import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
 import { diagnose, type Finding, Network } from "plexo/network";
 import { onOneLine } from "../text/one-line.ts";
@@ -14,16 +14,16 @@ import { examineMachine } from "./why-machine.ts";
 import { obstaclesAmong } from "./why-schemas.ts";
 
 export interface WhyOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
   readonly json: boolean;
 }
 
-/** Each program there answers within this time, unless it is stopped. */
-const answerMs = 1_500;
+/** Every program replies within this time, unless it is paused. */
+const replyMs = 1_500;
 
 /**
- * Prints what it finds: text on a terminal, otherwise a JSON object on each line.
+ * Prints the findings: text on a terminal, otherwise one JSON object per line.
  * @returns 1 if something is wrong.
  * @throws {UsageError} if the topic or a URL is malformed.
  * @throws {TransportError} if the output cannot be written.
@@ -46,53 +46,56 @@ async function find(topic: string, urls: readonly string[]): Promise<readonly Fi
   const incidents: Incident[] = [];
   plexus.on("incident", (incident) => incidents.push(incident));
   try {
-    // Before anything is opened, so that a malformed topic opens nothing.
+    // Check the topic first, so that a malformed topic opens no transport.
     plexus.statsOf(topic);
     const joined = await join(plexus, urls);
     if ("cause" in joined) return [joined];
     const network = new Network(plexus);
-    const missingCount = await answersWithin(network, answerMs);
+    const missingCount = await awaitReplies(network, replyMs);
     if (missingCount !== undefined) await awaitLatecomers(network);
     const obstacles = await obstaclesAmong(network, topic);
     const known = await diagnose(network, topic, { obstacles });
-    const met = new Map(incidents.map((each) => [each.message, each]));
-    const own = [...met.values()].flatMap(findingOf);
+    const distinct = new Map(incidents.map((each) => [each.message, each]));
+    const own = [...distinct.values()].flatMap(findingOf);
     const isMissing = known.some(({ cause }) => cause.startsWith("nobody-"));
     // Messages that arrived earlier prove nothing once their sender is missing.
     const arrives = known.some(({ state, cause }) => {
       return state === "ok" || (cause === "idle" && !isMissing);
     });
-    // Others may use the same port, with another key.
+    // The command's own incidents are only notes then: other programs may use the same port with
+    // another key.
     if (arrives) return [...own.map((each) => ({ ...each, state: "note" }) as const), ...known];
     const places = urls.map(asSubscriber);
-    const answers = await checkAnswer(places, missingCount, network.nodes.length);
-    // Errors of the command itself explain the rest: it sees only programs that it can reach.
+    const peers = await checkAnswer(places, missingCount, network.nodes.length);
+    // The command's own errors explain the rest: it sees only programs that it can reach.
     const isCutOff = known.some(({ cause, state }) => cause === "connection" && state !== "note");
     const machine = isMissing || isCutOff ? await examineMachine(joined, urls) : [];
-    const hindrances = [...own, ...answers, ...machine];
-    if (network.nodes.length === 0 && hindrances.length > 0) return hindrances;
-    // Who seems to be missing may be kept out by what is wrong here.
-    const isHindered = hindrances.length > 0;
-    return [...hindrances, ...known.map((each) => (isHindered ? doubted(each) : each))];
+    const localProblems = [...own, ...peers, ...machine];
+    if (network.nodes.length === 0 && localProblems.length > 0) return localProblems;
+    // A program that seems to be missing may only be cut off by a local problem.
+    const hasLocalProblem = localProblems.length > 0;
+    return [...localProblems, ...known.map((each) => (hasLocalProblem ? asUncertain(each) : each))];
   } finally {
     await plexus.close();
   }
 }
 
-function doubted(finding: Finding): Finding {
+function asUncertain(finding: Finding): Finding {
   return finding.cause.startsWith("nobody-") ? { ...finding, state: "unseen" } : finding;
 }
 
-/** @returns How many have not answered; undefined if that is not known either. */
-async function answersWithin(network: Network, timeMs: number): Promise<number | undefined> {
+/**
+ * @returns How many programs have not replied; undefined if that is still unknown at the timeout.
+ */
+async function awaitReplies(network: Network, timeMs: number): Promise<number | undefined> {
   const ready = network.ready.then(({ missingCount }) => missingCount);
   const missingCount = await within(timeMs, ready);
   if (missingCount !== undefined || network.nodes.length === 0) return missingCount;
-  // Where some have answered, the others may only be slow.
+  // If some programs have replied, the others may only be slow.
   return await within(timeMs, ready);
 }
 
-/** Returns the ganglia, or why the command cannot look. */
+/** Returns the ganglia, or a finding if they cannot be opened. */
 async function join(
   plexus: Plexus,
   urls: readonly string[],
@@ -111,7 +114,7 @@ async function join(
 }
 
 function findingOf({ kind, reason, code, message, ganglion }: Incident): Finding | [] {
-  // Of what is dropped, only what could not be read concerns others: it may have another key.
+  // Of the dropped messages, only malformed ones concern other programs: they may use another key.
   const isOwn = kind === "dropped" && reason !== "malformed";
   // examineMachine reports the interface.
   if (kind === "nobody-listens" || kind === "loopback-only" || isOwn) return [];
@@ -123,11 +126,11 @@ function findingOf({ kind, reason, code, message, ganglion }: Incident): Finding
   };
 }
 
-/** @returns Undefined if the time is over first. */
+/** @returns Undefined at the timeout. */
 async function within<T>(timeMs: number, promise: Promise<T>): Promise<T | undefined> {
   let timer: NodeJS.Timeout | undefined;
-  const over = new Promise<undefined>(
+  const timeout = new Promise<undefined>(
     (resolve) => (timer = setTimeout(resolve, timeMs, undefined)),
   );
-  return await Promise.race([promise, over]).finally(() => clearTimeout(timer));
+  return await Promise.race([promise, timeout]).finally(() => clearTimeout(timer));
 }

@@ -1,4 +1,6 @@
-/** What `openGanglion` opens, and `plexo help` lists. */
+/**
+ * The table of transports that `openGanglion` can open by URL, and that the `plexo` command offers.
+ */
 import { multicastUrls } from "./multicast/url.ts";
 import { natsUrls } from "./nats/url.ts";
 import { pairUrls } from "./pair/url.ts";
@@ -9,7 +11,7 @@ export type { OpenNatsOptions } from "./nats/url.ts";
 export type { OpenPairOptions } from "./pair/url.ts";
 export type { OpenPubSubOptions } from "./pubsub/url.ts";
 
-/** The URLs of each kind of ganglion. */
+/** The URL support of each transport. */
 export const openable: readonly [
   typeof multicastUrls,
   typeof natsUrls,

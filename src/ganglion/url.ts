@@ -1,4 +1,4 @@
-/** What the URLs of ganglia have in common. */
+/** The interface for a transport's URLs, and the parsing that transports share. */
 import type { Curve } from "../curve/option.ts";
 import { UsageError } from "../errors.ts";
 import { portMax, type StreamAddress } from "../io/address.ts";
@@ -6,25 +6,26 @@ import type { Ganglion } from "./ganglion.ts";
 
 type OpeningGanglion = Ganglion & { readonly opened: Promise<void> };
 
-/** The URLs of one kind of ganglion. */
+/** How one transport's URLs are opened and described. */
 export interface GanglionUrls<
   Scheme extends string = string,
   Options = object,
   Made extends OpeningGanglion = OpeningGanglion,
 > {
   readonly schemes: readonly Scheme[];
-  /** The lines about them in `plexo help`. */
+  /** The lines about these URLs in `plexo help`. */
   readonly help: string;
   /**
-   * Makes the ganglion, whose module is loaded only here. It need not be open yet.
-   * @param url Without white space around it. Its scheme is one of these, in upper or lower case.
-   * @throws {UsageError} that says what is wrong with the URL or the options, and what would be right.
+   * Creates the ganglion, and loads its module only now. The ganglion need not be open yet.
+   * @param url Trimmed. Its scheme is one of `schemes`, in upper or lower case.
+   * @throws {UsageError} that says what is wrong with the URL or the options, and how to fix it.
    */
   make(url: string, options: Options): Promise<Made>;
 }
 
 /**
- * Options in a URL override those given beside it, so an absent one must be missing, not undefined.
+ * Options in a URL override those passed with it, so an absent option must be missing, not
+ * undefined.
  */
 export interface SegmentOfUrl {
   readonly segment?: string;
@@ -56,12 +57,15 @@ export function segmentOf(url: string, given: URLSearchParams): SegmentOfUrl {
 }
 
 /** The address and the parameters, which follow the scheme. */
-interface Place {
+interface UrlParts {
   readonly address: StreamAddress;
   readonly parameters: URLSearchParams;
 }
 
-/** The parameters of a URL that has nothing before them; undefined for other URLs. */
+/**
+ * The parameters of a URL without an address, such as `pubsub://?peers=…`; undefined for other
+ * URLs.
+ */
 export function placeless(
   url: string,
 ): { readonly address: undefined; readonly parameters: URLSearchParams } | undefined {
@@ -76,11 +80,11 @@ export function isIpc(url: string): boolean {
   return schemeOf(url).endsWith("+ipc");
 }
 
-export function placeOf(url: string, portDefault: number): Place {
+export function placeOf(url: string, portDefault: number): UrlParts {
   return isIpc(url) ? splitIpc(url) : splitTcp(url, portDefault);
 }
 
-function splitTcp(url: string, portDefault: number): Place {
+function splitTcp(url: string, portDefault: number): UrlParts {
   const scheme = schemeOf(url);
   const [, place, given] = /:\/\/([^/?#&@]+)&([^?#@]*)$/.exec(url) ?? [];
   if (place !== undefined) {
@@ -108,12 +112,12 @@ function splitUrl(url: string, scheme: string): URL {
   try {
     return new URL(url);
   } catch (cause) {
-    throw urlError(url, faultOf(url, scheme), cause);
+    throw urlError(url, explainInvalidUrl(url, scheme), cause);
   }
 }
 
-/** Finds out why `URL` rejects the text, which its error does not say. */
-function faultOf(url: string, scheme: string): string {
+/** Explains why `URL` rejects the text, because its error gives no reason. */
+function explainInvalidUrl(url: string, scheme: string): string {
   const [, zone] = /:\/\/\[[^\]%]*%(?:25)?([^\]]*)\]/.exec(url) ?? [];
   if (zone !== undefined) {
     return `a URL cannot contain the zone ${zone} of an address; give host and port as options`;
@@ -138,7 +142,7 @@ function hostOf(url: string, hostname: string): string {
  * The path is everything between `://` and the parameters, as in the endpoints of libzmq: a third slash
  * makes it absolute. `URL` would take the first part of a relative path for a host.
  */
-function splitIpc(url: string): Place {
+function splitIpc(url: string): UrlParts {
   const scheme = schemeOf(url);
   const [, path, query] = /^[^:]*:\/\/([^?#]*)(?:\?([^#]*))?$/.exec(url) ?? [];
   if (path === undefined) {
@@ -169,7 +173,7 @@ export function schemeOf(url: string): string {
 }
 
 export function urlError(given: string, why: string, cause?: unknown): UsageError {
-  // Hides a user and password, which do not belong there, from logs.
+  // Keep a user and password, which do not belong in the URL, out of logs.
   const url = given.replace(/:\/\/[^/?#]*@/g, "://***@");
   const options = cause === undefined ? {} : { cause };
   return new UsageError(`"${url}" is not the URL of a ganglion: ${why}`, {
@@ -178,7 +182,9 @@ export function urlError(given: string, why: string, cause?: unknown): UsageErro
   });
 }
 
-/** The option for the keys in this file. Loads the ciphers only if there is one. */
+/**
+ * The `curve` option for the keys in the file at `path`. Loads the ciphers only if there is a path.
+ */
 export async function curveOf(path: string | undefined): Promise<{ readonly curve?: Curve }> {
   if (path === undefined) return {};
   const { curve, readCurveFile } = await import("../curve/index.ts");

@@ -1,10 +1,10 @@
-/** The completion script for bash, from 3.2 on. */
+/** Generates the completion script for bash 3.2 and later. */
 import { type CommandWords, type OptionWords, quotedForShell } from "./words.ts";
 
 export function bashScript(program: CommandWords): string {
   const { name, commands, options } = program;
   const first = [...commands.map((each) => each.name), ...options.flatMap(({ flags }) => flags)];
-  // compopt is missing in bash 3.2, where then a space follows, and no files are offered.
+  // bash 3.2 lacks compopt, so there a space follows each completion, and no files are offered.
   return `# Completion of ${name} for bash. Load it in ~/.bashrc: eval "$(${name} completion bash)"
 _${name}() {
   local IFS=$' \\t\\n' words=
@@ -31,7 +31,7 @@ complete -F _${name} ${name}
 `;
 }
 
-/** What follows the options of a command that take a value. */
+/** The `case` branches that complete the values of a command's options. */
 function valueCases(command: CommandWords): string[] {
   return command.options
     .filter(({ takesValue }) => takesValue)
@@ -42,7 +42,7 @@ function valueCases(command: CommandWords): string[] {
     });
 }
 
-/** The options of a command, and its arguments. */
+/** The `case` branches that complete a command's options and arguments. */
 function wordCases({ name, options, values, takesPath }: CommandWords): string {
   const flags = wordList(options.flatMap((each) => each.flags));
   const files = takesPath ? " compopt -o default 2> /dev/null;" : "";

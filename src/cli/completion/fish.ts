@@ -1,4 +1,4 @@
-/** The completion script for fish. */
+/** Generates the completion script for fish. */
 import type { CommandWords, OptionWords } from "./words.ts";
 
 export function fishScript(program: CommandWords): string {

@@ -1,10 +1,13 @@
-/** Words: what can be typed after a command, read from the description that its help is made of. */
+/**
+ * Extracts the words to complete (commands, options, values) from commander's definition of the
+ * program.
+ */
 import { Argument, type Command, Option } from "commander";
 
 /** An argument that names a file. */
 export class PathArgument extends Argument {}
 
-/** An option whose values begin in known ways, as URLs do. */
+/** An option whose values have known prefixes, such as the schemes of URLs. */
 export class BegunOption extends Option {
   beginnings: readonly string[] = [];
 
@@ -19,7 +22,7 @@ export interface CommandWords {
   readonly summary: string;
   readonly commands: readonly CommandWords[];
   readonly options: readonly OptionWords[];
-  /** What its arguments can be. Empty if that is not known, as for topics. */
+  /** The possible values of its arguments. Empty if they are not known, as for topics. */
   readonly values: readonly string[];
   /** Whether an argument names a file. */
   readonly takesPath: boolean;
@@ -30,9 +33,9 @@ export interface OptionWords {
   readonly flags: readonly string[];
   readonly description: string;
   readonly takesValue: boolean;
-  /** Empty if they are not known, as for numbers. */
+  /** The possible values. Empty if they are not known, as for numbers. */
   readonly values: readonly string[];
-  /** Whether `values` are only beginnings, so that more is typed after them without a space. */
+  /** Whether `values` are only prefixes, so that no space may follow them. */
   readonly areBeginnings: boolean;
 }
 

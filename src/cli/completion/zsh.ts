@@ -1,4 +1,4 @@
-/** The completion script for zsh. */
+/** Generates the completion script for zsh. */
 import { type CommandWords, type OptionWords, quotedForShell } from "./words.ts";
 
 export function zshScript(program: CommandWords): string {
@@ -39,14 +39,14 @@ function commandCase({ name, options, values, takesPath }: CommandWords): string
   return `    ${name}) _arguments -S ${specs.join(" ")} ;;\n`;
 }
 
-/** A word of `_arguments` for each flag, as in its manual: zshcompsys(1). */
+/** One `_arguments` spec for each flag. Source: zshcompsys(1). */
 function optionSpecs({ flags, description, takesValue, ...rest }: OptionWords): string[] {
   return flags.map((flag) => {
     const isLong = flag.startsWith("--");
     const value = takesValue ? `:value:${valueAction(rest)}` : "";
-    const joint = takesValue ? (isLong ? "=" : "+") : "";
+    const separator = takesValue ? (isLong ? "=" : "+") : "";
     return quotedForShell(
-      `*${flag}${joint}[${description.replaceAll(/[[\]:\\]/g, "\\$&")}]${value}`,
+      `*${flag}${separator}[${description.replaceAll(/[[\]:\\]/g, "\\$&")}]${value}`,
     );
   });
 }

@@ -1,4 +1,4 @@
-/** Finding: what `plexo doctor` says about one thing of this machine. */
+/** The result of one check of `plexo doctor`. */
 export interface Finding {
   readonly check:
     | "node"
@@ -16,11 +16,11 @@ export interface Finding {
    */
   readonly state: "wrong" | "note" | "unseen" | "ok";
   readonly text: string;
-  /** How that is known. */
+  /** The observation behind the finding. */
   readonly evidence?: string;
   readonly remedy?: string;
   /** The commands that `remedy` contains, in order. */
   readonly commands?: readonly string[];
-  /** The parts of the text, for programs. */
+  /** The facts of the text in machine-readable form. */
   readonly details?: Readonly<Record<string, unknown>>;
 }

@@ -1,6 +1,6 @@
 /**
- * Firewall remedy: how to let a packet pass, with the program that manages the rules, and so that it
- * still does after a reboot.
+ * Suggests the commands that let a packet pass the firewall. They use the tool that manages the
+ * rules, and make the change survive a reboot.
  *
  * Source: ufw(8), firewall-cmd(1), nft(8), iptables(8), the help of netsh advfirewall.
  */
@@ -9,7 +9,7 @@ import type { Packet } from "./packet.ts";
 import { asRoot, isPlain, type Remedy } from "./remedy.ts";
 import type { Barrier } from "./ruleset.ts";
 
-/** What the distributions load at boot. */
+/** The rule files that distributions load at boot. */
 const nftFiles = ["/etc/sysconfig/nftables.conf", "/etc/nftables.nft", "/etc/nftables.conf"];
 const iptablesFiles = [
   "/etc/sysconfig/iptables",
@@ -18,7 +18,7 @@ const iptablesFiles = [
   "/etc/iptables/rules.v4",
 ];
 
-const lasting = "to make it permanent";
+const permanently = "to make it permanent";
 
 export function remedyOf(packet: Packet, barrier: Barrier): Remedy {
   const { table, chain } = barrier;
@@ -35,7 +35,7 @@ export function isUfw({ table }: Barrier): boolean {
   return table.chains.has("ufw-user-input");
 }
 
-/** For systems whose rules are not read. */
+/** General advice for systems whose rules `doctor` does not read. */
 export function remedyOn(platform: string, udpPort: number, tcpPorts: readonly number[]): Remedy {
   if (platform === "darwin") {
     return {
@@ -58,7 +58,7 @@ export function remedyOn(platform: string, udpPort: number, tcpPorts: readonly n
   return { remedy: `as administrator: ${commands.join(" and ")} and ${block}`, commands };
 }
 
-/** Undefined if ufw's own rules come too late. */
+/** Undefined if the packet is dropped before ufw's user rules apply. */
 function forUfw({ way, protocol, port, stage }: Packet, { droppers }: Barrier): Remedy | undefined {
   const names = [...droppers];
   const isLate = (name: string): boolean => /^ufw-(?:user|after|reject|skip)-/.test(name);
@@ -66,7 +66,8 @@ function forUfw({ way, protocol, port, stage }: Packet, { droppers }: Barrier): 
   const what = port === undefined ? "proto igmp to 224.0.0.0/4" : `${port}/${protocol}`;
   const allow = `allow ${way} ${what}`;
   if (!names.some((name) => name.startsWith("ufw-user-"))) return asRoot(`ufw ${allow}`);
-  // The first overrides a wider rule that denies it. It skips an equal one, which the second replaces.
+  // The first command overrides a wider deny rule. It skips an equal rule, which the second command
+  // replaces.
   return asRoot(`ufw prepend ${allow} && ufw ${allow}`);
 }
 
@@ -95,13 +96,13 @@ function forFirewalld({ way, protocol, port }: Packet, { droppers, path }: Barri
 /** Saving the whole rule set would replace the user's file, and include the tables of other programs. */
 function forNft({ protocol, port, stage }: Packet, { table, chain }: Barrier): Remedy {
   const end = stage === "reply" ? "sport" : "dport";
-  // Anybody can choose a source port.
+  // Exclude new connections, because any host can choose this source port.
   const only = stage === "reply" ? " tcp flags & (syn|ack) != syn" : "";
   const rule = `${port === undefined ? "ip protocol igmp" : `${protocol} ${end} ${port}`}${only} accept`;
   const file = nftFiles.find((path) => existsSync(path)) ?? "the file that defines it";
   return asRoot(
     `nft insert rule ${table.family} ${table.name} ${chain} ${only === "" ? rule : `"${rule}"`}`,
-    `${lasting}, put "${rule}" first in that chain in ${file}`,
+    `${permanently}, put "${rule}" first in that chain in ${file}`,
   );
 }
 
@@ -112,13 +113,16 @@ function forIptables({ protocol, port, stage }: Packet, barrier: Barrier): Remed
   const command = `${table.tool} -t ${table.name} -I ${chain} ${rule}`;
   if (isUfw(barrier)) {
     const place = [...barrier.droppers].join(", ") || chain;
-    return asRoot(command, `${lasting}, remove the rule in ${place}: see /etc/ufw/before.rules`);
+    return asRoot(
+      command,
+      `${permanently}, remove the rule in ${place}: see /etc/ufw/before.rules`,
+    );
   }
   const file = iptablesFiles.find((path) => existsSync(path));
   if (file === undefined) {
     const how = "save the rules, for example with the package iptables-persistent";
-    return asRoot(command, `${lasting}, ${how}`);
+    return asRoot(command, `${permanently}, ${how}`);
   }
   const save = `${table.tool}-save -f ${file}`;
-  return { ...asRoot(command, `${lasting}: ${save}`), commands: [command, save] };
+  return { ...asRoot(command, `${permanently}: ${save}`), commands: [command, save] };
 }

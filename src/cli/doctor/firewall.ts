@@ -1,6 +1,6 @@
 /**
- * Firewall: whether the rules of this machine let plexo's packets pass. One rule proves that a packet is
- * dropped; only all rules prove that it passes.
+ * Checks whether this machine's firewall lets plexo's packets pass. One rule can prove that a
+ * packet is dropped; only the complete rule set proves that it passes.
  */
 import process from "node:process";
 import type { Finding } from "./finding.ts";
@@ -12,7 +12,7 @@ import { type Gap, readRules } from "./read-rules.ts";
 import { type Barrier, barriersOf } from "./ruleset.ts";
 
 const check = "firewall";
-const unread = "Whether a firewall of this machine is in the way";
+const uncheckedText = "Whether a firewall of this machine is in the way";
 
 interface Obstacle {
   readonly packet: Packet;
@@ -28,7 +28,13 @@ export async function examineFirewall(
     const wanted = tcp.flatMap(({ number, isWanted }) => (isWanted ? number : []));
     const evidence = "its rules are read on Linux only";
     return [
-      { check, state: "unseen", text: unread, evidence, ...remedyOn(platform, port, wanted) },
+      {
+        check,
+        state: "unseen",
+        text: uncheckedText,
+        evidence,
+        ...remedyOn(platform, port, wanted),
+      },
     ];
   }
   const flows = flowsOf(needs);
@@ -67,7 +73,7 @@ function judge(
   if (gaps.length > 0) {
     const evidence = joined(gaps.map(({ why }) => why));
     const remedy = joined(gaps.map((gap) => gap.remedy));
-    findings.push({ check, state: "unseen", text: unread, evidence, remedy });
+    findings.push({ check, state: "unseen", text: uncheckedText, evidence, remedy });
   } else if (passing.length > 0) {
     const all = `${namesOf(passing)} on ${via}`;
     const what = passing.length === obstacles.size ? `plexo on ${via}` : all;
@@ -78,7 +84,7 @@ function judge(
 }
 
 function droppedFinding(flow: Flow, obstacles: readonly Obstacle[], via: string): Finding {
-  // For each chain the first packet, whose remedy also helps the later ones.
+  // Keep the first packet for each chain: its remedy also helps the later ones.
   const distinct = obstacles.filter(
     ({ barrier }, index) =>
       index ===

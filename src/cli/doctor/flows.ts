@@ -1,11 +1,11 @@
-/** Flows: the kinds of traffic that plexo needs a firewall to allow. */
+/** The kinds of traffic that a firewall must allow for plexo. */
 import type { MulticastInterface } from "plexo/epgm";
 import { type Packet, spanOf } from "./packet.ts";
 import type { Port } from "./ports.ts";
 
 export interface Needs {
   readonly home: MulticastInterface;
-  /** The UDP port of multicast. */
+  /** The UDP port for multicast. */
   readonly port: number;
   /** The multicast groups. Default: 239.255.0.0/16. */
   readonly network?: string;
@@ -13,11 +13,11 @@ export interface Needs {
 }
 
 export interface Flow {
-  /** `incoming UDP to port 5560` */
+  /** Such as `incoming UDP to port 5560`. */
   readonly name: string;
-  /** Whether plexo cannot work without it. */
+  /** True if plexo cannot work without this flow. */
   readonly isNeeded: boolean;
-  /** What happens without it, unless that is obvious. */
+  /** What happens if the flow is blocked, unless that is obvious. */
   readonly effect?: string;
   /** All of them must pass. */
   readonly packets: readonly Packet[];

@@ -1,5 +1,5 @@
 /**
- * Holders: which processes have a port, according to Linux.
+ * Finds the processes that have bound a port, on Linux.
  *
  * Source: proc(5), /proc/net/tcp and /proc/pid/fd. Addresses are in the byte order of the machine.
  */
@@ -18,7 +18,7 @@ export interface Holder {
 
 const listening = "0A";
 
-/** Undefined if the system does not say. */
+/** Undefined if the system has no /proc/net table. */
 export function holdersOf(protocol: "tcp" | "udp", port: number): readonly Holder[] | undefined {
   const tables = [`/proc/net/${protocol}`, `/proc/net/${protocol}6`].map(readTable);
   if (tables[0] === undefined) return undefined;
@@ -28,10 +28,10 @@ export function holdersOf(protocol: "tcp" | "udp", port: number): readonly Holde
   return held.map(({ address, user, inode }) => ({ address, user, ...owners.get(inode) }));
 }
 
-/** More are only counted. */
+/** Further processes are only counted. */
 const namedMax = 4;
 
-/** For a sentence: `node (process 812) at 127.0.0.1:5580`. Each process is named once. */
+/** Returns text such as `node (process 812) at 127.0.0.1:5580`. Each process is named once. */
 export function describeHolders(holders: readonly Holder[]): string {
   const named = new Map<unknown, string>();
   for (const { address, user, process, program } of holders) {
@@ -79,7 +79,7 @@ function hostOf(hex: string): string {
   if (endianness() === "LE") for (const word of words) word.reverse();
   const bytes = Buffer.concat(words);
   if (bytes.length === 4) return bytes.join(".");
-  // Shortens it.
+  // `URL` compresses the IPv6 address.
   return new URL(`http://[${bytes.toString("hex").match(/.{4}/g)?.join(":")}]`).hostname;
 }
 
@@ -100,7 +100,7 @@ function ownersOf(inodes: ReadonlySet<string>): ReadonlyMap<string, Owner> {
   return owners;
 }
 
-/** Nothing for what has gone meanwhile, or belongs to another user. */
+/** Empty if the process has exited meanwhile, or belongs to another user. */
 function namesIn(folder: string): readonly string[] {
   try {
     return readdirSync(folder);

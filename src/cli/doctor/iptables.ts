@@ -1,7 +1,8 @@
 /**
- * Iptables: reads what `iptables-save` prints into the form of nftables.
+ * Parses the output of `iptables-save` into the rule format of nftables.
  *
- * Source: iptables(8), iptables-extensions(8). What is not known here may match or not.
+ * Source: iptables(8), iptables-extensions(8). An unknown option becomes a condition that may or
+ * may not match.
  */
 import type { Chain, Rule, Statement, Table } from "./tables.ts";
 
@@ -20,8 +21,8 @@ const priorityOf: ReadonlyMap<string, number> = new Map([
   ["security", 50],
 ]);
 
-/** Targets after which the next rule follows, and that change nothing that is compared here. */
-const idleTargets: ReadonlySet<string> = new Set(
+/** Non-terminating targets that change no field that is evaluated here. */
+const neutralTargets: ReadonlySet<string> = new Set(
   "AUDIT CHECKSUM CLASSIFY CONNMARK DSCP LOG MARK NFLOG SET TCPMSS TOS TRACE".split(" "),
 );
 
@@ -33,14 +34,14 @@ const statementOfTarget: ReadonlyMap<string, string> = new Map([
   ["NFQUEUE", "queue"],
 ]);
 
-/** Modules whose options are all that they match. */
+/** Modules that match only by their options. */
 const plainModules: ReadonlySet<string> = new Set(
   "addrtype comment conntrack multiport pkttype state tcp udp".split(" "),
 );
 
 const unknown: Statement = { xt: { type: "match" } };
 
-/** Leaves out the tables of which iptables says that it cannot show all. */
+/** Omits the tables that iptables reports as incomplete. */
 export function tablesOfIptables(text: string, tool: Table["tool"]): readonly Table[] {
   const tables: Table[] = [];
   let chains = new Map<string, Chain & { readonly rules: Rule[] }>();
@@ -75,7 +76,7 @@ function statementsOf(words: readonly string[]): Rule {
     const isNegated = words[index] === "!";
     if (isNegated) index += 1;
     const [option = "", ...values] = words.slice(index, index + 3);
-    // What follows belongs to the target.
+    // The remaining words belong to the target.
     if (option === "-j" || option === "-g") return [...statements, ...verdictOf(option, values)];
     // A comment without spaces has no quotes, and may look like an option.
     if (option === "--comment") index += 1;
@@ -91,7 +92,7 @@ function statementsOf(words: readonly string[]): Rule {
 
 function verdictOf(option: string, [target = ""]: readonly string[]): Rule {
   if (option === "-g") return [{ goto: { target } }];
-  if (idleTargets.has(target)) return [];
+  if (neutralTargets.has(target)) return [];
   const kind = statementOfTarget.get(target);
   return [kind === undefined ? { jump: { target } } : { [kind]: null }];
 }
@@ -127,7 +128,7 @@ function comparisonOf(
     }
     case "--state":
     case "--ctstate":
-      // DNAT and SNAT are no states. They hold only after a rule that translates the packet.
+      // DNAT and SNAT are not real states. They match only after a rule has translated the packet.
       return [{ ct: { key: "state" } }, { set: list.filter((each) => !each.endsWith("nat")) }];
     case "--dst-type":
       return [{ fib: { result: "type", flags: "daddr" } }, { set: list }];

@@ -1,5 +1,5 @@
 /**
- * Link: the devices that a packet passes at an interface of Linux, and the filters there that are no rules.
+ * Finds the devices below a Linux interface, and their filters outside the firewall (XDP, tc).
  *
  * Source: ip-link(8), tc(8).
  */
@@ -57,14 +57,14 @@ export async function readLink(name: string): Promise<Link> {
 
 function devicesOf(json = "[]"): readonly Device[] {
   try {
-    // "as": so ip prints it.
+    // "as": this is the format that ip prints.
     return JSON.parse(json) as readonly Device[];
   } catch {
     return [];
   }
 }
 
-/** Filters of tc hang at the queueing disciplines ingress and clsact. */
+/** tc filters are attached to the queueing disciplines ingress and clsact. */
 async function trafficFiltersOf(devices: readonly Device[]): Promise<readonly Gap[]> {
   const { text, why = "" } = await outputOf("tc", ["qdisc", "show"]);
   if (text === undefined) return [{ why, remedy: install }];

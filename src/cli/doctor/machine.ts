@@ -1,4 +1,4 @@
-/** Machine: what plexo needs of Node and the system, apart from the network. */
+/** Checks the Node version, the clock, the limit of open files and the size of receive buffers. */
 import { createSocket } from "node:dgram";
 import { readdirSync, readFileSync } from "node:fs";
 import process from "node:process";
@@ -22,12 +22,13 @@ export function examineNode(version: string): Finding {
   };
 }
 
-/** How many years a Node may be in use. */
+/** How many years a Node build can plausibly be in use. */
 const yearsMax = 20;
 
 /**
- * A clock can be wrong by more than this shows: only what cannot be is named.
- * @param zones The version of the time zones in this Node, such as `2025c`: it was not built before.
+ * Reports only an impossible date, so a clock that passes may still be wrong.
+ * @param zones The version of Node's time zone data, such as `2025c`. Node was built in that year
+ *   or later.
  */
 export function examineClock(
   nowMs: number,
@@ -64,14 +65,17 @@ function clockRemedyOn(platform: string): Remedy {
   return { remedy: `set the time automatically${where}` };
 }
 
-/** What a multicast node opens before its first type: sockets for control groups, kept values and sending. */
+/**
+ * The files that a multicast node opens before its first type: sockets for control groups, kept
+ * values and sending.
+ */
 const nodeFiles = 10;
 
-/** What Node opens for itself, where that cannot be counted. */
+/** The files that Node opens for itself; assumed where they cannot be counted. */
 const usualFiles = 20;
 
 export interface OpenFiles {
-  /** How many a process may have open; NaN if that is not known or there is no limit. */
+  /** How many files a process may have open; NaN if the limit is unknown or there is none. */
   readonly limit: number;
   readonly count: number;
 }
@@ -81,7 +85,7 @@ export async function countFiles(): Promise<OpenFiles> {
   return { limit: Number.parseInt(await readLimit(), 10), count };
 }
 
-/** Node has raised its limit as far as it may, and a shell inherits that. */
+/** Node has raised its limit to the maximum, and a child shell inherits that limit. */
 async function readLimit(): Promise<string> {
   if (process.platform === "win32") return "";
   if (process.platform !== "linux") return (await outputOf("sh", ["-c", "ulimit -n"])).text ?? "";
@@ -127,10 +131,10 @@ function countOpenFiles(): number {
   }
 }
 
-/** What plexo asks the system for, for each group. */
+/** The size of the receive buffer that plexo requests for each group. */
 const bufferBytes = 4 * 1024 * 1024;
 
-/** Asks for a buffer as plexo does, because not every network namespace shows `rmem_max`. */
+/** Requests a buffer as plexo does, because not every network namespace shows `rmem_max`. */
 export async function examineBuffer(): Promise<Finding> {
   const socket = createSocket("udp4");
   try {
@@ -141,7 +145,7 @@ export async function examineBuffer(): Promise<Finding> {
     try {
       socket.setRecvBufferSize(bufferBytes);
     } catch (error) {
-      // macOS and BSD refuse what is too large, where Linux gives less.
+      // macOS and BSD reject a size that is too large; Linux reduces it.
       if ((error as NodeJS.ErrnoException).code !== "ERR_SOCKET_BUFFER_SIZE") throw error;
     }
     // Linux doubles the size, for its own book-keeping.

@@ -1,11 +1,12 @@
 /**
- * Match: whether a packet meets a condition of nftables. What is not understood here may be met or not.
+ * Evaluates an nftables condition for a packet, in three-valued logic: an unsupported condition may
+ * or may not match.
  *
  * Source: libnftables-json(5), "match" and expressions.
  */
 import { type Span, spanOf, type Values, type View, valuesOf } from "./packet.ts";
 
-/** Undefined if it is not known. */
+/** Undefined means unknown. */
 export type Answer = boolean | undefined;
 
 export interface Match {
@@ -26,7 +27,7 @@ interface Compound {
 }
 
 export function matches({ op, left, right }: Match, view: View): Answer {
-  // A set that can change, or whose elements were not listed.
+  // A named set that can change, or whose elements were not listed.
   if (typeof right === "string" && right.startsWith("@")) return undefined;
   const parts = (partsOf(left).concat ?? [left]).map((each) => maskedValuesOf(each, view));
   // No comparison holds for a field that the packet lacks, not even "!=".
@@ -116,7 +117,7 @@ function partsOf(expression: unknown): Compound {
   return typeof expression === "object" && expression !== null ? expression : {};
 }
 
-/** The answer if it is the same for all values. */
+/** The common result of all values; undefined if they differ. */
 function agreed(answers: readonly Answer[] | undefined): Answer {
   return answers?.every((each) => each === answers[0]) ? answers[0] : undefined;
 }

@@ -1,4 +1,4 @@
-/** Multicast: which interface it uses, and whether what is sent to groups there comes back. */
+/** Checks which interface multicast uses, and whether a message to a group loops back there. */
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import process from "node:process";
@@ -10,11 +10,11 @@ import { asRoot, isPlain, type Remedy } from "./remedy.ts";
 
 const groups = "239.255.0.0/16";
 
-/** One of the addresses that no type gets, and that plexo itself does not use. */
-const ownGroup = "239.255.0.31";
+/** A group that is never assigned to a type, and that plexo does not otherwise use. */
+const testGroup = "239.255.0.31";
 
-/** What comes back does so at once; this is for a busy machine. */
-const patienceMs = 400;
+/** A message loops back at once; this timeout allows for a busy machine. */
+const timeoutMs = 400;
 
 export interface MulticastPlace {
   readonly interface: string | undefined;
@@ -23,7 +23,7 @@ export interface MulticastPlace {
 
 /**
  * The interface that multicast uses; undefined if there is none.
- * @throws {UsageError} if the one in `place` does not exist.
+ * @throws {UsageError} if the interface in `place` does not exist.
  */
 export async function findHome(place: MulticastPlace): Promise<MulticastInterface | undefined> {
   try {
@@ -41,7 +41,7 @@ export function examineInterface(
   isNamed: boolean,
   platform: string = process.platform,
 ): readonly Finding[] {
-  const others = usable().filter(({ name }) => name !== home?.name);
+  const others = externalInterfaces().filter(({ name }) => name !== home?.name);
   const check = "interface";
   if (home === undefined) {
     return [
@@ -49,7 +49,7 @@ export function examineInterface(
         check,
         state: "wrong",
         text: "No network interface is up, not even the loopback interface",
-        evidence: `interfaces that are down or have no address: ${idle()}`,
+        evidence: `interfaces that are down or have no address: ${inactiveInterfaces()}`,
         ...loopbackRemedyOn(platform),
       },
     ];
@@ -61,10 +61,10 @@ export function examineInterface(
     return [{ check, state: "ok", text, details }];
   }
   const [first] = others;
-  const [unnumbered] = usable("IPv6").filter(({ name }) => name !== home.name);
+  const [unnumbered] = externalInterfaces("IPv6").filter(({ name }) => name !== home.name);
   const text = `Multicast stays on this machine: it uses ${nameOf(home)}`;
   if (first === undefined) {
-    const evidence = `no other interface has an IPv4 address; interfaces that are down or have no address: ${idle()}`;
+    const evidence = `no other interface has an IPv4 address; interfaces that are down or have no address: ${inactiveInterfaces()}`;
     const remedy =
       unnumbered === undefined
         ? "connect this machine to a network"
@@ -89,7 +89,7 @@ function loopbackRemedyOn(platform: string): Remedy {
   return asRoot(platform === "linux" ? "ip link set lo up" : "ifconfig lo0 up");
 }
 
-/** The URL comes first: it needs no privilege, and survives a reboot. */
+/** Suggests the URL first: it needs no privileges, and survives a reboot. */
 function routeRemedyOn(platform: string, via: Named): Remedy {
   const url = `use multicast://?interface=${argumentOf(via)}`;
   const commandOn: Readonly<Record<string, string>> = {
@@ -103,19 +103,25 @@ function routeRemedyOn(platform: string, via: Named): Remedy {
   return { remedy: `${url}; or ${remedy}`, commands: [command] };
 }
 
-/** Names an interface in a command or URL. On Windows most names contain spaces. */
+/**
+ * Names an interface in a command or URL. Uses the address if the name needs quoting, as most do on
+ * Windows.
+ */
 function argumentOf({ name, address }: Named): string {
   return isPlain(name) ? name : address;
 }
 
-/** Sends one message to a group of its own. By default only on the loopback interface. */
+/**
+ * Sends one message to a test group, by default on the loopback interface, and checks that it
+ * arrives.
+ */
 export async function examineLoop({ interface: given, port }: MulticastPlace): Promise<Finding> {
   const via = given ?? "127.0.0.1";
-  const details = { interface: via, group: ownGroup, port };
+  const details = { interface: via, group: testGroup, port };
   const check = "multicast";
-  const place = `${ownGroup}:${port} on ${via}`;
+  const place = `${testGroup}:${port} on ${via}`;
   try {
-    const ms = await loop(via, port);
+    const ms = await measureLoopback(via, port);
     if (ms !== undefined) {
       const text = `What is sent to groups on ${via} comes back`;
       return { check, state: "ok", text, evidence: `${place}, UDP, after ${ms} ms`, details };
@@ -124,7 +130,7 @@ export async function examineLoop({ interface: given, port }: MulticastPlace): P
       check,
       state: "wrong",
       text: `Nothing that is sent to groups on ${via} comes back`,
-      evidence: `a message to ${place} was not there after ${patienceMs} ms`,
+      evidence: `a message to ${place} was not there after ${timeoutMs} ms`,
       remedy: `usually a firewall blocks it: allow UDP to ${groups}, port ${port}`,
       details,
     };
@@ -143,16 +149,16 @@ export async function examineLoop({ interface: given, port }: MulticastPlace): P
   }
 }
 
-/** Empty if the message of the error says all that is known. */
+/** Empty if there is nothing to add to the error's message. */
 function remedyOf(error: PlexoError, port: number): Partial<Remedy> {
   if (error instanceof UsageError) return loopbackRemedyOn(process.platform);
   // On Windows EACCES is a reserved port, as the message says.
   const codes = process.platform === "win32" ? ["EPERM"] : ["EPERM", "EACCES"];
-  const isBarred = codes.includes(String(error.details["code"]));
-  return isBarred ? { remedy: `allow UDP to ${groups}, port ${port}, in the firewall` } : {};
+  const isBlocked = codes.includes(String(error.details["code"]));
+  return isBlocked ? { remedy: `allow UDP to ${groups}, port ${port}, in the firewall` } : {};
 }
 
-/** What cannot be found out on this machine. */
+/** The finding for what cannot be tested from this machine alone. */
 export function tellUntried(home: MulticastInterface, isNamed: boolean): Finding {
   const check = "network";
   const state = "unseen";
@@ -174,23 +180,24 @@ export function tellUntried(home: MulticastInterface, isNamed: boolean): Finding
 
 /**
  * @returns After how many milliseconds the message came back; undefined if it did not.
- * @throws {TransportError} if the system refuses.
+ * @throws {TransportError} if a socket operation fails.
  */
-async function loop(via: string, port: number): Promise<number | undefined> {
+async function measureLoopback(via: string, port: number): Promise<number | undefined> {
   let settle: (outcome: number | TransportError | undefined) => void = () => {};
   const outcome = new Promise<number | TransportError | undefined>((resolve) => {
     settle = resolve;
   });
   const options = { interface: via, port, graceMs: 0 };
-  // Two, because a node does not hear itself.
+  // Two nodes, because a node does not receive its own messages.
   const receiver = await openEpgm(options);
   const sender = await openEpgm(options, settle);
-  // After a busy time the timer comes first, and what has arrived is read before the next turn.
-  const timer = setTimeout(() => setImmediate(() => settle(undefined)), patienceMs);
+  // After a stall the timer fires first. `setImmediate` lets the event loop read pending datagrams
+  // before the timeout counts.
+  const timer = setTimeout(() => setImmediate(() => settle(undefined)), timeoutMs);
   try {
     let sentMs = 0;
-    await receiver.join(ownGroup, { message: () => settle(performance.now() - sentMs) });
-    const channel = await sender.join(ownGroup, { failed: settle });
+    await receiver.join(testGroup, { message: () => settle(performance.now() - sentMs) });
+    const channel = await sender.join(testGroup, { failed: settle });
     sentMs = performance.now();
     await channel.send([new Uint8Array(1)]);
     const result = await outcome;
@@ -219,8 +226,8 @@ interface Named {
   readonly address: string;
 }
 
-/** The interfaces that can reach others. */
-function usable(wanted: "IPv4" | "IPv6" = "IPv4"): readonly Named[] {
+/** The interfaces that can reach other machines. */
+function externalInterfaces(wanted: "IPv4" | "IPv6" = "IPv4"): readonly Named[] {
   return Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
     all
       .filter(({ family, internal }) => family === wanted && !internal)
@@ -228,10 +235,10 @@ function usable(wanted: "IPv4" | "IPv6" = "IPv4"): readonly Named[] {
   );
 }
 
-/** The interfaces that are down or have no address, which only Linux tells. */
-function idle(): string {
+/** The interfaces that are down or have no address. Only Linux lists them. */
+function inactiveInterfaces(): string {
   try {
-    // Not /sys/class/net, which may show those of another network namespace.
+    // Not /sys/class/net, which may show the interfaces of another network namespace.
     const table = readFileSync("/proc/net/dev", "latin1");
     const present = networkInterfaces();
     const names = [...table.matchAll(/^ *(\S+?):/gm)].flatMap(([, name = ""]) =>

@@ -1,5 +1,5 @@
 /**
- * Nftables: reads what `nft list ruleset` prints.
+ * Parses the output of `nft list ruleset`.
  *
  * Source: libnftables-json(5). The JSON of nft 1.0.6 lacks the devices of a chain, and has arbitrary
  * text for the flags of a table, so these two come from the text form.
@@ -26,13 +26,13 @@ interface Entry {
 }
 
 export interface Listing {
-  /** Of `nft --json list ruleset`. */
+  /** The output of `nft --json list ruleset`. */
   readonly json: string;
-  /** Of `nft --terse list ruleset`. */
+  /** The output of `nft --terse list ruleset`. */
   readonly text: string;
 }
 
-/** The tables that are in force; undefined if the listing is not understood. */
+/** The active tables; undefined if the listing cannot be parsed. */
 export function tablesOfNftables({ json, text }: Listing): readonly Table[] | undefined {
   const entries = entriesOf(json);
   if (entries === undefined) return undefined;
@@ -56,7 +56,7 @@ export function tablesOfNftables({ json, text }: Listing): readonly Table[] | un
 
 function entriesOf(json: string): readonly Entry[] | undefined {
   try {
-    // "as": so the manual says.
+    // "as": the format is given by libnftables-json(5).
     const { nftables } = JSON.parse(json) as { readonly nftables?: readonly Entry[] };
     return Array.isArray(nftables) ? nftables : undefined;
   } catch {
@@ -97,7 +97,7 @@ function constantSetsOf(entries: readonly Entry[]): ReadonlyMap<unknown, unknown
   }
   // nft 1.0.6 does not print the flag "dynamic".
   for (const statement of entries.flatMap(({ rule }) => rule?.expr ?? [])) {
-    // "as": so the manual says.
+    // "as": the format is given by libnftables-json(5).
     const { set, map } = (statement ?? {}) as Record<string, Statement | undefined>;
     sets.delete(set?.["set"] ?? map?.["map"]);
   }
@@ -105,7 +105,7 @@ function constantSetsOf(entries: readonly Entry[]): ReadonlyMap<unknown, unknown
 }
 
 function withElements(statement: Statement, sets: ReadonlyMap<unknown, unknown>): Statement {
-  // "as": so the manual says.
+  // "as": the format is given by libnftables-json(5).
   const { match, vmap } = statement as Record<string, Statement | undefined>;
   const set = sets.get(match?.["right"] ?? vmap?.["data"]);
   if (set === undefined) return statement;

@@ -1,31 +1,32 @@
-/** OutputOf: what a command of the system prints. */
+/** Runs a system command, and returns its output. */
 import { execFile } from "node:child_process";
 import process from "node:process";
 
-/** They usually answer at once; this is for a busy machine with many rules. */
-const patienceMs = 10_000;
+/** The commands usually finish at once; this timeout allows for a busy machine with many rules. */
+const timeoutMsDefault = 10_000;
 
 export interface Output {
   /** Undefined if the command is missing, fails or takes too long. */
   readonly text?: string;
   /** What a command that succeeded wrote to standard error, if anything. */
   readonly warnings?: string;
-  /** Why there is no text, in the words of the command or the system. */
+  /** Why there is no text: the error message of the command or the system. */
   readonly why?: string;
 }
 
 export function outputOf(
   file: string,
   args: readonly string[],
-  waitMsMax: number = patienceMs,
+  waitMsMax: number = timeoutMsDefault,
 ): Promise<Output> {
   return new Promise((resolve) => {
     const options = {
-      // With `timeout`, a command that ends at the last moment seems to have printed nothing.
+      // Not the `timeout` option: with it, a command that ends at the last moment seems to have
+      // printed nothing.
       signal: AbortSignal.timeout(waitMsMax),
       killSignal: "SIGKILL",
       maxBuffer: 2 ** 26,
-      // Many users have no path to the commands of the administrator.
+      // The PATH of many users lacks the sbin folders.
       env: { ...process.env, LC_ALL: "C", PATH: `${process.env["PATH"]}:/usr/sbin:/sbin` },
     } as const;
     execFile(file, args, options, (error, stdout, stderr) => {

@@ -1,5 +1,5 @@
 /**
- * Packet: what is known of a packet that plexo sends or receives, as the values of nftables expressions.
+ * Models a packet that plexo sends or receives, as the possible values of nftables expressions.
  *
  * Source: libnftables-json(5), expressions; nft(8), data types.
  */
@@ -13,9 +13,9 @@ export interface Packet {
   readonly protocol: "tcp" | "udp" | "igmp";
   /** The port of the side that listens. */
   readonly port?: number;
-  /** The group that it goes to, or a network of groups; otherwise it is unicast. */
+  /** The destination group, or a network of groups; undefined for unicast. */
   readonly group?: string;
-  /** For TCP after the first packet: the listener's reply, or what the other side sends then. */
+  /** For TCP after the first packet: the listener's reply, or the client's later packets. */
   readonly stage?: "reply" | "established";
 }
 
@@ -34,11 +34,14 @@ export interface Span {
   readonly last: number;
   /** The numbers that nft prints as names. */
   readonly names?: Readonly<Record<string, number>>;
-  /** `flags` are bits. Of a `protocol`, all names that are not listed stand for other numbers. */
+  /** `flags` are bits. For a `protocol`, any name that is not listed stands for another number. */
   readonly kind?: "flags" | "protocol";
 }
 
-/** The values that an expression may have: none if the packet lacks the field, undefined if any. */
+/**
+ * The values that an expression may have: empty if the packet lacks the field, undefined if any
+ * value is possible.
+ */
 export type Values = readonly (Span | string)[] | undefined;
 
 const protocols = { igmp: 2, tcp: 6, udp: 17 } as const;
@@ -46,7 +49,7 @@ const states = { invalid: 1, established: 2, related: 4, new: 8, untracked: 64 }
 const translations = { snat: 16, dnat: 32 } as const;
 const tcpFlags = { fin: 1, syn: 2, rst: 4, psh: 8, ack: 16, urg: 32, ecn: 64, cwr: 128 } as const;
 
-/** Headers that exclude each other, and those of other network protocols than IPv4. */
+/** Headers that exclude each other, and the headers of network protocols other than IPv4. */
 const headers: ReadonlySet<string> = new Set(
   "ah arp comp dccp esp gre icmp icmpv6 igmp ip6 sctp tcp udp udplite".split(" "),
 );
@@ -57,8 +60,8 @@ const otherHosts: readonly Span[] = [
   { first: 128 * 2 ** 24, last: 224 * 2 ** 24 - 1 },
 ];
 
-/** The ports that a system may choose for a socket. */
-const chosenPorts: Span = { first: 1024, last: 65_535 };
+/** The ephemeral ports that a system may choose for a socket. */
+const ephemeralPorts: Span = { first: 1024, last: 65_535 };
 
 interface Expression {
   readonly payload?: {
@@ -72,7 +75,7 @@ interface Expression {
 }
 
 export function valuesOf(expression: unknown, { packet, tracking, isBelow }: View): Values {
-  // "as": so the manual says. Other expressions have none of these members.
+  // "as": the format is given by libnftables-json(5). Other expressions have none of these members.
   const { payload, meta, ct, fib } = (expression ?? {}) as Expression;
   if (packet === "arp") return arpValuesOf(payload?.protocol, meta?.key);
   if (payload?.protocol !== undefined && payload.tunnel === undefined) {
@@ -109,7 +112,7 @@ function fieldOf(header: string, field: string | undefined, packet: Packet): Val
   const { port, stage } = packet;
   if (port === undefined) return undefined;
   if (field === "dport" || field === "sport") {
-    return [(field === "sport") === (stage === "reply") ? exactly(port) : chosenPorts];
+    return [(field === "sport") === (stage === "reply") ? exactly(port) : ephemeralPorts];
   }
   if (header !== "tcp" || field !== "flags") return undefined;
   const { syn, ack } = tcpFlags;
@@ -152,7 +155,10 @@ function metaOf(key: string, packet: Packet, isBelow: boolean): Values {
   }
 }
 
-/** Nobody replies to plexo's datagrams or to IGMP from the same address and port, so they stay new. */
+/**
+ * plexo's datagrams and IGMP get no reply from the same address and port, so their state stays
+ * `new`.
+ */
 function trackingOf(key: string, { stage }: Packet, tracking: View["tracking"]): Values {
   if (key === "status") return [{ ...exactly(0), names: translations, kind: "flags" }];
   if (key !== "state") return undefined;

@@ -1,4 +1,4 @@
-/** Ports: whether a TCP port is free to listen at. */
+/** Checks whether a TCP port is free to listen on. */
 import { createServer } from "node:net";
 import process from "node:process";
 import type { Finding } from "./finding.ts";
@@ -6,13 +6,16 @@ import { describeHolders, holdersOf } from "./holders.ts";
 
 export interface Port {
   readonly number: number;
-  /** Whether this port was asked for. Otherwise plexo itself may have it. */
+  /**
+   * Whether the user asked for this port. Otherwise it is a default port, which a plexo program may
+   * be using.
+   */
   readonly isWanted: boolean;
 }
 
 export async function examinePort({ number, isWanted }: Port): Promise<Finding> {
   const holders = holdersOf("tcp", number);
-  const isTaken = holders === undefined ? await isRefused(number) : holders.length > 0;
+  const isTaken = holders === undefined ? await isInUse(number) : holders.length > 0;
   const details = { protocol: "tcp", port: number, ...(holders && { holders }) };
   if (!isTaken) return { check: "port", state: "ok", text: `TCP port ${number} is free`, details };
   const who = holders && describeHolders(holders);
@@ -34,10 +37,10 @@ export function holderCommand(port: number, platform: string = process.platform)
 }
 
 /**
- * Listens there for a moment. Only used if there is no other way: a program that starts just then
+ * Binds the port for a moment. This is a last resort, because a program that starts just then
  * fails.
  */
-function isRefused(port: number): Promise<boolean> {
+function isInUse(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once("error", (error: NodeJS.ErrnoException) => resolve(error.code === "EADDRINUSE"));

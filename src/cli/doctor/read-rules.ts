@@ -10,7 +10,7 @@ import { tablesOfNftables } from "./nftables.ts";
 import { type Output, outputOf } from "./output-of.ts";
 import type { Chain, Rule, Table } from "./tables.ts";
 
-/** Something that may drop packets, and was not read. */
+/** A filter that may drop packets, but could not be read. */
 export interface Gap {
   readonly why: string;
   readonly remedy: string;
@@ -49,7 +49,7 @@ async function readNftables(): Promise<Rules> {
       ? undefined
       : tablesOfNftables({ json: json.text, text: text.text });
   if (tables !== undefined) {
-    return { tables: tables.map((table) => completed(table, saved.tables)), gaps: [] };
+    return { tables: tables.map((table) => withExtensionRules(table, saved.tables)), gaps: [] };
   }
   const why = json.why ?? text.why ?? `nft: ${error ?? "its JSON is not understood"}`;
   return { tables: saved.tables, gaps: [gapOf(why, "nftables")] };
@@ -80,10 +80,11 @@ async function readIptables(variant: "iptables-nft" | "iptables-legacy"): Promis
 }
 
 /**
- * nft shows only the names of iptables' extensions, so rules with them come from iptables. All others do
- * not: iptables-save 1.8.9 prints `udp dport { 5, 6 } drop` as `-p udp -j DROP`.
+ * Takes the rules with iptables extensions from `saved`, because nft shows only the names of
+ * extensions. All other rules stay as nft lists them: iptables-save 1.8.9 prints
+ * `udp dport { 5, 6 } drop` as `-p udp -j DROP`.
  */
-function completed(table: Table, saved: readonly Table[]): Table {
+function withExtensionRules(table: Table, saved: readonly Table[]): Table {
   const twin = saved.find(({ family, name }) => family === table.family && name === table.name);
   if (twin === undefined) return table;
   const chains = [...table.chains].map(([name, chain]): [string, Chain] => {

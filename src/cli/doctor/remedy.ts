@@ -1,4 +1,4 @@
-/** Remedy: what to do about a finding, with its commands. */
+/** The fix for a finding, with its shell commands. */
 import type { Finding } from "./finding.ts";
 
 export type Remedy = Required<Pick<Finding, "remedy">> & Pick<Finding, "commands">;
@@ -9,7 +9,10 @@ export function asRoot(command: string, afterwards?: string): Remedy {
   return { remedy, commands: [command] };
 }
 
-/** Whether a name that others chose means nothing to any shell, so that a command may contain it. */
+/**
+ * Whether a name has no characters that a shell interprets, so that it is safe in a suggested
+ * command.
+ */
 export function isPlain(name: string): boolean {
   return /^\w[\w.-]*$/.test(name);
 }

@@ -1,5 +1,5 @@
 /**
- * Ruleset: what all tables together do with a packet. It must pass every base chain on its way.
+ * Evaluates all firewall tables for a packet, which must pass every base chain on its path.
  *
  * Source: nft(8), "Address families" and "Chains".
  */
@@ -8,11 +8,11 @@ import type { Packet, View } from "./packet.ts";
 import type { Chain, Table } from "./tables.ts";
 import { type Outcome, Walk } from "./walk.ts";
 
-/** A base chain that drops a packet, or may. */
+/** A base chain that drops a packet, or may drop it. */
 export interface Barrier extends Pick<Outcome, "droppers" | "path"> {
   readonly table: Table;
   readonly chain: string;
-  /** Whether the policy of the chain drops it, and not only rules. */
+  /** Whether the chain's policy drops the packet, and not only its rules. */
   readonly isPolicy: boolean;
   readonly isCertain: boolean;
 }
@@ -22,19 +22,19 @@ const hooks = {
   out: ["output", "postrouting", "egress"],
 } as const;
 
-/** Where connection tracking sees a packet, at the hooks prerouting and output. */
+/** The priority of connection tracking, at the hooks prerouting and output. */
 const trackingPriority = -200;
 
-interface Station {
+interface BaseChain {
   readonly table: Table;
   readonly chain: Chain;
-  /** Undefined if it is not known whether the packet comes here. */
+  /** Undefined if it is not known whether the packet reaches this chain. */
   readonly isReached: true | undefined;
-  /** Whether it is about ARP, which unicast needs unless the address is cached. */
+  /** Whether the chain is evaluated for ARP, which unicast needs unless the address is cached. */
   readonly isArp: boolean;
 }
 
-/** The chains that drop the packet or may; none if it passes. */
+/** The chains that drop the packet or may drop it; empty if the packet passes. */
 export function barriersOf(
   packet: Packet,
   tables: readonly Table[],
@@ -43,9 +43,9 @@ export function barriersOf(
   const barriers: Barrier[] = [];
   let mayBeRewritten = false;
   let mayBeUntracked = false;
-  for (const station of stationsOf(packet, tables, link)) {
-    const { table, chain, isReached } = station;
-    const walk: Walk = new Walk(table, viewOf(packet, station, mayBeUntracked));
+  for (const baseChain of baseChainsOf(packet, tables, link)) {
+    const { table, chain, isReached } = baseChain;
+    const walk: Walk = new Walk(table, viewOf(packet, baseChain, mayBeUntracked));
     const { fates, droppers, path } = walk.through(chain);
     mayBeRewritten ||= walk.mayBeRewritten;
     mayBeUntracked ||= walk.mayBeUntracked;
@@ -58,14 +58,14 @@ export function barriersOf(
   return barriers;
 }
 
-/** The base chains on the way of the packet, in order. */
-function stationsOf(
+/** The base chains on the packet's path, in order. */
+function baseChainsOf(
   packet: Packet,
   tables: readonly Table[],
   link: Pick<Link, "isBridge" | "lower">,
-): readonly Station[] {
-  const stations = tables.flatMap((table) =>
-    [...table.chains.values()].flatMap((chain): readonly Station[] => {
+): readonly BaseChain[] {
+  const baseChains = tables.flatMap((table) =>
+    [...table.chains.values()].flatMap((chain): readonly BaseChain[] => {
       const isReached = reaches(packet, table, chain, link);
       if (isReached === false) return [];
       const own = table.family === "arp" ? [] : [{ table, chain, isReached, isArp: false }];
@@ -74,9 +74,9 @@ function stationsOf(
       return [...own, { table, chain, isReached: undefined, isArp: true }];
     }),
   );
-  const indexOf = ({ chain }: Station): number =>
+  const indexOf = ({ chain }: BaseChain): number =>
     hooks[packet.way].findIndex((hook) => hook === chain.hook);
-  return stations.sort(
+  return baseChains.sort(
     (a, b) => indexOf(a) - indexOf(b) || (a.chain.priority ?? 0) - (b.chain.priority ?? 0),
   );
 }
@@ -96,13 +96,13 @@ function reaches(
       );
     return has(packet.interface) || (lower.some(has) ? undefined : has(packet.interface));
   }
-  // Only the first packet of a tracked connection comes there.
+  // Only the first packet of a tracked connection reaches a nat chain.
   if (type === "nat") return packet.stage === undefined ? undefined : false;
   return family === "ip" || family === "inet" || undefined;
 }
 
-function viewOf(packet: Packet, station: Station, mayBeUntracked: boolean): View {
-  const { table, chain, isReached, isArp } = station;
+function viewOf(packet: Packet, baseChain: BaseChain, mayBeUntracked: boolean): View {
+  const { table, chain, isReached, isArp } = baseChain;
   const { hook, priority = 0 } = chain;
   const isAtDevice = hook === "ingress" || hook === "egress";
   const isBelow = table.family === "bridge" || (isAtDevice && isReached === undefined);

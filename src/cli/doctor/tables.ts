@@ -1,4 +1,4 @@
-/** Tables: firewall rules in the form of nftables. Source: libnftables-json(5). */
+/** Types for firewall rules, in the format of nftables. Source: libnftables-json(5). */
 
 export type Statement = Readonly<Record<string, unknown>>;
 
@@ -6,7 +6,7 @@ export type Rule = readonly Statement[];
 
 export interface Chain {
   readonly name: string;
-  /** The other members are those of a base chain, where packets enter. */
+  /** Only a base chain, where packets enter, has a hook, a type, a priority and a policy. */
   readonly hook?: string | undefined;
   readonly type?: string | undefined;
   readonly priority?: number | undefined;
@@ -19,7 +19,7 @@ export interface Chain {
 export interface Table {
   readonly family: string;
   readonly name: string;
-  /** The command that changes it. */
+  /** The command that manages this table. */
   readonly tool: "nft" | "iptables" | "iptables-nft" | "iptables-legacy";
   readonly chains: ReadonlyMap<string, Chain>;
 }

@@ -1,21 +1,22 @@
 /**
- * Walk: follows a packet, of which not everything is known, through a chain and those that it calls.
+ * Evaluates a firewall chain, and the chains that it calls, for a partly known packet.
  *
- * A rule may depend on the sender, on a rate or on something that is not understood here. Then both
- * outcomes are followed, so the result contains all that can happen. Source: libnftables-json(5).
+ * A rule may depend on the sender, on a rate or on an unsupported expression. The evaluation then
+ * follows both branches, so the result contains every possible verdict. Source:
+ * libnftables-json(5).
  */
 import { type Answer, type Match, matches } from "./match.ts";
 import type { View } from "./packet.ts";
 import type { Chain, Rule, Statement, Table } from "./tables.ts";
 
-/** `next` is the next rule, `return` what follows the chain. */
+/** `next` continues with the next rule; `return` continues after the chain. */
 type Fate = "accept" | "drop" | "return" | "next";
 
 export interface Outcome {
   readonly fates: ReadonlySet<Fate>;
   /** The chains with a rule that may drop the packet. */
   readonly droppers: ReadonlySet<string>;
-  /** The chains that the packet enters unless its fate is decided before, in order. */
+  /** The chains that the packet enters unless an earlier rule decides, in order. */
   readonly path: ReadonlySet<string>;
 }
 
@@ -32,9 +33,9 @@ const fateOf: ReadonlyMap<string, Fate> = new Map([
 const anyFate: readonly Fate[] = ["accept", "drop", "return", "next"];
 
 /** Statements that neither match nor decide. */
-const idle: ReadonlySet<string> = new Set(["counter", "log", "last", "ct helper", "flow"]);
+const neutral: ReadonlySet<string> = new Set(["counter", "log", "last", "ct helper", "flow"]);
 
-/** Statements that match by what other packets did. */
+/** Statements whose match depends on earlier packets. */
 const stateful: ReadonlySet<string> = new Set([
   "limit",
   "quota",
@@ -44,23 +45,26 @@ const stateful: ReadonlySet<string> = new Set([
   "map",
 ]);
 
-/** What `mangle` may set without an effect on what is compared here. */
+/** The fields that `mangle` may set without affecting the conditions evaluated here. */
 const harmless = /"key":"(?:mark|priority|nftrace|secmark|label)"|"field":"dscp"|"maxseg"/;
 
 interface VerdictMap {
   readonly key: unknown;
-  /** Or the name of a map that can change. */
+  /** The elements, or the name of a map that can change. */
   readonly data: string | { readonly set: readonly (readonly [unknown, Statement])[] };
 }
 
 export class Walk {
-  /** Whether a rule may have changed or redirected the packet, so that other rules see another one. */
+  /**
+   * Whether a rule may have changed or redirected the packet, so that later rules see a different
+   * one.
+   */
   mayBeRewritten = false;
   /** Whether a rule may have exempted the packet from connection tracking. */
   mayBeUntracked = false;
   readonly #table: Table;
   readonly #view: View;
-  /** Many rules may call one chain. */
+  /** A cache, because many rules may call one chain. */
   readonly #outcomes = new Map<Chain, Outcome>();
 
   constructor(table: Table, view: View) {
@@ -74,7 +78,7 @@ export class Walk {
     const fates = new Set<Fate>(["next"]);
     const outcome = { fates, droppers: new Set<string>(), path: new Set([chain.name]) };
     for (const rule of chain.rules) {
-      const [applies, verdict] = this.#read(rule);
+      const [applies, verdict] = this.#evaluateRule(rule);
       if (verdict === undefined) continue;
       const result = this.#decide(verdict, chain);
       if (applies) fates.delete("next");
@@ -89,10 +93,10 @@ export class Walk {
   }
 
   /** Whether the rule applies, and its verdict if it may apply and has one. */
-  #read(rule: Rule): readonly [Answer, Statement?] {
+  #evaluateRule(rule: Rule): readonly [Answer, Statement?] {
     let applies: Answer = true;
     for (const statement of rule) {
-      const answer = this.#answerOf(statement);
+      const answer = this.#evaluateStatement(statement);
       if (answer === "decides") return [applies, statement];
       if (answer === false) return [false];
       applies = answer && applies;
@@ -100,15 +104,15 @@ export class Walk {
     return [applies];
   }
 
-  #answerOf(statement: Statement): Answer | "decides" {
+  #evaluateStatement(statement: Statement): Answer | "decides" {
     const [kind, value] = kindOf(statement);
-    // "as": so the manual says.
+    // "as": the format is given by libnftables-json(5).
     const { type, key } = (value ?? {}) as { readonly type?: string; readonly key?: unknown };
     if (kind === "match") return matches(value as Match, this.#view);
     if (kind === "notrack") this.mayBeUntracked = true;
-    if (idle.has(kind) || kind === "notrack") return true;
+    if (neutral.has(kind) || kind === "notrack") return true;
     if (kind === "mangle" && harmless.test(JSON.stringify(key))) return true;
-    // nft does not list that this applies only to IPv6.
+    // Such a rule applies only to IPv6, although nft does not list that condition.
     if (kind === "reject" && type === "icmpv6") return false;
     return stateful.has(kind) || (kind === "xt" && type === "match") ? undefined : "decides";
   }
@@ -117,7 +121,7 @@ export class Walk {
     const [kind, value] = kindOf(statement);
     const fate = fateOf.get(kind);
     if (fate !== undefined) return outcomeOf([fate], chain);
-    // "as": so the manual says.
+    // "as": the format is given by libnftables-json(5).
     if (kind === "vmap") return this.#lookUp(value as VerdictMap, chain);
     const isCall = kind === "jump" || kind === "goto";
     const target = isCall && this.#table.chains.get((value as { readonly target: string }).target);

@@ -1,4 +1,4 @@
-/** The URLs of multicast nodes. */
+/** Parses and opens `multicast://` URLs. */
 import { checkOptions } from "../../checks/options.ts";
 import { portMax } from "../../io/address.ts";
 import type { MulticastGanglion } from "../multicast.ts";
@@ -38,7 +38,7 @@ async function groupKeyOf(path: string): Promise<Uint8Array> {
 
 const form = "multicast://239.255.0.0/16:PORT and parameters; [ff15::]/112 for IPv6";
 
-/** What the URL of a multicast node says. */
+/** A parsed multicast URL. */
 interface MulticastUrl {
   /** The file with the group key, if the URL names one. */
   readonly keyFile: string | undefined;
@@ -49,7 +49,7 @@ interface MulticastUrl {
   };
 }
 
-/** The network contains a slash, where for `URL` the path begins. */
+/** Parses without `URL`, which would take the slash in the network for the start of a path. */
 export function readMulticastUrl(url: string): MulticastUrl {
   const [, place, query] = /^[^:]*:\/\/([^?#]*)(?:\?([^#]*))?$/.exec(url) ?? [];
   if (place === undefined) throw urlError(url, `a multicast URL is ${form}`);

@@ -1,4 +1,4 @@
-/** The URLs of NATS servers. */
+/** Parses and opens `nats://` URLs. */
 import { checkOptions } from "../../checks/options.ts";
 import type { NatsGanglion } from "../nats.ts";
 import {
@@ -24,14 +24,14 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
     const { options: ofUrl } = readNatsUrl(url);
     checkOptions<OpenNatsOptions>("openGanglion", options, natsLimitTable);
     const { NatsGanglion } = await import("../nats.ts");
-    // The URL has only some of the TLS options.
+    // Merge, because a URL can set only some of the TLS options.
     const tls = ofUrl.tls && { tls: { ...options.tls, ...ofUrl.tls } };
     const stream = ofUrl.stream && { stream: { ...options.stream, ...ofUrl.stream } };
     return new NatsGanglion({ ...options, ...ofUrl, ...tls, ...stream });
   },
 };
 
-/** What the URL of a NATS ganglion says. */
+/** A parsed NATS URL. */
 interface NatsUrl {
   readonly options: SegmentOfUrl & {
     readonly servers: readonly string[];
@@ -60,7 +60,7 @@ const natsParameters = {
   ca: (caFile: string) => ({ tls: { caFile } }),
 } as const;
 
-/** Commas separate several servers, which `URL` would take for one strange host. */
+/** Parses without `URL`, which would take a comma-separated list of servers for one host. */
 export function readNatsUrl(url: string): NatsUrl {
   const [, place, query] = /^[^:]*:\/\/([^/?#]*)\/?(?:\?([^#]*))?$/.exec(url) ?? [];
   if (place === undefined)

@@ -1,4 +1,4 @@
-/** The URLs of pairs. */
+/** Parses and opens `pair://` and `pair+ipc://` URLs. */
 import { checkOptions } from "../../checks/options.ts";
 import { allHosts, type StreamAddress } from "../../io/address.ts";
 import type { PairGanglion, PairLimits } from "../pair.ts";
@@ -35,7 +35,7 @@ export const pairUrls: GanglionUrls<"pair" | "pair+ipc", OpenPairOptions, PairGa
 
 const portDefault = 5580;
 
-/** What the URL of a pair says. */
+/** A parsed pair URL. */
 interface PairUrl {
   readonly address: StreamAddress;
   readonly bind: boolean;

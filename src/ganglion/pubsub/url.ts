@@ -1,4 +1,4 @@
-/** The URLs of pub/sub nodes. */
+/** Parses and opens `pubsub://` and `pubsub+ipc://` URLs. */
 import { checkOptions } from "../../checks/options.ts";
 import { allHosts, type StreamAddress } from "../../io/address.ts";
 import type { PubSubGanglion, PubSubOptions } from "../pubsub.ts";
@@ -41,9 +41,9 @@ export const pubSubUrls: GanglionUrls<"pubsub" | "pubsub+ipc", OpenPubSubOptions
 
 const portDefault = 5570;
 
-/** What the URL of a pub/sub node says. */
+/** A parsed pub/sub URL. */
 interface PubSubUrl {
-  /** Where it publishes; undefined if it only subscribes. */
+  /** Where the node publishes; undefined if it only subscribes. */
   readonly bind: StreamAddress | undefined;
   readonly peers: readonly StreamAddress[];
   readonly curveFile: string | undefined;
@@ -71,7 +71,7 @@ export function readPubSubUrl(url: string): PubSubUrl {
 function tcpPeer(text: string, url: string): StreamAddress {
   const peer = `pubsub://${text}`;
   const address = /[/?#@]/.test(text) ? undefined : placeOf(peer, portDefault).address;
-  // "*" is a place to listen at. Nobody can connect to it.
+  // "*" is only valid for listening, not for connecting.
   if (address !== undefined && address.host !== allHosts) return address;
   throw urlError(url, `its peer ${text} is not HOST:PORT`);
 }

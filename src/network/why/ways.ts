@@ -1,22 +1,22 @@
-/** Ways: through which transports one program hears another, if necessary through others. */
+/** Finds the path that messages take from one program to another, directly or through bridges. */
 import type { NetworkNode } from "../network.ts";
 
 export interface Way {
-  /** `other-bridge`: there is a way, but through a program that does not forward the type. */
+  /** `other-bridge`: a path exists, but through a program that does not forward the type. */
   readonly state: "open" | "filtered" | "other-bridge" | "none";
-  /** The transport whose filters close it. */
+  /** The transport whose filters block the path. */
   readonly filter?: string;
-  /** The program in between. */
+  /** The program in between that does not forward the type. */
   readonly bridge?: NetworkNode;
 }
 
-/** For one type: which transports of a node its filters close, and who forwards it. */
+/** For one type: which transports of a node filter it out, and which nodes forward it. */
 export interface Rules {
   withheldFrom(node: string): readonly string[];
   readonly forwards: (node: NetworkNode) => boolean;
 }
 
-/** Looks for a way from one node to another one. */
+/** Searches for a path from one node to another. */
 export function wayBetween(
   from: NetworkNode,
   to: NetworkNode,
@@ -24,31 +24,33 @@ export function wayBetween(
   rules: Rules,
 ): Way {
   const isOpen = (one: NetworkNode, other: NetworkNode): boolean =>
-    hearing(one, other).some(({ transports }) => {
-      const [sends, hears] = transports;
+    directLinks(one, other).some(({ transports }) => {
+      const [sends, receives] = transports;
       return (
-        !rules.withheldFrom(one.id).includes(sends) && !rules.withheldFrom(other.id).includes(hears)
+        !rules.withheldFrom(one.id).includes(sends) &&
+        !rules.withheldFrom(other.id).includes(receives)
       );
     });
   const passes = rules.forwards;
-  if (find(from, to, nodes, isOpen, passes) !== undefined) return { state: "open" };
-  const isThere = (one: NetworkNode, other: NetworkNode): boolean => hearing(one, other).length > 0;
-  const closed = find(from, to, nodes, isThere, passes);
+  if (shortestPath(from, to, nodes, isOpen, passes) !== undefined) return { state: "open" };
+  const isConnected = (one: NetworkNode, other: NetworkNode): boolean =>
+    directLinks(one, other).length > 0;
+  const closed = shortestPath(from, to, nodes, isConnected, passes);
   if (closed !== undefined) {
     const filter = closed.flatMap((node) => rules.withheldFrom(node.id))[0];
     return { state: "filtered", ...(filter !== undefined && { filter }) };
   }
-  const detour = find(from, to, nodes, isThere, () => true);
+  const detour = shortestPath(from, to, nodes, isConnected, () => true);
   const bridge = detour?.slice(1, -1).find((node) => !passes(node));
   return bridge === undefined ? { state: "none" } : { state: "other-bridge", bridge };
 }
 
-/** The transports of `from` by which `to` hears it, without others in between. */
+/** The transports of `from` over which `to` receives its messages directly. */
 export function transportsBetween(from: NetworkNode, to: NetworkNode): readonly string[] {
-  return hearing(from, to).map(({ transports }) => transports[0]);
+  return directLinks(from, to).map(({ transports }) => transports[0]);
 }
 
-/** Whether all programs connected to these describe themselves, so that no other way is possible. */
+/** Whether all peers of these nodes describe themselves, so that no unknown path can exist. */
 export function isAllKnown(nodes: readonly NetworkNode[]): boolean {
   const links = nodes.flatMap((node) => node.links);
   const ids = new Set(links.map(({ id }) => id));
@@ -57,8 +59,8 @@ export function isAllKnown(nodes: readonly NetworkNode[]): boolean {
   });
 }
 
-/** The nodes on the shortest way, both ends included. */
-function find(
+/** The nodes on the shortest path, including `from` and `to`. A breadth-first search. */
+function shortestPath(
   from: NetworkNode,
   to: NetworkNode,
   nodes: readonly NetworkNode[],
@@ -66,9 +68,9 @@ function find(
   passes: (node: NetworkNode) => boolean,
 ): readonly NetworkNode[] | undefined {
   const before = new Map<NetworkNode, NetworkNode | undefined>([[from, undefined]]);
-  // A Map is iterated over in the order of its keys, those added meanwhile included.
+  // A Map iterates in insertion order, including the keys added meanwhile.
   for (const node of before.keys()) {
-    if (node === to) return backFrom(node, before);
+    if (node === to) return traceBack(node, before);
     if (node !== from && !passes(node)) continue;
     for (const next of nodes) {
       if (!before.has(next) && connects(node, next)) before.set(next, node);
@@ -77,7 +79,7 @@ function find(
   return undefined;
 }
 
-function backFrom(
+function traceBack(
   end: NetworkNode,
   before: ReadonlyMap<NetworkNode, NetworkNode | undefined>,
 ): readonly NetworkNode[] {
@@ -88,33 +90,34 @@ function backFrom(
   return way;
 }
 
-interface Hearing {
-  /** Of the one that is heard, and of the one that hears. */
+interface DirectLink {
+  /** The transport of the sender, and that of the receiver. */
   readonly transports: readonly [string, string];
 }
 
-/** What was found before: ways are searched between all senders and listeners of a type. */
-const found = new WeakMap<NetworkNode, Map<NetworkNode, readonly Hearing[]>>();
+/** A cache, because paths are searched between all senders and subscribers of a type. */
+const linkCache = new WeakMap<NetworkNode, Map<NetworkNode, readonly DirectLink[]>>();
 
-/** The transports by which `other` hears `one`. */
-function hearing(one: NetworkNode, other: NetworkNode): readonly Hearing[] {
-  let ofOne = found.get(one);
-  if (ofOne === undefined) found.set(one, (ofOne = new Map<NetworkNode, readonly Hearing[]>()));
+/** The transports over which `other` receives directly from `one`. */
+function directLinks(one: NetworkNode, other: NetworkNode): readonly DirectLink[] {
+  let ofOne = linkCache.get(one);
+  if (ofOne === undefined)
+    linkCache.set(one, (ofOne = new Map<NetworkNode, readonly DirectLink[]>()));
   let known = ofOne.get(other);
-  if (known === undefined) ofOne.set(other, (known = findHearing(one, other)));
+  if (known === undefined) ofOne.set(other, (known = findDirectLinks(one, other)));
   return known;
 }
 
-function findHearing(one: NetworkNode, other: NetworkNode): readonly Hearing[] {
+function findDirectLinks(one: NetworkNode, other: NetworkNode): readonly DirectLink[] {
   return other.links.flatMap((link, index) => {
-    const hears = other.transports[index] ?? "";
+    const receives = other.transports[index] ?? "";
     return one.links.flatMap(({ id, realm }, oneIndex) => {
       const sends = one.transports[oneIndex] ?? "";
-      const isHeard =
+      const isReceived =
         link.hears === undefined
-          ? realm === link.realm && isSameNetwork(sends, hears)
+          ? realm === link.realm && isSameNetwork(sends, receives)
           : id !== undefined && link.hears.includes(id);
-      return isHeard ? { transports: [sends, hears] as const } : [];
+      return isReceived ? { transports: [sends, receives] as const } : [];
     });
   });
 }
