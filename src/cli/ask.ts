@@ -1,6 +1,7 @@
 /** `plexo ask`: sends a request, and prints the reply. */
 import { AnswerError, NoAnswerError, Plexus, stringCodec, UsageError } from "plexo";
 import { Network } from "plexo/network";
+import { traitsOf } from "../ganglion/openable.ts";
 import { onOneLine } from "../text/one-line.ts";
 import { makeDecoder } from "./decoder.ts";
 import { leave } from "./hearing.ts";
@@ -49,7 +50,7 @@ export async function ask(
   shell: Shell,
 ): Promise<number> {
   const via = chooseVia(options.via, shell.env);
-  const hasNats = via.some((url) => /^nats:/i.test(url));
+  const hasNats = via.some((url) => traitsOf(url).hasSubjects === true);
   const isSubject = options.subject || (hasNats && !endsInCodec(name));
   if (isSubject && !hasNats)
     throw new UsageError("--subject needs a NATS server: add --via nats://…");

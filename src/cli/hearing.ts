@@ -3,7 +3,7 @@ import { type Ganglion, type Plexus, UsageError } from "plexo";
 import { codecHint } from "./codec-hint.ts";
 import { reasonHint } from "./reason-hint.ts";
 import { type Shell, tell } from "./shell.ts";
-import { checkHears, chooseVia, joinAll, withLoginHidden } from "./via.ts";
+import { checkCanReceive, chooseVia, joinAll, withLoginHidden } from "./via.ts";
 
 /** All transports of a command are in one segment, so that it forwards nothing between them. */
 export const segment = "plexo echo";
@@ -17,7 +17,7 @@ const silenceMs = 1_000;
  */
 export function chooseHearing(given: readonly string[], env: Shell["env"]): readonly string[] {
   const via = chooseVia(given, env);
-  for (const url of via) checkHears(url);
+  for (const url of via) checkCanReceive(url);
   return via;
 }
 

@@ -1,6 +1,7 @@
 /** Prints incidents to standard error, one per line, and rate-limits those that repeat. */
 
 import type { Ganglion, Incident } from "plexo";
+import { traitsOf } from "../ganglion/openable.ts";
 import { subjectOfIncident, textOfIncident } from "../text/incident-text.ts";
 import { News } from "../text/news.ts";
 import { tellStack } from "./failure.ts";
@@ -50,7 +51,7 @@ export function tellIncidents(
  * Whether a message arrived only because its transport, like a pair, sends every topic to its peer.
  */
 function isStray({ reason, ganglion = "" }: Incident): boolean {
-  return reason === "unclaimed" && /^pair\b/.test(ganglion);
+  return reason === "unclaimed" && traitsOf(ganglion).sendsAllTopics === true;
 }
 
 const windowMs = 1_000;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { needs } from "../../test/support/platform.ts";
-import { asSubscriber, binderOf } from "./looking.ts";
+import { listenerOf, observerUrlOf } from "./looking.ts";
 
 test.each([
   ["pubsub://127.0.0.1:5570", "pubsub://?peers=127.0.0.1:5570"],
@@ -9,8 +9,8 @@ test.each([
   ["pubsub+ipc:///run/a+b&c.sock", "pubsub+ipc://?peers=/run/a%2Bb%26c.sock"],
   ["pubsub://?peers=hall:5570", "pubsub://?peers=hall:5570"],
   ["pair://127.0.0.1:5580?bind", "pair://127.0.0.1:5580?bind"],
-])("%s is looked at by %s", (url, expected) => {
-  expect(asSubscriber(url)).toBe(expected);
+])("%s is observed through %s", (url, expected) => {
+  expect(observerUrlOf(url)).toBe(expected);
 });
 
 test.each([
@@ -19,11 +19,11 @@ test.each([
   ["pair://*:5581?bind", "pair://127.0.0.1:5581", "127.0.0.1:5581"],
   ["pair://[::]:5581?bind", "pair://[::1]:5581", "[::1]:5581"],
   ["pair+ipc:///run/a%20b.sock?bind", "pair+ipc:///run/a%20b.sock", "/run/a b.sock"],
-])("who listens at %s is reached by %s", (url, expected, address) => {
+])("a program that listens at %s is reached by %s", (url, expected, address) => {
   if (url.includes("+ipc:")) needs("Unix-domain sockets");
-  expect(binderOf(url)).toEqual({ url: expected, address });
+  expect(listenerOf(url)).toMatchObject({ url: expected, address });
 });
 
-test("a pair that connects is nobody's host", () => {
-  expect(binderOf("pair://hall:5580?curve=bind")).toBeUndefined();
+test("a pair that connects does not listen", () => {
+  expect(listenerOf("pair://hall:5580?curve=bind")).toBeUndefined();
 });

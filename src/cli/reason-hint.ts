@@ -1,7 +1,7 @@
 /** Suggests the `plexo why` command to run when no message gets through. */
 import process from "node:process";
-import { UsageError } from "plexo";
-import { checkHears, withLoginHidden } from "./via.ts";
+import { traitsOf } from "../ganglion/openable.ts";
+import { withLoginHidden } from "./via.ts";
 
 /**
  * Returns a hint that begins with a semicolon. It is empty if `plexo why` cannot help, which needs
@@ -13,21 +13,15 @@ export function reasonHint(
   via: readonly string[],
   platform: string = process.platform,
 ): string {
-  if (/[*>]/.test(topic) || !via.every(hears)) return "";
+  if (/[*>]/.test(topic) || !via.every(canReceive)) return "";
   const args = [topic, ...via.flatMap((url) => ["--via", withLoginHidden(url)])];
   const words = args.map((arg) => quoted(arg, platform));
   if (words.includes(undefined)) return "";
   return `; npx plexo why ${words.join(" ")} looks for the reason`;
 }
 
-function hears(url: string): boolean {
-  try {
-    checkHears(url);
-    return true;
-  } catch (cause) {
-    if (cause instanceof UsageError) return false;
-    throw cause;
-  }
+function canReceive(url: string): boolean {
+  return traitsOf(url).whyCannotReceive?.(url) === undefined;
 }
 
 /** Characters that cmd, PowerShell or a POSIX shell interprets even in double quotes. */

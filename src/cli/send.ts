@@ -1,5 +1,6 @@
 /** `plexo send`: transmits its arguments, or each line of standard input, as messages of one topic. */
 import { ClosedError, type Ganglion, Plexus, TransportError, UsageError } from "plexo";
+import { traitsOf } from "../ganglion/openable.ts";
 import { Attendance } from "./attendance.ts";
 import { Audience } from "./audience.ts";
 import { needsSchema, schemaCodecNames } from "./decoder.ts";
@@ -11,7 +12,7 @@ import { reasonHint } from "./reason-hint.ts";
 import { Refusals } from "./refusals.ts";
 import { isCheckable } from "./schema-reader.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
-import { chooseVia, joinAll } from "./via.ts";
+import { checkCanSend, chooseVia, joinAll } from "./via.ts";
 
 export interface SendOptions {
   /** The messages; if there are none, the lines of standard input are sent. */
@@ -27,8 +28,6 @@ export interface SendOptions {
 
 /** How long a connection to an existing receiver may take. */
 const connectGraceMs = 1_000;
-/** Over multicast it takes more than a second to learn that a receiver does not describe itself. */
-const multicastLookMs = 400;
 /**
  * The least time that a known receiver gets, even if `--wait` is shorter, because it may be slow.
  */
@@ -51,7 +50,7 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
   const hasArguments = options.messages.length > 0;
   const given = inputOfArguments(options.messages, readPayload);
   const via = chooseVia(options.via, shell.env);
-  for (const url of via) checkSends(url);
+  for (const url of via) checkCanSend(url);
   const sendTimeoutMs = Math.max(options.waitMs, timeoutMsMin);
   const timeouts = { sendTimeoutMs, lingerMs: sendTimeoutMs };
   // Otherwise a publisher would drop messages for a slow subscriber.
@@ -90,17 +89,6 @@ function checkNoPattern(topic: string): void {
   throw new UsageError(`${topic} is a pattern; a message is sent to one topic`, {
     details: { topic },
   });
-}
-
-/** @throws {UsageError} if the URL is for a pub/sub node without an address to publish at. */
-function checkSends(url: string): void {
-  const [start, ipc] = /^pubsub(\+ipc)?:\/\/\?/i.exec(url) ?? [];
-  if (start === undefined) return;
-  const right = ipc === undefined ? "pubsub://HOST:PORT" : "pubsub+ipc:///PATH.sock";
-  throw new UsageError(
-    `${url} only subscribes; to publish, give an address of this machine: ${right}`,
-    { details: { url } },
-  );
 }
 
 class Sender {
@@ -174,10 +162,10 @@ class Sender {
 
   /** How long the first message waits for receivers to describe themselves; undefined for the default. */
   get #discoveryMs(): number | undefined {
-    const hasMulticast = this.#receiverWatches.some(({ ganglion }) =>
-      ganglion.name.startsWith("multicast:"),
+    const limitsMs = this.#receiverWatches.flatMap(
+      ({ ganglion }) => traitsOf(ganglion.name).discoveryMs ?? [],
     );
-    if (hasMulticast) return multicastLookMs;
+    if (limitsMs.length > 0) return Math.min(...limitsMs);
     return this.#options.waitMs > 0 ? undefined : connectGraceMs;
   }
 
@@ -272,7 +260,7 @@ class Sender {
    */
   get #interfaceHint(): string {
     const interfaces = this.#receiverWatches.flatMap(
-      ({ ganglion }) => /^multicast:.*\?interface=(.+)$/.exec(ganglion.name)?.[1] ?? [],
+      ({ ganglion: { name } }) => traitsOf(name).multicastOf?.(name)?.interface ?? [],
     );
     if (interfaces.length === 0) return "";
     return (

@@ -1,5 +1,6 @@
 /** Chooses and opens the transports of a command, from `--via` or the environment. */
 import { type Ganglion, type OpenOptions, openGanglion, type Plexus, UsageError } from "plexo";
+import { traitsOf } from "../ganglion/openable.ts";
 
 /** The default. It needs no address, so commands without options reach each other. */
 const viaDefault = "multicast://239.255.0.0/16:5560";
@@ -38,24 +39,16 @@ export async function joinAll(
   return ganglia;
 }
 
-/**
- * Checks a URL before it is opened. A pub/sub node without peers hears nothing, though the user
- * probably meant its address as that of a publisher.
- * @throws {UsageError} for such a URL.
- */
-export function checkHears(url: string): void {
-  const [, ipc = "", place, query = ""] =
-    /^pubsub(\+ipc)?:\/\/([^?#]+)(?:\?([^#]*))?$/i.exec(url) ?? [];
-  const kept = query.split("&").filter((each) => each !== "" && !each.startsWith("segment="));
-  // Anything else is `peers`, or a mistake that is reported when the URL is opened.
-  if (place === undefined || !kept.every((each) => each.startsWith("curve="))) return;
-  // `*` and port 0 are only for listening: nobody can connect to them.
-  const peer = ipc === "" && /^\*|:0$/.test(place) ? "HOST:PORT" : place;
-  throw new UsageError(
-    `${url} has no peers, so nothing can arrive; to hear what is published there: ` +
-      `pubsub${ipc}://?${[`peers=${peer}`, ...kept].join("&")}`,
-    { details: { url } },
-  );
+/** @throws {UsageError} if no message can arrive over `url`. */
+export function checkCanReceive(url: string): void {
+  const why = traitsOf(url).whyCannotReceive?.(url);
+  if (why !== undefined) throw new UsageError(why, { details: { url } });
+}
+
+/** @throws {UsageError} if no message can be sent over `url`. */
+export function checkCanSend(url: string): void {
+  const why = traitsOf(url).whyCannotSend?.(url);
+  if (why !== undefined) throw new UsageError(why, { details: { url } });
 }
 
 /** Hides the credentials in a URL, because printed text may end up in a log. */

@@ -1,17 +1,8 @@
 /** Connects to a listening program with that program's own URL and CURVE key file. */
 import { type Ganglion, openGanglion, UsageError } from "plexo";
 import type { CurveOptions } from "plexo/curve";
+import { type UrlListener, withoutParameter } from "../ganglion/openable.ts";
 import { segment } from "./hearing.ts";
-
-/** A program that listens for others. */
-export interface Host {
-  /** Leads to it, and to the peers that it has. */
-  readonly url: string;
-  /** Leads to its peers alone; undefined if there are none. */
-  readonly peersUrl?: string | undefined;
-  /** `127.0.0.1:5570` or `/run/hub.sock`, as in a key file. */
-  readonly address: string;
-}
 
 /**
  * Connects to a program that listens. A key file in the URL is probably the program's own, which
@@ -19,7 +10,7 @@ export interface Host {
  * @throws {UsageError} if a URL is malformed, or the program does not admit a client that uses the
  *   program's own keys.
  */
-export async function visit({ url, peersUrl, address }: Host): Promise<Ganglion> {
+export async function visit({ url, peersUrl, address }: UrlListener): Promise<Ganglion> {
   const file = new URLSearchParams(url.split("?")[1]).get("curve");
   if (file === null || file === "") return await openGanglion(url, { segment });
   // Loaded lazily, because most URLs have no keys.
@@ -53,7 +44,7 @@ function asClient(options: CurveOptions, address: string): CurveOptions | undefi
 function notAdmittedError(
   file: string,
   { keys }: CurveOptions,
-  { url, address }: Host,
+  { url, address }: Pick<UrlListener, "url" | "address">,
 ): UsageError {
   const bare = withoutParameter(url, "curve");
   const clientUrl = `${bare}${bare.includes("?") ? "&" : "?"}curve=FILE`;
@@ -62,10 +53,4 @@ function notAdmittedError(
       `one of them: ${clientUrl}; or add the line "client ${keys.publicKey} look" to ${file}, and restart the program`,
     { details: { file, address } },
   );
-}
-
-export function withoutParameter(url: string, name: string): string {
-  const [place = "", query = ""] = url.split("?", 2);
-  const kept = query.split("&").filter((each) => each !== "" && each.split("=")[0] !== name);
-  return kept.length === 0 ? place : `${place}?${kept.join("&")}`;
 }

@@ -1,6 +1,7 @@
 /** Explains peers that do not reply: a paused program, or a firewall that drops the connection. */
 import { connect } from "node:net";
 import type { Finding } from "plexo/network";
+import { traitsOf } from "../ganglion/openable.ts";
 
 /** Connecting on a local network takes much less than this. */
 const connectMs = 500;
@@ -69,10 +70,7 @@ interface Address {
 
 /** The addresses to which a URL connects over TCP. */
 function addressesOf(url: string): readonly Address[] {
-  const [, scheme, place = "", query = ""] = /^(pair|pubsub):\/\/([^?]*)\??(.*)$/i.exec(url) ?? [];
-  if (scheme === undefined || /(?:^|&)bind\b/.test(query)) return [];
-  const peers = /(?:^|&)peers=([^&]*)/.exec(query)?.[1]?.split(",") ?? [];
-  return (scheme.toLowerCase() === "pair" ? [place] : peers).flatMap((each) => {
+  return (traitsOf(url).tcpPeersOf?.(url) ?? []).flatMap((each) => {
     const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(decodeURIComponent(each)) ?? [];
     return host === undefined ? [] : { host, port: Number(port) };
   });

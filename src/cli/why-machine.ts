@@ -4,10 +4,11 @@
 import { type Ganglion, UsageError } from "plexo";
 import type { MulticastInterface } from "plexo/epgm";
 import type { Finding } from "plexo/network";
+import { traitsOf } from "../ganglion/openable.ts";
 import type { Finding as MachineFinding } from "./doctor/finding.ts";
 import { examineFirewall } from "./doctor/firewall.ts";
 import { examineInterface, examineLoop, findHome } from "./doctor/multicast.ts";
-import { hostOf } from "./looking.ts";
+import { listenerOf } from "./looking.ts";
 
 /**
  * Checks the interfaces that the command uses.
@@ -17,12 +18,13 @@ export async function examineMachine(
   ganglia: readonly Ganglion[],
   urls: readonly string[],
 ): Promise<readonly Finding[]> {
-  const isNamed = urls.some((url) => /[?&]interface=/.test(url));
+  const isNamed = urls.some((url) => traitsOf(url).multicastOf?.(url) !== undefined);
   const places = ganglia.flatMap(({ name }) => {
-    // The checks are those of IPv4, and prove nothing about a network of IPv6.
-    const [, network = "", port, via] =
-      /^multicast:\/\/([\d./]+):(\d+)\?interface=([^&]+)$/.exec(name) ?? [];
-    return via === undefined ? [] : { network, interface: via, port: Number(port) };
+    const multicast = traitsOf(name).multicastOf?.(name);
+    // The checks are for IPv4, and prove nothing about an IPv6 network.
+    return multicast?.ipv4 === undefined
+      ? []
+      : { ...multicast.ipv4, interface: multicast.interface };
   });
   const found = await Promise.all(
     places.map(async ({ network, ...place }) => {
@@ -40,7 +42,7 @@ export async function examineMachine(
 /** Checks whether the firewall admits connections to the ports that the URLs listen on. */
 async function examineListeners(urls: readonly string[]): Promise<readonly MachineFinding[]> {
   const found = await Promise.all(
-    urls.flatMap(listenerOf).map(async ({ host, port }) => {
+    urls.flatMap(tcpListenerOf).map(async ({ host, port }) => {
       const home = await findLocalInterface(host, port);
       if (home === undefined || home.internal) return [];
       const findings = await examineFirewall({
@@ -61,11 +63,11 @@ interface Listener {
 }
 
 /** Where a program with this URL listens over TCP. */
-function listenerOf(url: string): readonly Listener[] {
-  const [, host, port] = /^(.+):(\d+)$/.exec(hostOf(url)?.address ?? "") ?? [];
+function tcpListenerOf(url: string): readonly Listener[] {
+  const listener = listenerOf(url);
+  const [, host, port] = /^(.+):(\d+)$/.exec(listener?.address ?? "") ?? [];
   if (port === undefined) return [];
-  const isEverywhere = /:\/\/(?:\*|0\.0\.0\.0|\[::\])(?=[:?]|$)/.test(url);
-  return [{ host: isEverywhere ? undefined : host, port: Number(port) }];
+  return [{ host: listener?.isWildcard ? undefined : host, port: Number(port) }];
 }
 
 /** The interface with this address; undefined if the address belongs to another machine. */

@@ -3,7 +3,7 @@ import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
 import { diagnose, type Finding, Network } from "plexo/network";
 import { onOneLine } from "../text/one-line.ts";
 import { awaitLatecomers } from "./latecomers.ts";
-import { asSubscriber, joinToLook } from "./looking.ts";
+import { joinToLook, observerUrlOf } from "./looking.ts";
 import { LineOutput } from "./output.ts";
 import { entriesOf } from "./report.ts";
 import { Screen } from "./screen.ts";
@@ -65,7 +65,7 @@ async function find(topic: string, urls: readonly string[]): Promise<readonly Fi
     // The command's own incidents are only notes then: other programs may use the same port with
     // another key.
     if (arrives) return [...own.map((each) => ({ ...each, state: "note" }) as const), ...known];
-    const places = urls.map(asSubscriber);
+    const places = urls.map(observerUrlOf);
     const peers = await checkAnswer(places, missingCount, network.nodes.length);
     // The command's own errors explain the rest: it sees only programs that it can reach.
     const isCutOff = known.some(({ cause, state }) => cause === "connection" && state !== "note");

@@ -5,11 +5,13 @@ import { multicastUrls } from "./multicast/url.ts";
 import { natsUrls } from "./nats/url.ts";
 import { pairUrls } from "./pair/url.ts";
 import { pubSubUrls } from "./pubsub/url.ts";
+import { schemeOf, type UrlTraits } from "./url.ts";
 
 export type { OpenMulticastOptions } from "./multicast/url.ts";
 export type { OpenNatsOptions } from "./nats/url.ts";
 export type { OpenPairOptions } from "./pair/url.ts";
 export type { OpenPubSubOptions } from "./pubsub/url.ts";
+export { type UrlListener, withoutParameter } from "./url.ts";
 
 /** The URL support of each transport. */
 export const openable: readonly [
@@ -18,3 +20,9 @@ export const openable: readonly [
   typeof pairUrls,
   typeof pubSubUrls,
 ] = [multicastUrls, natsUrls, pairUrls, pubSubUrls];
+
+/** The traits of the transport that has the scheme of `url`; none for an unknown scheme. */
+export function traitsOf(url: string): UrlTraits {
+  const scheme = schemeOf(url);
+  return openable.find(({ schemes }) => schemes.some((each) => each === scheme)) ?? {};
+}

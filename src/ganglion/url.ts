@@ -6,12 +6,59 @@ import type { Ganglion } from "./ganglion.ts";
 
 type OpeningGanglion = Ganglion & { readonly opened: Promise<void> };
 
+/**
+ * What the `plexo` command needs to know about a transport, apart from opening it. A transport omits the
+ * members that do not apply to it. The functions get a URL with one of its schemes, or the name of its
+ * ganglion. They do not validate the URL: `make` does.
+ */
+export interface UrlTraits {
+  /** Where a program with this URL accepts connections; undefined if it only connects. */
+  readonly listenerOf?: (url: string) => UrlListener | undefined;
+  /** The TCP addresses that this URL connects to, as the URL spells them: `HOST:PORT`. */
+  readonly tcpPeersOf?: (url: string) => readonly string[];
+  /** The multicast interface that this URL names; undefined if it names none. */
+  readonly multicastOf?: (url: string) => UrlMulticast | undefined;
+  /** Why no message can arrive over this URL, and which URL to use instead; undefined if one can. */
+  readonly whyCannotReceive?: (url: string) => string | undefined;
+  /** Why no message can be sent over this URL, and which URL to use instead; undefined if one can. */
+  readonly whyCannotSend?: (url: string) => string | undefined;
+  /** How long `plexo send` waits for receivers to describe themselves, if the default is too long. */
+  readonly discoveryMs?: number;
+  /** True if requests can go to NATS subjects, whose responders may not be plexo programs. */
+  readonly hasSubjects?: boolean;
+  /** True if a peer gets the messages of all topics, whether it has subscribed or not. */
+  readonly sendsAllTopics?: boolean;
+}
+
+/** A program that accepts connections, as its own URL describes it. */
+export interface UrlListener {
+  /** The URL that connects to the program, and to its peers. */
+  readonly url: string;
+  /** The URL that connects to its peers alone; undefined if it has none. */
+  readonly peersUrl?: string | undefined;
+  /** `127.0.0.1:5570`, or the path of a Unix-domain socket, which may be relative. */
+  readonly address: string;
+  /** True if `address` is a path. */
+  readonly isPath: boolean;
+  /** True if the program listens on all addresses of its machine; `address` is then a loopback address. */
+  readonly isWildcard: boolean;
+  /** True if an observer should listen in the program's place while the address is free. */
+  readonly mayStandIn: boolean;
+}
+
+/** The interface in a multicast URL. */
+export interface UrlMulticast {
+  readonly interface: string;
+  /** Undefined unless the URL has an IPv4 network and a port. */
+  readonly ipv4: { readonly network: string; readonly port: number } | undefined;
+}
+
 /** How one transport's URLs are opened and described. */
 export interface GanglionUrls<
   Scheme extends string = string,
   Options = object,
   Made extends OpeningGanglion = OpeningGanglion,
-> {
+> extends UrlTraits {
   readonly schemes: readonly Scheme[];
   /** The lines about these URLs in `plexo help`. */
   readonly help: string;
@@ -189,4 +236,37 @@ export async function curveOf(path: string | undefined): Promise<{ readonly curv
   if (path === undefined) return {};
   const { curve, readCurveFile } = await import("../curve/index.ts");
   return { curve: await curve(await readCurveFile(path)) };
+}
+
+/** Removes a parameter, and leaves the spelling of the rest of the URL unchanged. */
+export function withoutParameter(url: string, name: string): string {
+  const [place = "", query = ""] = url.split("?", 2);
+  const kept = query.split("&").filter((each) => each !== "" && each.split("=")[0] !== name);
+  return kept.length === 0 ? place : `${place}?${kept.join("&")}`;
+}
+
+/** Replaces a wildcard host in `HOST:PORT` with the loopback address, to which a client can connect. */
+export function connectable(place: string): string {
+  return place.replace(/^(?:\*|0\.0\.0\.0)(?=:|$)/, "127.0.0.1").replace(/^\[::\]/, "[::1]");
+}
+
+/** Escapes the characters that are literal in a path, but special in a parameter. */
+export function pathAsParameter(path: string): string {
+  return path.replace(/[+&]/g, encodeURIComponent);
+}
+
+/** @param place The part of `url` between `://` and the parameters. */
+export function listenAddressOf(
+  url: string,
+  place: string,
+  portDefault: number,
+): Pick<UrlListener, "address" | "isPath" | "isWildcard"> {
+  if (isIpc(url)) {
+    // Unlike `decodeURIComponent`, this does not throw at a malformed escape.
+    const address = new URLSearchParams(`path=${pathAsParameter(place)}`).get("path") ?? "";
+    return { address, isPath: true, isWildcard: false };
+  }
+  const host = connectable(place);
+  const address = /:\d+$/.test(host) ? host : `${host}:${portDefault}`;
+  return { address, isPath: false, isWildcard: host !== place };
 }

@@ -8,6 +8,7 @@ import {
   type GanglionUrls,
   type SegmentOfUrl,
   segmentOf,
+  type UrlMulticast,
   urlError,
 } from "../url.ts";
 import { type MulticastOptions, multicastLimitTable } from "./options.ts";
@@ -29,6 +30,9 @@ export const multicastUrls: GanglionUrls<"multicast", OpenMulticastOptions, Mult
     const key = keyFile === undefined ? {} : { groupKey: await groupKeyOf(keyFile) };
     return new MulticastGanglion({ ...options, ...ofUrl, ...key });
   },
+  multicastOf,
+  // Learning that a receiver does not describe itself would take more than a second.
+  discoveryMs: 400,
 };
 
 async function groupKeyOf(path: string): Promise<Uint8Array> {
@@ -82,4 +86,15 @@ function readNetwork(
   const port = Number(portText);
   if (/^\d+$/.test(portText) && port >= 1 && port <= portMax) return { network, port };
   throw urlError(url, `its port is ${portText}; give a number from 1 to ${portMax}`);
+}
+
+/** Does not decode the interface: in the name of a ganglion it comes last, and is not escaped. */
+function multicastOf(url: string): UrlMulticast | undefined {
+  const [, via] = /[?&]interface=(.+)$/.exec(url) ?? [];
+  if (via === undefined) return undefined;
+  const [, network, port] = /^[^:]*:\/\/([\d./]+):(\d+)\?/.exec(url) ?? [];
+  return {
+    interface: via,
+    ipv4: network === undefined ? undefined : { network, port: Number(port) },
+  };
 }

@@ -29,6 +29,7 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
     const stream = ofUrl.stream && { stream: { ...options.stream, ...ofUrl.stream } };
     return new NatsGanglion({ ...options, ...ofUrl, ...tls, ...stream });
   },
+  hasSubjects: true,
 };
 
 /** A parsed NATS URL. */

@@ -4,13 +4,18 @@ import { allHosts, type StreamAddress } from "../../io/address.ts";
 import type { PairGanglion, PairLimits } from "../pair.ts";
 import {
   checkParameters,
+  connectable,
   curveOf,
   fileOf,
   type GanglionUrls,
+  isIpc,
+  listenAddressOf,
   placeOf,
   type SegmentOfUrl,
   segmentOf,
+  type UrlListener,
   urlError,
+  withoutParameter,
 } from "../url.ts";
 import { pairLimitTable } from "./options.ts";
 
@@ -31,6 +36,9 @@ export const pairUrls: GanglionUrls<"pair" | "pair+ipc", OpenPairOptions, PairGa
     const where = bind ? { bind: address } : { connect: address };
     return new PairGanglion({ ...options, ...ofUrl, ...(await curveOf(curveFile)), ...where });
   },
+  listenerOf,
+  tcpPeersOf,
+  sendsAllTopics: true,
 };
 
 const portDefault = 5580;
@@ -63,4 +71,20 @@ export function readPairUrl(url: string): PairUrl {
     curveFile: fileOf(url, parameters, "curve"),
     options: segmentOf(url, parameters),
   };
+}
+
+function listenerOf(url: string): UrlListener | undefined {
+  const [, scheme = "", place = "", query = ""] = /^([^:]*:\/\/)([^?#]+)\?(.*)$/.exec(url) ?? [];
+  if (!/(?:^|&)bind(?:=|&|$)/.test(query)) return undefined;
+  const host = isIpc(url) ? place : connectable(place);
+  return {
+    url: withoutParameter(`${scheme}${host}?${query}`, "bind"),
+    ...listenAddressOf(url, place, portDefault),
+    mayStandIn: true,
+  };
+}
+
+function tcpPeersOf(url: string): readonly string[] {
+  const [, place] = /^pair:\/\/([^?]*)/i.exec(url) ?? [];
+  return place === undefined || listenerOf(url) !== undefined ? [] : [place];
 }

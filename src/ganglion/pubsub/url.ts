@@ -4,14 +4,19 @@ import { allHosts, type StreamAddress } from "../../io/address.ts";
 import type { PubSubGanglion, PubSubOptions } from "../pubsub.ts";
 import {
   checkParameters,
+  connectable,
   curveOf,
   fileOf,
   type GanglionUrls,
   isIpc,
+  listenAddressOf,
+  pathAsParameter,
   placeless,
   placeOf,
   type SegmentOfUrl,
+  schemeOf,
   segmentOf,
+  type UrlListener,
   urlError,
 } from "../url.ts";
 import { pubSubLimitTable } from "./options.ts";
@@ -37,6 +42,10 @@ export const pubSubUrls: GanglionUrls<"pubsub" | "pubsub+ipc", OpenPubSubOptions
       const where = bind === undefined ? { peers } : { bind, peers };
       return new PubSubGanglion({ ...options, ...ofUrl, ...(await curveOf(curveFile)), ...where });
     },
+    listenerOf,
+    tcpPeersOf,
+    whyCannotReceive,
+    whyCannotSend,
   };
 
 const portDefault = 5570;
@@ -74,4 +83,45 @@ function tcpPeer(text: string, url: string): StreamAddress {
   // "*" is only valid for listening, not for connecting.
   if (address !== undefined && address.host !== allHosts) return address;
   throw urlError(url, `its peer ${text} is not HOST:PORT`);
+}
+
+/** A publisher listens: its own address is where its subscribers connect. */
+function listenerOf(url: string): UrlListener | undefined {
+  const [, scheme = "", place = "", query = ""] = /^([^:]*:\/\/)([^?#]+)\??(.*)$/.exec(url) ?? [];
+  if (place === "") return undefined;
+  const parts = query.split("&").filter((each) => each !== "");
+  const peers = parts.find((each) => each.startsWith("peers="));
+  const others = parts.filter((each) => each !== peers);
+  const own = isIpc(url) ? pathAsParameter(place) : connectable(place);
+  const all = peers === undefined ? `peers=${own}` : `${peers},${own}`;
+  return {
+    url: `${scheme}?${[all, ...others].join("&")}`,
+    peersUrl: peers && `${scheme}?${parts.join("&")}`,
+    ...listenAddressOf(url, place, portDefault),
+    mayStandIn: false,
+  };
+}
+
+function tcpPeersOf(url: string): readonly string[] {
+  return isIpc(url) ? [] : (/[?&]peers=([^&]*)/.exec(url)?.[1]?.split(",") ?? []);
+}
+
+/** A node without peers receives nothing. The user probably meant its address as that of a publisher. */
+function whyCannotReceive(url: string): string | undefined {
+  const [, place, query = ""] = /^[^:]*:\/\/([^?#]+)(?:\?([^#]*))?$/.exec(url) ?? [];
+  const kept = query.split("&").filter((each) => each !== "" && !each.startsWith("segment="));
+  // Any other parameter is `peers`, or a mistake that is reported when the URL is opened.
+  if (place === undefined || !kept.every((each) => each.startsWith("curve="))) return undefined;
+  // `*` and port 0 are only valid for listening.
+  const peer = !isIpc(url) && /^\*|:0$/.test(place) ? "HOST:PORT" : place;
+  return (
+    `${url} has no peers, so nothing can arrive; to hear what is published there: ` +
+    `${schemeOf(url)}://?${[`peers=${peer}`, ...kept].join("&")}`
+  );
+}
+
+function whyCannotSend(url: string): string | undefined {
+  if (!/^[^:]*:\/\/\?/.test(url)) return undefined;
+  const right = isIpc(url) ? "pubsub+ipc:///PATH.sock" : "pubsub://HOST:PORT";
+  return `${url} only subscribes; to publish, give an address of this machine: ${right}`;
 }
