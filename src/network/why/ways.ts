@@ -122,13 +122,18 @@ function findDirectLinks(one: NetworkNode, other: NetworkNode): readonly DirectL
   });
 }
 
-/** Whether all users of these hear each other, judging by their names. */
+/** Schemes for which different addresses may be one network: the servers of a NATS cluster. */
+const clusteredSchemes: ReadonlySet<string> = new Set(["nats"]);
+
+/**
+ * Whether the users of two shared transports receive each other's messages, judging by the transports'
+ * names. Two multicast networks, or two brokers, are separate unless their scheme is clustered.
+ */
 function isSameNetwork(one: string, other: string): boolean {
   const [[scheme, place], [otherScheme, otherPlace]] = [partsOf(one), partsOf(other)];
   // A program may give its transports any names.
   if (place === undefined || otherPlace === undefined) return true;
-  // The servers of a NATS cluster have several addresses.
-  return scheme === otherScheme && (scheme !== "multicast" || place === otherPlace);
+  return scheme === otherScheme && (place === otherPlace || clusteredSchemes.has(scheme));
 }
 
 function partsOf(transport: string): readonly [scheme: string, place: string | undefined] {
