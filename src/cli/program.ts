@@ -1,6 +1,8 @@
 /** Parses the command line of `plexo` and runs the command. */
 import { Argument, Command, CommanderError, Option } from "commander";
 import { version } from "../version.ts";
+import { addAnswer } from "./answer-command.ts";
+import { addAsk } from "./ask-command.ts";
 import { PathArgument } from "./completion/words.ts";
 import { completionOf, type ShellName, shells } from "./completion.ts";
 import { addDoctor } from "./doctor-command.ts";
@@ -19,7 +21,6 @@ import { keygen } from "./keygen.ts";
 import { addLooks } from "./look-command.ts";
 import { durationOf, jsonOption, parseCount, quietOption, spanOf, viaOption } from "./options.ts";
 import { allWritten } from "./output.ts";
-import { addQuestions } from "./question-command.ts";
 import { type Need, needs, schema } from "./schema.ts";
 import { send } from "./send.ts";
 import { exitCodes, type Shell } from "./shell.ts";
@@ -114,7 +115,8 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
       const { via = [], wait: waitMs, check, quiet = false } = options;
       finish(await send(topic, { messages, via, waitMs, check, quiet }, shell));
     });
-  addQuestions(program, shell, finish);
+  addAsk(program, shell, finish);
+  addAnswer(program, shell, finish);
   addLooks(program, shell, finish);
   program
     .command("hz")
