@@ -19,14 +19,14 @@ export function addAnswer(
 ): void {
   program
     .command("answer")
-    .summary("answer questions with a command")
-    .description("Answer each question with what a command prints for it.")
-    .argument("<topic>", "the topic of the questions")
-    .argument("<command...>", "after --: it reads the question from standard input")
+    .summary("reply to requests with a command")
+    .description("Run a command for each request, and reply with its output.")
+    .argument("<topic>", "the request topic")
+    .argument("<command...>", "after --; it reads the request from standard input")
     .addOption(viaOption())
-    .option("--answer <topic>", "the topic of the answers (default: Answer is added to the type)")
+    .option("--answer <topic>", "the reply topic (default: Answer is appended to the type)")
     .addOption(
-      new Option("-j, --jobs <number>", "how many questions are answered at once")
+      new Option("-j, --jobs <number>", "how many requests are handled at once")
         .default(1)
         .argParser(parseCount),
     )

@@ -17,18 +17,18 @@ interface AskFlags {
 export function addAsk(program: Command, shell: Shell, finish: (exitCode: number) => void): void {
   program
     .command("ask")
-    .summary("ask a question")
-    .description("Ask a question, and print the answer.")
-    .argument("<topic>", "the topic of the question, as for send")
-    .argument("<question>", "what to ask, as for send")
+    .summary("send a request")
+    .description("Send a request, and print the reply.")
+    .argument("<topic>", "the request topic, as for send")
+    .argument("<question>", "the request, written like a message of send")
     .addOption(viaOption())
     .addOption(
-      new Option("--timeout <duration>", "how long to wait for the answer")
+      new Option("--timeout <duration>", "how long to wait for the reply")
         .default(10_000, "10s")
         .argParser(spanOf),
     )
-    .option("--answer <topic>", "the topic of the answer, if no answerer names it")
-    .option("--all", "ask all who answer it; prints a line of JSON for each answer")
+    .option("--answer <topic>", "the reply topic, if no responder announces it")
+    .option("--all", "ask all responders; prints a line of JSON for each reply")
     .option("--subject", "treat <topic> as a NATS subject, even if it ends in a codec")
     .addOption(quietOption())
     .addHelpText("after", askHelp)

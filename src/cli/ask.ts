@@ -196,7 +196,7 @@ function endsInCodec(name: string): boolean {
 function noResponderError(topic: string, via: readonly string[]): NoAnswerError {
   return new NoAnswerError(
     "nobody",
-    `nobody is there who answers ${topic}; start plexo answer, or a program that calls answer()` +
+    `no responder for ${topic}; start plexo answer, or a program that calls answer()` +
       reasonHint(topic, via),
     { details: { topic } },
   );

@@ -18,11 +18,11 @@ export interface DoctorOptions {
 export function addDoctor(program: Command, run: (options: DoctorOptions) => Promise<void>): void {
   program
     .command("doctor")
-    .summary("find what is wrong with this machine")
-    .description("Look at this machine, and say what would keep plexo from working here.")
+    .summary("check this machine for problems")
+    .description("Check this machine for problems that would keep plexo from working.")
     .option(
       "--interface <name>",
-      "name or address of an interface, to try multicast there",
+      "name or address of an interface, to test multicast on it",
       parseName,
     )
     .option("--port <number>", "TCP port that should be free; repeatable", addPort)
@@ -55,14 +55,14 @@ const help = `
 Each finding has a state:
   wrong    keeps plexo from working here
   note     matters under the conditions that it names
-  unseen   cannot be seen from here, or by this user
-  ok       is as it should be
-doctor ends with 1 if something is wrong, else with 0.
+  unseen   cannot be checked from here, or by this user
+  ok       the check passed
+doctor exits with 1 if something is wrong, else with 0.
 
-It looks at Node, the clock, network interfaces, multicast, ports, the firewall
-(Linux, as root), the limit of open files and receive buffers. To try multicast
-it sends a message to a group of its own: on the loopback interface, or on the
-one given by --interface.
+It checks Node, the clock, network interfaces, multicast, ports, the firewall
+(Linux, as root), the limit of open files and receive buffers. To test multicast
+it sends a message to a test group: on the loopback interface, or on the one
+given by --interface.
 
 On a terminal it prints text. With --json, or in a pipe, each finding is a line
 of JSON with check, state, text and, where there are any, evidence, remedy, the

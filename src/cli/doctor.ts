@@ -77,6 +77,6 @@ function skippedFinding(why: string): Finding {
     state: "unseen",
     text: "The network of this machine, ports and firewall",
     evidence: why,
-    remedy: "change that, and run plexo doctor again",
+    remedy: "fix that, and run plexo doctor again",
   };
 }

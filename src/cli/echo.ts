@@ -85,7 +85,7 @@ export async function echo(
 
 function reportMissing(topic: string, count: number, shell: Shell): void {
   const who = count === 1 ? "1 program" : `${count} programs`;
-  tell(shell, `no answer from ${who}; the values of ${topic} kept there are missing`);
+  tell(shell, `no reply from ${who}; the values of ${topic} kept there are missing`);
 }
 
 /** Throws if a requested count was not reached, unless the output pipe was closed. */

@@ -14,7 +14,7 @@ export function tellFailure(cause: unknown, helpCommand: string, shell: Shell): 
   if (cause instanceof Interruption) return cause.exitCode;
   if (cause instanceof CommanderError) return reportUsageError(cause, helpCommand, shell);
   if (cause instanceof PlexoError) tell(shell, cause.message);
-  else tell(shell, `a bug of plexo: ${String(cause)}; PLEXO_DEBUG=1 adds where it happened`);
+  else tell(shell, `a bug in plexo: ${String(cause)}; PLEXO_DEBUG=1 adds a stack trace`);
   tellStack(cause, shell);
   return cause instanceof UsageError ? exitCodes.usage : exitCodes.failed;
 }

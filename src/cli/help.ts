@@ -24,7 +24,7 @@ Exit codes:
   130  interrupted by Ctrl-C; other signals give 128 plus their number
 
 PLEXO_DEBUG=1 adds a stack trace to errors.
-"plexo help completion" shows how to let the shell complete commands by Tab.
+"plexo help completion" shows how to set up tab completion.
 
 Examples:
   npx plexo echo dev.brewery.Temperature.json
@@ -41,27 +41,29 @@ Each message is printed as one line, a JSON object with these members in order:
             sender gives none
   sentAt    when it was sent, if the sender adds timestamps
   storedAt  when it was stored, if it comes from a NATS stream
-  value     the value, with all digits of its numbers, or the text
+  value     the value, with numbers at full precision, or the text
   error     why the payload does not fit its codec; hex follows
   hex       the payload, if its value cannot be shown
 
-The value is there for the codecs json and string_UTF-8; for msgpack and cbor
-if their library is installed; and for protobuf, avro and capnp if the sender
-sends its schema, too. Its first message waits for that, a second at most. In
-these values dates are ISO 8601 and bytes base64. Payloads of unknown codecs are
-printed as value if they are text, or JSON and the codec's name contains "json".
+echo decodes the codecs json and string_UTF-8; msgpack and cbor if their library
+is installed; and protobuf, avro and capnp if the sender announces its schema.
+A sender's first message waits up to a second for that schema. In decoded values
+dates are ISO 8601 and bytes are base64. Payloads of unknown codecs are printed
+as value if they are text, or if they are JSON and the codec's name contains
+"json".
 
-echo ends with 0 after --count messages, after --for, on Ctrl-C, or with the
-next message once its output is closed. With --count, it ends with 1 if the time
-is over first, and with 130 on Ctrl-C.
+echo exits with 0 after --count messages, after --for, on Ctrl-C, or at the next
+message once its output is closed. With --count, it exits with 1 if the time is
+up first, and with 130 on Ctrl-C.
 
-With --kept it begins with the last message of each key that running programs
-keep, if their type has the option keep. That needs whole topics, no patterns.
-What a NATS stream has stored comes with ?stream=NAME&from=last.
+With --kept, echo starts with the last message of each key that running programs
+keep, like retained messages. That needs types with the option keep, and full
+topics, not patterns. To get stored messages from a NATS stream, add
+?stream=NAME&from=last to the URL.
 
 Programs do not wait for echo, because "ready" does not count watchers. With
-plexo 0.1 it does, and there echo with a pattern is a receiver of every type:
-start it after the real one. plexo send goes on when only echo listens.
+plexo 0.1 it does, and echo with a pattern counts as a receiver of every type:
+start it after the real receiver. plexo send does count echo as a receiver.
 
 If its output is read slowly, senders over a pair slow down, and a publisher
 drops what does not fit its queue. With several --via, echo listens on all of
@@ -76,19 +78,19 @@ Examples:
   npx plexo echo --kept dev.plexo.home.Door.json --for 1s | jq .value`;
 
 export const hzHelp: string = `
-On a terminal the figures are a table, updated every second. Ctrl-C ends hz and
-leaves those of the whole time. In a pipe, or with --json, it prints a line with
-a JSON object for each topic, every second and at the end, with these members:
+On a terminal hz shows a table, updated every second. On Ctrl-C it prints the
+statistics of the whole run and exits. In a pipe, or with --json, it prints a
+line of JSON for each topic, every second and at the end, with these members:
   time               when it was printed: ISO 8601, UTC
   topic              the topic
-  seconds            the time that the figures cover
-  messages           how many messages came in it
+  seconds            the period that the statistics cover
+  messages           how many messages arrived in that period
   messagesPerSecond  bytesPerSecond counts payloads alone; both are absent after
   bytesPerSecond     a single message
   gapMsMin           the shortest and the longest time between one message and
   gapMsMax           the next, in milliseconds
 
-With --once it ends with 1 if no message came.
+With --once it exits with 1 if no message arrived.
 ${transportsHint}
 ${durationHelp}
 
@@ -97,8 +99,8 @@ Examples:
   npx plexo hz dev.brewery.Temperature.json --once | jq .messagesPerSecond`;
 
 const visibleHelp = `
-Programs with plexo 0.1, the Python original and other clients do not describe
-themselves: npx plexo echo ">" shows their messages.`;
+Programs with plexo 0.1, pyplexo and other clients do not describe themselves,
+so they are not listed: npx plexo echo ">" shows their messages.`;
 
 export const lsHelp: string = `
 On a terminal it prints a table, with fewer columns if that is narrow. In a
@@ -106,15 +108,15 @@ pipe, or with --json, it prints a line with a JSON object for each type, with
 these members:
   topic      the topic
   senders    the names of the programs that have sent it
-  listeners  the names of those that react to it
-  perSecond  messages a second, of all senders
-  sentCount  how many messages they have sent since each began
-  lastSent   when the last one was sent, if that was while ls looked
+  listeners  the names of the programs that subscribe to it
+  perSecond  messages per second, of all senders
+  sentCount  how many messages they have sent since each started
+  lastSent   when the last one was sent, if that was while ls ran
   schema     what the values look like: notation and text, if a program sends it
 If messages arrive from a program that does not describe itself, senders is
 empty, hasUnknownSender is true, and perSecond is the rate at a listener.
-With --watch, each type is printed again when it changes. When nobody uses it
-any more, a line says so: {"topic":"dev.brewery.Press.json","isGone":true}
+With --watch, each type is printed again when it changes. When no program uses
+it any more, a line says so: {"topic":"dev.brewery.Press.json","isGone":true}
 ${visibleHelp}
 ${transportsHint}
 
@@ -135,7 +137,7 @@ Examples:
   npx plexo nodes --json | jq .host`;
 
 export const typesHelp: string = `
-The file has what each schema says, and comments on what a schema leaves open.
+The file has a type for each schema, with comments where a schema is imprecise.
 A type without a schema has values of type "unknown".
 ${visibleHelp}
 ${transportsHint}
@@ -144,9 +146,9 @@ Example:
   npx plexo types "dev.brewery.>" > types.ts`;
 
 export const keygenHelp: string = `
-Each end has its own key file. Add one line for each peer, with the public key
-that keygen printed for that peer:
-  client KEY NAME              may connect to this end; client * admits everyone
+Each program has its own key file. Add one line for each peer, with the public
+key that keygen printed for that peer:
+  client KEY NAME              may connect to this program; client * admits all
   server KEY HOST:PORT         the key of the server at that address; without an
                                address, of all other servers
 
@@ -169,30 +171,32 @@ The topic's codec, its last part, determines what a message looks like:
                  JSON as echo prints it, encoded by the schema of a subscriber;
                  protobuf and avro need their library
 Put an argument in double quotes, and one that begins with - after "--". In a
-JSON object or array without any ", write ' for it: that works in every shell.
-All are checked first: if one is invalid, send ends with 2 and sends nothing.
+JSON object or array without any ", use ' instead: that works in every shell.
+Arguments are checked first: if one is invalid, send exits with 2 and sends
+nothing.
 
 Lines are UTF-8, or UTF-16 with a byte order mark. They end in LF or CRLF, and
-have at most ${lineBytesMax / 1024 / 1024} MiB. At an invalid line send stops with 1 and names it. The
-lines before it are sent. Put JSON that has several lines on one: jq -c . makes
+have at most ${lineBytesMax / 1024 / 1024} MiB. At an invalid line send names it and exits with 1. The
+lines before it are sent. Multi-line JSON must be put on one line: jq -c . makes
 one message of it, and jq -c ".[]" makes one of each item of a list. For a table
 from a spreadsheet, saved as CSV, mlr --icsv --ojsonl cat makes one of each row.
 
 The first message waits for a receiver, as long as --wait says. Over pub/sub a
-receiver is a subscriber that asked for the topic. NATS does not tell who
-receives, so nothing waits there. Later messages wait as long, but at least 10s,
-if the receiver is slow or away; so does the end of send, for messages still on
-their way. If messages were lost, send reports how many and ends with 1.
+receiver is a subscriber that asked for the topic. NATS does not report its
+subscribers, so send does not wait there. If the receiver is slow or offline,
+later messages wait as long, but at least 10s. The same limit applies at exit to
+messages in flight. If messages were lost, send reports how many and exits
+with 1.
 
 send checks each message against the schemas that subscribers announce. If they
-all refuse one, send names the field, goes on, and ends with 1. If only some do,
-it warns. The message is sent anyway, and counts as refused only when the
+all refuse one, send names the field, continues, and exits with 1. If only some
+do, it warns. The message is sent anyway, and counts as refused only when the
 subscriber confirms that.
 
 With --wait 0 it does not wait for a receiver. If none appears before the end,
-send reports that and ends with 1.
+send reports that and exits with 1.
 
-Ctrl-C stops reading, and send ends with 130. A second Ctrl-C ends it at once.
+Ctrl-C stops reading, and send exits with 130. A second Ctrl-C ends it at once.
 
 With several --via each message is sent on all of them. Messages that others
 send on the topic meanwhile are forwarded between them.
@@ -222,21 +226,21 @@ Examples:
   npx plexo ask orders.get "{'id':7}" --via nats://127.0.0.1`;
 
 export const answerHelp: string = `
-For each question the command is started anew. It reads the question as a line,
-and what it prints is the answer, in the form that send takes. If it ends with
-another code than 0, who asks gets the end of its standard error. When nobody
-waits for the answer any more, it gets SIGTERM; on Windows it is killed. There
-it may also be a .cmd or .bat file.
+The command runs once for each request, which it reads as one line. Its output
+is the reply, written like a message of send. If it exits with a code other
+than 0, the requester gets the end of its standard error. If the requester stops
+waiting, the command gets SIGTERM; on Windows it is killed. On Windows it may
+also be a .cmd or .bat file.
 
-Ctrl-C ends answer.
+Ctrl-C stops answer.
 
 Examples:
   npx plexo answer dev.brewery.Stock.json "--" jq -c "{bottles: .tank | length}"
   npx plexo answer dev.Stock.json --answer dev.Level.json -- node count.js`;
 
 export const completionHelp: string = `
-It completes commands, options, and those values that are known. Load it where
-the shell starts:
+The script completes commands, options and known values. Load it in the shell's
+startup file:
   bash   in ~/.bashrc                    eval "$(plexo completion bash)"
   zsh    in ~/.zshrc, after compinit     eval "$(plexo completion zsh)"
   fish   in ~/.config/fish/config.fish   plexo completion fish | source
@@ -248,14 +252,13 @@ that file, and define the command beside it:
   echo 'plexo() { npx --no plexo "$@"; }' >> ~/.bashrc`;
 
 export const schemaHelp: string = `
-With two versions it reports whether they understand each other, and what
-prevents it:
+With two versions it reports whether they are compatible, and if not, why:
   backward   the newer version reads everything the older one sends
   forward    the older version reads everything the newer one sends
-It ends with 1 if the direction given by --need does not hold. What the schemas
-leave open counts as an obstacle, marked as a doubt. Checks that are functions,
-such as refine in zod or narrow in arktype, are in no schema, so they are not
-compared.
+It exits with 1 if the direction given by --need does not hold. A difference
+that the schemas cannot decide counts as an obstacle, marked as a doubt. Checks
+that are functions, such as refine in zod or narrow in arktype, are not part of
+a schema, so they are not compared.
 
 The module is executed, as by import. Only codecs with a schema can be compared,
 such as JSON with zod, arktype or a JSON Schema.

@@ -25,13 +25,13 @@ export function addLooks(program: Command, shell: Shell, finish: (exitCode: numb
       .addOption(viaOption())
       .addOption(quietOption());
   const watching = (command: Command): Command =>
-    command.option("--watch", "go on until Ctrl-C").addOption(jsonOption());
+    command.option("--watch", "keep updating until Ctrl-C").addOption(jsonOption());
 
   watching(
     add(
       "ls",
       "show the types on the network",
-      "Print which types are sent or listened to, by whom, and how often.",
+      "Print the message types, with their senders, subscribers and rates.",
     ),
   )
     .argument("[pattern]", patternHelp, ">")
@@ -45,7 +45,7 @@ export function addLooks(program: Command, shell: Shell, finish: (exitCode: numb
     add(
       "nodes",
       "show the programs on the network",
-      "Print the plexuses on the network: names, computers, versions and transports.",
+      "Print the programs (plexuses) on the network: names, hosts, versions and transports.",
     ),
   )
     .addHelpText("after", nodesHelp)

@@ -87,9 +87,9 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     )
     .argument("<topic...>", "topics or patterns: * matches one part, a final > matches the rest")
     .addOption(viaOption())
-    .option("-n, --count <number>", "end after this many messages", parseCount)
-    .option("--for <duration>", "end after this time", durationOf)
-    .option("--kept", "begin with the kept values of these topics")
+    .option("-n, --count <number>", "exit after this many messages", parseCount)
+    .option("--for <duration>", "exit after this time", durationOf)
+    .option("--kept", "start with the kept (retained) values of these topics")
     .addOption(quietOption())
     .addHelpText("after", echoHelp)
     .action(async (topics: readonly string[], options: EchoFlags) => {
@@ -120,16 +120,18 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
   addLooks(program, shell, finish);
   program
     .command("hz")
-    .summary("measure how often messages come")
-    .description("Print how many messages and bytes a second come on each topic, and their gaps.")
+    .summary("measure message rates")
+    .description(
+      "Print the messages and bytes per second of each topic, and the gaps between messages.",
+    )
     .argument("<topic>", "a topic or pattern, as for echo")
     .addOption(viaOption())
     .addOption(
-      new Option("--window <duration>", "the time that the figures cover")
+      new Option("--window <duration>", "the period that the statistics cover")
         .default(5_000, "5s")
         .argParser(spanOf),
     )
-    .option("--once", "print the figures once, after that time, and end")
+    .option("--once", "print the statistics once, after one window, and exit")
     .addOption(jsonOption())
     .addOption(quietOption())
     .addHelpText("after", hzHelp)
@@ -181,8 +183,8 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .action(async (file: string) => print(`${await keygen(file)}\n`));
   program
     .command("completion")
-    .summary("let the shell complete by Tab")
-    .description("Print a script with which the shell completes plexo at each press of Tab.")
+    .summary("print a tab-completion script")
+    .description("Print the script that gives a shell tab completion for plexo.")
     .addArgument(new Argument("<shell>").choices(shells))
     .addHelpText("after", completionHelp)
     .action((name: ShellName) => print(completionOf(program, name)));

@@ -33,7 +33,10 @@ export async function lookAtNetwork<T>(
     const { isComplete, missingCount } = await network.ready;
     await awaitLatecomers(network);
     if (missingCount > 0 && !quiet) {
-      tell(shell, `no answer from ${missingCount} of the programs there; they are missing`);
+      tell(
+        shell,
+        `no reply from ${missingCount} of the programs on the network; they are not listed`,
+      );
     } else if (!isComplete && !quiet) {
       tell(
         shell,

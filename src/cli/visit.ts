@@ -49,7 +49,7 @@ function notAdmittedError(
   const bare = withoutParameter(url, "curve");
   const clientUrl = `${bare}${bare.includes("?") ? "&" : "?"}curve=FILE`;
   return new UsageError(
-    `the program at ${address} admits only the clients in its key file ${file}; look with the key file of ` +
+    `the program at ${address} admits only the clients in its key file ${file}; use the key file of ` +
       `one of them: ${clientUrl}; or add the line "client ${keys.publicKey} look" to ${file}, and restart the program`,
     { details: { file, address } },
   );

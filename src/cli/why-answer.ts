@@ -18,7 +18,7 @@ export async function checkAnswer(
 ): Promise<readonly Finding[]> {
   if (missingCount !== undefined && missingCount > 0) {
     const who = missingCount === 1 ? "A program is" : `${missingCount} programs are`;
-    return [unresponsiveFinding(`${who} there and does not answer`, "it was heard a moment ago")];
+    return [unresponsiveFinding(`${who} there and does not answer`, "it was active a moment ago")];
   }
   if (missingCount !== undefined) return [];
   if (nodeCount > 0) {
@@ -42,7 +42,7 @@ async function findingAt({ host, port }: Address): Promise<readonly Finding[]> {
     return [
       unresponsiveFinding(
         `The program at ${place} does not answer`,
-        "it was connected, and said nothing",
+        "it accepted the connection, but sent nothing",
       ),
     ];
   }

@@ -16,8 +16,10 @@ export function addWhy(
   program
     .command("why")
     .summary("find out why nothing arrives")
-    .description("Follow a type from its senders to its listeners, and say where its messages end.")
-    .argument("<topic>", "the whole topic, as neuron.name gives it")
+    .description(
+      "Trace a type from its senders to its subscribers, and report where its messages get lost.",
+    )
+    .argument("<topic>", "the full topic, as neuron.name gives it")
     .addOption(viaOption())
     .addOption(jsonOption())
     .addHelpText("after", help)
@@ -27,14 +29,14 @@ export function addWhy(
 }
 
 const help = `
-Give the URL that the programs use. It watches their counters for up to five
+Give the URL that the programs use. why watches their counters for up to five
 seconds, and each finding has a state:
   wrong    is why messages do not arrive, with the evidence and the remedy
   note     is about a few messages, or about a pause between two
   unseen   may be the reason, and nothing on this network can show it
   ok       messages arrived, and were handled, while it watched
-why ends with 1 if something is wrong, else with 0. For a slow sender it gives
-the age of the last message and the usual interval, and ends with 0.
+why exits with 1 if something is wrong, else with 0. For a slow sender it gives
+the age of the last message and the usual interval, and exits with 0.
 
 On a terminal it prints text. With --json, or in a pipe, each finding is a line
 of JSON with cause, state, text and, where there are any, evidence and remedy.

@@ -122,7 +122,7 @@ function findingOf({ kind, reason, code, message, ganglion }: Incident): Finding
     cause: "connection",
     state: code === "pair-taken" ? "unseen" : "wrong",
     text: `Every program that connects with this URL gets this error: ${message}`,
-    evidence: `this command did, at ${ganglion ?? "its transport"}`,
+    evidence: `this command got it at ${ganglion ?? "its transport"}`,
   };
 }
 

@@ -294,7 +294,7 @@ describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
     const args = ["echo", "dev.>", "--via", "pair://127.0.0.1:0?bind"];
     const echo = command.start(args, { import: bug });
     expect(await echo.exitCode).toBe(1);
-    expect(String(echo.stderr)).toMatch(/^plexo: a bug of plexo: Error: boom; PLEXO_DEBUG=1 .*\n$/);
+    expect(String(echo.stderr)).toMatch(/^plexo: a bug in plexo: Error: boom; PLEXO_DEBUG=1 .*\n$/);
 
     const debugged = command.start(args, { import: bug, env: { PLEXO_DEBUG: "1" } });
     expect(await debugged.exitCode).toBe(1);

@@ -85,7 +85,7 @@ test("otherwise the error says which URL and key file to give", async () => {
     await start("hub", url);
     const { exitCode, stderr } = await look("ls", url);
     expect(exitCode).toBe(2);
-    expect(stderr).toContain(`look with the key file of one of them: ${clientUrl}FILE; or add`);
+    expect(stderr).toContain(`use the key file of one of them: ${clientUrl}FILE; or add`);
     expect(stderr).toContain(`the line "client ${publicKey} look" to ${hub}`);
     expect(await namesAt(clientUrl + sensor)).toEqual(["hub"]);
   }

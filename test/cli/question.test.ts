@@ -70,7 +70,7 @@ test("nobody answers, or the question is wrong", async () => {
     ...["ask", Stock.name, "1", "--timeout", "300ms", "--via", `${way()}?bind`],
   );
   expect(asked.exitCode).toBe(1);
-  expect(asked.stderr).toMatch(/nobody is there who answers dev\.brewery\.Stock\.json/);
+  expect(asked.stderr).toMatch(/no responder for dev\.brewery\.Stock\.json/);
   const wrong = await new TestShell().run("ask", Stock.name, "{tank}");
   expect(wrong).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/not JSON/) });
 });

@@ -2,11 +2,11 @@
  * Transcript: commands, and the resulting actions of the nodes, as text. Messages always take the same
  * time, and random numbers depend only on the node's letter, so a transcript is always the same.
  *
- * - `start A`, `close A` (says goodbye), `kill A` (does not)
+ * - `start A`, `close A` (sends the close notice), `kill A` (does not)
  * - `use A Tea` (sends and listens), `send A Tea`, `listen A Tea`, `release A Tea`
  * - `delay 10`: from now on, messages take 10 ms. Default: 5
  * - `pass 100`: lets 100 ms pass; `quietly pass 100`: the same without any output
- * - `lose B promise`: B's next promise reaches nobody
+ * - `lose B promise`: B's next promise is lost
  * - `cut A B`, `cut A -> B`: cuts the link in both directions, or in one; `mend A B`
  * - `say L …`: sends a message of a pyplexo node: `heartbeat`, `preparation Tea 9`,
  *   `proposal Tea 9 239.255.1.2`, `promise Tea A 9 239.255.1.2` (on the channel of proposals)

@@ -43,7 +43,7 @@ export function flowsOf({ home, port, network = "239.255.0.0/16", tcp }: Needs):
     const repairs: Flow = {
       name: `${direction} unicast UDP to port ${port}`,
       isNeeded: false,
-      effect: "requests to repeat lost datagrams travel only by multicast",
+      effect: "requests to retransmit lost datagrams travel only by multicast",
       packets: [udp],
       partOf: multicast,
     };

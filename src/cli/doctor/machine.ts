@@ -167,7 +167,7 @@ export function judgeBuffer(bytes: number, platform: string = process.platform):
   return {
     check: "buffer",
     state: "note",
-    text: `Fast multicast may lose datagrams and repeat them: the system gives only ${has}`,
+    text: `Fast multicast may lose datagrams and retransmit them: the system gives only ${has}`,
     evidence: `plexo asked for ${inKib(bufferBytes)}`,
     ...bufferRemedyOn(platform),
     details,

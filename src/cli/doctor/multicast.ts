@@ -130,7 +130,7 @@ export async function examineLoop({ interface: given, port }: MulticastPlace): P
       check,
       state: "wrong",
       text: `Nothing that is sent to groups on ${via} comes back`,
-      evidence: `a message to ${place} was not there after ${timeoutMs} ms`,
+      evidence: `a message to ${place} did not arrive within ${timeoutMs} ms`,
       remedy: `usually a firewall blocks it: allow UDP to ${groups}, port ${port}`,
       details,
     };

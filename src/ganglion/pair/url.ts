@@ -26,9 +26,9 @@ export const pairUrls: GanglionUrls<"pair" | "pair+ipc", OpenPairOptions, PairGa
   schemes: ["pair", "pair+ipc"],
   help: `
   pair://HOST:PORT             a TCP connection to one peer (default port 5580)
-  pair://HOST:PORT?bind        the end that listens
+  pair://HOST:PORT?bind        the side that listens
   pair+ipc:///PATH.sock        the same over a Unix-domain socket
-  pair+ipc:///PATH.sock?bind   the end that listens; admits only the same user`,
+  pair+ipc:///PATH.sock?bind   the side that listens; admits only the same user`,
   async make(url, options) {
     const { address, bind, curveFile, options: ofUrl } = readPairUrl(url);
     checkOptions<OpenPairOptions>("openGanglion", options, pairLimitTable);
