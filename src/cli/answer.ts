@@ -1,8 +1,8 @@
 /** `plexo answer`: replies to each request with the output of a command. */
 import { AnswerError, Plexus } from "plexo";
 import { makeDecoder } from "./decoder.ts";
-import { placesOf } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
+import { describeTransports } from "./hearing.ts";
+import { reportIncidents } from "./incidents.ts";
 import { codecNameOf, lineOfPayload, payloadReaderOf } from "./payload.ts";
 import { rawQuestion, usualAnswerTopic } from "./raw-question.ts";
 import { runCommand } from "./run-command.ts";
@@ -35,7 +35,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
   const decode = await makeDecoder(codecName);
   const readPayload = await payloadReaderOf(answerTopic);
   const plexus = new Plexus({ name: `plexo answer ${command[0] ?? ""}` });
-  const stopReports = tellIncidents(plexus, shell, options);
+  const stopReports = reportIncidents(plexus, shell, options);
   const readReply = (text: string): Uint8Array | undefined => {
     try {
       return readPayload(text);
@@ -61,7 +61,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
     if (!quiet) {
       tell(
         shell,
-        `answering ${topic} with ${answerTopic} at ${placesOf(ganglia, via)}; Ctrl-C ends it`,
+        `answering ${topic} with ${answerTopic} at ${describeTransports(ganglia, via)}; Ctrl-C ends it`,
       );
     }
     await interrupted(shell.interruption);

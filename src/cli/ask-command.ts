@@ -1,7 +1,7 @@
 /** The command line of `plexo ask`. */
 import { type Command, Option } from "commander";
 import { askHelp } from "./help.ts";
-import { quietOption, spanOf, viaOption } from "./options.ts";
+import { parsePositiveDuration, quietOption, viaOption } from "./options.ts";
 import type { Shell } from "./shell.ts";
 
 interface AskFlags {
@@ -25,7 +25,7 @@ export function addAsk(program: Command, shell: Shell, finish: (exitCode: number
     .addOption(
       new Option("--timeout <duration>", "how long to wait for the reply")
         .default(10_000, "10s")
-        .argParser(spanOf),
+        .argParser(parsePositiveDuration),
     )
     .option("--answer <topic>", "the reply topic, if no responder announces it")
     .option("--all", "ask all responders; prints a line of JSON for each reply")

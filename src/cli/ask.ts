@@ -4,8 +4,8 @@ import { Network } from "plexo/network";
 import { traitsOf } from "../ganglion/openable.ts";
 import { onOneLine } from "../text/one-line.ts";
 import { makeDecoder } from "./decoder.ts";
-import { leave } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
+import { closeListener } from "./hearing.ts";
+import { reportIncidents } from "./incidents.ts";
 import { asJsonIfSingleQuoted, inputOfArguments } from "./input.ts";
 import { LineOutput } from "./output.ts";
 import {
@@ -17,7 +17,7 @@ import {
 } from "./payload.ts";
 import { isWhole } from "./raw-neuron.ts";
 import { rawQuestion, usualAnswerTopic } from "./raw-question.ts";
-import { reasonHint } from "./reason-hint.ts";
+import { whyHint } from "./reason-hint.ts";
 import { exitCodes, type Shell } from "./shell.ts";
 import { chooseVia, joinAll } from "./via.ts";
 
@@ -63,7 +63,7 @@ export async function ask(
   const deadlineMs = Date.now() + options.timeoutMs;
   const leftMs = (): number => Math.max(1, deadlineMs - Date.now());
   const plexus = new Plexus({ visibility: "hidden" });
-  const stopReports = tellIncidents(plexus, shell, options);
+  const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
   const send = (answerTopic: string): Promise<boolean> => {
     const askOptions = { timeoutMs: leftMs(), signal: shell.interruption, subject };
@@ -77,7 +77,7 @@ export async function ask(
     isAnswered ??= await send(await findAnswerTopic(plexus, topic, leftMs(), options.via, shell));
   } finally {
     stopReports();
-    await leave(plexus);
+    await closeListener(plexus);
   }
   await output.finish();
   return isAnswered ? exitCodes.done : exitCodes.failed;
@@ -197,7 +197,7 @@ function noResponderError(topic: string, via: readonly string[]): NoAnswerError 
   return new NoAnswerError(
     "nobody",
     `no responder for ${topic}; start plexo answer, or a program that calls answer()` +
-      reasonHint(topic, via),
+      whyHint(topic, via),
     { details: { topic } },
   );
 }

@@ -1,7 +1,7 @@
 /** Tracks whether a transport has, or has had, a receiver for a topic. */
 import { type Ganglion, UsageError } from "plexo";
 
-export class Attendance {
+export class ReceiverWatch {
   readonly ganglion: Ganglion;
   readonly #ready: Promise<void>;
   #hasReceiver = false;
@@ -21,12 +21,12 @@ export class Attendance {
   }
 
   /** True once a receiver has appeared, or if the transport cannot count receivers. */
-  get isAttended(): boolean {
+  get hasReceiver(): boolean {
     return this.#hasReceiver;
   }
 
   /** Like `hasReceiver`, but waits up to `graceMs` for a receiver that is about to connect. */
-  async isAttendedWithin(graceMs: number): Promise<boolean> {
+  async hasReceiverWithin(graceMs: number): Promise<boolean> {
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, graceMs);

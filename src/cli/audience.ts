@@ -21,7 +21,7 @@ const stragglerMs = 60;
 const readersMax = 100;
 const noListeners: readonly TypeListener[] = [];
 
-export class Audience {
+export class SubscriberDiscovery {
   readonly #plexus: Plexus;
   readonly #topic: string;
   readonly #signal: AbortSignal;
@@ -65,7 +65,7 @@ export class Audience {
    * @param timeoutMs How long to wait for receivers that have not described themselves.
    * @throws {Interruption}
    */
-  async look(timeoutMs: number = discoveryMsMax): Promise<void> {
+  async discover(timeoutMs: number = discoveryMsMax): Promise<void> {
     const { Network } = await import("plexo/network");
     const network = new Network(this.#plexus);
     this.#network = network;
@@ -98,7 +98,7 @@ export class Audience {
   }
 
   /** Waits for the programs that `discover` did not wait for. @throws {Interruption} */
-  async lookFully(): Promise<void> {
+  async finishDiscovery(): Promise<void> {
     while (this.#isDiscovering) await this.changed(this.#discoveryDeadlineMs - performance.now());
   }
 
@@ -146,7 +146,7 @@ export class Audience {
       return await this.#encode(messages);
     } catch {
       // Another schema may be about to arrive, perhaps from a subscriber that has just restarted.
-      if (this.#isDiscovering) await this.lookFully();
+      if (this.#isDiscovering) await this.finishDiscovery();
       else if (this.listeners.length === 0) await this.#awaitListener();
       return await this.#encode(messages);
     }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { codecHint } from "./codec-hint.ts";
+import { topicHint } from "./codec-hint.ts";
 
 test.each([
   ["dev.plant.Pressure", '"dev.plant.Pressure.>"'],
@@ -9,7 +9,7 @@ test.each([
   ["dev.*.Pressure", '"dev.*.Pressure.>"'],
   ["dev.plant.Pressure.jsonl", '"dev.plant.Pressure.jsonl.>"'],
 ])("for %s, which has no known codec, %s is suggested", (topic, proposal) => {
-  expect(codecHint(topic)).toBe(
+  expect(topicHint(topic)).toBe(
     `${topic} does not end in a known codec, such as json; did you mean ${proposal}?`,
   );
 });
@@ -21,8 +21,8 @@ test.each([
   ["dev/+/Temperature/json", '"dev.*.Temperature.json"'],
   ["dev/brewery/Temperature", '"dev.brewery.Temperature.>"'],
 ])("for %s, which is written as in MQTT, %s is suggested", (topic, proposal) => {
-  expect(codecHint(topic)).toMatch(/^.* is written as in MQTT; /);
-  expect(codecHint(topic)).toContain(`did you mean ${proposal}?`);
+  expect(topicHint(topic)).toMatch(/^.* is written as in MQTT; /);
+  expect(topicHint(topic)).toContain(`did you mean ${proposal}?`);
 });
 
 test.each([
@@ -37,9 +37,9 @@ test.each([
   "dev.plant.*.*",
   "*",
 ])("%s needs no hint", (topic) => {
-  expect(codecHint(topic)).toBeUndefined();
+  expect(topicHint(topic)).toBeUndefined();
 });
 
 test("where only whole topics will do, no pattern is proposed", () => {
-  expect(codecHint("dev.home.Door", true)).toContain('did you mean "dev.home.Door.json"?');
+  expect(topicHint("dev.home.Door", true)).toContain('did you mean "dev.home.Door.json"?');
 });

@@ -8,7 +8,7 @@ import { codecNameOf, isKnownCodec, ownTopicOf } from "./payload.ts";
  * any name.
  * @param isWhole True if the command needs a full topic, so that no pattern may be suggested.
  */
-export function codecHint(topic: string, isWhole = false): string | undefined {
+export function topicHint(topic: string, isWhole = false): string | undefined {
   if (isKnownCodec(codecNameOf(topic))) return undefined;
   const own = ownTopicOf(topic);
   const wider = widerThan(own) ?? own;

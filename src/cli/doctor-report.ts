@@ -1,18 +1,21 @@
 /** Formats the findings of `plexo doctor` for a terminal. */
 import type { Finding } from "./doctor/finding.ts";
-import { entriesOf, type Paper, wrapped } from "./report.ts";
+import { formatFindings, type TerminalFormat, wrapped } from "./report.ts";
 
 const noBreakSpace = "\u00A0";
 
 /** The findings, followed by a one-line summary. */
-export function reportOf(findings: readonly Finding[], paper: Paper): string {
+export function reportOf(findings: readonly Finding[], format: TerminalFormat): string {
   const wrongCount = findings.filter(({ state }) => state === "wrong").length;
   const verdict =
     wrongCount === 0
       ? "Nothing that can be seen here keeps plexo from working."
       : `${wrongCount} ${wrongCount === 1 ? "thing keeps" : "things keep"} plexo from working here.`;
-  const entries = entriesOf(findings.map(withWholeCommands), paper).replaceAll(noBreakSpace, " ");
-  return [entries, "", ...wrapped(verdict, paper.columns)].join("\n");
+  const entries = formatFindings(findings.map(withWholeCommands), format).replaceAll(
+    noBreakSpace,
+    " ",
+  );
+  return [entries, "", ...wrapped(verdict, format.columns)].join("\n");
 }
 
 /**

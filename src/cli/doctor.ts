@@ -10,7 +10,12 @@ import {
   examineNode,
   judgeFiles,
 } from "./doctor/machine.ts";
-import { examineInterface, examineLoop, findHome, tellUntried } from "./doctor/multicast.ts";
+import {
+  examineInterface,
+  examineLoopback,
+  findInterface,
+  untestedFinding,
+} from "./doctor/multicast.ts";
 import { examinePort } from "./doctor/ports.ts";
 import type { DoctorOptions } from "./doctor-command.ts";
 import { reportOf } from "./doctor-report.ts";
@@ -56,15 +61,19 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
   if (files.limit - files.count < checkFilesMax) {
     return [...machine, skippedFinding("that needs more open files than are allowed here")];
   }
-  const home = await findHome({ interface: given, port });
+  const networkInterface = await findInterface({ interface: given, port });
   const isWanted = wanted !== undefined;
   const tcp = (wanted ?? usualPorts).map((number) => ({ number, isWanted }));
-  const known = [...machine, ...examineInterface(home, isNamed)];
-  if (home !== undefined && !home.internal) known.push(tellUntried(home, isNamed));
+  const known = [...machine, ...examineInterface(networkInterface, isNamed)];
+  if (networkInterface !== undefined && !networkInterface.internal)
+    known.push(untestedFinding(networkInterface, isNamed));
   const found = await Promise.all([
-    ...(home === undefined
+    ...(networkInterface === undefined
       ? []
-      : [examineLoop({ interface: given, port }), examineFirewall({ home, port, tcp })]),
+      : [
+          examineLoopback({ interface: given, port }),
+          examineFirewall({ networkInterface, port, tcp }),
+        ]),
     ...tcp.map(examinePort),
     examineBuffer(),
   ]);

@@ -1,20 +1,20 @@
 /** `plexo echo`: prints every message of the given topics as a line of JSON. */
 import { Plexus, TransportError } from "plexo";
-import { type End, firstEnd } from "./end.ts";
+import { type StopReason, waitForStop } from "./end.ts";
 import {
-  chooseHearing,
-  joinToHear,
-  leave,
-  placesOf,
-  tellSilence,
-  tellTopicHints,
+  chooseListenUrls,
+  closeListener,
+  describeTransports,
+  joinAsListener,
+  printTopicHints,
+  reportSilence,
 } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
+import { reportIncidents } from "./incidents.ts";
 import { LineOutput } from "./output.ts";
 import { keptNeuronOf } from "./raw-neuron.ts";
 import { Readings } from "./readings.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
-import { Tap } from "./tap.ts";
+import { MessagePrinter } from "./tap.ts";
 
 export interface EchoOptions {
   /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
@@ -41,45 +41,49 @@ export async function echo(
   options: EchoOptions,
   shell: Shell,
 ): Promise<number> {
-  const via = chooseHearing(options.via, shell.env);
+  const via = chooseListenUrls(options.via, shell.env);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
-  const stopReports = tellIncidents(plexus, shell, options);
+  const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
   const readings = new Readings(plexus, (line) => {
     if (!options.quiet) tell(shell, line);
   });
-  const tap = new Tap({ plexus, output, readings, count: options.count });
-  let end: End;
+  const printer = new MessagePrinter({ plexus, output, readings, count: options.count });
+  let stopReason: StopReason;
   let silence: NodeJS.Timeout | undefined;
   try {
     const keptNeurons = options.kept ? [...new Set(topics)].map(keptNeuronOf) : [];
     // Subscribe before the transports open, so that a malformed topic opens none and no message is
     // missed.
     for (const topic of topics) {
-      if (!options.kept) tap.add(topic);
+      if (!options.kept) printer.add(topic);
     }
-    if (!options.quiet) tellTopicHints(topics, shell, options.kept);
-    const places = placesOf(await joinToHear(plexus, via), via);
+    if (!options.quiet) printTopicHints(topics, shell, options.kept);
+    const places = describeTransports(await joinAsListener(plexus, via), via);
     for (const neuron of keptNeurons) {
-      void tap.addKept(neuron).then((missingCount) => {
+      void printer.addKept(neuron).then((missingCount) => {
         if (missingCount > 0 && !options.quiet) reportMissing(neuron.name, missingCount, shell);
       });
     }
-    silence = tellSilence({ topics, places, isSilent: () => tap.taken === 0 }, options, shell);
-    end = await firstEnd(output.readerGone, shell.interruption, {
+    silence = reportSilence(
+      { topics, places, isSilent: () => printer.received === 0 },
+      options,
+      shell,
+    );
+    stopReason = await waitForStop(output.readerGone, shell.interruption, {
       forMs: options.forMs,
-      full: tap.full,
+      full: printer.full,
     });
-    tap.close();
-    if (end !== "reader gone") await tap.caughtUp;
+    printer.close();
+    if (stopReason !== "reader gone") await printer.caughtUp;
   } finally {
     clearTimeout(silence);
-    tap.close();
+    printer.close();
     stopReports();
-    await leave(plexus);
+    await closeListener(plexus);
   }
   await output.finish();
-  checkCountReached(end, tap.printed, options.count, shell.interruption);
+  checkCountReached(stopReason, printer.printed, options.count, shell.interruption);
   return exitCodes.done;
 }
 
@@ -90,13 +94,13 @@ function reportMissing(topic: string, count: number, shell: Shell): void {
 
 /** Throws if a requested count was not reached, unless the output pipe was closed. */
 function checkCountReached(
-  end: End,
+  stopReason: StopReason,
   printed: number,
   count: number | undefined,
   interruption: AbortSignal,
 ): void {
-  if (count === undefined || end === "full" || end === "reader gone") return;
-  if (end === "interrupted") interruption.throwIfAborted();
+  if (count === undefined || stopReason === "full" || stopReason === "reader gone") return;
+  if (stopReason === "interrupted") interruption.throwIfAborted();
   throw new TransportError(`timed out after ${printed} of ${count} messages`, {
     details: { printed, count },
   });

@@ -1,6 +1,6 @@
 /** Waits for the first event that stops a long-running command. */
 
-export type End = "full" | "time over" | "reader gone" | "interrupted";
+export type StopReason = "full" | "time over" | "reader gone" | "interrupted";
 
 interface StopConditions {
   /** Stop after this time. */
@@ -10,14 +10,14 @@ interface StopConditions {
 }
 
 /** @throws {TransportError} (rejects) if `readerGone` rejects. */
-export async function firstEnd(
+export async function waitForStop(
   readerGone: Promise<void>,
   interruption: AbortSignal,
   { forMs, full }: StopConditions,
-): Promise<End> {
+): Promise<StopReason> {
   let timer: NodeJS.Timeout | undefined;
-  const reasons: Promise<End>[] = [
-    ...(full === undefined ? [] : [full.then((): End => "full")]),
+  const reasons: Promise<StopReason>[] = [
+    ...(full === undefined ? [] : [full.then((): StopReason => "full")]),
     readerGone.then(() => "reader gone"),
     new Promise((resolve) => {
       if (interruption.aborted) resolve("interrupted");

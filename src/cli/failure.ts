@@ -2,7 +2,7 @@
 import { inspect } from "node:util";
 import { CommanderError } from "commander";
 import { PlexoError, UsageError } from "plexo";
-import { habitHint } from "./habits.ts";
+import { aliasHint } from "./habits.ts";
 import { exitCodes, Interruption, type Shell, tell } from "./shell.ts";
 
 /**
@@ -10,17 +10,17 @@ import { exitCodes, Interruption, type Shell, tell } from "./shell.ts";
  * @param helpCommand The command that shows the correct usage.
  * @returns The exit code.
  */
-export function tellFailure(cause: unknown, helpCommand: string, shell: Shell): number {
+export function reportFailure(cause: unknown, helpCommand: string, shell: Shell): number {
   if (cause instanceof Interruption) return cause.exitCode;
   if (cause instanceof CommanderError) return reportUsageError(cause, helpCommand, shell);
   if (cause instanceof PlexoError) tell(shell, cause.message);
   else tell(shell, `a bug in plexo: ${String(cause)}; PLEXO_DEBUG=1 adds a stack trace`);
-  tellStack(cause, shell);
+  printStack(cause, shell);
   return cause instanceof UsageError ? exitCodes.usage : exitCodes.failed;
 }
 
 /** Prints `cause` with its stack trace and details, if PLEXO_DEBUG is set. */
-export function tellStack(cause: unknown, shell: Shell): void {
+export function printStack(cause: unknown, shell: Shell): void {
   if (isSet(shell.env["PLEXO_DEBUG"])) shell.stderr.write(`${inspect(cause)}\n`);
 }
 
@@ -28,7 +28,7 @@ function reportUsageError(cause: CommanderError, helpCommand: string, shell: She
   // If no command was given, the help has been printed already.
   if (cause.code !== "commander.help") {
     const message = cause.message.replace(/^error: |\.$/g, "").replaceAll("\n", " ");
-    tell(shell, `${message}${habitHint(cause, helpCommand)}; see ${helpCommand}`);
+    tell(shell, `${message}${aliasHint(cause, helpCommand)}; see ${helpCommand}`);
   }
   return exitCodes.usage;
 }

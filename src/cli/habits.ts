@@ -8,7 +8,7 @@ const aliases: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The hint to append to the message of a command-line error; often empty. */
-export function habitHint({ code, message }: CommanderError, helpCommand: string): string {
+export function aliasHint({ code, message }: CommanderError, helpCommand: string): string {
   const isUnknownOption = code === "commander.unknownOption";
   if (isUnknownOption && helpCommand === "plexo help send" && !message.includes("Did you mean")) {
     return "; a message that begins with - belongs after --";

@@ -1,7 +1,7 @@
 /** Opens the transports of a command that only listens, and forwards nothing between them. */
 import { type Ganglion, type Plexus, UsageError } from "plexo";
-import { codecHint } from "./codec-hint.ts";
-import { reasonHint } from "./reason-hint.ts";
+import { topicHint } from "./codec-hint.ts";
+import { whyHint } from "./reason-hint.ts";
 import { type Shell, tell } from "./shell.ts";
 import { checkCanReceive, chooseVia, joinAll, withLoginHidden } from "./via.ts";
 
@@ -15,7 +15,7 @@ const silenceMs = 1_000;
  * Like `chooseVia`, for a command that listens.
  * @throws {UsageError} if a URL cannot receive messages.
  */
-export function chooseHearing(given: readonly string[], env: Shell["env"]): readonly string[] {
+export function chooseListenUrls(given: readonly string[], env: Shell["env"]): readonly string[] {
   const via = chooseVia(given, env);
   for (const url of via) checkCanReceive(url);
   return via;
@@ -25,7 +25,7 @@ export function chooseHearing(given: readonly string[], env: Shell["env"]): read
  * Like `joinAll`, but puts all transports into one segment.
  * @throws {UsageError} also if the URLs name different segments.
  */
-export async function joinToHear(
+export async function joinAsListener(
   plexus: Plexus,
   via: readonly string[],
 ): Promise<readonly Ganglion[]> {
@@ -35,7 +35,7 @@ export async function joinToHear(
 }
 
 /** The names of the transports that were opened for the URLs in `via`, for display. */
-export function placesOf(ganglia: readonly Ganglion[], via: readonly string[]): string {
+export function describeTransports(ganglia: readonly Ganglion[], via: readonly string[]): string {
   // A transport that only subscribes has no address in its name, so show its URL.
   const places = ganglia.map(({ name }, index) =>
     name.includes("://") ? name : withLoginHidden(via[index] ?? name),
@@ -49,14 +49,14 @@ export function placesOf(ganglia: readonly Ganglion[], via: readonly string[]): 
  */
 const lingerMs = 20;
 
-export async function leave(plexus: Plexus): Promise<void> {
+export async function closeListener(plexus: Plexus): Promise<void> {
   await plexus.close({ lingerMs });
 }
 
 /** Prints a hint for each topic that probably matches nothing. */
-export function tellTopicHints(topics: readonly string[], shell: Shell, areWhole = false): void {
+export function printTopicHints(topics: readonly string[], shell: Shell, areWhole = false): void {
   for (const topic of topics) {
-    const hint = codecHint(topic, areWhole);
+    const hint = topicHint(topic, areWhole);
     if (hint !== undefined) tell(shell, hint);
   }
 }
@@ -72,7 +72,7 @@ interface Listening {
  * Reports where the command is listening if no message arrives within a second. The caller must
  * clear the timer.
  */
-export function tellSilence(
+export function reportSilence(
   { topics, places, isSilent }: Listening,
   { quiet, via }: { readonly quiet: boolean; readonly via: readonly string[] },
   shell: Shell,
@@ -80,7 +80,7 @@ export function tellSilence(
   return setTimeout(() => {
     if (quiet || !isSilent()) return;
     const [topic = "", ...others] = topics;
-    const hint = others.length === 0 ? reasonHint(topic, via) : "";
+    const hint = others.length === 0 ? whyHint(topic, via) : "";
     tell(shell, `no message yet; listening to ${topics.join(", ")} at ${places}${hint}`);
   }, silenceMs);
 }

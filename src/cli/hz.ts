@@ -1,16 +1,16 @@
 /** `plexo hz`: measures the message rate and the data rate of topics. */
 import { Plexus, TransportError } from "plexo";
-import { firstEnd } from "./end.ts";
+import { waitForStop } from "./end.ts";
 import {
-  chooseHearing,
-  joinToHear,
-  leave,
-  placesOf,
-  tellSilence,
-  tellTopicHints,
+  chooseListenUrls,
+  closeListener,
+  describeTransports,
+  joinAsListener,
+  printTopicHints,
+  reportSilence,
 } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
-import { type Figures, Meter } from "./meter.ts";
+import { reportIncidents } from "./incidents.ts";
+import { RateMeter, type RateStats } from "./meter.ts";
 import { bytesText, countText, durationText } from "./quantity.ts";
 import { RowOutput } from "./row-output.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
@@ -27,7 +27,7 @@ export interface HzOptions {
   readonly quiet: boolean;
 }
 
-interface Row extends Figures {
+interface Row extends RateStats {
   /** ISO 8601, as in `plexo echo`. */
   readonly time: string;
   readonly topic: string;
@@ -66,25 +66,25 @@ const updateMs = 1_000;
  */
 export async function hz(topic: string, options: HzOptions, shell: Shell): Promise<number> {
   const { windowMs, once } = options;
-  const via = chooseHearing(options.via, shell.env);
+  const via = chooseListenUrls(options.via, shell.env);
   const isFaint = ({ messages }: Row): boolean => messages === 0;
   const output = new RowOutput(columns, { json: options.json, isFaint }, shell);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
-  const stopReports = tellIncidents(plexus, output.shell, options);
+  const stopReports = reportIncidents(plexus, output.shell, options);
   const meters = new Meters(windowMs, () => {
     tell(output.shell, `more than ${topicsMax} topics; later ones are not measured`);
   });
   const timers: NodeJS.Timeout[] = [];
   try {
-    plexus.reactRaw(topic, (bytes, impulse) => meters.take(impulse.topic, bytes.length));
-    if (!options.quiet) tellTopicHints([topic], output.shell);
-    const places = placesOf(await joinToHear(plexus, via), via);
+    plexus.reactRaw(topic, (bytes, impulse) => meters.record(impulse.topic, bytes.length));
+    if (!options.quiet) printTopicHints([topic], output.shell);
+    const places = describeTransports(await joinAsListener(plexus, via), via);
     const isSilent = (): boolean => meters.isEmpty;
-    timers.push(tellSilence({ topics: [topic], places, isSilent }, options, output.shell));
+    timers.push(reportSilence({ topics: [topic], places, isSilent }, options, output.shell));
     if (!once) timers.push(setInterval(() => output.update(meters.recent()), updateMs));
     const forMs = once ? windowMs : undefined;
-    const end = await firstEnd(output.readerGone, shell.interruption, { forMs });
-    if (end === "time over" && meters.isEmpty) {
+    const stopReason = await waitForStop(output.readerGone, shell.interruption, { forMs });
+    if (stopReason === "time over" && meters.isEmpty) {
       throw new TransportError(`no message of ${topic} within ${windowMs} ms`, {
         details: { topic, windowMs },
       });
@@ -93,7 +93,7 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
   } finally {
     for (const timer of timers) clearTimeout(timer);
     stopReports();
-    await leave(plexus);
+    await closeListener(plexus);
   }
   return exitCodes.done;
 }
@@ -104,7 +104,7 @@ const topicsMax = 10_000;
 /** One meter per topic. */
 class Meters {
   readonly #windowMs: number;
-  readonly #meters = new Map<string, Meter>();
+  readonly #meters = new Map<string, RateMeter>();
   readonly #startMs = performance.now();
   #onFull: () => void;
 
@@ -117,7 +117,7 @@ class Meters {
     return this.#meters.size === 0;
   }
 
-  take(topic: string, bytes: number): void {
+  record(topic: string, bytes: number): void {
     let meter = this.#meters.get(topic);
     if (meter === undefined) {
       if (this.#meters.size >= topicsMax) {
@@ -125,10 +125,10 @@ class Meters {
         this.#onFull = () => {};
         return;
       }
-      meter = new Meter(this.#windowMs);
+      meter = new RateMeter(this.#windowMs);
       this.#meters.set(topic, meter);
     }
-    meter.take(bytes, performance.now());
+    meter.record(bytes, performance.now());
   }
 
   /** The statistics of the last window, sorted by topic. */
@@ -141,7 +141,7 @@ class Meters {
     return this.#rows((meter, nowMs) => meter.total(nowMs), Number.POSITIVE_INFINITY);
   }
 
-  #rows(read: (meter: Meter, nowMs: number) => Figures, coveredMsMax: number): Row[] {
+  #rows(read: (meter: RateMeter, nowMs: number) => RateStats, coveredMsMax: number): Row[] {
     const nowMs = performance.now();
     const time = new Date().toISOString();
     const seconds = Math.round(Math.min(nowMs - this.#startMs, coveredMsMax)) / 1_000;

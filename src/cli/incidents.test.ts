@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { type Incident, Plexus } from "plexo";
 import { describe, expect, test } from "vitest";
-import { IncidentPrinter, tellIncidents } from "./incidents.ts";
+import { IncidentPrinter, reportIncidents } from "./incidents.ts";
 import type { Shell } from "./shell.ts";
 
 function makePrinter(): { lines: string[]; clock: { nowMs: number }; printer: IncidentPrinter } {
@@ -19,9 +19,9 @@ const incident: Incident = { kind: "connection-lost", message: "it failed" };
 describe("IncidentPrinter", () => {
   test("a line has the message, and the topic unless the message contains it", () => {
     const { lines, printer } = makePrinter();
-    printer.take(incident);
-    printer.take({ ...incident, topic: "dev.T.json", ganglion: "pair://h:1" });
-    printer.take({ ...incident, message: "dev.T.json failed", topic: "dev.T.json", ganglion: "h" });
+    printer.add(incident);
+    printer.add({ ...incident, topic: "dev.T.json", ganglion: "pair://h:1" });
+    printer.add({ ...incident, message: "dev.T.json failed", topic: "dev.T.json", ganglion: "h" });
     expect(lines).toEqual([
       "it failed",
       "it failed (dev.T.json, pair://h:1)",
@@ -31,26 +31,26 @@ describe("IncidentPrinter", () => {
 
   test("five lines are printed in a second, and the others counted", () => {
     const { lines, clock, printer } = makePrinter();
-    for (let index = 0; index < 100; index++) printer.take(incident);
+    for (let index = 0; index < 100; index++) printer.add(incident);
     expect(lines).toHaveLength(5);
     clock.nowMs = 999;
-    printer.take(incident);
+    printer.add(incident);
     expect(lines).toHaveLength(5);
     clock.nowMs = 1_000;
-    printer.take(incident);
+    printer.add(incident);
     expect(lines.slice(5)).toEqual(["96 more incidents are not shown", "it failed"]);
   });
 
   test("what has not been printed yet is printed, however many lines this second has had", () => {
     const { lines, printer } = makePrinter();
-    for (let index = 0; index < 9; index++) printer.take(incident);
-    printer.take({ ...incident, message: "something else failed" });
+    for (let index = 0; index < 9; index++) printer.add(incident);
+    printer.add({ ...incident, message: "something else failed" });
     expect(lines.slice(5)).toEqual(["something else failed"]);
   });
 
   test("incidents that were only counted are reported at the end, once", () => {
     const { lines, printer } = makePrinter();
-    for (let index = 0; index < 6; index++) printer.take(incident);
+    for (let index = 0; index < 6; index++) printer.add(incident);
     printer.flush();
     printer.flush();
     expect(lines.slice(5)).toEqual(["1 more incidents are not shown"]);
@@ -60,7 +60,7 @@ describe("IncidentPrinter", () => {
 test("that nobody reacts is told once for each transport, not for the plexus as well", () => {
   const plexus = new Plexus();
   const stderr = new PassThrough();
-  const flush = tellIncidents(plexus, { stderr, env: {} } as unknown as Shell, { quiet: false });
+  const flush = reportIncidents(plexus, { stderr, env: {} } as unknown as Shell, { quiet: false });
   const nobody = { kind: "nobody-listens", message: "nobody reacts to a.B.json so far" } as const;
   plexus.report({ ...nobody, ganglion: plexus.name });
   plexus.report({ ...nobody, ganglion: "pair" });
@@ -71,7 +71,7 @@ test("that nobody reacts is told once for each transport, not for the plexus as 
 test("that a pair brings messages for somebody else is told once", () => {
   const plexus = new Plexus();
   const stderr = new PassThrough();
-  tellIncidents(plexus, { stderr, env: {} } as unknown as Shell, { quiet: false });
+  reportIncidents(plexus, { stderr, env: {} } as unknown as Shell, { quiet: false });
   const stray = {
     kind: "dropped",
     reason: "unclaimed",

@@ -4,14 +4,14 @@ import type { Ganglion, Incident } from "plexo";
 import { traitsOf } from "../ganglion/openable.ts";
 import { subjectOfIncident, textOfIncident } from "../text/incident-text.ts";
 import { News } from "../text/news.ts";
-import { tellStack } from "./failure.ts";
+import { printStack } from "./failure.ts";
 import { type Shell, tell } from "./shell.ts";
 
 /**
  * Prints the incidents of `ganglion`, unless `quiet`, until the returned function is called. Failed
  * transmits are left out, because the command itself reports them.
  */
-export function tellIncidents(
+export function reportIncidents(
   ganglion: Ganglion,
   shell: Shell,
   options: { readonly quiet: boolean },
@@ -19,7 +19,7 @@ export function tellIncidents(
   const printer = new IncidentPrinter(
     (line, cause) => {
       tell(shell, line);
-      if (cause !== undefined) tellStack(cause, shell);
+      if (cause !== undefined) printStack(cause, shell);
     },
     () => performance.now(),
   );
@@ -30,7 +30,7 @@ export function tellIncidents(
     if (isStopped || incident.kind === "transmit-failed") return;
     // Skip the plexus's own incident: each of its transports has reported the same.
     if (incident.kind === "nobody-listens" && incident.ganglion === ganglion.name) return;
-    if (!isStray(incident)) printer.take(incident);
+    if (!isStray(incident)) printer.add(incident);
     else if (!hasReportedStray) {
       hasReportedStray = true;
       const { topic, ganglion: pair } = incident;
@@ -76,7 +76,7 @@ export class IncidentPrinter {
    * Prints `incident`. Only counts it if it repeats an earlier one and this second's limit of lines
    * is reached.
    */
-  take(incident: Incident): void {
+  add(incident: Incident): void {
     const nowMs = this.#nowMs();
     if (nowMs >= this.#windowEndMs) {
       this.flush();

@@ -11,7 +11,7 @@ const pollMs = 50;
  * Waits a while if the network seems empty or a description is partial: a program may be busy or
  * far away.
  */
-export async function awaitLatecomers(network: Network): Promise<void> {
+export async function awaitLateReplies(network: Network): Promise<void> {
   const { isComplete, missingCount } = await network.ready;
   if (isComplete || missingCount > 0) return;
   const deadlineMs = performance.now() + waitMsMax;

@@ -1,7 +1,7 @@
 /** The command lines of `plexo ls`, `plexo nodes` and `plexo types`, which inspect a network. */
 import type { Command } from "commander";
 import { lsHelp, nodesHelp, typesHelp } from "./help.ts";
-import type { LookOptions } from "./look.ts";
+import type { ListOptions } from "./look.ts";
 import { jsonOption, quietOption, viaOption } from "./options.ts";
 import type { Shell } from "./shell.ts";
 
@@ -16,7 +16,11 @@ interface InspectFlags {
 const patternHelp = "only topics that match, as for echo";
 
 /** @param finish Called with the exit code when a command has ended. */
-export function addLooks(program: Command, shell: Shell, finish: (exitCode: number) => void): void {
+export function addListCommands(
+  program: Command,
+  shell: Shell,
+  finish: (exitCode: number) => void,
+): void {
   const add = (name: string, summary: string, description: string): Command =>
     program
       .command(name)
@@ -71,6 +75,6 @@ function optionsOf({
   watch = false,
   json = false,
   quiet = false,
-}: InspectFlags): LookOptions {
+}: InspectFlags): ListOptions {
   return { via, watch, json, quiet };
 }

@@ -1,14 +1,14 @@
 /** `plexo ls` and `plexo nodes`: list the message types and the programs on a network. */
 import { type Network, type NetworkNode, type NetworkType, placesOf } from "plexo/network";
-import { firstEnd } from "./end.ts";
+import { waitForStop } from "./end.ts";
 import { countText } from "./quantity.ts";
 import { RowOutput } from "./row-output.ts";
 import { exitCodes, type Shell } from "./shell.ts";
 import type { Column } from "./table.ts";
-import { Unrated } from "./unrated.ts";
+import { PendingRates } from "./unrated.ts";
 import { lookAtNetwork, tellNothing, type ViewOptions } from "./view.ts";
 
-export interface LookOptions extends ViewOptions {
+export interface ListOptions extends ViewOptions {
   /** Keep updating until the user interrupts the command. */
   readonly watch: boolean;
   readonly json: boolean;
@@ -75,7 +75,7 @@ const nodeColumns: readonly Column<NetworkNode>[] = [
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be opened, or
  *   the output cannot be written.
  */
-export async function ls(pattern: string, options: LookOptions, shell: Shell): Promise<number> {
+export async function ls(pattern: string, options: ListOptions, shell: Shell): Promise<number> {
   return await printListing(
     {
       columns: typeColumns,
@@ -84,7 +84,7 @@ export async function ls(pattern: string, options: LookOptions, shell: Shell): P
         const names = new Map(network.nodes.map(({ id, name }) => [id, name]));
         return network.matching(pattern).map((type) => rowOf(type, names));
       },
-      missing: (network) => new Unrated(network, pattern),
+      missing: (network) => new PendingRates(network, pattern),
       emptyText: "no types are used",
     },
     options,
@@ -93,7 +93,7 @@ export async function ls(pattern: string, options: LookOptions, shell: Shell): P
 }
 
 /** Prints the plexuses on the network. See `ls`. */
-export async function nodes(options: LookOptions, shell: Shell): Promise<number> {
+export async function nodes(options: ListOptions, shell: Shell): Promise<number> {
   const listing: Listing<NetworkNode> = {
     columns: nodeColumns,
     key: "id",
@@ -110,7 +110,7 @@ const pollMs = 50;
 
 async function printListing<Row extends object>(
   { columns, key, rows, missing, emptyText }: Listing<Row>,
-  { json, watch, ...options }: LookOptions,
+  { json, watch, ...options }: ListOptions,
   shell: Shell,
 ): Promise<number> {
   const output = new RowOutput(columns, { json, key }, shell);
@@ -163,7 +163,7 @@ async function watchChanges(
     update();
   }, updateMs);
   try {
-    await firstEnd(output.readerGone, interruption, {});
+    await waitForStop(output.readerGone, interruption, {});
   } finally {
     clearInterval(timer);
     changes.unsubscribe();

@@ -4,14 +4,14 @@ import { resolve } from "node:path";
 import { type Ganglion, openGanglion, PlexoError, type Plexus } from "plexo";
 import { traitsOf, type UrlListener } from "../ganglion/openable.ts";
 import { checkSegments, segment } from "./hearing.ts";
-import { visit } from "./visit.ts";
+import { connectToListener } from "./visit.ts";
 
 /**
  * Opens all `urls` and adds them to `plexus`, which closes them. If a URL is that of a listening program,
  * connects to that program.
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be opened.
  */
-export async function joinToLook(
+export async function joinAsObserver(
   plexus: Plexus,
   urls: readonly string[],
 ): Promise<readonly Ganglion[]> {
@@ -28,14 +28,14 @@ export async function joinToLook(
 async function openAsObserver(url: string): Promise<Ganglion> {
   const listener = listenerOf(url);
   if (listener === undefined) return await openGanglion(url, { segment });
-  if (!listener.mayStandIn) return await visit(listener);
+  if (!listener.mayStandIn) return await connectToListener(listener);
   // Binding would probe the socket, which its owner reports as a failed connection.
-  if (listener.isPath && isSocket(listener.address)) return await visit(listener);
+  if (listener.isPath && isSocket(listener.address)) return await connectToListener(listener);
   try {
     return await openGanglion(url, { segment });
   } catch (error) {
     if (!isAddressInUse(error)) throw error;
-    return await visit(listener);
+    return await connectToListener(listener);
   }
 }
 

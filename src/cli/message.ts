@@ -5,7 +5,7 @@ import type { Decoder } from "./decoder.ts";
 import { codecNameOf, printPayload } from "./payload.ts";
 
 /** The metadata of a message that is printed with its payload. */
-export type MessageFacts = Pick<Impulse, "topic" | "id"> &
+export type MessageMetadata = Pick<Impulse, "topic" | "id"> &
   Partial<Pick<Impulse, "sentAt" | "delivery">>;
 
 /**
@@ -14,9 +14,9 @@ export type MessageFacts = Pick<Impulse, "topic" | "id"> &
  * sender gives none. `sentAt` and `storedAt` follow it if the sender or a stream gave these times.
  * `printPayload` describes what replaces `value` if there is none to show.
  */
-export function printMessage(
+export function formatMessage(
   bytes: Uint8Array,
-  impulse: MessageFacts,
+  impulse: MessageMetadata,
   arrival: Date,
   decode?: Decoder,
 ): string {

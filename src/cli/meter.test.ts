@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { Meter } from "./meter.ts";
+import { RateMeter } from "./meter.ts";
 
 /** A meter with a window of 5 s, and a message of 100 bytes at each time. */
 function meterWith(...timesMs) {
-  const meter = new Meter(5_000);
-  for (const timeMs of timesMs) meter.take(100, timeMs);
+  const meter = new RateMeter(5_000);
+  for (const timeMs of timesMs) meter.record(100, timeMs);
   return meter;
 }
 

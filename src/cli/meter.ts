@@ -3,7 +3,7 @@
  * overall.
  */
 
-export interface Figures {
+export interface RateStats {
   readonly messages: number;
   /** Undefined after a single message: a rate needs the time between two. */
   readonly messagesPerSecond?: number;
@@ -22,7 +22,7 @@ interface Bucket {
 }
 
 /** All times are monotonic milliseconds. */
-export class Meter {
+export class RateMeter {
   readonly #bucketMs: number;
   readonly #total = new Tally();
   #buckets: readonly Bucket[] = [];
@@ -33,7 +33,7 @@ export class Meter {
     this.#bucketMs = windowMs / bucketCount;
   }
 
-  take(bytes: number, nowMs: number): void {
+  record(bytes: number, nowMs: number): void {
     let part = this.#buckets.at(-1);
     if (part === undefined || nowMs - part.startMs >= this.#bucketMs) {
       part = { startMs: nowMs, tally: new Tally() };
@@ -46,14 +46,14 @@ export class Meter {
   }
 
   /** The statistics of the sliding window. */
-  recent(nowMs: number): Figures {
+  recent(nowMs: number): RateStats {
     const sum = new Tally();
     for (const { tally } of this.#bucketsAt(nowMs)) sum.include(tally);
-    return sum.figures(this.#silenceMs(nowMs));
+    return sum.stats(this.#silenceMs(nowMs));
   }
 
-  total(nowMs: number): Figures {
-    return this.#total.figures(this.#silenceMs(nowMs));
+  total(nowMs: number): RateStats {
+    return this.#total.stats(this.#silenceMs(nowMs));
   }
 
   #bucketsAt(nowMs: number): readonly Bucket[] {
@@ -94,7 +94,7 @@ class Tally {
   }
 
   /** @param silenceMs The time since the last message. It counts once it is longer than all gaps. */
-  figures(silenceMs: number): Figures {
+  stats(silenceMs: number): RateStats {
     const messages = this.#messages;
     if (messages === 0) {
       return { messages, messagesPerSecond: 0, bytesPerSecond: 0, gapMsMax: rounded(silenceMs) };

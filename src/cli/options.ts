@@ -2,15 +2,15 @@
 import { InvalidArgumentError, Option } from "commander";
 import { UsageError } from "plexo";
 import { openable } from "../ganglion/openable.ts";
-import { BegunOption } from "./completion/words.ts";
+import { PrefixedOption } from "./completion/words.ts";
 import { parseDuration } from "./duration.ts";
 
 export function viaOption(): Option {
-  return new BegunOption(
+  return new PrefixedOption(
     "--via <url>",
     "URL of a transport; repeatable (env: PLEXO_VIA; default: multicast://)",
   )
-    .beginWith(openable.flatMap(({ schemes }) => schemes.map((scheme) => `${scheme}://`)))
+    .withPrefixes(openable.flatMap(({ schemes }) => schemes.map((scheme) => `${scheme}://`)))
     .argParser((url: string, before: readonly string[] | undefined) => [...(before ?? []), url]);
 }
 
@@ -29,7 +29,7 @@ export function parseCount(text: string): number {
   throw new InvalidArgumentError("Give a whole number of at least 1");
 }
 
-export function durationOf(text: string): number {
+export function parseDurationOption(text: string): number {
   try {
     return parseDuration(text);
   } catch (cause) {
@@ -39,8 +39,8 @@ export function durationOf(text: string): number {
 }
 
 /** Parses a duration that must not be 0. */
-export function spanOf(text: string): number {
-  const durationMs = durationOf(text);
+export function parsePositiveDuration(text: string): number {
+  const durationMs = parseDurationOption(text);
   if (durationMs > 0) return durationMs;
   throw new InvalidArgumentError("Give at least 1ms");
 }

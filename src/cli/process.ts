@@ -1,7 +1,7 @@
 /** Connects the program to the process: arguments, standard streams, signals and the exit code. */
 import { constants } from "node:os";
 import process from "node:process";
-import { tellFailure } from "./failure.ts";
+import { reportFailure } from "./failure.ts";
 import { run } from "./program.ts";
 import { exitCodes, Interruption, type Shell } from "./shell.ts";
 
@@ -20,7 +20,7 @@ export function start(): void {
   for (const stream of [stdout, stderr]) stream.on("error", () => {});
 
   process.on("uncaughtException", (cause) => {
-    process.exit(tellFailure(cause, "plexo help", shell));
+    process.exit(reportFailure(cause, "plexo help", shell));
   });
 
   // Applies if the process exits before the command has finished.

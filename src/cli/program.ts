@@ -7,7 +7,7 @@ import { PathArgument } from "./completion/words.ts";
 import { completionOf, type ShellName, shells } from "./completion.ts";
 import { addDoctor } from "./doctor-command.ts";
 import { echo } from "./echo.ts";
-import { tellFailure } from "./failure.ts";
+import { reportFailure } from "./failure.ts";
 import {
   completionHelp,
   echoHelp,
@@ -18,8 +18,15 @@ import {
   sendHelp,
 } from "./help.ts";
 import { keygen } from "./keygen.ts";
-import { addLooks } from "./look-command.ts";
-import { durationOf, jsonOption, parseCount, quietOption, spanOf, viaOption } from "./options.ts";
+import { addListCommands } from "./look-command.ts";
+import {
+  jsonOption,
+  parseCount,
+  parseDurationOption,
+  parsePositiveDuration,
+  quietOption,
+  viaOption,
+} from "./options.ts";
 import { allWritten } from "./output.ts";
 import { type Need, needs, schema } from "./schema.ts";
 import { send } from "./send.ts";
@@ -49,7 +56,7 @@ export async function run(args: readonly string[], shell: Shell): Promise<number
   } catch (cause) {
     const [name] = args;
     const hasHelp = name !== "help" && program.commands.some((each) => each.name() === name);
-    return tellFailure(cause, hasHelp ? `plexo help ${name}` : "plexo help", shell);
+    return reportFailure(cause, hasHelp ? `plexo help ${name}` : "plexo help", shell);
   }
 }
 
@@ -88,7 +95,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .argument("<topic...>", "topics or patterns: * matches one part, a final > matches the rest")
     .addOption(viaOption())
     .option("-n, --count <number>", "exit after this many messages", parseCount)
-    .option("--for <duration>", "exit after this time", durationOf)
+    .option("--for <duration>", "exit after this time", parseDurationOption)
     .option("--kept", "start with the kept (retained) values of these topics")
     .addOption(quietOption())
     .addHelpText("after", echoHelp)
@@ -106,7 +113,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .addOption(
       new Option("--wait <duration>", "how long to wait for a receiver; 0 does not wait")
         .default(10_000, "10s")
-        .argParser(durationOf),
+        .argParser(parseDurationOption),
     )
     .option("--no-check", "do not check messages against the schemas of subscribers")
     .addOption(quietOption())
@@ -117,7 +124,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     });
   addAsk(program, shell, finish);
   addAnswer(program, shell, finish);
-  addLooks(program, shell, finish);
+  addListCommands(program, shell, finish);
   program
     .command("hz")
     .summary("measure message rates")
@@ -129,7 +136,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .addOption(
       new Option("--window <duration>", "the period that the statistics cover")
         .default(5_000, "5s")
-        .argParser(spanOf),
+        .argParser(parsePositiveDuration),
     )
     .option("--once", "print the statistics once, after one window, and exit")
     .addOption(jsonOption())

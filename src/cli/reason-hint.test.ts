@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { reasonHint } from "./reason-hint.ts";
+import { whyHint } from "./reason-hint.ts";
 
 test.each([
   [[], "a.B.json"],
@@ -9,21 +9,21 @@ test.each([
   [["pair://h:1?curve=C:\\keys\\a"], 'a.B.json --via "pair://h:1?curve=C:\\keys\\a"'],
   [["nats://me:secret@host"], "a.B.json --via nats://LOGIN@host"],
 ])("with %j it is a command to paste", (via, args) => {
-  expect(reasonHint("a.B.json", via)).toBe(`; npx plexo why ${args} looks for the reason`);
+  expect(whyHint("a.B.json", via)).toBe(`; npx plexo why ${args} looks for the reason`);
 });
 
 test.each([
   ["a.>", []],
   ["a.B.json", ["pubsub://127.0.0.1:5570"]],
 ])("there is none for %s by %j", (topic, via) => {
-  expect(reasonHint(topic, via)).toBe("");
+  expect(whyHint(topic, via)).toBe("");
 });
 
 test.each(["$HOME", "`id`", "a!b", "%PATH%", 'a"b', "a\u201db", "a\\"])(
   "%s, which a shell would interpret in double quotes, stays text",
   (file) => {
     const url = `pair://h:1?curve=${file}`;
-    expect(reasonHint("a.B.json", [url], "linux")).toContain(` --via '${url}' `);
-    expect(reasonHint("a.B.json", [url], "win32")).toBe("");
+    expect(whyHint("a.B.json", [url], "linux")).toContain(` --via '${url}' `);
+    expect(whyHint("a.B.json", [url], "win32")).toBe("");
   },
 );

@@ -8,7 +8,7 @@ import { withLoginHidden } from "./via.ts";
  * a full topic and URLs that can receive, or if the command cannot be quoted.
  * @param via The URLs from the command line, without those from the environment.
  */
-export function reasonHint(
+export function whyHint(
   topic: string,
   via: readonly string[],
   platform: string = process.platform,

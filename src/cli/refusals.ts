@@ -7,16 +7,16 @@
  */
 import type { TypeListener } from "plexo/network";
 import { reasonOf } from "../text/cause.ts";
-import type { Audience } from "./audience.ts";
+import type { SubscriberDiscovery } from "./audience.ts";
 import type { Message } from "./input.ts";
 import type { Misfit } from "./json-check.ts";
 import type { SchemaReader } from "./schema-reader.ts";
 import { type Shell, tell } from "./shell.ts";
-import { Subscriber, type Verdict } from "./subscriber.ts";
+import { SubscriberModel, type Verdict } from "./subscriber.ts";
 
 interface Target {
   readonly listener: TypeListener;
-  readonly subscriber: Subscriber;
+  readonly subscriber: SubscriberModel;
   /**
    * A string is the reason why the subscriber's schema cannot be read; undefined if it announces
    * none.
@@ -39,10 +39,10 @@ const namedMax = 3;
 const misfitLengthMax = 200;
 const pollMs = 100;
 
-export class Refusals {
+export class RefusalReporter {
   /** True once every subscriber has refused one message. */
   hasFailed = false;
-  readonly #audience: Audience;
+  readonly #subscribers: SubscriberDiscovery;
   readonly #shell: Shell;
   readonly #isQuiet: boolean;
   /** The listeners from which `#targets` was built. */
@@ -50,25 +50,29 @@ export class Refusals {
   #targets: readonly Target[] = [];
   #lineCount = 0;
 
-  constructor(audience: Audience, shell: Shell, { quiet }: { readonly quiet: boolean }) {
-    this.#audience = audience;
+  constructor(
+    subscribers: SubscriberDiscovery,
+    shell: Shell,
+    { quiet }: { readonly quiet: boolean },
+  ) {
+    this.#subscribers = subscribers;
     this.#shell = shell;
     this.#isQuiet = quiet;
   }
 
   /** Calls `transmit`, and reports if subscribers refuse the message. @throws {Interruption} */
   async watch({ place, payload }: Message, transmit: () => Promise<void>): Promise<void> {
-    const audience = this.#audience;
-    if (audience.listeners !== this.#listeners) await this.#update();
+    const subscribers = this.#subscribers;
+    if (subscribers.listeners !== this.#listeners) await this.#update();
     let deliveries = this.#predict(payload);
     if (deliveries.some(isPending)) {
-      await audience.lookFully();
+      await subscribers.finishDiscovery();
       await this.#update();
       deliveries = this.#predict(payload);
     }
     const awaited = deliveries.filter(isPending);
     for (const { listener, subscriber } of awaited) {
-      subscriber.catchUp(listener, audience.refusedCountOf(listener.node));
+      subscriber.catchUp(listener, subscribers.refusedCountOf(listener.node));
     }
     await transmit();
     if (awaited.length > 0) await this.#awaitVerdicts(awaited);
@@ -86,15 +90,16 @@ export class Refusals {
 
   /** Rebuilds the targets after subscribers have joined, left or reported their counters. */
   async #update(): Promise<void> {
-    const audience = this.#audience;
-    this.#listeners = audience.listeners;
+    const subscribers = this.#subscribers;
+    this.#listeners = subscribers.listeners;
     const known = new Map(
       this.#targets.map(({ listener, subscriber }) => [listener.node, subscriber]),
     );
     const targets = this.#listeners.map(async (listener) => {
       const { node, schema } = listener;
-      const subscriber = known.get(node) ?? new Subscriber(listener, audience.refusedCountOf(node));
-      return { listener, subscriber, reader: schema && (await audience.readerOf(schema)) };
+      const subscriber =
+        known.get(node) ?? new SubscriberModel(listener, subscribers.refusedCountOf(node));
+      return { listener, subscriber, reader: schema && (await subscribers.readerOf(schema)) };
     });
     this.#targets = await Promise.all(targets);
   }
@@ -116,27 +121,27 @@ export class Refusals {
       reason = reasonOf(cause);
     }
     subscriber.isChecked = false;
-    const name = this.#audience.nameOf(listener.node);
+    const name = this.#subscribers.nameOf(listener.node);
     if (!this.#isQuiet)
       tell(this.#shell, `warning: the schema of ${name} cannot be used: ${reason}`);
     return [];
   }
 
   async #awaitVerdicts(deliveries: readonly Delivery[]): Promise<void> {
-    const audience = this.#audience;
+    const subscribers = this.#subscribers;
     let elapsedMs = 0;
     while (deliveries.some(isPending)) {
       const beforeMs = performance.now();
-      await audience.changed(pollMs);
+      await subscribers.changed(pollMs);
       // Time in which this process was paused does not count: it could not receive a report.
       elapsedMs += Math.min(performance.now() - beforeMs, pollMs);
       for (const delivery of deliveries.filter(isPending)) {
         const { subscriber, misfits } = delivery;
-        const now = audience.listeners.find(({ node }) => node === delivery.listener.node);
+        const now = subscribers.listeners.find(({ node }) => node === delivery.listener.node);
         delivery.verdict =
           now === undefined
             ? "unknown"
-            : subscriber.verdictBy(now, audience.refusedCountOf(now.node), elapsedMs, misfits);
+            : subscriber.verdictBy(now, subscribers.refusedCountOf(now.node), elapsedMs, misfits);
         if (delivery.verdict !== undefined) subscriber.learn(misfits, delivery.verdict);
       }
     }
@@ -146,7 +151,7 @@ export class Refusals {
     const unfit = deliveries.filter(({ verdict }) => verdict !== "accepted");
     const isByAll =
       deliveries.every(({ verdict }) => verdict === "refused") &&
-      (this.hasFailed || !(await this.#audience.hasUnknown()));
+      (this.hasFailed || !(await this.#subscribers.hasUnknown()));
     // The reason for the exit code is always printed.
     const isFirstFailure = isByAll && !this.hasFailed;
     this.hasFailed ||= isByAll;
@@ -154,7 +159,7 @@ export class Refusals {
     if (!isFirstFailure) this.#lineCount += 1;
     if (!isFirstFailure && this.#lineCount > linesMax) return;
     const names = listFirst(
-      unfit.map(({ listener }) => this.#audience.nameOf(listener.node)),
+      unfit.map(({ listener }) => this.#subscribers.nameOf(listener.node)),
       ", ",
     );
     const reasons = listFirst(

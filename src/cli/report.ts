@@ -9,7 +9,7 @@ export interface Entry {
   readonly remedy?: string | undefined;
 }
 
-export interface Paper {
+export interface TerminalFormat {
   readonly columns: number;
   readonly hasColor: boolean;
 }
@@ -22,18 +22,18 @@ const colors = { ok: 32, unseen: 36, note: 33, wrong: 31 } as const;
 const indent = 8;
 
 /** Sorts the worst findings last, next to the prompt. */
-export function entriesOf(entries: readonly Entry[], paper: Paper): string {
+export function formatFindings(entries: readonly Entry[], format: TerminalFormat): string {
   const sorted = order.flatMap((state) => entries.filter((each) => each.state === state));
-  return sorted.map((each) => entryOf(each, paper)).join("\n");
+  return sorted.map((each) => entryOf(each, format)).join("\n");
 }
 
-function entryOf({ state, text, evidence, remedy }: Entry, paper: Paper): string {
+function entryOf({ state, text, evidence, remedy }: Entry, format: TerminalFormat): string {
   const label = state.padEnd(indent);
-  const shown = paper.hasColor ? `\u001B[${colors[state]}m${label}\u001B[39m` : label;
+  const shown = format.hasColor ? `\u001B[${colors[state]}m${label}\u001B[39m` : label;
   // On a terminal, findings that are ok need no evidence.
   const details = state === "ok" ? [] : [evidence, remedy && `→ ${remedy}`];
   const lines = [text, ...details.filter((each) => each !== undefined)].flatMap((each) =>
-    wrapped(each, paper.columns - indent),
+    wrapped(each, format.columns - indent),
   );
   return lines.map((line, index) => (index === 0 ? shown : " ".repeat(indent)) + line).join("\n");
 }

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { RowNews } from "./row-news.ts";
+import { RowChanges } from "./row-news.ts";
 
 test("each difference is told once, also that a row has gone, and that it is back", () => {
-  const news = new RowNews("id");
+  const news = new RowChanges("id");
   const [cellar, hall] = ["cellar", "hall"].map((id) => ({ id, count: 1 }));
-  const take = (...rows) => news.take(rows).map((line) => JSON.parse(line));
+  const take = (...rows) => news.diff(rows).map((line) => JSON.parse(line));
   expect(take(cellar, hall)).toEqual([cellar, hall]);
   expect(take(cellar, hall)).toEqual([]);
   expect(take({ id: "cellar", count: 2 }, hall)).toEqual([{ id: "cellar", count: 2 }]);

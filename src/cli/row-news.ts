@@ -1,6 +1,6 @@
 /** Diffs successive sets of rows into JSON lines: one for each row that is new, changed or gone. */
 
-export class RowNews<Row extends object> {
+export class RowChanges<Row extends object> {
   readonly #key: keyof Row & string;
   /** The last line of each row, by its key. */
   #lastLines: ReadonlyMap<unknown, string> = new Map();
@@ -11,7 +11,7 @@ export class RowNews<Row extends object> {
   }
 
   /** Returns a JSON object for each difference from the rows of the last call. */
-  take(rows: readonly Row[]): readonly string[] {
+  diff(rows: readonly Row[]): readonly string[] {
     const previous = this.#lastLines;
     const current = new Map(rows.map((row) => [row[this.#key], JSON.stringify(row)]));
     this.#lastLines = current;

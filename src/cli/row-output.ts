@@ -1,7 +1,7 @@
 /** Prints rows as a table on a terminal, and otherwise as one JSON object per line. */
 import { onOneLine } from "../text/one-line.ts";
 import { LineOutput } from "./output.ts";
-import { RowNews } from "./row-news.ts";
+import { RowChanges } from "./row-news.ts";
 import { Screen } from "./screen.ts";
 import type { Shell } from "./shell.ts";
 import { type Column, tableOf } from "./table.ts";
@@ -29,14 +29,14 @@ export class RowOutput<Row extends object> {
   readonly #options: RowOptions<Row>;
   readonly #output: LineOutput;
   readonly #screen: Screen | undefined;
-  readonly #changes: RowNews<Row> | undefined;
+  readonly #changes: RowChanges<Row> | undefined;
   #isBehind = false;
 
   constructor(columns: readonly Column<Row>[], options: RowOptions<Row>, shell: Shell) {
     this.#columns = columns;
     this.#options = options;
     this.#output = new LineOutput(shell.stdout);
-    if (options.key !== undefined) this.#changes = new RowNews(options.key);
+    if (options.key !== undefined) this.#changes = new RowChanges(options.key);
     if (shell.stdout.isTTY === true && !options.json) this.#screen = new Screen(shell);
     const { stdin, stdout, env, interruption } = shell;
     const stderr = this.#screen?.stderr ?? shell.stderr;
@@ -89,7 +89,7 @@ export class RowOutput<Row extends object> {
   }
 
   #printJson(rows: readonly Row[]): void {
-    const lines = this.#changes?.take(rows) ?? rows.map((row) => JSON.stringify(row));
+    const lines = this.#changes?.diff(rows) ?? rows.map((row) => JSON.stringify(row));
     let caughtUp: Promise<void> | undefined;
     for (const line of lines) caughtUp = this.#output.write(onOneLine(line));
     if (caughtUp === undefined) return;

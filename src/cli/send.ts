@@ -1,15 +1,15 @@
 /** `plexo send`: transmits its arguments, or each line of standard input, as messages of one topic. */
 import { ClosedError, type Ganglion, Plexus, TransportError, UsageError } from "plexo";
 import { traitsOf } from "../ganglion/openable.ts";
-import { Attendance } from "./attendance.ts";
-import { Audience } from "./audience.ts";
+import { ReceiverWatch } from "./attendance.ts";
+import { SubscriberDiscovery } from "./audience.ts";
 import { needsSchema, schemaCodecNames } from "./decoder.ts";
-import { tellIncidents } from "./incidents.ts";
+import { reportIncidents } from "./incidents.ts";
 import { inputOfArguments, inputOfLines, type Message } from "./input.ts";
 import { describeLoss } from "./loss.ts";
 import { codecNameOf, payloadReaderOf } from "./payload.ts";
-import { reasonHint } from "./reason-hint.ts";
-import { Refusals } from "./refusals.ts";
+import { whyHint } from "./reason-hint.ts";
+import { RefusalReporter } from "./refusals.ts";
 import { isCheckable } from "./schema-reader.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
 import { checkCanSend, chooseVia, joinAll } from "./via.ts";
@@ -56,7 +56,7 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
   // Otherwise a publisher would drop messages for a slow subscriber.
   const transport = { ...timeouts, queue: { policy: "block" } } as const;
   const plexus = new Plexus({ name: "plexo send", ...timeouts });
-  const stopReports = tellIncidents(plexus, shell, options);
+  const stopReports = reportIncidents(plexus, shell, options);
   const sender = new Sender(plexus, topic, options, shell);
   let loss: string | undefined;
   try {
@@ -96,11 +96,11 @@ class Sender {
   readonly #topic: string;
   readonly #options: SendOptions;
   readonly #interruption: AbortSignal;
-  readonly #receiverWatches: Attendance[] = [];
-  readonly #subscribers: Audience;
+  readonly #receiverWatches: ReceiverWatch[] = [];
+  readonly #subscribers: SubscriberDiscovery;
   /** Whether messages are given as JSON, and encoded by an announced schema. */
   readonly #isBySchema: boolean;
-  readonly #refusals: Refusals | undefined;
+  readonly #refusals: RefusalReporter | undefined;
   /**
    * True once a receiver has appeared, or if receivers cannot be counted. The transports may notice
    * a receiver later than the plexus.
@@ -113,20 +113,20 @@ class Sender {
     this.#topic = topic;
     this.#options = options;
     this.#interruption = shell.interruption;
-    this.#subscribers = new Audience(plexus, topic, shell.interruption);
+    this.#subscribers = new SubscriberDiscovery(plexus, topic, shell.interruption);
     const codecName = codecNameOf(topic);
     this.#isBySchema = needsSchema(codecName);
     const isChecked = options.check && isCheckable(codecName);
-    this.#refusals = isChecked ? new Refusals(this.#subscribers, shell, options) : undefined;
+    this.#refusals = isChecked ? new RefusalReporter(this.#subscribers, shell, options) : undefined;
   }
 
   /** Adds `ganglion` to the transports that are watched for receivers. */
   watchReceivers(ganglion: Ganglion): void {
-    this.#receiverWatches.push(new Attendance(ganglion, this.#topic));
+    this.#receiverWatches.push(new ReceiverWatch(ganglion, this.#topic));
   }
 
   get #hasAnyReceiver(): boolean {
-    return this.#hasReceiver || this.#receiverWatches.some((each) => each.isAttended);
+    return this.#hasReceiver || this.#receiverWatches.some((each) => each.hasReceiver);
   }
 
   /** True if every subscriber has refused one of the messages. */
@@ -141,7 +141,7 @@ class Sender {
    * @throws {TransportError} if there is no receiver in time, or no room in a queue.
    */
   async send(messages: readonly Message[]): Promise<void> {
-    const audience = this.#subscribers;
+    const subscribers = this.#subscribers;
     const isBySchema = this.#isBySchema;
     const refusals = this.#refusals;
     let payloads: readonly Uint8Array[] | undefined;
@@ -152,8 +152,8 @@ class Sender {
       if (this.#options.waitMs > 0) await this.#awaitReceiver(place);
       // Discover after the wait, so that the query reaches the receiver.
       const needsDiscovery = this.#sent === 0 && (isBySchema || refusals !== undefined);
-      if (needsDiscovery) await audience.look(this.#discoveryMs);
-      if (isBySchema) payloads ??= await audience.encode(messages);
+      if (needsDiscovery) await subscribers.discover(this.#discoveryMs);
+      if (isBySchema) payloads ??= await subscribers.encode(messages);
       const payload = payloads?.[index] ?? message.payload;
       const transmit = (): Promise<void> => this.#transmit(place, payload);
       await (refusals?.watch({ place, payload }, transmit) ?? transmit());
@@ -202,7 +202,7 @@ class Sender {
     if (this.#options.waitMs > 0 || this.#sent === 0) return;
     await Promise.all(
       this.#receiverWatches.map(async (each) => {
-        const hasReceiver = await each.isAttendedWithin(connectGraceMs);
+        const hasReceiver = await each.hasReceiverWithin(connectGraceMs);
         if (!hasReceiver) await each.ganglion.close({ lingerMs: 0 });
       }),
     );
@@ -249,7 +249,7 @@ class Sender {
     return new TransportError(
       `${where}no receiver for ${this.#topic} within ${waitMs} ms; start one, ` +
         `or raise --wait (0 sends without waiting)${this.#interfaceHint}` +
-        reasonHint(this.#topic, this.#options.via),
+        whyHint(this.#topic, this.#options.via),
       { details: { topic: this.#topic, waitMs, place } },
     );
   }

@@ -2,7 +2,7 @@ import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { JsonCheck } from "./json-check.ts";
-import { Subscriber } from "./subscriber.ts";
+import { SubscriberModel } from "./subscriber.ts";
 
 const idle = { node: "office", reactantCount: 1, deliveredCount: 0, waitingCount: 0 };
 const called = { ...idle, deliveredCount: 1 };
@@ -13,13 +13,13 @@ function misfitsAt(n: z.ZodType) {
 }
 
 test.each([0, 30])("silence after %i earlier refusals is no refusal", (refusedCount) => {
-  const subscriber = new Subscriber(idle, refusedCount);
+  const subscriber = new SubscriberModel(idle, refusedCount);
   expect(subscriber.verdictBy(idle, refusedCount, 4_000, misfits)).toBeUndefined();
   expect(subscriber.verdictBy(idle, refusedCount, 5_000, misfits)).toBe("unknown");
 });
 
 test("a refusal beside a call counts if the schema is strict", () => {
-  expect(new Subscriber(idle, 0).verdictBy(called, 1, 100, misfits)).toBe("refused");
+  expect(new SubscriberModel(idle, 0).verdictBy(called, 1, 100, misfits)).toBe("refused");
 });
 
 test.each([
@@ -28,7 +28,7 @@ test.each([
   ["converts", z.string().toLowerCase().min(2)],
 ])("if the subscriber %s, a refusal counts only without a call", (_, schema) => {
   const doubts = misfitsAt(schema);
-  const subscriber = new Subscriber(idle, 0);
+  const subscriber = new SubscriberModel(idle, 0);
   expect(subscriber.verdictBy(idle, 1, 100, doubts)).toBeUndefined();
   expect(subscriber.verdictBy(called, 1, 500, doubts)).toBe("unknown");
   expect(subscriber.verdictBy(idle, 1, 2_000, doubts)).toBe("refused");

@@ -19,7 +19,7 @@ const promptRefusalsMax = 20;
 /** Limits the waits for verdicts, because each delays the input. */
 const waitsMax = 8;
 
-export class Subscriber {
+export class SubscriberModel {
   /** False once the subscriber's schema has turned out to be unusable. */
   isChecked = true;
   /** The counters that the subscriber is expected to report after the messages so far. */

@@ -1,6 +1,6 @@
 /** Subscribes to the topics of `plexo echo`, and prints their messages in order of arrival. */
 import { ClosedError, type Impulse, type Neuron, type Plexus, type Subscription } from "plexo";
-import { type MessageFacts, printMessage } from "./message.ts";
+import { formatMessage, type MessageMetadata } from "./message.ts";
 import type { LineOutput } from "./output.ts";
 import type { Reading, Readings } from "./readings.ts";
 
@@ -17,12 +17,12 @@ const heldBytesEach = 500;
 
 interface Message {
   readonly bytes: Uint8Array;
-  readonly impulse: MessageFacts;
+  readonly impulse: MessageMetadata;
   readonly arrival: Date;
   readonly reading: Reading;
 }
 
-export interface TapParts {
+export interface PrinterOptions {
   readonly plexus: Plexus;
   readonly output: LineOutput;
   readonly readings: Readings;
@@ -30,10 +30,10 @@ export interface TapParts {
   readonly count: number | undefined;
 }
 
-export class Tap {
+export class MessagePrinter {
   /** Resolves when `count` messages were printed. */
   readonly full: Promise<void>;
-  readonly #parts: TapParts;
+  readonly #options: PrinterOptions;
   readonly #subscriptions: Subscription[] = [];
   // Overlapping topics and patterns deliver the same impulse more than once.
   readonly #seen = new WeakSet<Impulse>();
@@ -46,15 +46,15 @@ export class Tap {
   #isClosed = false;
   #resolveFull: () => void = () => {};
 
-  constructor(parts: TapParts) {
-    this.#parts = parts;
+  constructor(options: PrinterOptions) {
+    this.#options = options;
     this.full = new Promise((resolve) => {
       this.#resolveFull = resolve;
     });
   }
 
   /** How many messages have arrived. */
-  get taken(): number {
+  get received(): number {
     return this.#received;
   }
 
@@ -70,7 +70,7 @@ export class Tap {
   add(topic: string): void {
     const receive = (bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined =>
       this.#receive(bytes, impulse);
-    this.#subscriptions.push(this.#parts.plexus.reactRaw(topic, receive, { queue }));
+    this.#subscriptions.push(this.#options.plexus.reactRaw(topic, receive, { queue }));
   }
 
   /**
@@ -78,7 +78,7 @@ export class Tap {
    * @returns How many plexuses did not reply.
    */
   async addKept(neuron: Neuron<Uint8Array>): Promise<number> {
-    const { plexus } = this.#parts;
+    const { plexus } = this.#options;
     const state = plexus.state(neuron);
     // No backpressure meanwhile, because the snapshots arrive over the same transports.
     const receive = (bytes: Uint8Array, impulse: Impulse): void =>
@@ -105,11 +105,11 @@ export class Tap {
 
   /** Returns a promise for backpressure if the reader of the output is slow. */
   #receive(bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined {
-    if (this.#isClosed || this.#received === this.#parts.count) return undefined;
+    if (this.#isClosed || this.#received === this.#options.count) return undefined;
     if (this.#seen.has(impulse)) return undefined;
     this.#seen.add(impulse);
     this.#received += 1;
-    const reading = this.#parts.readings.of(impulse);
+    const reading = this.#options.readings.of(impulse);
     const arrival = new Date();
     if (this.#caughtUp === undefined && reading.ready === undefined) {
       return this.#print({ bytes, impulse, arrival, reading });
@@ -135,10 +135,10 @@ export class Tap {
   }
 
   #print({ bytes, impulse, arrival, reading }: Message): Promise<void> | undefined {
-    const line = printMessage(bytes, impulse, arrival, reading.decode);
-    const wait = this.#parts.output.write(line);
+    const line = formatMessage(bytes, impulse, arrival, reading.decode);
+    const wait = this.#options.output.write(line);
     this.#printed += 1;
-    if (this.#printed === this.#parts.count) this.#resolveFull();
+    if (this.#printed === this.#options.count) this.#resolveFull();
     return wait;
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { Network } from "plexo/network";
 
-export class Unrated {
+export class PendingRates {
   readonly #network: Network;
   /** The initial topics whose rate may still be missing. The list only shrinks. */
   readonly #topics: string[];

@@ -1,10 +1,10 @@
 /** Gives a command a view of the programs and types on a network. */
 import { Plexus } from "plexo";
 import { Network } from "plexo/network";
-import { leave, placesOf } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
-import { awaitLatecomers } from "./latecomers.ts";
-import { joinToLook } from "./looking.ts";
+import { closeListener, describeTransports } from "./hearing.ts";
+import { reportIncidents } from "./incidents.ts";
+import { awaitLateReplies } from "./latecomers.ts";
+import { joinAsObserver } from "./looking.ts";
 import { type Shell, tell } from "./shell.ts";
 import { chooseVia } from "./via.ts";
 
@@ -26,12 +26,12 @@ export async function lookAtNetwork<T>(
 ): Promise<T> {
   const urls = chooseVia(via, shell.env);
   const plexus = new Plexus({ watches: "network", visibility: "hidden" });
-  const stopReports = tellIncidents(plexus, shell, { quiet });
+  const stopReports = reportIncidents(plexus, shell, { quiet });
   try {
-    const places = placesOf(await joinToLook(plexus, urls), urls);
+    const places = describeTransports(await joinAsObserver(plexus, urls), urls);
     const network = new Network(plexus);
     const { isComplete, missingCount } = await network.ready;
-    await awaitLatecomers(network);
+    await awaitLateReplies(network);
     if (missingCount > 0 && !quiet) {
       tell(
         shell,
@@ -46,7 +46,7 @@ export async function lookAtNetwork<T>(
     return await action(network, places);
   } finally {
     stopReports();
-    await leave(plexus);
+    await closeListener(plexus);
   }
 }
 

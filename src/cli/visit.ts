@@ -10,7 +10,11 @@ import { segment } from "./hearing.ts";
  * @throws {UsageError} if a URL is malformed, or the program does not admit a client that uses the
  *   program's own keys.
  */
-export async function visit({ url, peersUrl, address }: UrlListener): Promise<Ganglion> {
+export async function connectToListener({
+  url,
+  peersUrl,
+  address,
+}: UrlListener): Promise<Ganglion> {
   const file = new URLSearchParams(url.split("?")[1]).get("curve");
   if (file === null || file === "") return await openGanglion(url, { segment });
   // Loaded lazily, because most URLs have no keys.

@@ -11,7 +11,7 @@ const connectMs = 500;
  * @param missingCount How many programs have not replied; undefined if that is not known yet.
  * @param nodeCount How many programs have replied.
  */
-export async function checkAnswer(
+export async function checkPeers(
   urls: readonly string[],
   missingCount: number | undefined,
   nodeCount: number,

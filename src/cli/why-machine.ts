@@ -7,7 +7,7 @@ import type { Finding } from "plexo/network";
 import { traitsOf } from "../ganglion/openable.ts";
 import type { Finding as MachineFinding } from "./doctor/finding.ts";
 import { examineFirewall } from "./doctor/firewall.ts";
-import { examineInterface, examineLoop, findHome } from "./doctor/multicast.ts";
+import { examineInterface, examineLoopback, findInterface } from "./doctor/multicast.ts";
 import { listenerOf } from "./looking.ts";
 
 /**
@@ -28,12 +28,12 @@ export async function examineMachine(
   });
   const found = await Promise.all(
     places.map(async ({ network, ...place }) => {
-      const home = await findHome(place);
-      if (home === undefined) return [];
+      const networkInterface = await findInterface(place);
+      if (networkInterface === undefined) return [];
       const tcp: readonly [] = [];
-      const firewall = examineFirewall({ home, port: place.port, network, tcp });
-      const own = examineInterface(home, isNamed);
-      return [...own, await examineLoop(place), ...(await firewall)];
+      const firewall = examineFirewall({ networkInterface, port: place.port, network, tcp });
+      const own = examineInterface(networkInterface, isNamed);
+      return [...own, await examineLoopback(place), ...(await firewall)];
     }),
   );
   return [...found.flat(), ...(await examineListeners(urls))].flatMap(findingOf);
@@ -43,10 +43,10 @@ export async function examineMachine(
 async function examineListeners(urls: readonly string[]): Promise<readonly MachineFinding[]> {
   const found = await Promise.all(
     urls.flatMap(tcpListenerOf).map(async ({ host, port }) => {
-      const home = await findLocalInterface(host, port);
-      if (home === undefined || home.internal) return [];
+      const networkInterface = await findLocalInterface(host, port);
+      if (networkInterface === undefined || networkInterface.internal) return [];
       const findings = await examineFirewall({
-        home,
+        networkInterface,
         port,
         tcp: [{ number: port, isWanted: true }],
       });
@@ -76,7 +76,7 @@ async function findLocalInterface(
   port: number,
 ): Promise<MulticastInterface | undefined> {
   try {
-    return await findHome({ interface: host, port });
+    return await findInterface({ interface: host, port });
   } catch (error) {
     if (error instanceof UsageError) return undefined;
     throw error;

@@ -2,14 +2,14 @@
 import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
 import { diagnose, type Finding, Network } from "plexo/network";
 import { onOneLine } from "../text/one-line.ts";
-import { awaitLatecomers } from "./latecomers.ts";
-import { joinToLook, observerUrlOf } from "./looking.ts";
+import { awaitLateReplies } from "./latecomers.ts";
+import { joinAsObserver, observerUrlOf } from "./looking.ts";
 import { LineOutput } from "./output.ts";
-import { entriesOf } from "./report.ts";
+import { formatFindings } from "./report.ts";
 import { Screen } from "./screen.ts";
 import { exitCodes, type Shell } from "./shell.ts";
 import { chooseVia } from "./via.ts";
-import { checkAnswer } from "./why-answer.ts";
+import { checkPeers } from "./why-answer.ts";
 import { examineMachine } from "./why-machine.ts";
 import { obstaclesAmong } from "./why-schemas.ts";
 
@@ -35,7 +35,7 @@ export async function why(topic: string, options: WhyOptions, shell: Shell): Pro
   if (options.json || shell.stdout.isTTY !== true) {
     for (const finding of findings) void output.write(onOneLine(JSON.stringify(finding)));
   } else {
-    void output.write(entriesOf(findings, new Screen(shell)));
+    void output.write(formatFindings(findings, new Screen(shell)));
   }
   await output.finish();
   return isWrong ? exitCodes.failed : exitCodes.done;
@@ -52,7 +52,7 @@ async function find(topic: string, urls: readonly string[]): Promise<readonly Fi
     if ("cause" in joined) return [joined];
     const network = new Network(plexus);
     const missingCount = await awaitReplies(network, replyMs);
-    if (missingCount !== undefined) await awaitLatecomers(network);
+    if (missingCount !== undefined) await awaitLateReplies(network);
     const obstacles = await obstaclesAmong(network, topic);
     const known = await diagnose(network, topic, { obstacles });
     const distinct = new Map(incidents.map((each) => [each.message, each]));
@@ -66,7 +66,7 @@ async function find(topic: string, urls: readonly string[]): Promise<readonly Fi
     // another key.
     if (arrives) return [...own.map((each) => ({ ...each, state: "note" }) as const), ...known];
     const places = urls.map(observerUrlOf);
-    const peers = await checkAnswer(places, missingCount, network.nodes.length);
+    const peers = await checkPeers(places, missingCount, network.nodes.length);
     // The command's own errors explain the rest: it sees only programs that it can reach.
     const isCutOff = known.some(({ cause, state }) => cause === "connection" && state !== "note");
     const machine = isMissing || isCutOff ? await examineMachine(joined, urls) : [];
@@ -101,7 +101,7 @@ async function join(
   urls: readonly string[],
 ): Promise<readonly Ganglion[] | Finding> {
   try {
-    return await joinToLook(plexus, urls);
+    return await joinAsObserver(plexus, urls);
   } catch (error) {
     if (!(error instanceof PlexoError) || error.code !== "PLEXO_TRANSPORT") throw error;
     return {

@@ -113,7 +113,7 @@ interface UrlParts {
  * The parameters of a URL without an address, such as `pubsub://?peers=…`; undefined for other
  * URLs.
  */
-export function placeless(
+export function parseAddressless(
   url: string,
 ): { readonly address: undefined; readonly parameters: URLSearchParams } | undefined {
   const [, query] = /^[^:]*:\/\/\?([^#]*)$/.exec(url) ?? [];
@@ -127,7 +127,7 @@ export function isIpc(url: string): boolean {
   return schemeOf(url).endsWith("+ipc");
 }
 
-export function placeOf(url: string, portDefault: number): UrlParts {
+export function parseAddressUrl(url: string, portDefault: number): UrlParts {
   return isIpc(url) ? splitIpc(url) : splitTcp(url, portDefault);
 }
 

@@ -35,9 +35,9 @@ complete -F _${name} ${name}
 function valueCases(command: CommandWords): string[] {
   return command.options
     .filter(({ takesValue }) => takesValue)
-    .map(({ flags, values, areBeginnings }: OptionWords) => {
+    .map(({ flags, values, arePrefixes }: OptionWords) => {
       const pattern = flags.map((flag) => quotedForShell(`${command.name} ${flag}`)).join(" | ");
-      const noSpace = areBeginnings ? " compopt -o nospace 2> /dev/null;" : "";
+      const noSpace = arePrefixes ? " compopt -o nospace 2> /dev/null;" : "";
       return `      ${pattern})${noSpace} words=${wordList(values)} ;;\n`;
     });
 }

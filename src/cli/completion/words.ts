@@ -8,11 +8,11 @@ import { Argument, type Command, Option } from "commander";
 export class PathArgument extends Argument {}
 
 /** An option whose values have known prefixes, such as the schemes of URLs. */
-export class BegunOption extends Option {
-  beginnings: readonly string[] = [];
+export class PrefixedOption extends Option {
+  prefixes: readonly string[] = [];
 
-  beginWith(beginnings: readonly string[]): this {
-    this.beginnings = beginnings;
+  withPrefixes(prefixes: readonly string[]): this {
+    this.prefixes = prefixes;
     return this;
   }
 }
@@ -36,7 +36,7 @@ export interface OptionWords {
   /** The possible values. Empty if they are not known, as for numbers. */
   readonly values: readonly string[];
   /** Whether `values` are only prefixes, so that no space may follow them. */
-  readonly areBeginnings: boolean;
+  readonly arePrefixes: boolean;
 }
 
 export function wordsOf(command: Command): CommandWords {
@@ -53,13 +53,13 @@ export function wordsOf(command: Command): CommandWords {
 }
 
 function wordsOfOption(option: Option): OptionWords {
-  const areBeginnings = option instanceof BegunOption;
+  const arePrefixes = option instanceof PrefixedOption;
   return {
     flags: [option.short, option.long].filter((flag) => flag !== undefined),
     description: option.description,
     takesValue: option.required || option.optional,
-    values: areBeginnings ? option.beginnings : (option.argChoices ?? []),
-    areBeginnings,
+    values: arePrefixes ? option.prefixes : (option.argChoices ?? []),
+    arePrefixes,
   };
 }
 

@@ -51,11 +51,8 @@ function optionSpecs({ flags, description, takesValue, ...rest }: OptionWords): 
   });
 }
 
-function valueAction({
-  values,
-  areBeginnings,
-}: Pick<OptionWords, "values" | "areBeginnings">): string {
+function valueAction({ values, arePrefixes }: Pick<OptionWords, "values" | "arePrefixes">): string {
   if (values.length === 0) return " ";
   const words = values.join(" ").replaceAll(":", "\\:");
-  return areBeginnings ? `{compadd -S "" -- ${words}}` : `(${words})`;
+  return arePrefixes ? `{compadd -S "" -- ${words}}` : `(${words})`;
 }

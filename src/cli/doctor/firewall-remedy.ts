@@ -7,7 +7,7 @@
 import { existsSync } from "node:fs";
 import type { Packet } from "./packet.ts";
 import { asRoot, isPlain, type Remedy } from "./remedy.ts";
-import type { Barrier } from "./ruleset.ts";
+import type { BlockingChain } from "./ruleset.ts";
 
 /** The rule files that distributions load at boot. */
 const nftFiles = ["/etc/sysconfig/nftables.conf", "/etc/nftables.nft", "/etc/nftables.conf"];
@@ -20,7 +20,7 @@ const iptablesFiles = [
 
 const permanently = "to make it permanent";
 
-export function remedyOf(packet: Packet, barrier: Barrier): Remedy {
+export function remedyOf(packet: Packet, barrier: BlockingChain): Remedy {
   const { table, chain } = barrier;
   if (table.name === "firewalld" || table.chains.has("INPUT_ZONES")) {
     return forFirewalld(packet, barrier);
@@ -31,7 +31,7 @@ export function remedyOf(packet: Packet, barrier: Barrier): Remedy {
   return table.tool === "nft" ? forNft(packet, barrier) : forIptables(packet, barrier);
 }
 
-export function isUfw({ table }: Barrier): boolean {
+export function isUfw({ table }: BlockingChain): boolean {
   return table.chains.has("ufw-user-input");
 }
 
@@ -59,7 +59,10 @@ export function remedyOn(platform: string, udpPort: number, tcpPorts: readonly n
 }
 
 /** Undefined if the packet is dropped before ufw's user rules apply. */
-function forUfw({ way, protocol, port, stage }: Packet, { droppers }: Barrier): Remedy | undefined {
+function forUfw(
+  { way, protocol, port, stage }: Packet,
+  { droppers }: BlockingChain,
+): Remedy | undefined {
   const names = [...droppers];
   const isLate = (name: string): boolean => /^ufw-(?:user|after|reject|skip)-/.test(name);
   if (stage !== undefined || !names.every(isLate)) return undefined;
@@ -71,7 +74,7 @@ function forUfw({ way, protocol, port, stage }: Packet, { droppers }: Barrier): 
   return asRoot(`ufw prepend ${allow} && ufw ${allow}`);
 }
 
-function forFirewalld({ way, protocol, port }: Packet, { droppers, path }: Barrier): Remedy {
+function forFirewalld({ way, protocol, port }: Packet, { droppers, path }: BlockingChain): Remedy {
   if (way === "out") {
     return {
       remedy: "allow it in the policy that blocks it: see firewall-cmd --list-all-policies",
@@ -94,7 +97,7 @@ function forFirewalld({ way, protocol, port }: Packet, { droppers, path }: Barri
 }
 
 /** Saving the whole rule set would replace the user's file, and include the tables of other programs. */
-function forNft({ protocol, port, stage }: Packet, { table, chain }: Barrier): Remedy {
+function forNft({ protocol, port, stage }: Packet, { table, chain }: BlockingChain): Remedy {
   const end = stage === "reply" ? "sport" : "dport";
   // Exclude new connections, because any host can choose this source port.
   const only = stage === "reply" ? " tcp flags & (syn|ack) != syn" : "";
@@ -106,7 +109,7 @@ function forNft({ protocol, port, stage }: Packet, { table, chain }: Barrier): R
   );
 }
 
-function forIptables({ protocol, port, stage }: Packet, barrier: Barrier): Remedy {
+function forIptables({ protocol, port, stage }: Packet, barrier: BlockingChain): Remedy {
   const { table, chain } = barrier;
   const end = stage === "reply" ? ` --sport ${port} ! --syn` : ` --dport ${port}`;
   const rule = `-p ${protocol}${port === undefined ? "" : end} -j ACCEPT`;

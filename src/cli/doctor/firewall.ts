@@ -5,25 +5,25 @@
 import process from "node:process";
 import type { Finding } from "./finding.ts";
 import { isUfw, remedyOf, remedyOn } from "./firewall-remedy.ts";
-import { type Flow, flowsOf, type Needs } from "./flows.ts";
+import { type Flow, flowsOf, type TrafficNeeds } from "./flows.ts";
 import { readLink } from "./link.ts";
 import type { Packet } from "./packet.ts";
 import { type Gap, readRules } from "./read-rules.ts";
-import { type Barrier, barriersOf } from "./ruleset.ts";
+import { type BlockingChain, blockingChainsOf } from "./ruleset.ts";
 
 const check = "firewall";
 const uncheckedText = "Whether a firewall of this machine is in the way";
 
 interface Obstacle {
   readonly packet: Packet;
-  readonly barrier: Barrier;
+  readonly barrier: BlockingChain;
 }
 
 export async function examineFirewall(
-  needs: Needs,
+  needs: TrafficNeeds,
   platform: string = process.platform,
 ): Promise<readonly Finding[]> {
-  const { home, port, tcp } = needs;
+  const { networkInterface, port, tcp } = needs;
   if (platform !== "linux") {
     const wanted = tcp.flatMap(({ number, isWanted }) => (isWanted ? number : []));
     const evidence = "its rules are read on Linux only";
@@ -38,17 +38,17 @@ export async function examineFirewall(
     ];
   }
   const flows = flowsOf(needs);
-  const link = await readLink(flows[0]?.packets[0]?.interface ?? home.name);
+  const link = await readLink(flows[0]?.packets[0]?.interface ?? networkInterface.name);
   const { tables, gaps } = await readRules(link.isBridge);
   const obstacles = new Map(
     flows.map((flow) => [
       flow,
       flow.packets.flatMap((packet) =>
-        barriersOf(packet, tables, link).map((barrier) => ({ packet, barrier })),
+        blockingChainsOf(packet, tables, link).map((barrier) => ({ packet, barrier })),
       ),
     ]),
   );
-  return judge(obstacles, [...gaps, ...link.gaps], home.name);
+  return judge(obstacles, [...gaps, ...link.gaps], networkInterface.name);
 }
 
 function judge(
@@ -129,7 +129,7 @@ function evidenceOf({ packet, barrier }: Obstacle): string {
   return `${replies}a rule in ${last === barrier.chain ? "" : `chain ${last}, called from `}${place}`;
 }
 
-function placeOf({ table: { tool, family, name }, chain }: Barrier): string {
+function placeOf({ table: { tool, family, name }, chain }: BlockingChain): string {
   if (tool === "nft") return `chain ${chain} of table ${family} ${name}`;
   return `chain ${chain} of ${tool}${name === "filter" ? "" : ` (table ${name})`}`;
 }

@@ -3,8 +3,8 @@ import type { MulticastInterface } from "plexo/epgm";
 import { type Packet, spanOf } from "./packet.ts";
 import type { Port } from "./ports.ts";
 
-export interface Needs {
-  readonly home: MulticastInterface;
+export interface TrafficNeeds {
+  readonly networkInterface: MulticastInterface;
   /** The UDP port for multicast. */
   readonly port: number;
   /** The multicast groups. Default: 239.255.0.0/16. */
@@ -28,9 +28,17 @@ export interface Flow {
 /** Source: RFC 3376, 4.1.12 and 4.2.14. Other queries, and reports of version 2, go to the group. */
 const igmpGroups = { in: "224.0.0.1", out: "224.0.0.22" } as const;
 
-export function flowsOf({ home, port, network = "239.255.0.0/16", tcp }: Needs): readonly Flow[] {
+export function flowsOf({
+  networkInterface,
+  port,
+  network = "239.255.0.0/16",
+  tcp,
+}: TrafficNeeds): readonly Flow[] {
   // An address with a label is listed as eth0:1.
-  const at = { interface: home.name.split(":")[0] ?? "", address: home.address };
+  const at = {
+    interface: networkInterface.name.split(":")[0] ?? "",
+    address: networkInterface.address,
+  };
   const control = controlGroupOf(network);
   return (["in", "out"] as const).flatMap((way) => {
     const direction = way === "in" ? "incoming" : "outgoing";
@@ -66,7 +74,7 @@ export function flowsOf({ home, port, network = "239.255.0.0/16", tcp }: Needs):
         ],
       };
     });
-    return [multicast, repairs, ...(home.internal ? [] : [igmp]), ...connections];
+    return [multicast, repairs, ...(networkInterface.internal ? [] : [igmp]), ...connections];
   });
 }
 

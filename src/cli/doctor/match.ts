@@ -4,10 +4,10 @@
  *
  * Source: libnftables-json(5), "match" and expressions.
  */
-import { type Span, spanOf, type Values, type View, valuesOf } from "./packet.ts";
+import { type PacketView, type Span, spanOf, type Values, valuesOf } from "./packet.ts";
 
 /** Undefined means unknown. */
-export type Answer = boolean | undefined;
+export type MatchResult = boolean | undefined;
 
 export interface Match {
   readonly op: string;
@@ -26,7 +26,7 @@ interface Compound {
   readonly "&"?: readonly [unknown, unknown];
 }
 
-export function matches({ op, left, right }: Match, view: View): Answer {
+export function matches({ op, left, right }: Match, view: PacketView): MatchResult {
   // A named set that can change, or whose elements were not listed.
   if (typeof right === "string" && right.startsWith("@")) return undefined;
   const parts = (partsOf(left).concat ?? [left]).map((each) => maskedValuesOf(each, view));
@@ -41,18 +41,18 @@ export function matches({ op, left, right }: Match, view: View): Answer {
   return op === "!=" ? not(isIn) : op === "==" || op === "in" ? isIn : undefined;
 }
 
-function isElement(parts: readonly Values[], given: unknown): Answer {
+function isElement(parts: readonly Values[], given: unknown): MatchResult {
   const element = partsOf(given).elem?.val ?? given;
   if (element === "*") return true;
   const wanted = partsOf(element).concat ?? [element];
   if (wanted.length !== parts.length) return undefined;
-  const answers = parts.map((values, index) =>
+  const results = parts.map((values, index) =>
     agreed(values?.map((value) => equals(value, wanted[index]))),
   );
-  return not(some(answers.map(not)));
+  return not(some(results.map(not)));
 }
 
-function maskedValuesOf(expression: unknown, view: View): Values {
+function maskedValuesOf(expression: unknown, view: PacketView): Values {
   const [masked, mask] = partsOf(expression)["&"] ?? [];
   if (masked === undefined) return valuesOf(expression, view);
   const values = valuesOf(masked, view)?.map((value) => {
@@ -65,7 +65,7 @@ function maskedValuesOf(expression: unknown, view: View): Values {
   return values?.every((value) => value !== undefined) ? values : undefined;
 }
 
-function compare(op: string, value: Span | string, right: unknown): Answer {
+function compare(op: string, value: Span | string, right: unknown): MatchResult {
   if ((op === "in" || op === "!") && typeof value !== "string" && value.kind === "flags") {
     const bits = numberOf(right, value);
     return bits === undefined ? undefined : ((value.first & bits) === 0) === (op === "!");
@@ -81,7 +81,7 @@ function compare(op: string, value: Span | string, right: unknown): Answer {
   return within(value, op === ">" ? bound + 1 : bound, Number.POSITIVE_INFINITY);
 }
 
-function equals(value: Span | string, right: unknown): Answer {
+function equals(value: Span | string, right: unknown): MatchResult {
   if (typeof value === "string") {
     if (typeof right !== "string") return undefined;
     return right.endsWith("*") ? value.startsWith(right.slice(0, -1)) : right === value;
@@ -108,7 +108,7 @@ function numberOf(given: unknown, span: Span): number | undefined {
   return bits?.every((each) => each !== undefined) ? bits.reduce((a, b) => a | b, 0) : undefined;
 }
 
-function within(span: Span, first: number, last: number): Answer {
+function within(span: Span, first: number, last: number): MatchResult {
   if (span.last < first || last < span.first) return false;
   return (first <= span.first && span.last <= last) || undefined;
 }
@@ -118,14 +118,14 @@ function partsOf(expression: unknown): Compound {
 }
 
 /** The common result of all values; undefined if they differ. */
-function agreed(answers: readonly Answer[] | undefined): Answer {
-  return answers?.every((each) => each === answers[0]) ? answers[0] : undefined;
+function agreed(results: readonly MatchResult[] | undefined): MatchResult {
+  return results?.every((each) => each === results[0]) ? results[0] : undefined;
 }
 
-function some(answers: readonly Answer[]): Answer {
-  return answers.includes(true) || (answers.includes(undefined) ? undefined : false);
+function some(results: readonly MatchResult[]): MatchResult {
+  return results.includes(true) || (results.includes(undefined) ? undefined : false);
 }
 
-function not(answer: Answer): Answer {
-  return answer === undefined ? undefined : !answer;
+function not(result: MatchResult): MatchResult {
+  return result === undefined ? undefined : !result;
 }

@@ -16,7 +16,7 @@ const testGroup = "239.255.0.31";
 /** A message loops back at once; this timeout allows for a busy machine. */
 const timeoutMs = 400;
 
-export interface MulticastPlace {
+export interface MulticastTarget {
   readonly interface: string | undefined;
   readonly port: number;
 }
@@ -25,7 +25,9 @@ export interface MulticastPlace {
  * The interface that multicast uses; undefined if there is none.
  * @throws {UsageError} if the interface in `place` does not exist.
  */
-export async function findHome(place: MulticastPlace): Promise<MulticastInterface | undefined> {
+export async function findInterface(
+  place: MulticastTarget,
+): Promise<MulticastInterface | undefined> {
   try {
     const node = await openEpgm(place);
     await node.close();
@@ -37,13 +39,13 @@ export async function findHome(place: MulticastPlace): Promise<MulticastInterfac
 }
 
 export function examineInterface(
-  home: MulticastInterface | undefined,
+  networkInterface: MulticastInterface | undefined,
   isNamed: boolean,
   platform: string = process.platform,
 ): readonly Finding[] {
-  const others = externalInterfaces().filter(({ name }) => name !== home?.name);
+  const others = externalInterfaces().filter(({ name }) => name !== networkInterface?.name);
   const check = "interface";
-  if (home === undefined) {
+  if (networkInterface === undefined) {
     return [
       {
         check,
@@ -54,15 +56,17 @@ export function examineInterface(
       },
     ];
   }
-  const details = { interface: home, others };
-  if (isNamed || !home.internal) {
+  const details = { interface: networkInterface, others };
+  if (isNamed || !networkInterface.internal) {
     const besides = others.length === 0 ? "" : `, not ${listed(others.map(nameOf))}`;
-    const text = `Multicast uses ${nameOf(home)}${besides}`;
+    const text = `Multicast uses ${nameOf(networkInterface)}${besides}`;
     return [{ check, state: "ok", text, details }];
   }
   const [first] = others;
-  const [unnumbered] = externalInterfaces("IPv6").filter(({ name }) => name !== home.name);
-  const text = `Multicast stays on this machine: it uses ${nameOf(home)}`;
+  const [unnumbered] = externalInterfaces("IPv6").filter(
+    ({ name }) => name !== networkInterface.name,
+  );
+  const text = `Multicast stays on this machine: it uses ${nameOf(networkInterface)}`;
   if (first === undefined) {
     const evidence = `no other interface has an IPv4 address; interfaces that are down or have no address: ${inactiveInterfaces()}`;
     const remedy =
@@ -115,7 +119,10 @@ function argumentOf({ name, address }: Named): string {
  * Sends one message to a test group, by default on the loopback interface, and checks that it
  * arrives.
  */
-export async function examineLoop({ interface: given, port }: MulticastPlace): Promise<Finding> {
+export async function examineLoopback({
+  interface: given,
+  port,
+}: MulticastTarget): Promise<Finding> {
   const via = given ?? "127.0.0.1";
   const details = { interface: via, group: testGroup, port };
   const check = "multicast";
@@ -159,15 +166,15 @@ function remedyOf(error: PlexoError, port: number): Partial<Remedy> {
 }
 
 /** The finding for what cannot be tested from this machine alone. */
-export function tellUntried(home: MulticastInterface, isNamed: boolean): Finding {
+export function untestedFinding(networkInterface: MulticastInterface, isNamed: boolean): Finding {
   const check = "network";
   const state = "unseen";
   if (!isNamed) {
     return {
       check,
       state,
-      text: `Whether multicast works on ${home.name}: nothing was sent there`,
-      remedy: `npx plexo doctor --interface ${argumentOf(home)} sends a message to a group`,
+      text: `Whether multicast works on ${networkInterface.name}: nothing was sent there`,
+      remedy: `npx plexo doctor --interface ${argumentOf(networkInterface)} sends a message to a group`,
     };
   }
   return {

@@ -20,7 +20,7 @@ export interface Packet {
 }
 
 /** A packet as one chain sees it. */
-export interface View {
+export interface PacketView {
   readonly packet: Packet | "arp";
   /** `unknown` before connection tracking; `optional` after a rule that may have turned it off. */
   readonly tracking: "on" | "optional" | "unknown";
@@ -74,7 +74,7 @@ interface Expression {
   readonly fib?: { readonly result: string; readonly flags?: unknown };
 }
 
-export function valuesOf(expression: unknown, { packet, tracking, isBelow }: View): Values {
+export function valuesOf(expression: unknown, { packet, tracking, isBelow }: PacketView): Values {
   // "as": the format is given by libnftables-json(5). Other expressions have none of these members.
   const { payload, meta, ct, fib } = (expression ?? {}) as Expression;
   if (packet === "arp") return arpValuesOf(payload?.protocol, meta?.key);
@@ -159,7 +159,7 @@ function metaOf(key: string, packet: Packet, isBelow: boolean): Values {
  * plexo's datagrams and IGMP get no reply from the same address and port, so their state stays
  * `new`.
  */
-function trackingOf(key: string, { stage }: Packet, tracking: View["tracking"]): Values {
+function trackingOf(key: string, { stage }: Packet, tracking: PacketView["tracking"]): Values {
   if (key === "status") return [{ ...exactly(0), names: translations, kind: "flags" }];
   if (key !== "state") return undefined;
   const state = stage === undefined ? states.new : states.established;

@@ -5,7 +5,12 @@ import { examineClock, judgeBuffer, judgeFiles } from "./machine.ts";
 import { examineInterface } from "./multicast.ts";
 import { holderCommand } from "./ports.ts";
 
-const home = { name: "lo", address: "127.0.0.1", family: "IPv4", internal: true } as const;
+const networkInterface = {
+  name: "lo",
+  address: "127.0.0.1",
+  family: "IPv4",
+  internal: true,
+} as const;
 
 const wordsOf = {
   linux: /\bip (?:route|link)|net\.core|timedatectl|systemd|limits\.conf/,
@@ -22,9 +27,9 @@ test.each(["darwin", "win32"] as const)(
       examineClock(0, "2025c", platform),
       judgeFiles({ limit: 20, count: 20 }, platform),
       judgeBuffer(1024, platform),
-      ...examineInterface(home, false, platform),
+      ...examineInterface(networkInterface, false, platform),
       ...examineInterface(undefined, false, platform),
-      ...(await examineFirewall({ home, port: 5560, tcp }, platform)),
+      ...(await examineFirewall({ networkInterface, port: 5560, tcp }, platform)),
     ];
     expect(findings.at(-1)?.state).toBe("unseen");
     const text = [...findings.map(({ remedy }) => remedy), holderCommand(5570, platform)].join(
@@ -39,7 +44,7 @@ test.each(["darwin", "win32"] as const)(
 
 test.each(["Ethernet 2", "a;b"])("the interface %s is named by its address", (name) => {
   pretendInterfaces({ lo: "127.0.0.1/8", [name]: "192.0.2.7/24" });
-  expect(examineInterface(home, false, "linux")).toMatchObject([
+  expect(examineInterface(networkInterface, false, "linux")).toMatchObject([
     { remedy: "use multicast://?interface=192.0.2.7" },
   ]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { tablesOfIptables } from "./iptables.ts";
 import type { Packet } from "./packet.ts";
-import { barriersOf } from "./ruleset.ts";
+import { blockingChainsOf } from "./ruleset.ts";
 
 const multicast: Packet = {
   way: "in",
@@ -17,7 +17,7 @@ function fateOf(rules: readonly string[], packet: Packet = multicast, policy = "
   const chains = [`:INPUT ${policy} [0:0]`, ":OUTPUT ACCEPT [0:0]", ":own - [0:0]"];
   const text = ["*filter", ...chains, ...rules.map((rule) => `-A ${rule}`), "COMMIT", ""];
   const tables = tablesOfIptables(text.join("\n"), "iptables");
-  const [barrier] = barriersOf(packet, tables, { isBridge: false, lower: [] });
+  const [barrier] = blockingChainsOf(packet, tables, { isBridge: false, lower: [] });
   return barrier === undefined ? "passes" : barrier.isCertain ? "dropped" : "open";
 }
 

@@ -4,12 +4,12 @@
  * Source: nft(8), "Address families" and "Chains".
  */
 import type { Link } from "./link.ts";
-import type { Packet, View } from "./packet.ts";
+import type { Packet, PacketView } from "./packet.ts";
 import type { Chain, Table } from "./tables.ts";
-import { type Outcome, Walk } from "./walk.ts";
+import { ChainEvaluator, type Outcome } from "./walk.ts";
 
 /** A base chain that drops a packet, or may drop it. */
-export interface Barrier extends Pick<Outcome, "droppers" | "path"> {
+export interface BlockingChain extends Pick<Outcome, "droppers" | "path"> {
   readonly table: Table;
   readonly chain: string;
   /** Whether the chain's policy drops the packet, and not only its rules. */
@@ -35,23 +35,26 @@ interface BaseChain {
 }
 
 /** The chains that drop the packet or may drop it; empty if the packet passes. */
-export function barriersOf(
+export function blockingChainsOf(
   packet: Packet,
   tables: readonly Table[],
   link: Pick<Link, "isBridge" | "lower">,
-): readonly Barrier[] {
-  const barriers: Barrier[] = [];
+): readonly BlockingChain[] {
+  const barriers: BlockingChain[] = [];
   let mayBeRewritten = false;
   let mayBeUntracked = false;
   for (const baseChain of baseChainsOf(packet, tables, link)) {
     const { table, chain, isReached } = baseChain;
-    const walk: Walk = new Walk(table, viewOf(packet, baseChain, mayBeUntracked));
-    const { fates, droppers, path } = walk.through(chain);
-    mayBeRewritten ||= walk.mayBeRewritten;
-    mayBeUntracked ||= walk.mayBeUntracked;
-    const isPolicy = fates.has("return") && chain.policy === "drop";
-    if (!isPolicy && !fates.has("drop")) continue;
-    const mayPass = fates.has("accept") || (fates.has("return") && !isPolicy);
+    const evaluator: ChainEvaluator = new ChainEvaluator(
+      table,
+      viewOf(packet, baseChain, mayBeUntracked),
+    );
+    const { verdicts, droppers, path } = evaluator.evaluate(chain);
+    mayBeRewritten ||= evaluator.mayBeRewritten;
+    mayBeUntracked ||= evaluator.mayBeUntracked;
+    const isPolicy = verdicts.has("return") && chain.policy === "drop";
+    if (!isPolicy && !verdicts.has("drop")) continue;
+    const mayPass = verdicts.has("accept") || (verdicts.has("return") && !isPolicy);
     const isCertain = !mayPass && isReached === true && !mayBeRewritten;
     barriers.push({ table, chain: chain.name, isPolicy, isCertain, droppers, path });
   }
@@ -101,7 +104,7 @@ function reaches(
   return family === "ip" || family === "inet" || undefined;
 }
 
-function viewOf(packet: Packet, baseChain: BaseChain, mayBeUntracked: boolean): View {
+function viewOf(packet: Packet, baseChain: BaseChain, mayBeUntracked: boolean): PacketView {
   const { table, chain, isReached, isArp } = baseChain;
   const { hook, priority = 0 } = chain;
   const isAtDevice = hook === "ingress" || hook === "egress";

@@ -5,22 +5,22 @@
  * follows both branches, so the result contains every possible verdict. Source:
  * libnftables-json(5).
  */
-import { type Answer, type Match, matches } from "./match.ts";
-import type { View } from "./packet.ts";
+import { type Match, type MatchResult, matches } from "./match.ts";
+import type { PacketView } from "./packet.ts";
 import type { Chain, Rule, Statement, Table } from "./tables.ts";
 
 /** `next` continues with the next rule; `return` continues after the chain. */
-type Fate = "accept" | "drop" | "return" | "next";
+type Verdict = "accept" | "drop" | "return" | "next";
 
 export interface Outcome {
-  readonly fates: ReadonlySet<Fate>;
+  readonly verdicts: ReadonlySet<Verdict>;
   /** The chains with a rule that may drop the packet. */
   readonly droppers: ReadonlySet<string>;
   /** The chains that the packet enters unless an earlier rule decides, in order. */
   readonly path: ReadonlySet<string>;
 }
 
-const fateOf: ReadonlyMap<string, Fate> = new Map([
+const verdictOf: ReadonlyMap<string, Verdict> = new Map([
   ["accept", "accept"],
   ["masquerade", "accept"],
   ["snat", "accept"],
@@ -30,7 +30,7 @@ const fateOf: ReadonlyMap<string, Fate> = new Map([
   ["continue", "next"],
 ]);
 
-const anyFate: readonly Fate[] = ["accept", "drop", "return", "next"];
+const anyVerdict: readonly Verdict[] = ["accept", "drop", "return", "next"];
 
 /** Statements that neither match nor decide. */
 const neutral: ReadonlySet<string> = new Set(["counter", "log", "last", "ct helper", "flow"]);
@@ -54,7 +54,7 @@ interface VerdictMap {
   readonly data: string | { readonly set: readonly (readonly [unknown, Statement])[] };
 }
 
-export class Walk {
+export class ChainEvaluator {
   /**
    * Whether a rule may have changed or redirected the packet, so that later rules see a different
    * one.
@@ -63,38 +63,38 @@ export class Walk {
   /** Whether a rule may have exempted the packet from connection tracking. */
   mayBeUntracked = false;
   readonly #table: Table;
-  readonly #view: View;
+  readonly #view: PacketView;
   /** A cache, because many rules may call one chain. */
   readonly #outcomes = new Map<Chain, Outcome>();
 
-  constructor(table: Table, view: View) {
+  constructor(table: Table, view: PacketView) {
     this.#table = table;
     this.#view = view;
   }
 
-  through(chain: Chain): Outcome {
+  evaluate(chain: Chain): Outcome {
     const known = this.#outcomes.get(chain);
     if (known !== undefined) return known;
-    const fates = new Set<Fate>(["next"]);
-    const outcome = { fates, droppers: new Set<string>(), path: new Set([chain.name]) };
+    const verdicts = new Set<Verdict>(["next"]);
+    const outcome = { verdicts, droppers: new Set<string>(), path: new Set([chain.name]) };
     for (const rule of chain.rules) {
       const [applies, verdict] = this.#evaluateRule(rule);
       if (verdict === undefined) continue;
       const result = this.#decide(verdict, chain);
-      if (applies) fates.delete("next");
-      for (const fate of result.fates) fates.add(fate);
+      if (applies) verdicts.delete("next");
+      for (const each of result.verdicts) verdicts.add(each);
       for (const name of result.droppers) outcome.droppers.add(name);
       if (applies) for (const name of result.path) outcome.path.add(name);
-      if (!fates.has("next")) break;
+      if (!verdicts.has("next")) break;
     }
-    if (fates.delete("next")) fates.add("return");
+    if (verdicts.delete("next")) verdicts.add("return");
     this.#outcomes.set(chain, outcome);
     return outcome;
   }
 
   /** Whether the rule applies, and its verdict if it may apply and has one. */
-  #evaluateRule(rule: Rule): readonly [Answer, Statement?] {
-    let applies: Answer = true;
+  #evaluateRule(rule: Rule): readonly [MatchResult, Statement?] {
+    let applies: MatchResult = true;
     for (const statement of rule) {
       const answer = this.#evaluateStatement(statement);
       if (answer === "decides") return [applies, statement];
@@ -104,7 +104,7 @@ export class Walk {
     return [applies];
   }
 
-  #evaluateStatement(statement: Statement): Answer | "decides" {
+  #evaluateStatement(statement: Statement): MatchResult | "decides" {
     const [kind, value] = kindOf(statement);
     // "as": the format is given by libnftables-json(5).
     const { type, key } = (value ?? {}) as { readonly type?: string; readonly key?: unknown };
@@ -119,20 +119,20 @@ export class Walk {
 
   #decide(statement: Statement, chain: Chain): Outcome {
     const [kind, value] = kindOf(statement);
-    const fate = fateOf.get(kind);
-    if (fate !== undefined) return outcomeOf([fate], chain);
+    const verdict = verdictOf.get(kind);
+    if (verdict !== undefined) return outcomeOf([verdict], chain);
     // "as": the format is given by libnftables-json(5).
     if (kind === "vmap") return this.#lookUp(value as VerdictMap, chain);
     const isCall = kind === "jump" || kind === "goto";
     const target = isCall && this.#table.chains.get((value as { readonly target: string }).target);
     if (!target) {
       if (kind !== "queue") this.mayBeRewritten = true;
-      return outcomeOf(anyFate, chain);
+      return outcomeOf(anyVerdict, chain);
     }
-    const outcome = this.through(target);
+    const outcome = this.evaluate(target);
     if (kind === "goto") return outcome;
-    const fates = [...outcome.fates].map((each) => (each === "return" ? "next" : each));
-    return { ...outcome, fates: new Set(fates) };
+    const verdicts = [...outcome.verdicts].map((each) => (each === "return" ? "next" : each));
+    return { ...outcome, verdicts: new Set(verdicts) };
   }
 
   #lookUp({ key, data }: VerdictMap, chain: Chain): Outcome {
@@ -143,22 +143,22 @@ export class Walk {
       applies: matches({ op: "==", left: key, right: { set: [element] } }, this.#view),
       verdict,
     }));
-    const fates = new Set<Fate>();
+    const verdicts = new Set<Verdict>();
     const droppers = new Set<string>();
     for (const { applies, verdict } of rules) {
       if (applies === false) continue;
       const result = this.#decide(verdict, chain);
-      for (const fate of result.fates) fates.add(fate);
+      for (const each of result.verdicts) verdicts.add(each);
       for (const name of result.droppers) droppers.add(name);
-      if (applies) return { fates, droppers, path: result.path };
+      if (applies) return { verdicts, droppers, path: result.path };
     }
-    return { fates: fates.add("next"), droppers, path: new Set() };
+    return { verdicts: verdicts.add("next"), droppers, path: new Set() };
   }
 }
 
-function outcomeOf(fates: readonly Fate[], { name }: Chain): Outcome {
-  const droppers = new Set(fates.includes("drop") ? [name] : []);
-  return { fates: new Set(fates), droppers, path: new Set() };
+function outcomeOf(verdicts: readonly Verdict[], { name }: Chain): Outcome {
+  const droppers = new Set(verdicts.includes("drop") ? [name] : []);
+  return { verdicts: new Set(verdicts), droppers, path: new Set() };
 }
 
 function kindOf(statement: Statement): readonly [kind: string, value: unknown] {

@@ -10,7 +10,7 @@ import {
   type GanglionUrls,
   isIpc,
   listenAddressOf,
-  placeOf,
+  parseAddressUrl,
   type SegmentOfUrl,
   segmentOf,
   type UrlListener,
@@ -53,7 +53,7 @@ interface PairUrl {
 }
 
 export function readPairUrl(url: string): PairUrl {
-  const { address, parameters } = placeOf(url, portDefault);
+  const { address, parameters } = parseAddressUrl(url, portDefault);
   checkParameters(url, parameters, ["bind", "curve", "segment"]);
   const bind = parameters.get("bind");
   if (bind !== null && bind !== "" && bind !== "true") {

@@ -10,9 +10,9 @@ import {
   type GanglionUrls,
   isIpc,
   listenAddressOf,
+  parseAddressless,
+  parseAddressUrl,
   pathAsParameter,
-  placeless,
-  placeOf,
   type SegmentOfUrl,
   schemeOf,
   segmentOf,
@@ -60,7 +60,7 @@ interface PubSubUrl {
 }
 
 export function readPubSubUrl(url: string): PubSubUrl {
-  const { address, parameters } = placeless(url) ?? placeOf(url, portDefault);
+  const { address, parameters } = parseAddressless(url) ?? parseAddressUrl(url, portDefault);
   checkParameters(url, parameters, ["peers", "curve", "segment"]);
   const texts = parameters.get("peers")?.split(",") ?? [];
   if (texts.includes(""))
@@ -79,7 +79,7 @@ export function readPubSubUrl(url: string): PubSubUrl {
 
 function tcpPeer(text: string, url: string): StreamAddress {
   const peer = `pubsub://${text}`;
-  const address = /[/?#@]/.test(text) ? undefined : placeOf(peer, portDefault).address;
+  const address = /[/?#@]/.test(text) ? undefined : parseAddressUrl(peer, portDefault).address;
   // "*" is only valid for listening, not for connecting.
   if (address !== undefined && address.host !== allHosts) return address;
   throw urlError(url, `its peer ${text} is not HOST:PORT`);
