@@ -1,10 +1,11 @@
 /** `plexo ask`: sends a request, and prints the reply. */
 import { AnswerError, NoAnswerError, Plexus, stringCodec, UsageError } from "plexo";
 import { Network } from "plexo/network";
+import { traitsOf } from "../ganglion/openable.ts";
 import { onOneLine } from "../text/one-line.ts";
 import { makeDecoder } from "./decoder.ts";
-import { leave } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
+import { closeListener } from "./hearing.ts";
+import { reportIncidents } from "./incidents.ts";
 import { asJsonIfSingleQuoted, inputOfArguments } from "./input.ts";
 import { LineOutput } from "./output.ts";
 import {
@@ -16,14 +17,14 @@ import {
 } from "./payload.ts";
 import { isWhole } from "./raw-neuron.ts";
 import { rawQuestion, usualAnswerTopic } from "./raw-question.ts";
-import { reasonHint } from "./reason-hint.ts";
+import { whyHint } from "./reason-hint.ts";
 import { exitCodes, type Shell } from "./shell.ts";
 import { chooseVia, joinAll } from "./via.ts";
 
 export interface AskOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
-  /** The reply topic; undefined if it is to be taken from the responders. */
+  /** The reply topic; undefined to use the one that the responders announce. */
   readonly answerTopic: string | undefined;
   readonly timeoutMs: number;
   /** Whether to ask all responders. */
@@ -49,7 +50,7 @@ export async function ask(
   shell: Shell,
 ): Promise<number> {
   const via = chooseVia(options.via, shell.env);
-  const hasNats = via.some((url) => /^nats:/i.test(url));
+  const hasNats = via.some((url) => traitsOf(url).hasSubjects === true);
   const isSubject = options.subject || (hasNats && !endsInCodec(name));
   if (isSubject && !hasNats)
     throw new UsageError("--subject needs a NATS server: add --via nats://…");
@@ -59,10 +60,10 @@ export async function ask(
   const payload = message?.payload ?? new Uint8Array(0);
   const givenTopic = options.answerTopic ?? (isSubject ? usualAnswerTopic(topic) : undefined);
   if (givenTopic !== undefined) rawQuestion(topic, givenTopic);
-  const endsMs = Date.now() + options.timeoutMs;
-  const leftMs = (): number => Math.max(1, endsMs - Date.now());
+  const deadlineMs = Date.now() + options.timeoutMs;
+  const leftMs = (): number => Math.max(1, deadlineMs - Date.now());
   const plexus = new Plexus({ visibility: "hidden" });
-  const stopReports = tellIncidents(plexus, shell, options);
+  const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
   const send = (answerTopic: string): Promise<boolean> => {
     const askOptions = { timeoutMs: leftMs(), signal: shell.interruption, subject };
@@ -76,7 +77,7 @@ export async function ask(
     isAnswered ??= await send(await findAnswerTopic(plexus, topic, leftMs(), options.via, shell));
   } finally {
     stopReports();
-    await leave(plexus);
+    await closeListener(plexus);
   }
   await output.finish();
   return isAnswered ? exitCodes.done : exitCodes.failed;
@@ -136,7 +137,10 @@ async function printReplies(
   return isAnswered;
 }
 
-/** The data that a handler has added to an error, as a member of the line; empty without any. */
+/**
+ * The data that a handler attached to an error, as a member of the JSON line; empty if there is
+ * none.
+ */
 function dataOf(error: AnswerError | NoAnswerError): string {
   const hasData = error instanceof AnswerError && error.data !== undefined;
   return hasData ? `,"data":${onOneLine(JSON.stringify(error.data))}` : "";
@@ -168,16 +172,16 @@ async function findAnswerTopic(
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise<string>((resolve, reject) => {
-      const look = (): void => {
+      const check = (): void => {
         const found = find();
         if (found !== undefined) resolve(found);
       };
-      network.on("change", look);
+      network.on("change", check);
       interruption.addEventListener("abort", () => reject(interruption.reason as Error), {
         once: true,
       });
-      timer = setTimeout(() => reject(nobodyError(topic, via)), timeoutMs);
-      look();
+      timer = setTimeout(() => reject(noResponderError(topic, via)), timeoutMs);
+      check();
     });
   } finally {
     clearTimeout(timer);
@@ -189,11 +193,11 @@ function endsInCodec(name: string): boolean {
   return isWhole(name) && isKnownCodec(codecNameOf(name));
 }
 
-function nobodyError(topic: string, via: readonly string[]): NoAnswerError {
+function noResponderError(topic: string, via: readonly string[]): NoAnswerError {
   return new NoAnswerError(
     "nobody",
-    `nobody is there who answers ${topic}; start plexo answer, or a program that calls answer()` +
-      reasonHint(topic, via),
+    `no responder for ${topic}; start plexo answer, or a program that calls answer()` +
+      whyHint(topic, via),
     { details: { topic } },
   );
 }

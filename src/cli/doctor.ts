@@ -1,4 +1,4 @@
-/** `plexo doctor`: looks at this machine, and says what would keep plexo from working here. */
+/** `plexo doctor`: checks this machine for problems that would keep plexo from working. */
 import process from "node:process";
 import { onOneLine } from "../text/one-line.ts";
 import type { Finding } from "./doctor/finding.ts";
@@ -10,7 +10,12 @@ import {
   examineNode,
   judgeFiles,
 } from "./doctor/machine.ts";
-import { examineInterface, examineLoop, findHome, tellUntried } from "./doctor/multicast.ts";
+import {
+  examineInterface,
+  examineLoopback,
+  findInterface,
+  untestedFinding,
+} from "./doctor/multicast.ts";
 import { examinePort } from "./doctor/ports.ts";
 import type { DoctorOptions } from "./doctor-command.ts";
 import { reportOf } from "./doctor-report.ts";
@@ -18,14 +23,14 @@ import { LineOutput } from "./output.ts";
 import { Screen } from "./screen.ts";
 import { exitCodes, type Shell } from "./shell.ts";
 
-/** How many files are open at most while everything is examined. */
-const ownFiles = 40;
+/** The most files that the checks themselves have open at once. */
+const checkFilesMax = 40;
 
 /** The default ports of pub/sub and pairs. */
 const usualPorts = [5570, 5580];
 
 /**
- * Prints what it finds: text on a terminal, otherwise a JSON object on each line.
+ * Prints the findings: text on a terminal, otherwise one JSON object per line.
  * @returns 1 if something is wrong.
  * @throws {UsageError} if there is no such interface.
  * @throws {TransportError} if standard output cannot be written.
@@ -47,36 +52,40 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
   const isNamed = given !== undefined;
   const node = examineNode(process.versions.node);
   const machine = [node, examineClock(Date.now(), process.versions["tz"])];
-  // Looking at the network needs plexo itself.
+  // The network checks run plexo itself.
   if (node.state === "wrong")
-    return [...machine, untried("this Node may be unable to run that check")];
-  // Counted first, while nothing else is open.
+    return [...machine, skippedFinding("this Node may be unable to run that check")];
+  // Count the open files first, before the checks open any.
   const files = await countFiles();
   machine.push(judgeFiles(files));
-  if (files.limit - files.count < ownFiles) {
-    return [...machine, untried("that needs more open files than are allowed here")];
+  if (files.limit - files.count < checkFilesMax) {
+    return [...machine, skippedFinding("that needs more open files than are allowed here")];
   }
-  const home = await findHome({ interface: given, port });
+  const networkInterface = await findInterface({ interface: given, port });
   const isWanted = wanted !== undefined;
   const tcp = (wanted ?? usualPorts).map((number) => ({ number, isWanted }));
-  const known = [...machine, ...examineInterface(home, isNamed)];
-  if (home !== undefined && !home.internal) known.push(tellUntried(home, isNamed));
+  const known = [...machine, ...examineInterface(networkInterface, isNamed)];
+  if (networkInterface !== undefined && !networkInterface.internal)
+    known.push(untestedFinding(networkInterface, isNamed));
   const found = await Promise.all([
-    ...(home === undefined
+    ...(networkInterface === undefined
       ? []
-      : [examineLoop({ interface: given, port }), examineFirewall({ home, port, tcp })]),
+      : [
+          examineLoopback({ interface: given, port }),
+          examineFirewall({ networkInterface, port, tcp }),
+        ]),
     ...tcp.map(examinePort),
     examineBuffer(),
   ]);
   return [...known, ...found.flat()];
 }
 
-function untried(why: string): Finding {
+function skippedFinding(why: string): Finding {
   return {
     check: "network",
     state: "unseen",
     text: "The network of this machine, ports and firewall",
     evidence: why,
-    remedy: "change that, and run plexo doctor again",
+    remedy: "fix that, and run plexo doctor again",
   };
 }

@@ -1,38 +1,38 @@
-/** `plexo echo`: prints every message of some topics, a line of JSON each. */
+/** `plexo echo`: prints every message of the given topics as a line of JSON. */
 import { Plexus, TransportError } from "plexo";
-import { type End, firstEnd } from "./end.ts";
+import { type StopReason, waitForStop } from "./end.ts";
 import {
-  chooseHearing,
-  joinToHear,
-  leave,
-  placesOf,
-  tellSilence,
-  tellTopicHints,
+  chooseListenUrls,
+  closeListener,
+  describeTransports,
+  joinAsListener,
+  printTopicHints,
+  reportSilence,
 } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
+import { reportIncidents } from "./incidents.ts";
 import { LineOutput } from "./output.ts";
 import { keptNeuronOf } from "./raw-neuron.ts";
 import { Readings } from "./readings.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
-import { Tap } from "./tap.ts";
+import { MessagePrinter } from "./tap.ts";
 
 export interface EchoOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
-  /** Ends after this many messages. */
+  /** Exit after this many messages. */
   readonly count?: number | undefined;
-  /** Ends after this time. */
+  /** Exit after this time. */
   readonly forMs?: number | undefined;
-  /** Begins with what senders keep of the topics. */
+  /** Start with the kept values (retained messages) of the topics. */
   readonly kept: boolean;
   readonly quiet: boolean;
 }
 
 /**
- * Prints messages until there were `count`, the time is over, nobody reads the output any more, or the
- * user interrupts it. Without `count`, that is the usual end.
+ * Prints messages until `count` is reached, the time is up, the output pipe is closed, or the user
+ * interrupts the command. Without `count`, each of these is a normal exit.
  * @returns The exit code.
- * @throws {UsageError} if a topic or a URL is malformed, or a URL brings no messages.
+ * @throws {UsageError} if a topic or a URL is malformed, or a URL cannot receive messages.
  * @throws {TransportError} if a transport cannot be opened, the output cannot be written, or fewer than
  *   `count` messages arrived in time. @throws {Interruption} before `count`.
  */
@@ -41,61 +41,66 @@ export async function echo(
   options: EchoOptions,
   shell: Shell,
 ): Promise<number> {
-  const via = chooseHearing(options.via, shell.env);
+  const via = chooseListenUrls(options.via, shell.env);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
-  const tellNoMore = tellIncidents(plexus, shell, options);
+  const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
   const readings = new Readings(plexus, (line) => {
     if (!options.quiet) tell(shell, line);
   });
-  const tap = new Tap({ plexus, output, readings, count: options.count });
-  let end: End;
+  const printer = new MessagePrinter({ plexus, output, readings, count: options.count });
+  let stopReason: StopReason;
   let silence: NodeJS.Timeout | undefined;
   try {
     const keptNeurons = options.kept ? [...new Set(topics)].map(keptNeuronOf) : [];
-    // Before the transports are opened, so that a malformed topic opens none and no message is missed.
+    // Subscribe before the transports open, so that a malformed topic opens none and no message is
+    // missed.
     for (const topic of topics) {
-      if (!options.kept) tap.add(topic);
+      if (!options.kept) printer.add(topic);
     }
-    if (!options.quiet) tellTopicHints(topics, shell, options.kept);
-    const places = placesOf(await joinToHear(plexus, via), via);
+    if (!options.quiet) printTopicHints(topics, shell, options.kept);
+    const places = describeTransports(await joinAsListener(plexus, via), via);
     for (const neuron of keptNeurons) {
-      void tap.addKept(neuron).then((missingCount) => {
-        if (missingCount > 0 && !options.quiet) tellMissing(neuron.name, missingCount, shell);
+      void printer.addKept(neuron).then((missingCount) => {
+        if (missingCount > 0 && !options.quiet) reportMissing(neuron.name, missingCount, shell);
       });
     }
-    silence = tellSilence({ topics, places, isSilent: () => tap.taken === 0 }, options, shell);
-    end = await firstEnd(output.readerGone, shell.interruption, {
+    silence = reportSilence(
+      { topics, places, isSilent: () => printer.received === 0 },
+      options,
+      shell,
+    );
+    stopReason = await waitForStop(output.readerGone, shell.interruption, {
       forMs: options.forMs,
-      full: tap.full,
+      full: printer.full,
     });
-    tap.close();
-    if (end !== "reader gone") await tap.caughtUp;
+    printer.close();
+    if (stopReason !== "reader gone") await printer.caughtUp;
   } finally {
     clearTimeout(silence);
-    tap.close();
-    tellNoMore();
-    await leave(plexus);
+    printer.close();
+    stopReports();
+    await closeListener(plexus);
   }
   await output.finish();
-  checkCountReached(end, tap.printed, options.count, shell.interruption);
+  checkCountReached(stopReason, printer.printed, options.count, shell.interruption);
   return exitCodes.done;
 }
 
-function tellMissing(topic: string, count: number, shell: Shell): void {
+function reportMissing(topic: string, count: number, shell: Shell): void {
   const who = count === 1 ? "1 program" : `${count} programs`;
-  tell(shell, `no answer from ${who}; the values of ${topic} kept there are missing`);
+  tell(shell, `no reply from ${who}; the values of ${topic} kept there are missing`);
 }
 
-/** Fails if a requested count was not reached, unless the reader of the output has left. */
+/** Throws if a requested count was not reached, unless the output pipe was closed. */
 function checkCountReached(
-  end: End,
+  stopReason: StopReason,
   printed: number,
   count: number | undefined,
   interruption: AbortSignal,
 ): void {
-  if (count === undefined || end === "full" || end === "reader gone") return;
-  if (end === "interrupted") interruption.throwIfAborted();
+  if (count === undefined || stopReason === "full" || stopReason === "reader gone") return;
+  if (stopReason === "interrupted") interruption.throwIfAborted();
   throw new TransportError(`timed out after ${printed} of ${count} messages`, {
     details: { printed, count },
   });

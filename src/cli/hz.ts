@@ -1,37 +1,37 @@
-/** `plexo hz`: how often messages come, and how large they are. */
+/** `plexo hz`: measures the message rate and the data rate of topics. */
 import { Plexus, TransportError } from "plexo";
-import { firstEnd } from "./end.ts";
+import { waitForStop } from "./end.ts";
 import {
-  chooseHearing,
-  joinToHear,
-  leave,
-  placesOf,
-  tellSilence,
-  tellTopicHints,
+  chooseListenUrls,
+  closeListener,
+  describeTransports,
+  joinAsListener,
+  printTopicHints,
+  reportSilence,
 } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
-import { type Figures, Meter } from "./meter.ts";
+import { reportIncidents } from "./incidents.ts";
+import { RateMeter, type RateStats } from "./meter.ts";
 import { bytesText, countText, durationText } from "./quantity.ts";
 import { RowOutput } from "./row-output.ts";
 import { exitCodes, type Shell, tell } from "./shell.ts";
 import type { Column } from "./table.ts";
 
 export interface HzOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
-  /** The time that the figures cover. */
+  /** The period that the statistics cover. */
   readonly windowMs: number;
-  /** Ends after that time. */
+  /** Exit after one window. */
   readonly once: boolean;
   readonly json: boolean;
   readonly quiet: boolean;
 }
 
-interface Row extends Figures {
+interface Row extends RateStats {
   /** ISO 8601, as in `plexo echo`. */
   readonly time: string;
   readonly topic: string;
-  /** The time that the figures cover. */
+  /** The period that the statistics cover. */
   readonly seconds: number;
 }
 
@@ -58,33 +58,33 @@ function numberColumn(
 const updateMs = 1_000;
 
 /**
- * Prints figures for each topic every second, and those of the whole time at the end.
+ * Prints the statistics of each topic every second, and those of the whole run at the end.
  * @returns The exit code.
- * @throws {UsageError} if the topic or a URL is malformed, or a URL brings no messages.
+ * @throws {UsageError} if the topic or a URL is malformed, or a URL cannot receive messages.
  * @throws {TransportError} if a transport cannot be opened, the output cannot be written, or no
  *   message arrived with `once`.
  */
 export async function hz(topic: string, options: HzOptions, shell: Shell): Promise<number> {
   const { windowMs, once } = options;
-  const via = chooseHearing(options.via, shell.env);
+  const via = chooseListenUrls(options.via, shell.env);
   const isFaint = ({ messages }: Row): boolean => messages === 0;
   const output = new RowOutput(columns, { json: options.json, isFaint }, shell);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
-  const tellNoMore = tellIncidents(plexus, output.shell, options);
+  const stopReports = reportIncidents(plexus, output.shell, options);
   const meters = new Meters(windowMs, () => {
     tell(output.shell, `more than ${topicsMax} topics; later ones are not measured`);
   });
   const timers: NodeJS.Timeout[] = [];
   try {
-    plexus.reactRaw(topic, (bytes, impulse) => meters.take(impulse.topic, bytes.length));
-    if (!options.quiet) tellTopicHints([topic], output.shell);
-    const places = placesOf(await joinToHear(plexus, via), via);
+    plexus.reactRaw(topic, (bytes, impulse) => meters.record(impulse.topic, bytes.length));
+    if (!options.quiet) printTopicHints([topic], output.shell);
+    const places = describeTransports(await joinAsListener(plexus, via), via);
     const isSilent = (): boolean => meters.isEmpty;
-    timers.push(tellSilence({ topics: [topic], places, isSilent }, options, output.shell));
+    timers.push(reportSilence({ topics: [topic], places, isSilent }, options, output.shell));
     if (!once) timers.push(setInterval(() => output.update(meters.recent()), updateMs));
     const forMs = once ? windowMs : undefined;
-    const end = await firstEnd(output.readerGone, shell.interruption, { forMs });
-    if (end === "time over" && meters.isEmpty) {
+    const stopReason = await waitForStop(output.readerGone, shell.interruption, { forMs });
+    if (stopReason === "time over" && meters.isEmpty) {
       throw new TransportError(`no message of ${topic} within ${windowMs} ms`, {
         details: { topic, windowMs },
       });
@@ -92,56 +92,56 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
     await output.finish(meters.total());
   } finally {
     for (const timer of timers) clearTimeout(timer);
-    tellNoMore();
-    await leave(plexus);
+    stopReports();
+    await closeListener(plexus);
   }
   return exitCodes.done;
 }
 
-/** Senders can make up any number of topics. */
+/** Limits memory, because senders can use any number of topics. */
 const topicsMax = 10_000;
 
-/** A meter for each topic. */
+/** One meter per topic. */
 class Meters {
   readonly #windowMs: number;
-  readonly #meters = new Map<string, Meter>();
+  readonly #meters = new Map<string, RateMeter>();
   readonly #startMs = performance.now();
-  #tellFull: () => void;
+  #onFull: () => void;
 
-  constructor(windowMs: number, tellFull: () => void) {
+  constructor(windowMs: number, onFull: () => void) {
     this.#windowMs = windowMs;
-    this.#tellFull = tellFull;
+    this.#onFull = onFull;
   }
 
   get isEmpty(): boolean {
     return this.#meters.size === 0;
   }
 
-  take(topic: string, bytes: number): void {
+  record(topic: string, bytes: number): void {
     let meter = this.#meters.get(topic);
     if (meter === undefined) {
       if (this.#meters.size >= topicsMax) {
-        this.#tellFull();
-        this.#tellFull = () => {};
+        this.#onFull();
+        this.#onFull = () => {};
         return;
       }
-      meter = new Meter(this.#windowMs);
+      meter = new RateMeter(this.#windowMs);
       this.#meters.set(topic, meter);
     }
-    meter.take(bytes, performance.now());
+    meter.record(bytes, performance.now());
   }
 
-  /** The figures of the last time, by topic. */
+  /** The statistics of the last window, sorted by topic. */
   recent(): Row[] {
     return this.#rows((meter, nowMs) => meter.recent(nowMs), this.#windowMs);
   }
 
-  /** The figures since the beginning, by topic. */
+  /** The statistics since the start, sorted by topic. */
   total(): Row[] {
     return this.#rows((meter, nowMs) => meter.total(nowMs), Number.POSITIVE_INFINITY);
   }
 
-  #rows(read: (meter: Meter, nowMs: number) => Figures, coveredMsMax: number): Row[] {
+  #rows(read: (meter: RateMeter, nowMs: number) => RateStats, coveredMsMax: number): Row[] {
     const nowMs = performance.now();
     const time = new Date().toISOString();
     const seconds = Math.round(Math.min(nowMs - this.#startMs, coveredMsMax)) / 1_000;

@@ -1,12 +1,12 @@
-/** The command lines of `plexo ls`, `plexo nodes` and `plexo types`, which look at a network. */
+/** The command lines of `plexo ls`, `plexo nodes` and `plexo types`, which inspect a network. */
 import type { Command } from "commander";
 import { lsHelp, nodesHelp, typesHelp } from "./help.ts";
-import type { LookOptions } from "./look.ts";
+import type { ListOptions } from "./look.ts";
 import { jsonOption, quietOption, viaOption } from "./options.ts";
 import type { Shell } from "./shell.ts";
 
 // The options in the form that commander returns.
-interface LookFlags {
+interface InspectFlags {
   readonly via?: readonly string[];
   readonly watch?: boolean;
   readonly json?: boolean;
@@ -16,7 +16,11 @@ interface LookFlags {
 const patternHelp = "only topics that match, as for echo";
 
 /** @param finish Called with the exit code when a command has ended. */
-export function addLooks(program: Command, shell: Shell, finish: (exitCode: number) => void): void {
+export function addListCommands(
+  program: Command,
+  shell: Shell,
+  finish: (exitCode: number) => void,
+): void {
   const add = (name: string, summary: string, description: string): Command =>
     program
       .command(name)
@@ -25,19 +29,19 @@ export function addLooks(program: Command, shell: Shell, finish: (exitCode: numb
       .addOption(viaOption())
       .addOption(quietOption());
   const watching = (command: Command): Command =>
-    command.option("--watch", "go on until Ctrl-C").addOption(jsonOption());
+    command.option("--watch", "keep updating until Ctrl-C").addOption(jsonOption());
 
   watching(
     add(
       "ls",
       "show the types on the network",
-      "Print which types are sent or listened to, by whom, and how often.",
+      "Print the message types, with their senders, subscribers and rates.",
     ),
   )
     .argument("[pattern]", patternHelp, ">")
     .addHelpText("after", lsHelp)
-    .action(async (pattern: string, flags: LookFlags) => {
-      // No other command loads what these need.
+    .action(async (pattern: string, flags: InspectFlags) => {
+      // Loaded lazily, so that other commands start faster.
       const { ls } = await import("./look.ts");
       finish(await ls(pattern, optionsOf(flags), shell));
     });
@@ -45,11 +49,11 @@ export function addLooks(program: Command, shell: Shell, finish: (exitCode: numb
     add(
       "nodes",
       "show the programs on the network",
-      "Print the plexuses on the network: names, computers, versions and transports.",
+      "Print the programs (plexuses) on the network: names, hosts, versions and transports.",
     ),
   )
     .addHelpText("after", nodesHelp)
-    .action(async (flags: LookFlags) => {
+    .action(async (flags: InspectFlags) => {
       const { nodes } = await import("./look.ts");
       finish(await nodes(optionsOf(flags), shell));
     });
@@ -60,7 +64,7 @@ export function addLooks(program: Command, shell: Shell, finish: (exitCode: numb
   )
     .argument("[pattern]", patternHelp, ">")
     .addHelpText("after", typesHelp)
-    .action(async (pattern: string, flags: LookFlags) => {
+    .action(async (pattern: string, flags: InspectFlags) => {
       const { types } = await import("./types.ts");
       finish(await types(pattern, optionsOf(flags), shell));
     });
@@ -71,6 +75,6 @@ function optionsOf({
   watch = false,
   json = false,
   quiet = false,
-}: LookFlags): LookOptions {
+}: InspectFlags): ListOptions {
   return { via, watch, json, quiet };
 }

@@ -1,11 +1,13 @@
-/** The program: parses the command line of `plexo` and runs the commands. */
+/** Parses the command line of `plexo` and runs the command. */
 import { Argument, Command, CommanderError, Option } from "commander";
 import { version } from "../version.ts";
+import { addAnswer } from "./answer-command.ts";
+import { addAsk } from "./ask-command.ts";
 import { PathArgument } from "./completion/words.ts";
 import { completionOf, type ShellName, shells } from "./completion.ts";
 import { addDoctor } from "./doctor-command.ts";
 import { echo } from "./echo.ts";
-import { tellFailure } from "./failure.ts";
+import { reportFailure } from "./failure.ts";
 import {
   completionHelp,
   echoHelp,
@@ -16,10 +18,16 @@ import {
   sendHelp,
 } from "./help.ts";
 import { keygen } from "./keygen.ts";
-import { addLooks } from "./look-command.ts";
-import { durationOf, jsonOption, parseCount, quietOption, spanOf, viaOption } from "./options.ts";
+import { addListCommands } from "./look-command.ts";
+import {
+  jsonOption,
+  parseCount,
+  parseDurationOption,
+  parsePositiveDuration,
+  quietOption,
+  viaOption,
+} from "./options.ts";
 import { allWritten } from "./output.ts";
-import { addQuestions } from "./question-command.ts";
 import { type Need, needs, schema } from "./schema.ts";
 import { send } from "./send.ts";
 import { exitCodes, type Shell } from "./shell.ts";
@@ -42,29 +50,29 @@ export async function run(args: readonly string[], shell: Shell): Promise<number
     },
   });
   try {
-    await program.parseAsync(args, { from: "user" }).catch(passOverEarlyEnd);
+    await program.parseAsync(args, { from: "user" }).catch(ignoreEarlyExit);
     if (hasPrinted) await allWritten(shell.stdout);
     return exitCode;
   } catch (cause) {
     const [name] = args;
     const hasHelp = name !== "help" && program.commands.some((each) => each.name() === name);
-    return tellFailure(cause, hasHelp ? `plexo help ${name}` : "plexo help", shell);
+    return reportFailure(cause, hasHelp ? `plexo help ${name}` : "plexo help", shell);
   }
 }
 
 /** Ignores the error that commander throws after printing the help or the version. */
-function passOverEarlyEnd(cause: unknown): void {
+function ignoreEarlyExit(cause: unknown): void {
   if (!(cause instanceof CommanderError) || cause.exitCode !== 0) throw cause;
 }
 
-interface Ends {
+interface Callbacks {
   /** Prints output of the program itself, such as its help. */
   readonly print: (text: string) => void;
   /** Called when a command has ended. */
   readonly finish: (exitCode: number) => void;
 }
 
-function makeProgram(shell: Shell, { print, finish }: Ends): Command {
+function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
   const program = new Command("plexo")
     .description("Send and receive typed messages from the command line.")
     .version(version)
@@ -74,7 +82,7 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     .configureOutput({
       writeOut: print,
       writeErr: (text) => shell.stderr.write(text),
-      // `tellFailure` reports all errors.
+      // `reportFailure` reports all errors.
       outputError: () => {},
     })
     .addHelpText("after", programHelp);
@@ -86,9 +94,9 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     )
     .argument("<topic...>", "topics or patterns: * matches one part, a final > matches the rest")
     .addOption(viaOption())
-    .option("-n, --count <number>", "end after this many messages", parseCount)
-    .option("--for <duration>", "end after this time", durationOf)
-    .option("--kept", "begin with the kept values of these topics")
+    .option("-n, --count <number>", "exit after this many messages", parseCount)
+    .option("--for <duration>", "exit after this time", parseDurationOption)
+    .option("--kept", "start with the kept (retained) values of these topics")
     .addOption(quietOption())
     .addHelpText("after", echoHelp)
     .action(async (topics: readonly string[], options: EchoFlags) => {
@@ -105,7 +113,7 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     .addOption(
       new Option("--wait <duration>", "how long to wait for a receiver; 0 does not wait")
         .default(10_000, "10s")
-        .argParser(durationOf),
+        .argParser(parseDurationOption),
     )
     .option("--no-check", "do not check messages against the schemas of subscribers")
     .addOption(quietOption())
@@ -114,26 +122,29 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
       const { via = [], wait: waitMs, check, quiet = false } = options;
       finish(await send(topic, { messages, via, waitMs, check, quiet }, shell));
     });
-  addQuestions(program, shell, finish);
-  addLooks(program, shell, finish);
+  addAsk(program, shell, finish);
+  addAnswer(program, shell, finish);
+  addListCommands(program, shell, finish);
   program
     .command("hz")
-    .summary("measure how often messages come")
-    .description("Print how many messages and bytes a second come on each topic, and their gaps.")
+    .summary("measure message rates")
+    .description(
+      "Print the messages and bytes per second of each topic, and the gaps between messages.",
+    )
     .argument("<topic>", "a topic or pattern, as for echo")
     .addOption(viaOption())
     .addOption(
-      new Option("--window <duration>", "the time that the figures cover")
+      new Option("--window <duration>", "the period that the statistics cover")
         .default(5_000, "5s")
-        .argParser(spanOf),
+        .argParser(parsePositiveDuration),
     )
-    .option("--once", "print the figures once, after that time, and end")
+    .option("--once", "print the statistics once, after one window, and exit")
     .addOption(jsonOption())
     .addOption(quietOption())
     .addHelpText("after", hzHelp)
     .action(async (topic: string, options: HzFlags) => {
       const { via = [], window: windowMs, once = false, json = false, quiet = false } = options;
-      // Others need not load what shows figures.
+      // Loaded lazily, so that other commands start faster.
       const { hz } = await import("./hz.ts");
       finish(await hz(topic, { via, windowMs, once, json, quiet }, shell));
     });
@@ -164,7 +175,7 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     finish(await why(topic, options, shell));
   });
   addDoctor(program, async (options) => {
-    // No other command loads what this one needs.
+    // Loaded lazily, so that other commands start faster.
     const { doctor } = await import("./doctor.ts");
     finish(await doctor(options, shell));
   });
@@ -179,17 +190,17 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
     .action(async (file: string) => print(`${await keygen(file)}\n`));
   program
     .command("completion")
-    .summary("let the shell complete by Tab")
-    .description("Print a script with which the shell completes plexo at each press of Tab.")
+    .summary("print a tab-completion script")
+    .description("Print the script that gives a shell tab completion for plexo.")
     .addArgument(new Argument("<shell>").choices(shells))
     .addHelpText("after", completionHelp)
     .action((name: ShellName) => print(completionOf(program, name)));
-  const helped = new Argument("[command]");
+  const helpArgument = new Argument("[command]");
   program
-    // The built-in one answers an unknown command with the general help.
+    // Replaces commander's own help command, which prints the general help for an unknown command.
     .command("help")
     .description("display help for command")
-    .addArgument(helped)
+    .addArgument(helpArgument)
     .action(async (name: string | undefined) => {
       const command = program.commands.find((each) => each.name() === name);
       if (command === undefined && name !== undefined) {
@@ -197,8 +208,9 @@ function makeProgram(shell: Shell, { print, finish }: Ends): Command {
       }
       (command ?? program).outputHelp();
     });
-  // Only for completion: with `choices`, other names would get another error than by themselves.
-  helped.argChoices = program.commands.map((each) => each.name());
+  // Only for completion. With `choices`, `plexo help NAME` would reject an unknown name with a
+  // different error than `plexo NAME`.
+  helpArgument.argChoices = program.commands.map((each) => each.name());
   return program;
 }
 

@@ -1,22 +1,22 @@
-/** Looks at a network for a command. */
+/** Gives a command a view of the programs and types on a network. */
 import { Plexus } from "plexo";
 import { Network } from "plexo/network";
-import { leave, placesOf } from "./hearing.ts";
-import { tellIncidents } from "./incidents.ts";
-import { awaitLatecomers } from "./latecomers.ts";
-import { joinToLook } from "./looking.ts";
+import { closeListener, describeTransports } from "./hearing.ts";
+import { reportIncidents } from "./incidents.ts";
+import { awaitLateReplies } from "./latecomers.ts";
+import { joinAsObserver } from "./looking.ts";
 import { type Shell, tell } from "./shell.ts";
 import { chooseVia } from "./via.ts";
 
 export interface ViewOptions {
-  /** URLs; if empty, those in the environment are used. */
+  /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
   readonly via: readonly string[];
   readonly quiet: boolean;
 }
 
 /**
- * Calls `action` when everybody has answered, with the places where that was. The command itself
- * stays hidden.
+ * Calls `action` once all programs have replied, with the network and the names of its transports.
+ * The command itself stays hidden from other programs.
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be opened.
  */
 export async function lookAtNetwork<T>(
@@ -26,14 +26,17 @@ export async function lookAtNetwork<T>(
 ): Promise<T> {
   const urls = chooseVia(via, shell.env);
   const plexus = new Plexus({ watches: "network", visibility: "hidden" });
-  const tellNoMore = tellIncidents(plexus, shell, { quiet });
+  const stopReports = reportIncidents(plexus, shell, { quiet });
   try {
-    const places = placesOf(await joinToLook(plexus, urls), urls);
+    const places = describeTransports(await joinAsObserver(plexus, urls), urls);
     const network = new Network(plexus);
     const { isComplete, missingCount } = await network.ready;
-    await awaitLatecomers(network);
+    await awaitLateReplies(network);
     if (missingCount > 0 && !quiet) {
-      tell(shell, `no answer from ${missingCount} of the programs there; they are missing`);
+      tell(
+        shell,
+        `no reply from ${missingCount} of the programs on the network; they are not listed`,
+      );
     } else if (!isComplete && !quiet) {
       tell(
         shell,
@@ -42,12 +45,12 @@ export async function lookAtNetwork<T>(
     }
     return await action(network, places);
   } finally {
-    tellNoMore();
-    await leave(plexus);
+    stopReports();
+    await closeListener(plexus);
   }
 }
 
-/** Says that nothing was found, and why that may be. */
+/** Reports that nothing was found, and a possible reason. */
 export function tellNothing(what: string, places: string, shell: Shell): void {
   tell(shell, `${what} at ${places}; programs with plexo 0.1 cannot be seen`);
 }

@@ -1,48 +1,52 @@
-/** Machine: what on this machine keeps others from it. */
+/**
+ * Runs the checks of `plexo doctor` that can explain why other programs do not reach this machine.
+ */
 import { type Ganglion, UsageError } from "plexo";
 import type { MulticastInterface } from "plexo/epgm";
 import type { Finding } from "plexo/network";
+import { traitsOf } from "../ganglion/openable.ts";
 import type { Finding as MachineFinding } from "./doctor/finding.ts";
 import { examineFirewall } from "./doctor/firewall.ts";
-import { examineInterface, examineLoop, findHome } from "./doctor/multicast.ts";
-import { hostOf } from "./looking.ts";
+import { examineInterface, examineLoopback, findInterface } from "./doctor/multicast.ts";
+import { listenerOf } from "./looking.ts";
 
 /**
- * Examines the interfaces that the command uses.
- * @param urls Those of the ganglia. They may name an interface.
+ * Checks the interfaces that the command uses.
+ * @param urls The URLs of the ganglia, which may name an interface.
  */
 export async function examineMachine(
   ganglia: readonly Ganglion[],
   urls: readonly string[],
 ): Promise<readonly Finding[]> {
-  const isNamed = urls.some((url) => /[?&]interface=/.test(url));
+  const isNamed = urls.some((url) => traitsOf(url).multicastOf?.(url) !== undefined);
   const places = ganglia.flatMap(({ name }) => {
-    // The checks are those of IPv4, and prove nothing about a network of IPv6.
-    const [, network = "", port, via] =
-      /^multicast:\/\/([\d./]+):(\d+)\?interface=([^&]+)$/.exec(name) ?? [];
-    return via === undefined ? [] : { network, interface: via, port: Number(port) };
+    const multicast = traitsOf(name).multicastOf?.(name);
+    // The checks are for IPv4, and prove nothing about an IPv6 network.
+    return multicast?.ipv4 === undefined
+      ? []
+      : { ...multicast.ipv4, interface: multicast.interface };
   });
   const found = await Promise.all(
     places.map(async ({ network, ...place }) => {
-      const home = await findHome(place);
-      if (home === undefined) return [];
+      const networkInterface = await findInterface(place);
+      if (networkInterface === undefined) return [];
       const tcp: readonly [] = [];
-      const firewall = examineFirewall({ home, port: place.port, network, tcp });
-      const own = examineInterface(home, isNamed);
-      return [...own, await examineLoop(place), ...(await firewall)];
+      const firewall = examineFirewall({ networkInterface, port: place.port, network, tcp });
+      const own = examineInterface(networkInterface, isNamed);
+      return [...own, await examineLoopback(place), ...(await firewall)];
     }),
   );
   return [...found.flat(), ...(await examineListeners(urls))].flatMap(findingOf);
 }
 
-/** Whether the firewall lets others connect to what listens here. */
+/** Checks whether the firewall admits connections to the ports that the URLs listen on. */
 async function examineListeners(urls: readonly string[]): Promise<readonly MachineFinding[]> {
   const found = await Promise.all(
-    urls.flatMap(listenerOf).map(async ({ host, port }) => {
-      const home = await findOwn(host, port);
-      if (home === undefined || home.internal) return [];
+    urls.flatMap(tcpListenerOf).map(async ({ host, port }) => {
+      const networkInterface = await findLocalInterface(host, port);
+      if (networkInterface === undefined || networkInterface.internal) return [];
       const findings = await examineFirewall({
-        home,
+        networkInterface,
         port,
         tcp: [{ number: port, isWanted: true }],
       });
@@ -59,20 +63,20 @@ interface Listener {
 }
 
 /** Where a program with this URL listens over TCP. */
-function listenerOf(url: string): readonly Listener[] {
-  const [, host, port] = /^(.+):(\d+)$/.exec(hostOf(url)?.address ?? "") ?? [];
+function tcpListenerOf(url: string): readonly Listener[] {
+  const listener = listenerOf(url);
+  const [, host, port] = /^(.+):(\d+)$/.exec(listener?.address ?? "") ?? [];
   if (port === undefined) return [];
-  const isEverywhere = /:\/\/(?:\*|0\.0\.0\.0|\[::\])(?=[:?]|$)/.test(url);
-  return [{ host: isEverywhere ? undefined : host, port: Number(port) }];
+  return [{ host: listener?.isWildcard ? undefined : host, port: Number(port) }];
 }
 
-/** The interface with this address; undefined if it is that of another machine. */
-async function findOwn(
+/** The interface with this address; undefined if the address belongs to another machine. */
+async function findLocalInterface(
   host: string | undefined,
   port: number,
 ): Promise<MulticastInterface | undefined> {
   try {
-    return await findHome({ interface: host, port });
+    return await findInterface({ interface: host, port });
   } catch (error) {
     if (error instanceof UsageError) return undefined;
     throw error;
@@ -81,10 +85,10 @@ async function findOwn(
 
 function findingOf(finding: MachineFinding): Finding | [] {
   const { check, state, text, evidence, remedy, details } = finding;
-  // Whether the switch needs IGMP cannot be seen from here.
+  // This machine cannot see whether the switch needs IGMP.
   const isIgmp = details?.["protocol"] === "igmp";
   if (state !== "wrong" && !isIgmp) return [];
-  // Without a network the programs of this machine still hear each other.
+  // Without a network, the programs on this machine still reach each other.
   const isCertain = check !== "interface" && !isIgmp;
   return { cause: "machine", state: isCertain ? "wrong" : "unseen", text, evidence, remedy };
 }

@@ -1,4 +1,4 @@
-/** What the URLs of ganglia have in common. */
+/** The interface for a transport's URLs, and the parsing that transports share. */
 import type { Curve } from "../curve/option.ts";
 import { UsageError } from "../errors.ts";
 import { portMax, type StreamAddress } from "../io/address.ts";
@@ -6,25 +6,73 @@ import type { Ganglion } from "./ganglion.ts";
 
 type OpeningGanglion = Ganglion & { readonly opened: Promise<void> };
 
-/** The URLs of one kind of ganglion. */
+/**
+ * What the `plexo` command needs to know about a transport, apart from opening it. A transport omits the
+ * members that do not apply to it. The functions get a URL with one of its schemes, or the name of its
+ * ganglion. They do not validate the URL: `make` does.
+ */
+export interface UrlTraits {
+  /** Where a program with this URL accepts connections; undefined if it only connects. */
+  readonly listenerOf?: (url: string) => UrlListener | undefined;
+  /** The TCP addresses that this URL connects to, as the URL spells them: `HOST:PORT`. */
+  readonly tcpPeersOf?: (url: string) => readonly string[];
+  /** The multicast interface that this URL names; undefined if it names none. */
+  readonly multicastOf?: (url: string) => UrlMulticast | undefined;
+  /** Why no message can arrive over this URL, and which URL to use instead; undefined if one can. */
+  readonly whyCannotReceive?: (url: string) => string | undefined;
+  /** Why no message can be sent over this URL, and which URL to use instead; undefined if one can. */
+  readonly whyCannotSend?: (url: string) => string | undefined;
+  /** How long `plexo send` waits for receivers to describe themselves, if the default is too long. */
+  readonly discoveryMs?: number;
+  /** True if requests can go to NATS subjects, whose responders may not be plexo programs. */
+  readonly hasSubjects?: boolean;
+  /** True if a peer gets the messages of all topics, whether it has subscribed or not. */
+  readonly sendsAllTopics?: boolean;
+}
+
+/** A program that accepts connections, as its own URL describes it. */
+export interface UrlListener {
+  /** The URL that connects to the program, and to its peers. */
+  readonly url: string;
+  /** The URL that connects to its peers alone; undefined if it has none. */
+  readonly peersUrl?: string | undefined;
+  /** `127.0.0.1:5570`, or the path of a Unix-domain socket, which may be relative. */
+  readonly address: string;
+  /** True if `address` is a path. */
+  readonly isPath: boolean;
+  /** True if the program listens on all addresses of its machine; `address` is then a loopback address. */
+  readonly isWildcard: boolean;
+  /** True if an observer should listen in the program's place while the address is free. */
+  readonly mayStandIn: boolean;
+}
+
+/** The interface in a multicast URL. */
+export interface UrlMulticast {
+  readonly interface: string;
+  /** Undefined unless the URL has an IPv4 network and a port. */
+  readonly ipv4: { readonly network: string; readonly port: number } | undefined;
+}
+
+/** How one transport's URLs are opened and described. */
 export interface GanglionUrls<
   Scheme extends string = string,
   Options = object,
   Made extends OpeningGanglion = OpeningGanglion,
-> {
+> extends UrlTraits {
   readonly schemes: readonly Scheme[];
-  /** The lines about them in `plexo help`. */
+  /** The lines about these URLs in `plexo help`. */
   readonly help: string;
   /**
-   * Makes the ganglion, whose module is loaded only here. It need not be open yet.
-   * @param url Without white space around it. Its scheme is one of these, in upper or lower case.
-   * @throws {UsageError} that says what is wrong with the URL or the options, and what would be right.
+   * Creates the ganglion, and loads its module only now. The ganglion need not be open yet.
+   * @param url Trimmed. Its scheme is one of `schemes`, in upper or lower case.
+   * @throws {UsageError} that says what is wrong with the URL or the options, and how to fix it.
    */
   make(url: string, options: Options): Promise<Made>;
 }
 
 /**
- * Options in a URL override those given beside it, so an absent one must be missing, not undefined.
+ * Options in a URL override those passed with it, so an absent option must be missing, not
+ * undefined.
  */
 export interface SegmentOfUrl {
   readonly segment?: string;
@@ -56,13 +104,16 @@ export function segmentOf(url: string, given: URLSearchParams): SegmentOfUrl {
 }
 
 /** The address and the parameters, which follow the scheme. */
-interface Place {
+interface UrlParts {
   readonly address: StreamAddress;
   readonly parameters: URLSearchParams;
 }
 
-/** The parameters of a URL that has nothing before them; undefined for other URLs. */
-export function placeless(
+/**
+ * The parameters of a URL without an address, such as `pubsub://?peers=…`; undefined for other
+ * URLs.
+ */
+export function parseAddressless(
   url: string,
 ): { readonly address: undefined; readonly parameters: URLSearchParams } | undefined {
   const [, query] = /^[^:]*:\/\/\?([^#]*)$/.exec(url) ?? [];
@@ -76,11 +127,11 @@ export function isIpc(url: string): boolean {
   return schemeOf(url).endsWith("+ipc");
 }
 
-export function placeOf(url: string, portDefault: number): Place {
+export function parseAddressUrl(url: string, portDefault: number): UrlParts {
   return isIpc(url) ? splitIpc(url) : splitTcp(url, portDefault);
 }
 
-function splitTcp(url: string, portDefault: number): Place {
+function splitTcp(url: string, portDefault: number): UrlParts {
   const scheme = schemeOf(url);
   const [, place, given] = /:\/\/([^/?#&@]+)&([^?#@]*)$/.exec(url) ?? [];
   if (place !== undefined) {
@@ -108,12 +159,12 @@ function splitUrl(url: string, scheme: string): URL {
   try {
     return new URL(url);
   } catch (cause) {
-    throw urlError(url, faultOf(url, scheme), cause);
+    throw urlError(url, explainInvalidUrl(url, scheme), cause);
   }
 }
 
-/** Finds out why `URL` rejects the text, which its error does not say. */
-function faultOf(url: string, scheme: string): string {
+/** Explains why `URL` rejects the text, because its error gives no reason. */
+function explainInvalidUrl(url: string, scheme: string): string {
   const [, zone] = /:\/\/\[[^\]%]*%(?:25)?([^\]]*)\]/.exec(url) ?? [];
   if (zone !== undefined) {
     return `a URL cannot contain the zone ${zone} of an address; give host and port as options`;
@@ -138,7 +189,7 @@ function hostOf(url: string, hostname: string): string {
  * The path is everything between `://` and the parameters, as in the endpoints of libzmq: a third slash
  * makes it absolute. `URL` would take the first part of a relative path for a host.
  */
-function splitIpc(url: string): Place {
+function splitIpc(url: string): UrlParts {
   const scheme = schemeOf(url);
   const [, path, query] = /^[^:]*:\/\/([^?#]*)(?:\?([^#]*))?$/.exec(url) ?? [];
   if (path === undefined) {
@@ -169,7 +220,7 @@ export function schemeOf(url: string): string {
 }
 
 export function urlError(given: string, why: string, cause?: unknown): UsageError {
-  // Hides a user and password, which do not belong there, from logs.
+  // Keep a user and password, which do not belong in the URL, out of logs.
   const url = given.replace(/:\/\/[^/?#]*@/g, "://***@");
   const options = cause === undefined ? {} : { cause };
   return new UsageError(`"${url}" is not the URL of a ganglion: ${why}`, {
@@ -178,9 +229,44 @@ export function urlError(given: string, why: string, cause?: unknown): UsageErro
   });
 }
 
-/** The option for the keys in this file. Loads the ciphers only if there is one. */
+/**
+ * The `curve` option for the keys in the file at `path`. Loads the ciphers only if there is a path.
+ */
 export async function curveOf(path: string | undefined): Promise<{ readonly curve?: Curve }> {
   if (path === undefined) return {};
   const { curve, readCurveFile } = await import("../curve/index.ts");
   return { curve: await curve(await readCurveFile(path)) };
+}
+
+/** Removes a parameter, and leaves the spelling of the rest of the URL unchanged. */
+export function withoutParameter(url: string, name: string): string {
+  const [place = "", query = ""] = url.split("?", 2);
+  const kept = query.split("&").filter((each) => each !== "" && each.split("=")[0] !== name);
+  return kept.length === 0 ? place : `${place}?${kept.join("&")}`;
+}
+
+/** Replaces a wildcard host in `HOST:PORT` with the loopback address, to which a client can connect. */
+export function connectable(place: string): string {
+  return place.replace(/^(?:\*|0\.0\.0\.0)(?=:|$)/, "127.0.0.1").replace(/^\[::\]/, "[::1]");
+}
+
+/** Escapes the characters that are literal in a path, but special in a parameter. */
+export function pathAsParameter(path: string): string {
+  return path.replace(/[+&]/g, encodeURIComponent);
+}
+
+/** @param place The part of `url` between `://` and the parameters. */
+export function listenAddressOf(
+  url: string,
+  place: string,
+  portDefault: number,
+): Pick<UrlListener, "address" | "isPath" | "isWildcard"> {
+  if (isIpc(url)) {
+    // Unlike `decodeURIComponent`, this does not throw at a malformed escape.
+    const address = new URLSearchParams(`path=${pathAsParameter(place)}`).get("path") ?? "";
+    return { address, isPath: true, isWildcard: false };
+  }
+  const host = connectable(place);
+  const address = /:\d+$/.test(host) ? host : `${host}:${portDefault}`;
+  return { address, isPath: false, isWildcard: host !== place };
 }

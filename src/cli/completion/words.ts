@@ -1,15 +1,18 @@
-/** Words: what can be typed after a command, read from the description that its help is made of. */
+/**
+ * Extracts the words to complete (commands, options, values) from commander's definition of the
+ * program.
+ */
 import { Argument, type Command, Option } from "commander";
 
 /** An argument that names a file. */
 export class PathArgument extends Argument {}
 
-/** An option whose values begin in known ways, as URLs do. */
-export class BegunOption extends Option {
-  beginnings: readonly string[] = [];
+/** An option whose values have known prefixes, such as the schemes of URLs. */
+export class PrefixedOption extends Option {
+  prefixes: readonly string[] = [];
 
-  beginWith(beginnings: readonly string[]): this {
-    this.beginnings = beginnings;
+  withPrefixes(prefixes: readonly string[]): this {
+    this.prefixes = prefixes;
     return this;
   }
 }
@@ -19,7 +22,7 @@ export interface CommandWords {
   readonly summary: string;
   readonly commands: readonly CommandWords[];
   readonly options: readonly OptionWords[];
-  /** What its arguments can be. Empty if that is not known, as for topics. */
+  /** The possible values of its arguments. Empty if they are not known, as for topics. */
   readonly values: readonly string[];
   /** Whether an argument names a file. */
   readonly takesPath: boolean;
@@ -30,10 +33,10 @@ export interface OptionWords {
   readonly flags: readonly string[];
   readonly description: string;
   readonly takesValue: boolean;
-  /** Empty if they are not known, as for numbers. */
+  /** The possible values. Empty if they are not known, as for numbers. */
   readonly values: readonly string[];
-  /** Whether `values` are only beginnings, so that more is typed after them without a space. */
-  readonly areBeginnings: boolean;
+  /** Whether `values` are only prefixes, so that no space may follow them. */
+  readonly arePrefixes: boolean;
 }
 
 export function wordsOf(command: Command): CommandWords {
@@ -50,13 +53,13 @@ export function wordsOf(command: Command): CommandWords {
 }
 
 function wordsOfOption(option: Option): OptionWords {
-  const areBeginnings = option instanceof BegunOption;
+  const arePrefixes = option instanceof PrefixedOption;
   return {
     flags: [option.short, option.long].filter((flag) => flag !== undefined),
     description: option.description,
     takesValue: option.required || option.optional,
-    values: areBeginnings ? option.beginnings : (option.argChoices ?? []),
-    areBeginnings,
+    values: arePrefixes ? option.prefixes : (option.argChoices ?? []),
+    arePrefixes,
   };
 }
 

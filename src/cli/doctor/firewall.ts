@@ -1,48 +1,54 @@
 /**
- * Firewall: whether the rules of this machine let plexo's packets pass. One rule proves that a packet is
- * dropped; only all rules prove that it passes.
+ * Checks whether this machine's firewall lets plexo's packets pass. One rule can prove that a
+ * packet is dropped; only the complete rule set proves that it passes.
  */
 import process from "node:process";
 import type { Finding } from "./finding.ts";
 import { isUfw, remedyOf, remedyOn } from "./firewall-remedy.ts";
-import { type Flow, flowsOf, type Needs } from "./flows.ts";
+import { type Flow, flowsOf, type TrafficNeeds } from "./flows.ts";
 import { readLink } from "./link.ts";
 import type { Packet } from "./packet.ts";
 import { type Gap, readRules } from "./read-rules.ts";
-import { type Barrier, barriersOf } from "./ruleset.ts";
+import { type BlockingChain, blockingChainsOf } from "./ruleset.ts";
 
 const check = "firewall";
-const unread = "Whether a firewall of this machine is in the way";
+const uncheckedText = "Whether a firewall of this machine is in the way";
 
 interface Obstacle {
   readonly packet: Packet;
-  readonly barrier: Barrier;
+  readonly barrier: BlockingChain;
 }
 
 export async function examineFirewall(
-  needs: Needs,
+  needs: TrafficNeeds,
   platform: string = process.platform,
 ): Promise<readonly Finding[]> {
-  const { home, port, tcp } = needs;
+  const { networkInterface, port, tcp } = needs;
   if (platform !== "linux") {
     const wanted = tcp.flatMap(({ number, isWanted }) => (isWanted ? number : []));
     const evidence = "its rules are read on Linux only";
     return [
-      { check, state: "unseen", text: unread, evidence, ...remedyOn(platform, port, wanted) },
+      {
+        check,
+        state: "unseen",
+        text: uncheckedText,
+        evidence,
+        ...remedyOn(platform, port, wanted),
+      },
     ];
   }
   const flows = flowsOf(needs);
-  const link = await readLink(flows[0]?.packets[0]?.interface ?? home.name);
+  const link = await readLink(flows[0]?.packets[0]?.interface ?? networkInterface.name);
   const { tables, gaps } = await readRules(link.isBridge);
   const obstacles = new Map(
     flows.map((flow) => [
       flow,
       flow.packets.flatMap((packet) =>
-        barriersOf(packet, tables, link).map((barrier) => ({ packet, barrier })),
+        blockingChainsOf(packet, tables, link).map((barrier) => ({ packet, barrier })),
       ),
     ]),
   );
-  return judge(obstacles, [...gaps, ...link.gaps], home.name);
+  return judge(obstacles, [...gaps, ...link.gaps], networkInterface.name);
 }
 
 function judge(
@@ -67,7 +73,7 @@ function judge(
   if (gaps.length > 0) {
     const evidence = joined(gaps.map(({ why }) => why));
     const remedy = joined(gaps.map((gap) => gap.remedy));
-    findings.push({ check, state: "unseen", text: unread, evidence, remedy });
+    findings.push({ check, state: "unseen", text: uncheckedText, evidence, remedy });
   } else if (passing.length > 0) {
     const all = `${namesOf(passing)} on ${via}`;
     const what = passing.length === obstacles.size ? `plexo on ${via}` : all;
@@ -78,7 +84,7 @@ function judge(
 }
 
 function droppedFinding(flow: Flow, obstacles: readonly Obstacle[], via: string): Finding {
-  // For each chain the first packet, whose remedy also helps the later ones.
+  // Keep the first packet for each chain: its remedy also helps the later ones.
   const distinct = obstacles.filter(
     ({ barrier }, index) =>
       index ===
@@ -123,7 +129,7 @@ function evidenceOf({ packet, barrier }: Obstacle): string {
   return `${replies}a rule in ${last === barrier.chain ? "" : `chain ${last}, called from `}${place}`;
 }
 
-function placeOf({ table: { tool, family, name }, chain }: Barrier): string {
+function placeOf({ table: { tool, family, name }, chain }: BlockingChain): string {
   if (tool === "nft") return `chain ${chain} of table ${family} ${name}`;
   return `chain ${chain} of ${tool}${name === "filter" ? "" : ` (table ${name})`}`;
 }

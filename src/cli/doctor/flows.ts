@@ -1,11 +1,11 @@
-/** Flows: the kinds of traffic that plexo needs a firewall to allow. */
+/** The kinds of traffic that a firewall must allow for plexo. */
 import type { MulticastInterface } from "plexo/epgm";
 import { type Packet, spanOf } from "./packet.ts";
 import type { Port } from "./ports.ts";
 
-export interface Needs {
-  readonly home: MulticastInterface;
-  /** The UDP port of multicast. */
+export interface TrafficNeeds {
+  readonly networkInterface: MulticastInterface;
+  /** The UDP port for multicast. */
   readonly port: number;
   /** The multicast groups. Default: 239.255.0.0/16. */
   readonly network?: string;
@@ -13,11 +13,11 @@ export interface Needs {
 }
 
 export interface Flow {
-  /** `incoming UDP to port 5560` */
+  /** Such as `incoming UDP to port 5560`. */
   readonly name: string;
-  /** Whether plexo cannot work without it. */
+  /** True if plexo cannot work without this flow. */
   readonly isNeeded: boolean;
-  /** What happens without it, unless that is obvious. */
+  /** What happens if the flow is blocked, unless that is obvious. */
   readonly effect?: string;
   /** All of them must pass. */
   readonly packets: readonly Packet[];
@@ -28,9 +28,17 @@ export interface Flow {
 /** Source: RFC 3376, 4.1.12 and 4.2.14. Other queries, and reports of version 2, go to the group. */
 const igmpGroups = { in: "224.0.0.1", out: "224.0.0.22" } as const;
 
-export function flowsOf({ home, port, network = "239.255.0.0/16", tcp }: Needs): readonly Flow[] {
+export function flowsOf({
+  networkInterface,
+  port,
+  network = "239.255.0.0/16",
+  tcp,
+}: TrafficNeeds): readonly Flow[] {
   // An address with a label is listed as eth0:1.
-  const at = { interface: home.name.split(":")[0] ?? "", address: home.address };
+  const at = {
+    interface: networkInterface.name.split(":")[0] ?? "",
+    address: networkInterface.address,
+  };
   const control = controlGroupOf(network);
   return (["in", "out"] as const).flatMap((way) => {
     const direction = way === "in" ? "incoming" : "outgoing";
@@ -43,7 +51,7 @@ export function flowsOf({ home, port, network = "239.255.0.0/16", tcp }: Needs):
     const repairs: Flow = {
       name: `${direction} unicast UDP to port ${port}`,
       isNeeded: false,
-      effect: "requests to repeat lost datagrams travel only by multicast",
+      effect: "requests to retransmit lost datagrams travel only by multicast",
       packets: [udp],
       partOf: multicast,
     };
@@ -66,7 +74,7 @@ export function flowsOf({ home, port, network = "239.255.0.0/16", tcp }: Needs):
         ],
       };
     });
-    return [multicast, repairs, ...(home.internal ? [] : [igmp]), ...connections];
+    return [multicast, repairs, ...(networkInterface.internal ? [] : [igmp]), ...connections];
   });
 }
 

@@ -1,16 +1,21 @@
-/** The URLs of pairs. */
+/** Parses and opens `pair://` and `pair+ipc://` URLs. */
 import { checkOptions } from "../../checks/options.ts";
 import { allHosts, type StreamAddress } from "../../io/address.ts";
 import type { PairGanglion, PairLimits } from "../pair.ts";
 import {
   checkParameters,
+  connectable,
   curveOf,
   fileOf,
   type GanglionUrls,
-  placeOf,
+  isIpc,
+  listenAddressOf,
+  parseAddressUrl,
   type SegmentOfUrl,
   segmentOf,
+  type UrlListener,
   urlError,
+  withoutParameter,
 } from "../url.ts";
 import { pairLimitTable } from "./options.ts";
 
@@ -21,9 +26,9 @@ export const pairUrls: GanglionUrls<"pair" | "pair+ipc", OpenPairOptions, PairGa
   schemes: ["pair", "pair+ipc"],
   help: `
   pair://HOST:PORT             a TCP connection to one peer (default port 5580)
-  pair://HOST:PORT?bind        the end that listens
+  pair://HOST:PORT?bind        the side that listens
   pair+ipc:///PATH.sock        the same over a Unix-domain socket
-  pair+ipc:///PATH.sock?bind   the end that listens; admits only the same user`,
+  pair+ipc:///PATH.sock?bind   the side that listens; admits only the same user`,
   async make(url, options) {
     const { address, bind, curveFile, options: ofUrl } = readPairUrl(url);
     checkOptions<OpenPairOptions>("openGanglion", options, pairLimitTable);
@@ -31,11 +36,14 @@ export const pairUrls: GanglionUrls<"pair" | "pair+ipc", OpenPairOptions, PairGa
     const where = bind ? { bind: address } : { connect: address };
     return new PairGanglion({ ...options, ...ofUrl, ...(await curveOf(curveFile)), ...where });
   },
+  listenerOf,
+  tcpPeersOf,
+  sendsAllTopics: true,
 };
 
 const portDefault = 5580;
 
-/** What the URL of a pair says. */
+/** A parsed pair URL. */
 interface PairUrl {
   readonly address: StreamAddress;
   readonly bind: boolean;
@@ -45,7 +53,7 @@ interface PairUrl {
 }
 
 export function readPairUrl(url: string): PairUrl {
-  const { address, parameters } = placeOf(url, portDefault);
+  const { address, parameters } = parseAddressUrl(url, portDefault);
   checkParameters(url, parameters, ["bind", "curve", "segment"]);
   const bind = parameters.get("bind");
   if (bind !== null && bind !== "" && bind !== "true") {
@@ -63,4 +71,20 @@ export function readPairUrl(url: string): PairUrl {
     curveFile: fileOf(url, parameters, "curve"),
     options: segmentOf(url, parameters),
   };
+}
+
+function listenerOf(url: string): UrlListener | undefined {
+  const [, scheme = "", place = "", query = ""] = /^([^:]*:\/\/)([^?#]+)\?(.*)$/.exec(url) ?? [];
+  if (!/(?:^|&)bind(?:=|&|$)/.test(query)) return undefined;
+  const host = isIpc(url) ? place : connectable(place);
+  return {
+    url: withoutParameter(`${scheme}${host}?${query}`, "bind"),
+    ...listenAddressOf(url, place, portDefault),
+    mayStandIn: true,
+  };
+}
+
+function tcpPeersOf(url: string): readonly string[] {
+  const [, place] = /^pair:\/\/([^?]*)/i.exec(url) ?? [];
+  return place === undefined || listenerOf(url) !== undefined ? [] : [place];
 }

@@ -1,17 +1,22 @@
-/** The URLs of pub/sub nodes. */
+/** Parses and opens `pubsub://` and `pubsub+ipc://` URLs. */
 import { checkOptions } from "../../checks/options.ts";
 import { allHosts, type StreamAddress } from "../../io/address.ts";
 import type { PubSubGanglion, PubSubOptions } from "../pubsub.ts";
 import {
   checkParameters,
+  connectable,
   curveOf,
   fileOf,
   type GanglionUrls,
   isIpc,
-  placeless,
-  placeOf,
+  listenAddressOf,
+  parseAddressless,
+  parseAddressUrl,
+  pathAsParameter,
   type SegmentOfUrl,
+  schemeOf,
   segmentOf,
+  type UrlListener,
   urlError,
 } from "../url.ts";
 import { pubSubLimitTable } from "./options.ts";
@@ -37,13 +42,17 @@ export const pubSubUrls: GanglionUrls<"pubsub" | "pubsub+ipc", OpenPubSubOptions
       const where = bind === undefined ? { peers } : { bind, peers };
       return new PubSubGanglion({ ...options, ...ofUrl, ...(await curveOf(curveFile)), ...where });
     },
+    listenerOf,
+    tcpPeersOf,
+    whyCannotReceive,
+    whyCannotSend,
   };
 
 const portDefault = 5570;
 
-/** What the URL of a pub/sub node says. */
+/** A parsed pub/sub URL. */
 interface PubSubUrl {
-  /** Where it publishes; undefined if it only subscribes. */
+  /** Where the node publishes; undefined if it only subscribes. */
   readonly bind: StreamAddress | undefined;
   readonly peers: readonly StreamAddress[];
   readonly curveFile: string | undefined;
@@ -51,7 +60,7 @@ interface PubSubUrl {
 }
 
 export function readPubSubUrl(url: string): PubSubUrl {
-  const { address, parameters } = placeless(url) ?? placeOf(url, portDefault);
+  const { address, parameters } = parseAddressless(url) ?? parseAddressUrl(url, portDefault);
   checkParameters(url, parameters, ["peers", "curve", "segment"]);
   const texts = parameters.get("peers")?.split(",") ?? [];
   if (texts.includes(""))
@@ -70,8 +79,49 @@ export function readPubSubUrl(url: string): PubSubUrl {
 
 function tcpPeer(text: string, url: string): StreamAddress {
   const peer = `pubsub://${text}`;
-  const address = /[/?#@]/.test(text) ? undefined : placeOf(peer, portDefault).address;
-  // "*" is a place to listen at. Nobody can connect to it.
+  const address = /[/?#@]/.test(text) ? undefined : parseAddressUrl(peer, portDefault).address;
+  // "*" is only valid for listening, not for connecting.
   if (address !== undefined && address.host !== allHosts) return address;
   throw urlError(url, `its peer ${text} is not HOST:PORT`);
+}
+
+/** A publisher listens: its own address is where its subscribers connect. */
+function listenerOf(url: string): UrlListener | undefined {
+  const [, scheme = "", place = "", query = ""] = /^([^:]*:\/\/)([^?#]+)\??(.*)$/.exec(url) ?? [];
+  if (place === "") return undefined;
+  const parts = query.split("&").filter((each) => each !== "");
+  const peers = parts.find((each) => each.startsWith("peers="));
+  const others = parts.filter((each) => each !== peers);
+  const own = isIpc(url) ? pathAsParameter(place) : connectable(place);
+  const all = peers === undefined ? `peers=${own}` : `${peers},${own}`;
+  return {
+    url: `${scheme}?${[all, ...others].join("&")}`,
+    peersUrl: peers && `${scheme}?${parts.join("&")}`,
+    ...listenAddressOf(url, place, portDefault),
+    mayStandIn: false,
+  };
+}
+
+function tcpPeersOf(url: string): readonly string[] {
+  return isIpc(url) ? [] : (/[?&]peers=([^&]*)/.exec(url)?.[1]?.split(",") ?? []);
+}
+
+/** A node without peers receives nothing. The user probably meant its address as that of a publisher. */
+function whyCannotReceive(url: string): string | undefined {
+  const [, place, query = ""] = /^[^:]*:\/\/([^?#]+)(?:\?([^#]*))?$/.exec(url) ?? [];
+  const kept = query.split("&").filter((each) => each !== "" && !each.startsWith("segment="));
+  // Any other parameter is `peers`, or a mistake that is reported when the URL is opened.
+  if (place === undefined || !kept.every((each) => each.startsWith("curve="))) return undefined;
+  // `*` and port 0 are only valid for listening.
+  const peer = !isIpc(url) && /^\*|:0$/.test(place) ? "HOST:PORT" : place;
+  return (
+    `${url} has no peers, so nothing can arrive; to hear what is published there: ` +
+    `${schemeOf(url)}://?${[`peers=${peer}`, ...kept].join("&")}`
+  );
+}
+
+function whyCannotSend(url: string): string | undefined {
+  if (!/^[^:]*:\/\/\?/.test(url)) return undefined;
+  const right = isIpc(url) ? "pubsub+ipc:///PATH.sock" : "pubsub://HOST:PORT";
+  return `${url} only subscribes; to publish, give an address of this machine: ${right}`;
 }
