@@ -122,18 +122,21 @@ function findDirectLinks(one: NetworkNode, other: NetworkNode): readonly DirectL
   });
 }
 
-/** Schemes for which different addresses may be one network: the servers of a NATS cluster. */
-const clusteredSchemes: ReadonlySet<string> = new Set(["nats"]);
+/**
+ * Schemes for which different addresses are different networks. That does not hold for the servers of
+ * a NATS cluster, or for the name that a user gives to a custom transport.
+ */
+const addressedSchemes: ReadonlySet<string> = new Set(["multicast"]);
 
 /**
  * Whether the users of two shared transports receive each other's messages, judging by the transports'
- * names. Two multicast networks, or two brokers, are separate unless their scheme is clustered.
+ * names.
  */
 function isSameNetwork(one: string, other: string): boolean {
   const [[scheme, place], [otherScheme, otherPlace]] = [partsOf(one), partsOf(other)];
   // A program may give its transports any names.
   if (place === undefined || otherPlace === undefined) return true;
-  return scheme === otherScheme && (place === otherPlace || clusteredSchemes.has(scheme));
+  return scheme === otherScheme && (place === otherPlace || !addressedSchemes.has(scheme));
 }
 
 function partsOf(transport: string): readonly [scheme: string, place: string | undefined] {
