@@ -7,7 +7,7 @@ import ts from "typescript";
 const depthMax = 4;
 
 /** Types that connect plexo's own transports to a plexus. Users cannot import them. */
-const opaqueTypes = new Set(["Requests", "ArrivalNotes"]);
+const opaqueTypes = new Set(["Requests", "ArrivalMetadata"]);
 
 /**
  * One line for each export, member and string literal, sorted. `plexo/nats NatsOptions.prefix` is a

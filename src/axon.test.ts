@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { CountingCodec } from "../test/support/counting-codec.ts";
-import { incidentsOf, makeGate, microtasks, outcomeOf } from "../test/support/notebook.ts";
+import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../test/support/notebook.ts";
 import { ClosedError } from "./errors.ts";
 import { Namespace } from "./namespace.ts";
 import { Neuron } from "./neuron.ts";
@@ -184,7 +184,7 @@ describe("iterating an axon", () => {
 
   test("accepts values that arrive while another one is delivered", async () => {
     const axon = plexus.axon(neuron);
-    const gate = makeGate();
+    const gate = makeLatch();
     const got: string[] = [];
     const loop = (async () => {
       for await (const text of axon) {

@@ -35,6 +35,6 @@ export interface Receipt {
 /**
  * The cause to give a receipt when a queue has no room, so that the server redelivers the message.
  */
-export function noPlaceError(reason: DropReason): TransportError {
+export function noRoomError(reason: DropReason): TransportError {
   return new TransportError(`no place: ${reason}`);
 }

@@ -2,14 +2,14 @@
  * Impulse: one message in flight. It is encoded at most once, and decoded at most once per codec.
  */
 
-import { wrongArgument } from "./checks/given.ts";
+import { wrongArgument } from "./checks/arguments.ts";
 import type { Codec } from "./codec/codec.ts";
 import type { Delivery, Receipt } from "./delivery.ts";
 import { CodecError } from "./errors.ts";
 import type { Ganglion } from "./ganglion/ganglion.ts";
-import type { ImpulseId, Label } from "./identity.ts";
+import type { ImpulseId, Label } from "./impulse-id.ts";
 import type { Neuron } from "./neuron.ts";
-import { because } from "./text/cause.ts";
+import { because } from "./text/failure-reason.ts";
 import { inspectAs } from "./text/inspect-as.ts";
 import type { TraceContext } from "./trace-context.ts";
 
@@ -23,7 +23,7 @@ interface SenderMetadata {
 }
 
 /** What a transport knows about an incoming message besides its payload and id. */
-export interface ArrivalNotes extends SenderMetadata {
+export interface ArrivalMetadata extends SenderMetadata {
   readonly delivery?: Delivery | undefined;
   /** Collects the outcome of the message, for the acknowledgement. */
   readonly receipt?: Receipt | undefined;
@@ -91,7 +91,7 @@ export class Impulse<T = unknown> {
     bytes: Uint8Array,
     source?: Ganglion,
     label?: Label,
-    metadata?: ArrivalNotes,
+    metadata?: ArrivalMetadata,
   ): Impulse<T> {
     return metadata === undefined
       ? new Impulse(address, source, label, bytes, undefined, 0)
@@ -302,14 +302,14 @@ inspectAs(Impulse, ({ topic, id, source, trace, sentAt, delivery }) => {
 class ImpulseWithMetadata<T> extends Impulse<T> {
   /** The name that `console.log` prints. The internal class name would mean nothing to users. */
   static override readonly name = "Impulse";
-  readonly #metadata: ArrivalNotes;
+  readonly #metadata: ArrivalMetadata;
 
   constructor(
     address: Neuron<T> | string,
     source: Ganglion | undefined,
     label: Label | undefined,
     bytes: Uint8Array,
-    metadata: ArrivalNotes,
+    metadata: ArrivalMetadata,
   ) {
     super(address, source, label, bytes, undefined, 0);
     this.#metadata = metadata;

@@ -87,7 +87,7 @@ describe("an incident without a listener", () => {
     vi.useFakeTimers({ toFake: ["performance"] });
     // The limit is one for all that have a module in common: each test has its own.
     vi.resetModules();
-    ({ reportUnheard } = await import("./incident.ts"));
+    ({ reportUnhandled: reportUnheard } = await import("./incident.ts"));
     warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   });
   afterEach(() => {

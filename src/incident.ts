@@ -2,9 +2,9 @@
 
 import { nearestTopic } from "./checks/nearest-topic.ts";
 import { PlexoError } from "./errors.ts";
-import { publishUnheard } from "./io/diagnostics.ts";
-import { because } from "./text/cause.ts";
-import { placeOfIncident, subjectOfIncident, textOfIncident } from "./text/incident-text.ts";
+import { publishUnhandled } from "./io/unhandled-incidents.ts";
+import { because } from "./text/failure-reason.ts";
+import { framesOfIncident, subjectOfIncident, textOfIncident } from "./text/incident-text.ts";
 import { onOneLine } from "./text/one-line.ts";
 import { isPattern, type SimilarTopic, similarTopic, type TopicPattern } from "./topic.ts";
 
@@ -244,11 +244,11 @@ export type IncidentListener = (incident: Incident) => void;
  * Reports an incident that has no listener, on the diagnostics channel or as a process warning.
  * Repeated warnings are rate-limited.
  */
-export function reportUnheard(incident: Incident): void {
-  publishUnheard(incident, () => ({
+export function reportUnhandled(incident: Incident): void {
+  publishUnhandled(incident, () => ({
     kind: incident.kind,
     subject: subjectOfIncident(incident),
     text: onOneLine(textOfIncident(incident)),
-    detail: placeOfIncident(incident).join("\n"),
+    detail: framesOfIncident(incident).join("\n"),
   }));
 }

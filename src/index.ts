@@ -42,8 +42,8 @@ export type {
 } from "./ganglion/openable.ts";
 export type { GanglionOptions } from "./ganglion/options.ts";
 export type { Talk } from "./ganglion/talk.ts";
-export type { ImpulseId } from "./identity.ts";
 export { Impulse } from "./impulse.ts";
+export type { ImpulseId } from "./impulse-id.ts";
 export type {
   DropIncident,
   DropReason,

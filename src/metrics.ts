@@ -1,5 +1,5 @@
 /** Exports the counters of a plexus as OpenMetrics text, for Prometheus and compatible systems. */
-import { hasFunctions, wrongArgument } from "./checks/given.ts";
+import { hasFunctions, wrongArgument } from "./checks/arguments.ts";
 import { checkOptions } from "./checks/options.ts";
 import { checkCount } from "./checks/ranges.ts";
 import type { Ganglion } from "./ganglion/ganglion.ts";

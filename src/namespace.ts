@@ -1,6 +1,6 @@
 /** Namespace: a dotted topic prefix, such as `dev.brewery`. */
 
-import { wrongArgument } from "./checks/given.ts";
+import { wrongArgument } from "./checks/arguments.ts";
 import { UsageError } from "./errors.ts";
 import { checkTopicPart } from "./topic.ts";
 

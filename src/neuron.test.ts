@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import type { Codec } from "./codec/codec.ts";
 import { stringCodec } from "./codec/string.ts";
 import { UsageError } from "./errors.ts";
-import { RepeatWindowPool } from "./identity.ts";
+import { DuplicateWindowPool } from "./impulse-id.ts";
 import type { Incident } from "./incident.ts";
 import { Namespace } from "./namespace.ts";
 import { Neuron, topicOf } from "./neuron.ts";
@@ -120,7 +120,7 @@ describe("the synapses of a neuron", () => {
   const neuron = new Neuron("Note", namespace, stringCodec);
   const synapses = Array.from({ length: 17 }, (_, index) => {
     const name = `${index}`;
-    const owner: SynapseOwner = { name, repeatWindows: new RepeatWindowPool(), report() {} };
+    const owner: SynapseOwner = { name, repeatWindows: new DuplicateWindowPool(), report() {} };
     return new Synapse(neuron.name, neuron, owner);
   });
   const found = (): (string | undefined)[] =>

@@ -1,10 +1,10 @@
 /** Neuron: a typed topic, made of a namespace, a type name and a codec. */
 
-import { checkCopy, hasFunctions, wrongArgument } from "./checks/given.ts";
+import { checkNotFromOtherCopy, hasFunctions, wrongArgument } from "./checks/arguments.ts";
 import { checkOptions, type OptionTable } from "./checks/options.ts";
 import type { Codec } from "./codec/codec.ts";
 import { UsageError } from "./errors.ts";
-import { reportUnheard } from "./incident.ts";
+import { reportUnhandled } from "./incident.ts";
 import { Namespace } from "./namespace.ts";
 import type { Synapse, SynapseOwner } from "./synapse.ts";
 import { checkTopic, checkTopicPart } from "./topic.ts";
@@ -170,13 +170,13 @@ export function checkNeuron(neuron: Neuron, call: string): void {
  * @throws {UsageError} if `given`, which is not a `Neuron`, is a neuron from another copy of plexo.
  */
 export function checkNeuronCopy(what: string, given: unknown): void {
-  checkCopy(what, given, ["typeName", "namespace", "codec"]);
+  checkNotFromOtherCopy(what, given, ["typeName", "namespace", "codec"]);
 }
 
 function checkNamespace(namespace: Namespace): void {
   if (namespace instanceof Namespace) return;
   const what = "the namespace given to Neuron";
-  checkCopy(what, namespace, ["parts", "path"]);
+  checkNotFromOtherCopy(what, namespace, ["parts", "path"]);
   throw wrongArgument(what, namespace, 'a Namespace, as new Namespace("dev.brewery")');
 }
 
@@ -220,7 +220,7 @@ function nameOfClass(type: ValueClass<unknown>): string {
     throw new UsageError("the class of a neuron has no name; give it a static typeName");
   }
   if (type.name.length <= shortenedNameLengthMax) {
-    reportUnheard({
+    reportUnhandled({
       kind: "name-shortened",
       message:
         `class ${type.name} looks shortened by a minifier; its name is part of the address, ` +

@@ -4,9 +4,9 @@
  */
 
 import { Axon } from "./axon.ts";
-import { hasFunctions, wrongArgument } from "./checks/given.ts";
+import { hasFunctions, wrongArgument } from "./checks/arguments.ts";
 import { checkOptions, type OptionTable } from "./checks/options.ts";
-import { noPlaceError } from "./delivery.ts";
+import { noRoomError } from "./delivery.ts";
 import { ClosedError, UsageError } from "./errors.ts";
 import {
   type AdaptOptions,
@@ -20,24 +20,24 @@ import type { DropReason, Incident } from "./incident.ts";
 import { systemClock } from "./io/clock.ts";
 import { type Neuron, topicOf } from "./neuron.ts";
 import { AttachedGanglia } from "./plexus/attached-ganglia.ts";
+import type { AttachedGanglion } from "./plexus/attached-ganglion.ts";
 import { PlexusBase } from "./plexus/base.ts";
-import { isCopy } from "./plexus/calls/copies.ts";
-import { Crossing } from "./plexus/crossing.ts";
+import { isCopy } from "./plexus/calls/subscriber-copies.ts";
 import { Deduplicator } from "./plexus/deduplicator.ts";
 import { GanglionTotals } from "./plexus/ganglion-totals.ts";
-import type { Joint } from "./plexus/joint.ts";
-import { Arrivals } from "./plexus/loops/arrivals.ts";
-import { mayCircle } from "./plexus/loops/loop-guard.ts";
-import type { Network } from "./plexus/loops/network.ts";
-import type { Round } from "./plexus/loops/round.ts";
+import { ArrivalSample } from "./plexus/loops/arrival-sample.ts";
+import type { LoopCheck } from "./plexus/loops/loop-check.ts";
+import { mayLoop } from "./plexus/loops/loop-guard.ts";
+import type { Segment } from "./plexus/loops/segment.ts";
 import type { WantedPattern } from "./plexus/network/node-info.ts";
 import { type PlexusBaseOptions, plexusBaseOptionTable } from "./plexus/options.ts";
+import { PlexusSynapse } from "./plexus/plexus-synapse.ts";
 import { Reachability } from "./plexus/reachability.ts";
 import type { Patience } from "./queue.ts";
 import { addUp, type Counts, type Stats, sumOf } from "./stats.ts";
 import { inspectAs } from "./text/inspect-as.ts";
 import { checkSpelling, isPattern, type TopicPattern } from "./topic.ts";
-import { both, type Wait } from "./waiting/wait.ts";
+import { joinWaits, type Wait } from "./waiting/wait.ts";
 
 /** Options of a plexus. */
 export interface PlexusOptions extends PlexusBaseOptions {
@@ -78,7 +78,7 @@ export class Plexus extends PlexusBase {
   readonly #reachability = new Reachability(this.#ganglia, (topic) =>
     this.synapses.receptorCount(topic),
   );
-  readonly #arrivals = new Arrivals<Network>();
+  readonly #arrivals = new ArrivalSample<Segment>();
   readonly #deduplicator = new Deduplicator(
     this.#ganglia,
     this.impulseOrigin,
@@ -149,7 +149,7 @@ export class Plexus extends PlexusBase {
 
   // The path of a message.
 
-  protected override conduct(synapse: Crossing, impulse: Impulse, patience: Patience): Wait {
+  protected override conduct(synapse: PlexusSynapse, impulse: Impulse, patience: Patience): Wait {
     if (synapse.isLocal && synapse.hasReceptors) {
       return synapse.transduce(impulse, patience);
     }
@@ -163,16 +163,16 @@ export class Plexus extends PlexusBase {
    * that a reactant transmits immediately would overtake this one on the way to other processes.
    */
   private conductOut(
-    synapse: Crossing,
+    synapse: PlexusSynapse,
     impulse: Impulse,
     from: Ganglion | Junction | undefined,
     patience: Patience | undefined,
-    loopCheck?: Round,
+    loopCheck?: LoopCheck,
   ): Wait {
     if (synapse.hasReceptors) impulse.claim();
     const remote = this.#route(synapse, impulse, from, patience, loopCheck);
     const local = synapse.transduce(impulse, patience);
-    if (remote !== "nobody") return both(local, remote);
+    if (remote !== "nobody") return joinWaits(local, remote);
     if (!impulse.isClaimed && !isCopy(impulse.call)) {
       if (from === undefined) {
         this.#reachability.checkCapable(synapse.topic);
@@ -190,18 +190,18 @@ export class Plexus extends PlexusBase {
    */
   arrive(impulse: Impulse, from: Ganglion, patience?: Patience, entry?: object): Wait {
     // "as": every entry comes from `entryOf`.
-    const synapse = (entry as Crossing | undefined) ?? this.#synapseForImpulse(impulse);
+    const synapse = (entry as PlexusSynapse | undefined) ?? this.#synapseForImpulse(impulse);
     if (typeof synapse === "string") {
       if (impulse.isClaimed) return undefined;
       this.droppedElsewhere(synapse, impulse.topic);
       // A stream should redeliver a message that hit the topic limit, but not one without
       // subscribers.
-      if (synapse === "topic-limit") impulse.receipt?.failed(noPlaceError(synapse));
+      if (synapse === "topic-limit") impulse.receipt?.failed(noRoomError(synapse));
       return undefined;
     }
     synapse.received += 1;
     // Checked here, so that messages of this process skip the call.
-    const needsCheck = impulse.label !== undefined || mayCircle(synapse, impulse);
+    const needsCheck = impulse.label !== undefined || mayLoop(synapse, impulse);
     const loopCheck = needsCheck ? this.#deduplicator.admit(synapse, impulse, from) : undefined;
     if (loopCheck === "refused") return undefined;
     // A message from an in-process ganglion counts as transmitted on this plexus.
@@ -212,11 +212,11 @@ export class Plexus extends PlexusBase {
 
   /** @internal */
   passOn(incident: Incident, isHeard: boolean): void {
-    this.incidents.passOn(incident, isHeard);
+    this.incidents.dispatch(incident, isHeard);
   }
 
   /** @internal */
-  entryOf(topic: string): Crossing | undefined {
+  entryOf(topic: string): PlexusSynapse | undefined {
     return this.synapses.find(topic);
   }
 
@@ -225,7 +225,7 @@ export class Plexus extends PlexusBase {
     return this.synapses.find(topic)?.neuron ?? this.junction?.neuronOf(topic);
   }
 
-  #synapseForImpulse(impulse: Impulse): Crossing | DropReason {
+  #synapseForImpulse(impulse: Impulse): PlexusSynapse | DropReason {
     const { neuron } = impulse;
     const known = neuron && this.synapseOf(neuron);
     if (known !== undefined) return known;
@@ -241,31 +241,31 @@ export class Plexus extends PlexusBase {
     const synapse = this.obtainSynapse(impulse.topic, impulse.neuron);
     const { label } = impulse;
     // The same message may also arrive through a ganglion of this plexus, earlier or later.
-    const verdict = label && synapse.recognise(impulse, label, this.impulseOrigin);
+    const verdict = label && synapse.checkDuplicate(impulse, label, this.impulseOrigin);
     if (verdict === "duplicate") return undefined;
     return this.conductOut(synapse, impulse, this.junction, patience);
   }
 
   /** Passes a message to every network that can carry it, except the one that it came from. */
   #route(
-    synapse: Crossing,
+    synapse: PlexusSynapse,
     impulse: Impulse,
     from: Ganglion | Junction | undefined,
     patience: Patience | undefined,
-    loopCheck: Round | undefined,
+    loopCheck: LoopCheck | undefined,
   ): Wait | "nobody" {
     let wait: Wait;
     let taken = false;
     const { routes, topic } = synapse;
     const ganglia = this.#ganglia.isSegmented
       ? routes.onePerNetwork(topic, this.#ganglia.of(from)?.network)
-      : routes.joints;
+      : routes.ganglia;
     for (const attached of ganglia) {
       if (attached.ganglion === from) continue;
       taken = true;
       const { external } = attached.ganglion;
       if (external) {
-        if (loopCheck?.mayGoTo(attached.network) === false) {
+        if (loopCheck?.mayForwardTo(attached.network) === false) {
           synapse.dropped("loop");
           continue;
         }
@@ -278,22 +278,22 @@ export class Plexus extends PlexusBase {
       const each = isOurs
         ? attached.transmit(impulse, patience, synapse)
         : attached.forward(impulse, this.#forwardPatience, synapse);
-      if (each !== undefined) wait = both(wait, each);
+      if (each !== undefined) wait = joinWaits(wait, each);
       // Claim only now: a nested plexus without a receiver counts the message as dropped only if it
       // is unclaimed.
       if (external) impulse.claim();
     }
     if (this.junction !== undefined && this.junction !== from) {
       taken = true;
-      wait = both(wait, this.junction.arrive(impulse, this, patience));
+      wait = joinWaits(wait, this.junction.arrive(impulse, this, patience));
     }
     return taken ? wait : "nobody";
   }
 
   // Subscription interest.
 
-  protected override makeSynapse(topic: string, neuron: Neuron | undefined): Crossing {
-    const synapse = new Crossing(topic, neuron, this, this.#arrivals);
+  protected override makeSynapse(topic: string, neuron: Neuron | undefined): PlexusSynapse {
+    const synapse = new PlexusSynapse(topic, neuron, this, this.#arrivals);
     this.#connect(synapse);
     return synapse;
   }
@@ -326,7 +326,7 @@ export class Plexus extends PlexusBase {
     return this.#ganglia.hasExact(target);
   }
 
-  protected override topicsForgotten(synapses: readonly Crossing[]): void {
+  protected override topicsForgotten(synapses: readonly PlexusSynapse[]): void {
     this.#ganglia.forget(synapses.map(({ topic }) => topic));
   }
 
@@ -353,13 +353,13 @@ export class Plexus extends PlexusBase {
     this.junction?.changed(this);
   }
 
-  #connect(synapse: Crossing): void {
+  #connect(synapse: PlexusSynapse): void {
     this.#ganglia.bridgeTopic(synapse.topic);
     synapse.routes = this.#ganglia.routesOf(synapse.topic);
     synapse.isLocal = this.#ganglia.all.length === 0 && this.junction === undefined;
   }
 
-  protected override get allJoints(): readonly Joint[] {
+  protected override get allJoints(): readonly AttachedGanglion[] {
     return this.#ganglia.all;
   }
 

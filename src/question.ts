@@ -1,6 +1,6 @@
 /** Question: a request/reply type, made of one neuron for requests and one for replies. */
 
-import { checkCopy, wrongArgument } from "./checks/given.ts";
+import { checkNotFromOtherCopy, wrongArgument } from "./checks/arguments.ts";
 import type { OptionTable } from "./checks/options.ts";
 import type { Codec } from "./codec/codec.ts";
 import { AnswerError, type AnswerErrorOptions, type NoAnswerError } from "./errors.ts";
@@ -79,7 +79,7 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
 export function checkQuestion(question: Question, call: string): void {
   if (question instanceof Question) return;
   const what = `the question given to ${call}`;
-  checkCopy(what, question, ["asked", "answered", "failedWith"]);
+  checkNotFromOtherCopy(what, question, ["asked", "answered", "failedWith"]);
   throw wrongArgument(what, question, "a Question, as new Question(Stock, Level)");
 }
 

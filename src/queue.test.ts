@@ -46,10 +46,10 @@ describe("BoundedQueue", () => {
 
   test("`passed` resolves when all items and waiting ones have left, even if others follow", async () => {
     const { queue } = makeQueue(2, "block");
-    await queue.passed();
+    await queue.drained();
     for (const item of [1, 2, 3]) void queue.offer(item);
     let hasPassed = false;
-    void queue.passed().then(() => {
+    void queue.drained().then(() => {
       hasPassed = true;
     });
     void queue.offer(4);
@@ -59,7 +59,7 @@ describe("BoundedQueue", () => {
       expect(hasPassed).toBe(expected);
     }
     expect(queue.depth).toBe(1);
-    const cleared = queue.passed();
+    const cleared = queue.drained();
     queue.clear();
     await cleared;
   });
@@ -69,7 +69,7 @@ describe("BoundedQueue", () => {
     const told: string[] = [];
     for (const item of [1, 2, 3]) {
       void queue.offer(item);
-      for (const who of ["a", "b"]) void queue.passed().then(() => told.push(`${who}${item}`));
+      for (const who of ["a", "b"]) void queue.drained().then(() => told.push(`${who}${item}`));
     }
     void queue.offer(4);
     for (const expected of [2, 4, 6]) {
@@ -85,7 +85,7 @@ describe("BoundedQueue", () => {
     const giving = new AbortController();
     void queue.offer(1);
     queue.offer(2, { signal: giving.signal })?.catch(() => {});
-    const passed = queue.passed();
+    const passed = queue.drained();
     giving.abort();
     queue.shift();
     await expect(passed).resolves.toBeUndefined();
@@ -190,7 +190,7 @@ describe("BoundedQueue", () => {
     const { queue } = makeQueue(1, "block");
     void queue.offer(1);
     const closed = new ClosedError("over");
-    const passed = queue.passed();
+    const passed = queue.drained();
     queue.clear(closed);
     await expect(passed).rejects.toBe(closed);
   });

@@ -8,7 +8,7 @@ import { TransportError } from "./errors.ts";
 import type { DropReason } from "./incident.ts";
 import { type ClockTimer, systemClock } from "./io/clock.ts";
 import { onAbort } from "./waiting/abort.ts";
-import { Departures } from "./waiting/departures.ts";
+import { DrainCounter } from "./waiting/drain-counter.ts";
 import type { Wait } from "./waiting/wait.ts";
 
 /** What happens to a message when the queue is full. */
@@ -87,7 +87,7 @@ export class BoundedQueue<T> {
   /** The same sum over the items of the waiting senders. */
   #waitingBytes = 0;
   #isReferenced = true;
-  readonly #drainCounter = new Departures();
+  readonly #drainCounter = new DrainCounter();
   #cachedDropCause: Error | undefined;
 
   /**
@@ -191,7 +191,7 @@ export class BoundedQueue<T> {
    * each such sender that gives up, one later message may have to leave as well.
    * @throws (rejects) the error given to `clear`, or the reason of `signal` when that is aborted.
    */
-  passed(signal?: AbortSignal): Promise<void> {
+  drained(signal?: AbortSignal): Promise<void> {
     if (this.#depth === 0) return Promise.resolve();
     return this.#drainCounter.wait(this.#depth + this.#waiters.size, signal);
   }
@@ -202,7 +202,7 @@ export class BoundedQueue<T> {
    * @returns The messages, oldest first, for the caller to count.
    */
   clear(error?: Error): T[] {
-    if (error !== undefined) this.#drainCounter.giveUp(error);
+    if (error !== undefined) this.#drainCounter.rejectAll(error);
     const waiting = [...this.#waiters];
     this.#waiters.clear();
     this.#waitingBytes = 0;

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { CountingCodec } from "../test/support/counting-codec.ts";
-import { type Gate, makeGate, microtasks, outcomeOf } from "../test/support/notebook.ts";
+import { type Latch, makeLatch, microtasks, outcomeOf } from "../test/support/notebook.ts";
 import { ClosedError, TransportError, UsageError } from "./errors.ts";
-import { RepeatWindowPool } from "./identity.ts";
 import { Impulse } from "./impulse.ts";
+import { DuplicateWindowPool } from "./impulse-id.ts";
 import type { Incident } from "./incident.ts";
 import { Namespace } from "./namespace.ts";
 import { Neuron } from "./neuron.ts";
@@ -21,7 +21,7 @@ beforeEach(() => {
   incidents = [];
   synapse = new Synapse(neuron.name, neuron, {
     name: "test",
-    repeatWindows: new RepeatWindowPool(),
+    repeatWindows: new DuplicateWindowPool(),
     report: (incident) => incidents.push(incident) > 0,
   });
 });
@@ -43,14 +43,14 @@ function give(receptor: Receptor, ...texts: string[]): void {
 /** A reactant that takes each value at once and is done with it when its gate is opened. */
 function gated(): {
   readonly call: (text: string) => Promise<void>;
-  readonly gates: Gate[];
+  readonly gates: Latch[];
   got: string[];
 } {
-  const gates: Gate[] = [];
+  const gates: Latch[] = [];
   const got: string[] = [];
   const call = (text: string): Promise<void> => {
     got.push(text);
-    const gate = makeGate();
+    const gate = makeLatch();
     gates.push(gate);
     return gate.opened;
   };
@@ -335,7 +335,7 @@ describe("a receptor that is closed", () => {
 
   test("during its own call makes no further call for waiting messages", async () => {
     const got: string[] = [];
-    const gate = makeGate();
+    const gate = makeLatch();
     const receptor = makeReceptor(async (text) => {
       got.push(text);
       await gate.opened;

@@ -4,7 +4,7 @@
  */
 
 import { checkCount } from "./checks/ranges.ts";
-import { noPlaceError, type Receipt } from "./delivery.ts";
+import { noRoomError, type Receipt } from "./delivery.ts";
 import { ClosedError } from "./errors.ts";
 import type { Impulse } from "./impulse.ts";
 import type { DropReason } from "./incident.ts";
@@ -23,7 +23,7 @@ import { isThenable } from "./waiting/thenable.ts";
 import type { Wait } from "./waiting/wait.ts";
 
 /** Records the outcome of deliveries. Implemented by the synapse that the message came through. */
-export interface Ledger extends Counters {
+export interface DeliveryRecorder extends Counters {
   reactantFailed(cause: unknown): void;
   dropped(reason: DropReason, count?: number, cause?: unknown): void;
   /** A message could not be decoded, or could not be encoded for a raw reactant. */
@@ -34,7 +34,7 @@ export interface Ledger extends Counters {
 interface Pending {
   readonly input: unknown;
   readonly impulse: Impulse;
-  readonly recorder: Ledger;
+  readonly recorder: DeliveryRecorder;
   /** Recorded on entry, because the value may get encoded while it is queued. */
   readonly byteCount: number;
   readonly context: AsyncContext;
@@ -97,7 +97,7 @@ export class Receptor {
    * Calls the reactant, or queues the message if it is busy. Returns a promise if the sender must
    * wait.
    */
-  take(input: unknown, impulse: Impulse, recorder: Ledger, patience?: Patience): Wait {
+  take(input: unknown, impulse: Impulse, recorder: DeliveryRecorder, patience?: Patience): Wait {
     if (this.freeSlots <= 0) return this.enqueue(input, impulse, recorder, patience);
     // Counted before the call, so that a reactant that transmits to itself finds itself busy.
     this.freeSlots -= 1;
@@ -117,7 +117,7 @@ export class Receptor {
     return undefined;
   }
 
-  private callFailed(cause: unknown, impulse: Impulse, recorder: Ledger): void {
+  private callFailed(cause: unknown, impulse: Impulse, recorder: DeliveryRecorder): void {
     // Leave a stack overflow to a caller with more stack: V8 aborts if it has none to compile a
     // RegExp.
     if (cause instanceof RangeError) checkStackRoom();
@@ -133,7 +133,12 @@ export class Receptor {
     if (this.needsAfterCall) this.afterCall();
   }
 
-  private enqueue(input: unknown, impulse: Impulse, recorder: Ledger, patience?: Patience): Wait {
+  private enqueue(
+    input: unknown,
+    impulse: Impulse,
+    recorder: DeliveryRecorder,
+    patience?: Patience,
+  ): Wait {
     if (this.#closed) {
       recorder.dropped("closed");
       impulse.receipt?.failed(endedError());
@@ -155,7 +160,7 @@ export class Receptor {
         queuedBy.queueDepth -= 1;
         queuedBy.dropped(reason, 1, cause);
         // The subscriber chose a dropping policy, so the server need not redeliver the message.
-        if (reason !== "queue-full") receipt?.failed(noPlaceError(reason));
+        if (reason !== "queue-full") receipt?.failed(noRoomError(reason));
         receipt?.release();
       },
     });
@@ -216,7 +221,11 @@ export class Receptor {
   }
 
   /** Tracks the promise that the reactant returned. Returns false if the result is not thenable. */
-  private trackPromise(outcome: unknown, recorder: Ledger, receipt: Receipt | undefined): boolean {
+  private trackPromise(
+    outcome: unknown,
+    recorder: DeliveryRecorder,
+    receipt: Receipt | undefined,
+  ): boolean {
     if (!isThenable(outcome)) return false;
     receipt?.hold();
     // A foreign thenable might settle twice, or throw in `then`. A native promise does neither.

@@ -1,10 +1,10 @@
 /** State: a live table of the kept (retained) values of a neuron. */
 
-import { checkFunction, wrongArgument } from "./checks/given.ts";
+import { checkFunction, wrongArgument } from "./checks/arguments.ts";
 import { UsageError } from "./errors.ts";
 import type { Neuron } from "./neuron.ts";
 import type { Subscription } from "./subscription.ts";
-import { stoppable } from "./waiting/stoppable.ts";
+import { stoppable } from "./waiting/stoppable-generator.ts";
 
 /** A kept value of one sender. */
 export interface StateEntry<T> {

@@ -1,7 +1,7 @@
 /** Subscription: the result of `react`, `reactRaw` and `on`. */
 
 import { onAbort } from "./waiting/abort.ts";
-import { type Gate, makeGate } from "./waiting/gate.ts";
+import { type Latch, makeLatch } from "./waiting/latch.ts";
 
 /** A handle to a subscription or listener, returned by `react`, `reactRaw` and `on`. */
 export interface Subscription extends Disposable {
@@ -30,7 +30,7 @@ export class Registration implements Subscription {
   #ready: Promise<void> | undefined;
   #removeAbortListener: (() => void) | undefined;
   #open = true;
-  #ended: Gate | undefined;
+  #ended: Latch | undefined;
 
   /**
    * @param undo Called once, when the subscription ends.
@@ -56,7 +56,7 @@ export class Registration implements Subscription {
   }
 
   get ended(): Promise<void> {
-    this.#ended ??= makeGate();
+    this.#ended ??= makeLatch();
     if (!this.#open) this.#ended.open();
     return this.#ended.opened;
   }

@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { DuplicateFilter, type Label, Origin, RepeatWindowPool } from "./identity.ts";
 import { Impulse } from "./impulse.ts";
+import { DuplicateFilter, DuplicateWindowPool, type Label, Origin } from "./impulse-id.ts";
 import { Synapse } from "./synapse.ts";
 
 const topic = "dev.Ale.json";
-const owner = { name: "test", repeatWindows: new RepeatWindowPool(), report: (): void => {} };
+const owner = { name: "test", repeatWindows: new DuplicateWindowPool(), report: (): void => {} };
 
 interface Run {
   readonly origin: number;
@@ -37,7 +37,7 @@ test("gives the same answer for each id as a filter that sees all of them", () =
         const labels = labelsOf(each);
         const said = labels.map((label) => {
           const impulse = Impulse.ofBytes(topic, new Uint8Array(0), undefined, label);
-          return synapse.recognise(impulse, label, self);
+          return synapse.checkDuplicate(impulse, label, self);
         });
         expect(said).toEqual(labels.map((label) => filter.accept(label)));
       }

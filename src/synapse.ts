@@ -1,15 +1,15 @@
 /** Synapse: the per-topic state of one ganglion: subscribers, counters and duplicate detection. */
 
 import type { Ganglion } from "./ganglion/ganglion.ts";
+import type { Impulse } from "./impulse.ts";
 import {
   DuplicateFilter,
   type DuplicateVerdict,
+  type DuplicateWindowPool,
   type Label,
   type Origin,
   type OriginWindow,
-  type RepeatWindowPool,
-} from "./identity.ts";
-import type { Impulse } from "./impulse.ts";
+} from "./impulse-id.ts";
 import { type DropReason, dropIncident, failureIncident, type Incident } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
 import { ReceptorSet } from "./synapse/receptor-set.ts";
@@ -18,7 +18,7 @@ import { ReceptorSet } from "./synapse/receptor-set.ts";
 export interface SynapseOwner {
   readonly name: string;
   /** Limits the total number of duplicate windows of the ganglion's synapses. */
-  readonly repeatWindows: RepeatWindowPool;
+  readonly repeatWindows: DuplicateWindowPool;
   report(incident: Incident): void;
 }
 
@@ -80,7 +80,7 @@ export class Synapse extends ReceptorSet {
    * stream redelivers on purpose counts as new. A duplicate is counted as dropped.
    * @param self The local origin. Own messages that come back are always duplicates.
    */
-  recognise(impulse: Impulse, label: Label, self: Origin): DuplicateVerdict {
+  checkDuplicate(impulse: Impulse, label: Label, self: Origin): DuplicateVerdict {
     const isOwn = self.isOriginOf(label);
     const verdict = isOwn ? "duplicate" : this.#accept(label);
     if (verdict === "fresh" || (impulse.isRedelivered && !isOwn)) return "fresh";
@@ -131,11 +131,11 @@ export class Synapse extends ReceptorSet {
 
   override dropped(reason: DropReason, count = 1, cause?: unknown): void {
     this.countDropped(reason, count);
-    this.tellDropped(reason, count, cause);
+    this.reportDropped(reason, count, cause);
   }
 
   /** Reports dropped messages that have already been counted. */
-  protected tellDropped(reason: DropReason, count: number, cause?: unknown): void {
+  protected reportDropped(reason: DropReason, count: number, cause?: unknown): void {
     this.#report(dropIncident(reason, count, cause));
   }
 

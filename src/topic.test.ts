@@ -214,8 +214,8 @@ describe("TopicSet", () => {
       false,
       false,
     ]);
-    expect(["a.b", "c.*", "d.>"].map((each) => set.names(each))).toEqual([true, true, true]);
-    expect(["c.x", "d.*"].map((each) => set.names(each))).toEqual([false, false]);
+    expect(["a.b", "c.*", "d.>"].map((each) => set.hasExactly(each))).toEqual([true, true, true]);
+    expect(["c.x", "d.*"].map((each) => set.hasExactly(each))).toEqual([false, false]);
     for (const each of ["a.b", "c.*", "d.>"]) set.delete(each);
     expect(["a.b", "c.x", "d.x.y"].map((topic) => set.has(topic))).toEqual([false, false, false]);
   });

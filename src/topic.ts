@@ -1,6 +1,6 @@
 /** Validates and matches topics (`namespace.Type.codec`) and wildcard patterns. */
 
-import { wrongArgument } from "./checks/given.ts";
+import { wrongArgument } from "./checks/arguments.ts";
 import { UsageError } from "./errors.ts";
 
 /** libzmq 4.3.4 garbles subscriptions to topics beyond this length. */
@@ -159,7 +159,7 @@ export class TopicSet {
   }
 
   /** Whether exactly this topic or pattern was added. */
-  names(target: TopicPattern): boolean {
+  hasExactly(target: TopicPattern): boolean {
     return (isPattern(target) ? this.#patterns : this.#topics).has(target);
   }
 

@@ -1,6 +1,6 @@
 /** Validates an option that must be one of a few strings. */
 import { UsageError } from "../errors.ts";
-import { describe } from "../text/describe.ts";
+import { describe } from "../text/describe-value.ts";
 
 /** @throws {UsageError} unless `given` is one of `choices`. */
 export function checkChoice<Choice extends string>(

@@ -1,6 +1,6 @@
 /** Validates the names and types of options at runtime, as needed for plain JavaScript callers. */
 import { UsageError } from "../errors.ts";
-import { wrongArgument } from "./given.ts";
+import { wrongArgument } from "./arguments.ts";
 import { nearest } from "./nearest-name.ts";
 
 /** The types an option may need, in the words of the error message. */

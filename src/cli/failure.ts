@@ -2,8 +2,8 @@
 import { inspect } from "node:util";
 import { CommanderError } from "commander";
 import { PlexoError, UsageError } from "plexo";
-import { aliasHint } from "./habits.ts";
-import { exitCodes, Interruption, type Shell, tell } from "./shell.ts";
+import { aliasHint } from "./aliases.ts";
+import { exitCodes, Interruption, report, type Shell } from "./shell.ts";
 
 /**
  * Prints one line that says why a command has failed.
@@ -13,8 +13,8 @@ import { exitCodes, Interruption, type Shell, tell } from "./shell.ts";
 export function reportFailure(cause: unknown, helpCommand: string, shell: Shell): number {
   if (cause instanceof Interruption) return cause.exitCode;
   if (cause instanceof CommanderError) return reportUsageError(cause, helpCommand, shell);
-  if (cause instanceof PlexoError) tell(shell, cause.message);
-  else tell(shell, `a bug in plexo: ${String(cause)}; PLEXO_DEBUG=1 adds a stack trace`);
+  if (cause instanceof PlexoError) report(shell, cause.message);
+  else report(shell, `a bug in plexo: ${String(cause)}; PLEXO_DEBUG=1 adds a stack trace`);
   printStack(cause, shell);
   return cause instanceof UsageError ? exitCodes.usage : exitCodes.failed;
 }
@@ -28,7 +28,7 @@ function reportUsageError(cause: CommanderError, helpCommand: string, shell: She
   // If no command was given, the help has been printed already.
   if (cause.code !== "commander.help") {
     const message = cause.message.replace(/^error: |\.$/g, "").replaceAll("\n", " ");
-    tell(shell, `${message}${aliasHint(cause, helpCommand)}; see ${helpCommand}`);
+    report(shell, `${message}${aliasHint(cause, helpCommand)}; see ${helpCommand}`);
   }
   return exitCodes.usage;
 }

@@ -2,7 +2,7 @@
 import { InvalidArgumentError, Option } from "commander";
 import { UsageError } from "plexo";
 import { openable } from "../ganglion/openable.ts";
-import { PrefixedOption } from "./completion/words.ts";
+import { PrefixedOption } from "./commands/completion/command-words.ts";
 import { parseDuration } from "./duration.ts";
 
 export function viaOption(): Option {

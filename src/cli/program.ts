@@ -1,12 +1,17 @@
 /** Parses the command line of `plexo` and runs the command. */
 import { Argument, Command, CommanderError, Option } from "commander";
 import { version } from "../version.ts";
-import { addAnswer } from "./answer-command.ts";
-import { addAsk } from "./ask-command.ts";
-import { PathArgument } from "./completion/words.ts";
-import { completionOf, type ShellName, shells } from "./completion.ts";
-import { addDoctor } from "./doctor-command.ts";
-import { echo } from "./echo.ts";
+import { addAnswer } from "./commands/answer/command.ts";
+import { addAsk } from "./commands/ask/command.ts";
+import { PathArgument } from "./commands/completion/command-words.ts";
+import { completionOf, type ShellName, shells } from "./commands/completion/completion.ts";
+import { addDoctor } from "./commands/doctor/command.ts";
+import { echo } from "./commands/echo/echo.ts";
+import { keygen } from "./commands/keygen.ts";
+import { addListCommands } from "./commands/ls/command.ts";
+import { type Need, needs, schema } from "./commands/schema.ts";
+import { send } from "./commands/send/send.ts";
+import { addWhy } from "./commands/why/command.ts";
 import { reportFailure } from "./failure.ts";
 import {
   completionHelp,
@@ -17,8 +22,6 @@ import {
   schemaHelp,
   sendHelp,
 } from "./help.ts";
-import { keygen } from "./keygen.ts";
-import { addListCommands } from "./look-command.ts";
 import {
   jsonOption,
   parseCount,
@@ -27,11 +30,8 @@ import {
   quietOption,
   viaOption,
 } from "./options.ts";
-import { allWritten } from "./output.ts";
-import { type Need, needs, schema } from "./schema.ts";
-import { send } from "./send.ts";
+import { allWritten } from "./output/line-output.ts";
 import { exitCodes, type Shell } from "./shell.ts";
-import { addWhy } from "./why-command.ts";
 
 /**
  * Runs the command in `args`, which do not include the program's own name.
@@ -145,7 +145,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .action(async (topic: string, options: HzFlags) => {
       const { via = [], window: windowMs, once = false, json = false, quiet = false } = options;
       // Loaded lazily, so that other commands start faster.
-      const { hz } = await import("./hz.ts");
+      const { hz } = await import("./commands/hz/hz.ts");
       finish(await hz(topic, { via, windowMs, once, json, quiet }, shell));
     });
   program
@@ -171,12 +171,12 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
       finish(await schema({ older, newer, need }, shell));
     });
   addWhy(program, async (topic, options) => {
-    const { why } = await import("./why.ts");
+    const { why } = await import("./commands/why/why.ts");
     finish(await why(topic, options, shell));
   });
   addDoctor(program, async (options) => {
     // Loaded lazily, so that other commands start faster.
-    const { doctor } = await import("./doctor.ts");
+    const { doctor } = await import("./commands/doctor/doctor.ts");
     finish(await doctor(options, shell));
   });
   program

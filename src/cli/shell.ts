@@ -31,6 +31,6 @@ export class Interruption extends Error {
 }
 
 /** Prints one line to standard error. */
-export function tell(shell: Shell, message: string): void {
+export function report(shell: Shell, message: string): void {
   shell.stderr.write(`plexo: ${onOneLine(message)}\n`);
 }

@@ -13,7 +13,7 @@ import { checkChoice } from "../checks/choice.ts";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { type CodecError, UsageError } from "../errors.ts";
 import type { Schema } from "../schema.ts";
-import { reasonOf } from "../text/cause.ts";
+import { reasonOf } from "../text/failure-reason.ts";
 import { AvroReader } from "./avro/avro-reader.ts";
 import { AvroWriter } from "./avro/avro-writer.ts";
 import { fingerprintOf } from "./avro/fingerprint.ts";

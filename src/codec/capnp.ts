@@ -13,8 +13,8 @@
 
 import { checkOptions } from "../checks/options.ts";
 import { type CodecError, PlexoError, UsageError } from "../errors.ts";
-import { looksPacked } from "../protocol/capnp/packed.ts";
-import { reasonOf } from "../text/cause.ts";
+import { looksPacked } from "../protocol/capnp/detect-packed.ts";
+import { reasonOf } from "../text/failure-reason.ts";
 import { inferLayout } from "./capnp/infer-layout.ts";
 import type { StructLayout } from "./capnp/layout.ts";
 import { readLayout } from "./capnp/layout-reader.ts";

@@ -10,7 +10,7 @@ import { checkChoice } from "../checks/choice.ts";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { checkRange } from "../checks/ranges.ts";
 import { UsageError } from "../errors.ts";
-import { reasonOf } from "../text/cause.ts";
+import { reasonOf } from "../text/failure-reason.ts";
 import { checkCodec } from "./check-codec.ts";
 import type { Codec } from "./codec.ts";
 import { validationError } from "./data/validation-error.ts";

@@ -6,10 +6,10 @@
  */
 
 import type { FromSchema, JSONSchema } from "json-schema-to-ts";
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { UsageError } from "../errors.ts";
-import { reasonOf } from "../text/cause.ts";
+import { reasonOf } from "../text/failure-reason.ts";
 import type { Codec, Validate } from "./codec.ts";
 import { type ValidationFailure, validationError } from "./data/validation-error.ts";
 import { identity, validateOf } from "./data/validation-steps.ts";

@@ -8,7 +8,7 @@
  * codecs.
  */
 
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { UsageError } from "../errors.ts";
 import { type ScalarName, type Scalars, scalarNames } from "./shape/scalar.ts";
 import type { EnumShape, ShapeStructure } from "./shape/structure.ts";

@@ -10,7 +10,7 @@
 import { deserialize, serialize } from "node:v8";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { CodecError, UsageError } from "../errors.ts";
-import { reasonOf } from "../text/cause.ts";
+import { reasonOf } from "../text/failure-reason.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { schemaOfShape } from "./shape/schema.ts";

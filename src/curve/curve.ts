@@ -1,6 +1,6 @@
 /** Builds the `curve` option of transports from a key pair and the trusted public keys. */
 
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { PeerError, UsageError } from "../errors.ts";
 import { formatAddress, type StreamAddress } from "../io/address.ts";

@@ -3,16 +3,16 @@
 import { ClosedError } from "../errors.ts";
 import { Alarm } from "../io/alarm.ts";
 import { systemClock } from "../io/clock.ts";
-import { Drive } from "../io/drive.ts";
+import { CoalescedImmediate } from "../io/immediate.ts";
 import type { MulticastInterface } from "../io/multicast-interface.ts";
-import { Turn } from "../io/turn.ts";
+import { Driver } from "../io/protocol-driver.ts";
 import type { IncomingDatagram } from "../protocol/epgm/datagram.ts";
 import { EpgmSource, type SourceOutput } from "../protocol/epgm/source.ts";
 import type { Tsi } from "../protocol/epgm/tsi.ts";
 import type { WindowPool } from "../protocol/epgm/window-pool.ts";
 import { parseIp } from "../protocol/ip.ts";
 import { BoundedQueue, completeQueueOptions, type Patience, type QueueOptions } from "../queue.ts";
-import { Milestones } from "../waiting/milestones.ts";
+import { CountWaiters } from "../waiting/count-waiters.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { EpgmListener } from "./listener.ts";
 import type { ChannelCloseOptions, CompleteEpgmOptions } from "./options.ts";
@@ -56,17 +56,17 @@ export class ChannelSource {
   readonly #context: SourceContext;
   readonly #owner: ChannelSourceOwner;
   readonly #queue: BoundedQueue<readonly Uint8Array[]>;
-  readonly #turn = new Turn(() => this.#pump());
+  readonly #turn = new CoalescedImmediate(() => this.#pump());
   readonly #resume = (): void => this.#pump();
   /** These three are undefined until the source has opened. */
   #source: EpgmSource | undefined;
-  #sending: Drive<IncomingDatagram, SourceOutput> | undefined;
+  #sending: Driver<IncomingDatagram, SourceOutput> | undefined;
   #tsi: Tsi | undefined;
   #opening: Promise<void> | undefined;
   /** Resolves the wait for the source to close; defined only while closing. */
   #closed: (() => void) | undefined;
   /** Callers of `flush`, by the number of bytes that the source has to send first. */
-  readonly #flushing = new Milestones();
+  readonly #flushing = new CountWaiters();
   #isForeign = false;
   #isReferenced = true;
   /** True once the queue accepts no more messages. */
@@ -114,7 +114,7 @@ export class ChannelSource {
    * @throws {ClosedError} (rejects) if `close` drops any of them.
    */
   async flush(): Promise<void> {
-    await this.#queue.passed();
+    await this.#queue.drained();
     const source = this.#source;
     if (source === undefined || source.queuedBytes === 0) return;
     await this.#flushing.wait(source.sentBytes + source.queuedBytes);
@@ -131,7 +131,7 @@ export class ChannelSource {
 
   /** True if the next message goes out without waiting in the queue. */
   get hasRoom(): boolean {
-    return !this.#isClosing && this.#queue.depth === 0 && this.#source?.takes() === true;
+    return !this.#isClosing && this.#queue.depth === 0 && this.#source?.hasRoom() === true;
   }
 
   /**
@@ -140,7 +140,7 @@ export class ChannelSource {
    */
   offer(parts: readonly Uint8Array[], patience: Patience | undefined): Wait {
     if (this.#isClosing) throw this.#closedError();
-    this.#turn.ask();
+    this.#turn.schedule();
     if (this.#queue.depth === 0 && this.#source?.send(parts) === true) return undefined;
     return this.#queue.offer(parts, patience);
   }
@@ -190,7 +190,7 @@ export class ChannelSource {
       systemClock.nowMs(),
     );
     source.setForeign(this.#isForeign);
-    const sending = new Drive(source, (output) => this.#perform(output));
+    const sending = new Driver(source, (output) => this.#perform(output));
     if (!this.#isReferenced) sending.unref();
     try {
       await this.#context.openSource(tsi.port, (datagram) => sending.receive(datagram));
@@ -204,14 +204,14 @@ export class ChannelSource {
     this.#source = source;
     this.#sending = sending;
     source.start(systemClock.nowMs());
-    sending.settle();
+    sending.performOutputs();
   }
 
   /** Moves messages from the queue to the source while the source has room. */
   #pump(): void {
     const source = this.#source;
     if (source === undefined) return;
-    while (source.takes()) {
+    while (source.hasRoom()) {
       const parts = this.#queue.shift();
       if (parts === undefined) break;
       source.send(parts);
@@ -220,7 +220,7 @@ export class ChannelSource {
     const nowMs = systemClock.nowMs();
     source.flush(nowMs);
     if (this.#isClosing && this.#queue.depth === 0) source.close(nowMs, this.#graceMs);
-    this.#sending?.settle();
+    this.#sending?.performOutputs();
   }
 
   #perform(output: SourceOutput): void {
@@ -277,11 +277,11 @@ export class ChannelSource {
     this.#turn.cancel();
     this.#context.pace.forget(this.#resume);
     const unsent = this.#source?.abandon(systemClock.nowMs()) ?? [];
-    this.#sending?.settle();
+    this.#sending?.performOutputs();
     for (const parts of [...unsent, ...this.#queue.clear(this.#closedError())]) {
       this.#owner.listener.dropped?.(parts, "closed");
     }
-    this.#flushing.giveUp(this.#closedError());
+    this.#flushing.rejectAll(this.#closedError());
     this.#sending?.stop();
     if (this.#tsi !== undefined) this.#context.forgetPort(this.#tsi.port);
   }

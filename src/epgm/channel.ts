@@ -2,17 +2,17 @@
 
 import { checkCount, checkMilliseconds } from "../checks/ranges.ts";
 import { DatagramSocket } from "../io/datagram-socket.ts";
-import { Drive } from "../io/drive.ts";
-import type { InterfaceNetworks } from "../io/interface-networks.ts";
+import { CoalescedImmediate } from "../io/immediate.ts";
+import type { InterfaceFilter } from "../io/interface-filter.ts";
 import type { MulticastInterface } from "../io/multicast-interface.ts";
-import { Turn } from "../io/turn.ts";
+import { Driver } from "../io/protocol-driver.ts";
 import type { IncomingDatagram } from "../protocol/epgm/datagram.ts";
 import { packetTypes } from "../protocol/epgm/packet.ts";
 import { dataPayloadAt } from "../protocol/epgm/packet-writer.ts";
 import { EpgmReceiver, type ReceiverOutput } from "../protocol/epgm/receiver.ts";
 import {
   isSealed,
-  type OpenFault,
+  type OpenFailure,
   type PacketSeal,
   sealBytes,
 } from "../protocol/epgm/sealed-packet.ts";
@@ -31,7 +31,7 @@ const drainTicksMax = 128;
 
 /** What a channel needs from its node. */
 export interface ChannelContext extends SourceContext {
-  readonly networks: InterfaceNetworks;
+  readonly networks: InterfaceFilter;
   readonly random: () => number;
   readonly sender: DatagramSocket;
   /** Returns undefined without a group key. */
@@ -43,10 +43,10 @@ export interface ChannelContext extends SourceContext {
 export class EpgmChannel {
   /** The group's address. */
   readonly group: string;
-  readonly #home: ChannelContext;
+  readonly #context: ChannelContext;
   readonly #listener: EpgmListener;
   readonly #receiver: EpgmReceiver;
-  readonly #receiving: Drive<IncomingDatagram, ReceiverOutput>;
+  readonly #receiving: Driver<IncomingDatagram, ReceiverOutput>;
   readonly #source: ChannelSource;
   readonly #messageBytesMax: number;
   readonly #seal: PacketSeal | undefined;
@@ -72,7 +72,7 @@ export class EpgmChannel {
     options: EpgmChannelOptions,
   ) {
     this.group = context.group;
-    this.#home = context;
+    this.#context = context;
     this.#seal = context.makeSeal();
     this.#listener = listener;
     const { port, datagramBytesMax, windowPacketsMax, heldBytesMax, sourcesMax } = context.options;
@@ -96,7 +96,7 @@ export class EpgmChannel {
           options.staleMs === undefined ? undefined : checkMilliseconds("staleMs", options.staleMs),
       },
     });
-    this.#receiving = new Drive(this.#receiver, (output) => this.#attemptReceived(output));
+    this.#receiving = new Driver(this.#receiver, (output) => this.#performSafely(output));
     this.#source = new ChannelSource(context, {
       listener,
       queue: options.queue,
@@ -233,7 +233,7 @@ export class EpgmChannel {
   }
 
   async #join(): Promise<void> {
-    const { via, networks, options } = this.#home;
+    const { via, networks, options } = this.#context;
     this.#socket = await DatagramSocket.open({
       via,
       // A socket bound to the group gets no NAKs that are meant for a source on this host.
@@ -247,9 +247,9 @@ export class EpgmChannel {
   }
 
   #receive(given: IncomingDatagram): void {
-    this.#home.pace.read(this);
+    this.#context.pace.read(this);
     this.#readCount += 1;
-    const datagram = this.#opened(given);
+    const datagram = this.#unseal(given);
     if (datagram === undefined) return;
     const type = datagram.bytes[4];
     // The receiver gets these too, so that it does not repeat another receiver's request.
@@ -258,7 +258,7 @@ export class EpgmChannel {
   }
 
   /** Decrypts a datagram. Returns undefined if its encryption does not match the channel's key. */
-  #opened({ bytes, from }: IncomingDatagram): IncomingDatagram | undefined {
+  #unseal({ bytes, from }: IncomingDatagram): IncomingDatagram | undefined {
     if (this.#seal === undefined) {
       return isSealed(bytes) ? this.#refuse("sealed") : { bytes, from };
     }
@@ -266,7 +266,7 @@ export class EpgmChannel {
     return typeof opened === "string" ? this.#refuse(opened) : { bytes: opened, from };
   }
 
-  #refuse(reason: OpenFault | "sealed"): undefined {
+  #refuse(reason: OpenFailure | "sealed"): undefined {
     this.#refused[reason] += 1;
     this.#listener.refused?.(reason);
   }
@@ -274,7 +274,7 @@ export class EpgmChannel {
   /**
    * Rethrows a listener's error as an uncaught one, so that the listener still gets further events.
    */
-  #attemptReceived(output: ReceiverOutput): void {
+  #performSafely(output: ReceiverOutput): void {
     try {
       this.#performReceived(output);
     } catch (error) {
@@ -309,29 +309,29 @@ export class EpgmChannel {
   }
 
   #send(bytes: Uint8Array, to: Uint8Array | "group"): void {
-    const { sender, options } = this.#home;
+    const { sender, options } = this.#context;
     const sent = this.#seal?.seal(bytes) ?? bytes;
     sender.send(sent, to === "group" ? this.group : formatIp(to), options.port);
   }
 
   /** Reads what is left in the socket buffer, which may be a lot if the process was busy. */
-  async #readRest(): Promise<void> {
+  async #drainSocket(): Promise<void> {
     let quietCount = 0;
     for (let tick = 0; tick < drainTicksMax && quietCount < 2; tick += 1) {
       const before = this.#readCount;
-      await new Promise<void>((resolve) => new Turn(resolve).ask());
+      await new Promise<void>((resolve) => new CoalescedImmediate(resolve).schedule());
       quietCount = this.#readCount === before ? quietCount + 1 : 0;
     }
   }
 
   async #close(sourceClosed: Promise<void>): Promise<void> {
     await sourceClosed;
-    if (this.#listener.message !== undefined) await this.#readRest();
+    if (this.#listener.message !== undefined) await this.#drainSocket();
     this.#receiving.stop();
     this.#receiver.close();
-    this.#receiving.settle();
+    this.#receiving.performOutputs();
     await this.#socket?.close();
-    this.#home.channelClosed(this);
+    this.#context.channelClosed(this);
   }
 }
 

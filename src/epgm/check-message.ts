@@ -1,6 +1,6 @@
 /** Validates a multipart message before it is sent. */
 
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { UsageError } from "../errors.ts";
 
 /** A message with more parts is neither sent nor received. */

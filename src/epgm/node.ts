@@ -1,14 +1,14 @@
 /** An EPGM node: the sockets and state that all channels on one interface and port share. */
 
-import { checkFunction } from "../checks/given.ts";
+import { checkFunction } from "../checks/arguments.ts";
 import { checkOptions } from "../checks/options.ts";
 import { ClosedError, type TransportError, UsageError } from "../errors.ts";
 import { systemClock } from "../io/clock.ts";
 import { DatagramSocket } from "../io/datagram-socket.ts";
 import { randomFraction, randomUint32 } from "../io/entropy.ts";
-import { InterfaceNetworks } from "../io/interface-networks.ts";
+import { sealCryptoOf } from "../io/epgm-crypto.ts";
+import { InterfaceFilter } from "../io/interface-filter.ts";
 import { findMulticastInterface, type MulticastInterface } from "../io/multicast-interface.ts";
-import { sealCryptoOf } from "../io/seal-crypto.ts";
 import type { IncomingDatagram } from "../protocol/epgm/datagram.ts";
 import { NakRelay } from "../protocol/epgm/nak-relay.ts";
 import { readPacket } from "../protocol/epgm/packet-reader.ts";
@@ -16,7 +16,7 @@ import { PacketSeal } from "../protocol/epgm/sealed-packet.ts";
 import { makeGsi } from "../protocol/epgm/tsi.ts";
 import { WindowPool } from "../protocol/epgm/window-pool.ts";
 import { formatIp, isMulticastIp, parseIp } from "../protocol/ip.ts";
-import { describe } from "../text/describe.ts";
+import { describe } from "../text/describe-value.ts";
 import { type ChannelContext, EpgmChannel } from "./channel.ts";
 import { type EpgmListener, epgmListenerTable } from "./listener.ts";
 import {
@@ -38,7 +38,7 @@ export const sampleGroups = { IPv4: "239.255.0.1", IPv6: "ff15::1" } as const;
 export class EpgmNode {
   /** The network interface in use. */
   readonly interface: MulticastInterface;
-  readonly #networks: InterfaceNetworks;
+  readonly #networks: InterfaceFilter;
   readonly #options: CompleteEpgmOptions;
   readonly #gsi = makeGsi(randomUint32());
   readonly #pool: WindowPool;
@@ -71,7 +71,7 @@ export class EpgmNode {
     const via =
       found ?? (await findMulticastInterface(options.interface, sampleGroups[complete.family]));
     // Create this before the socket, which would leak if this throws.
-    const networks = new InterfaceNetworks(via);
+    const networks = new InterfaceFilter(via);
     const { hops } = complete;
     const open = (): Promise<DatagramSocket> =>
       DatagramSocket.open({ via, address: via.address, port: 0, hops, failed });
@@ -88,7 +88,7 @@ export class EpgmNode {
   private constructor(
     options: CompleteEpgmOptions,
     via: MulticastInterface,
-    networks: InterfaceNetworks,
+    networks: InterfaceFilter,
     sender: DatagramSocket,
     failed: (error: TransportError) => void,
   ) {
@@ -124,7 +124,7 @@ export class EpgmNode {
     checkOptions("join", options, epgmChannelOptionTable);
     checkOptions("join's listener", listener, epgmListenerTable);
     if (this.#closing !== undefined) throw new ClosedError("the EPGM node is closed");
-    const joining = EpgmChannel.open(this.#home(group), listener, options);
+    const joining = EpgmChannel.open(this.#contextFor(group), listener, options);
     this.#joining.add(joining);
     try {
       const channel = await joining;
@@ -181,7 +181,7 @@ export class EpgmNode {
     await this.#sender.close();
   }
 
-  #home(group: string): ChannelContext {
+  #contextFor(group: string): ChannelContext {
     return {
       group,
       groupBytes: this.#bytesOf(group),
@@ -239,7 +239,7 @@ export class EpgmNode {
     if (packet.kind !== "nak" && packet.kind !== "spmr") return;
     if (packet.tsi.gsi === this.#gsi) {
       this.#sources.get(packet.tsi.port)?.({ bytes: opened, from });
-    } else if (packet.kind === "nak" && this.#relay.passes(packet, systemClock.nowMs())) {
+    } else if (packet.kind === "nak" && this.#relay.shouldForward(packet, systemClock.nowMs())) {
       this.#sender.send(bytes, formatIp(packet.group), this.#options.port);
     }
   }

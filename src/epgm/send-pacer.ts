@@ -5,7 +5,7 @@
  * its full rate, hundreds of datagrams per tick, would overflow its receive buffers and lose what
  * other nodes send meanwhile, including their NAKs.
  */
-import { Turn } from "../io/turn.ts";
+import { CoalescedImmediate } from "../io/immediate.ts";
 
 /** Fewer than a socket reads per tick, because a node also receives its own datagrams. */
 const sentMax = 24;
@@ -17,7 +17,7 @@ const sentMaxBehind = 4;
 const readMax = 32;
 
 export class SendPacer {
-  readonly #turn = new Turn(() => this.#renew());
+  readonly #turn = new CoalescedImmediate(() => this.#renew());
   #left = sentMax;
   /** Sources that have more to send, in round-robin order. */
   readonly #waiting = new Set<() => void>();
@@ -28,7 +28,7 @@ export class SendPacer {
 
   /** Whether a datagram may be sent now. If not, `resume` is called when sending may continue. */
   take(resume: () => void): boolean {
-    this.#turn.ask();
+    this.#turn.schedule();
     if (this.#left === 0) {
       this.#waiting.add(resume);
       return false;

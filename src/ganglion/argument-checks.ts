@@ -1,6 +1,6 @@
 /** Runtime checks for the arguments of a ganglion's methods, for callers without type checking. */
 
-import { checkFunction, wrongArgument } from "../checks/given.ts";
+import { checkFunction, wrongArgument } from "../checks/arguments.ts";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { checkMilliseconds } from "../checks/ranges.ts";
 import { UsageError } from "../errors.ts";

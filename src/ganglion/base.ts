@@ -17,7 +17,7 @@ import type { Subscription } from "../subscription.ts";
 import type { Synapse } from "../synapse.ts";
 import { checkPattern, checkTopic, isPattern, type TopicPattern } from "../topic.ts";
 import { unlessAborted } from "../waiting/abort.ts";
-import { Refusal } from "../waiting/refusal.ts";
+import { TrackedRejection } from "../waiting/tracked-rejection.ts";
 import type { Wait } from "../waiting/wait.ts";
 import {
   adaptOptionTable,
@@ -55,8 +55,8 @@ const readyWarningMs = 3_000;
 export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> implements Ganglion {
   readonly #patience: Patience = { timeoutMs: this.sendTimeoutMs };
   readonly #subscriptions: Subscriptions<S>;
-  readonly #refusals = new RejectionWatcher<S | undefined>((...failed) =>
-    this.#tellFailed(...failed),
+  readonly #rejections = new RejectionWatcher<S | undefined>((...failed) =>
+    this.#reportFailure(...failed),
   );
   #closing: Promise<void> | undefined;
 
@@ -276,7 +276,7 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
   private waited(wait: Promise<void>, synapse: S): Promise<void> {
     // The queue that drops the message reports the drop; this only suppresses the unhandled
     // rejection.
-    if (wait instanceof Refusal) this.#refusals.watch(wait, synapse);
+    if (wait instanceof TrackedRejection) this.#rejections.watch(wait, synapse);
     else wait.catch(() => {});
     return wait;
   }
@@ -285,12 +285,12 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
    * Returns a rejected promise. If the caller ignores it, the failure is reported as an incident.
    */
   private failed(synapse: S | undefined, cause: unknown): Promise<void> {
-    const rejection = new Refusal(cause);
-    this.#refusals.watch(rejection, synapse);
+    const rejection = new TrackedRejection(cause);
+    this.#rejections.watch(rejection, synapse);
     return rejection;
   }
 
-  #tellFailed(cause: unknown, synapse: S | undefined): void {
+  #reportFailure(cause: unknown, synapse: S | undefined): void {
     if (synapse !== undefined) {
       synapse.transmitFailed(cause);
       return;
@@ -313,7 +313,7 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     } finally {
       await this.#subscriptions.settle(endsMs);
       this.#subscriptions.end();
-      this.#refusals.check();
+      this.#rejections.check();
       this.incidents.end();
       this.junction?.left(this);
       this.junction = undefined;

@@ -60,7 +60,7 @@ export interface CarrierHost<S> {
 }
 
 /** A copy of the impulse with another call mark. */
-export function remarked(impulse: Impulse, call: Uint8Array): Impulse {
+export function withCallMark(impulse: Impulse, call: Uint8Array): Impulse {
   const { neuron, topic, bytes, source, label, trace, sentAtMs } = impulse;
   return Impulse.ofBytes(neuron ?? topic, bytes, source, label, { trace, sentAtMs, call });
 }

@@ -3,8 +3,8 @@
  */
 
 import { ClosedError, type PlexoError, UsageError } from "../errors.ts";
-import { RepeatWindowPool } from "../identity.ts";
 import type { Impulse } from "../impulse.ts";
+import { DuplicateWindowPool } from "../impulse-id.ts";
 import {
   type DropReason,
   dropIncident,
@@ -20,9 +20,9 @@ import type { Wait } from "../waiting/wait.ts";
 import { Filter } from "./filter.ts";
 import type { Attachment, CloseOptions, Junction } from "./ganglion.ts";
 import { Incidents } from "./incidents.ts";
+import type { Requests } from "./native-requests.ts";
 import { completeOptions, type GanglionOptions } from "./options.ts";
 import { Readiness } from "./readiness.ts";
-import type { Requests } from "./requests.ts";
 import { SynapseTable } from "./synapse-table.ts";
 import type { Talk } from "./talk.ts";
 import { TransientTopics } from "./transient-topics.ts";
@@ -40,9 +40,9 @@ export abstract class GanglionCore<S extends Synapse> {
   readonly #givenName: string | undefined;
   #name: string;
   /** @internal Limits the total number of message ids that the synapses remember. */
-  readonly repeatWindows: RepeatWindowPool = new RepeatWindowPool();
+  readonly repeatWindows: DuplicateWindowPool = new DuplicateWindowPool();
   readonly #filter: Filter;
-  readonly #passing: TransientTopics<S>;
+  readonly #transient: TransientTopics<S>;
   protected readonly incidents: Incidents = new Incidents(
     () => this.junction,
     () => [...this.synapses.wanted(), ...this.wantedByPeers()],
@@ -61,7 +61,7 @@ export abstract class GanglionCore<S extends Synapse> {
     this.echoGuardMs = echoGuardMs;
     this.sendTimeoutMs = sendTimeoutMs;
     this.lingerMs = lingerMs;
-    this.#passing = new TransientTopics(topicsMax);
+    this.#transient = new TransientTopics(topicsMax);
     this.#filter = new Filter(options);
     this.synapses = new SynapseTable(
       (topic, neuron) => this.makeSynapse(topic, neuron),
@@ -291,27 +291,27 @@ export abstract class GanglionCore<S extends Synapse> {
    */
   protected obtainPassing(topic: string, neuron: Neuron | undefined): S {
     const synapse = this.synapses.obtain(topic, neuron);
-    if (synapse.neuron === undefined && this.#makeRoom()) this.#passing.add(synapse);
+    if (synapse.neuron === undefined && this.#makeRoom()) this.#transient.add(synapse);
     return synapse;
   }
 
   /** Exempts a topic from eviction, because the application has named it. */
   protected keepTopic(synapse: S): void {
-    this.#passing.keep(synapse);
+    this.#transient.keep(synapse);
   }
 
   /**
    * Evicts the least active topics if there are too many. Returns false if there is still no room.
    */
   #makeRoom(): boolean {
-    if (!this.#passing.isFull) return true;
-    const evicted = this.#passing.evictLeastActive((synapse) => this.synapses.isNamed(synapse));
+    if (!this.#transient.isFull) return true;
+    const evicted = this.#transient.evictLeastActive((synapse) => this.synapses.isNamed(synapse));
     for (const synapse of evicted) {
       this.synapses.forget(synapse);
       this.otherCounters.addCounts(synapse.snapshot());
     }
     if (evicted.length > 0) this.topicsForgotten(evicted);
-    return !this.#passing.isFull;
+    return !this.#transient.isFull;
   }
 
   /** Counts and reports a message that has no synapse. */

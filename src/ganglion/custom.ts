@@ -5,21 +5,21 @@
  * Each message is an envelope, as on a pair: topic, payload, id and optional fields.
  */
 
-import { hasFunctions, wrongArgument } from "../checks/given.ts";
+import { hasFunctions, wrongArgument } from "../checks/arguments.ts";
 import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { ClosedError, PeerError, type PlexoError, UsageError } from "../errors.ts";
-import { arrivedLabel } from "../identity.ts";
-import type { ArrivalNotes, Impulse } from "../impulse.ts";
-import { fieldsOf, notesOf } from "../impulse-fields.ts";
+import { fieldsOf, metadataOf } from "../impulse/metadata-fields.ts";
+import type { ArrivalMetadata, Impulse } from "../impulse.ts";
+import { arrivedLabel } from "../impulse-id.ts";
 import { type AsyncContext, captureContext } from "../io/async-context.ts";
 import type { Neuron } from "../neuron.ts";
+import { decodeTopic } from "../protocol/decode-topic.ts";
 import { EnvelopeReader } from "../protocol/envelope.ts";
-import { frameOf } from "../protocol/questions/call-mark.ts";
+import { frameOf } from "../protocol/requests/call-mark.ts";
 import { Span } from "../protocol/span.ts";
-import { decodeTopic } from "../protocol/topic-text.ts";
 import { type Patience, type QueueOptions, queueOptionTable } from "../queue.ts";
 import { topicBytesMax } from "../topic.ts";
-import { Departures } from "../waiting/departures.ts";
+import { DrainCounter } from "../waiting/drain-counter.ts";
 import { isThenable } from "../waiting/thenable.ts";
 import type { Wait } from "../waiting/wait.ts";
 import { controlTopic, MessageControl } from "./control/message-control.ts";
@@ -82,13 +82,13 @@ const queueBytesMax = 64 * 1024 * 1024;
 export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   readonly #medium: Medium;
   readonly #outbox: Outbox<EnvelopeSynapse>;
-  readonly #talk: MessageControl;
+  readonly #control: MessageControl;
   readonly #envelope = new EnvelopeReader();
   /** True until `send` has finished. Messages that `send` itself transmits are queued too. */
   #isBusy = false;
   /** The synapse of the message whose `send` promise is pending. */
   #sending: EnvelopeSynapse | undefined;
-  readonly #sent = new Departures();
+  readonly #sent = new DrainCounter();
   /** The async contexts in which the queued messages were transmitted. */
   readonly #contexts = new WeakMap<Impulse, AsyncContext>();
   #isFlushing = false;
@@ -109,7 +109,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
     const carrier = this.#carrier();
     this.#outbox.connect(carrier);
-    this.#talk = new MessageControl(this, {
+    this.#control = new MessageControl(this, {
       host: this.carrierHost,
       carrier,
       messages: this.#outbox,
@@ -128,41 +128,42 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     if (this.#isShut) return undefined;
     // Never throw here: the input is untrusted, and the caller is an event listener of the channel.
     if (!(message instanceof Uint8Array)) {
-      this.#refuse(wrongArgument("the message given to receive", message, "a Uint8Array"));
+      this.#dropMalformed(wrongArgument("the message given to receive", message, "a Uint8Array"));
       return undefined;
     }
     // An array whose buffer was transferred to another thread is also empty.
     if (message.length === 0) {
-      this.#refuse(new PeerError("the message is empty"));
+      this.#dropMalformed(new PeerError("the message is empty"));
       return undefined;
     }
     let topic: string;
-    let notes: ArrivalNotes | undefined;
+    let notes: ArrivalMetadata | undefined;
     try {
       topic = this.#read(message);
       const { fields } = this.#envelope;
-      notes = fields && notesOf(fields);
+      notes = fields && metadataOf(fields);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
-      this.#refuse(cause);
+      this.#dropMalformed(cause);
       return undefined;
     }
     const { payload, labelled } = this.#envelope;
     if (topic === controlTopic) {
-      this.#hear(payload);
+      this.#receiveControl(payload);
       return undefined;
     }
-    if (notes?.call !== undefined && this.#takeCall(topic, payload, notes.call)) return undefined;
+    if (notes?.call !== undefined && this.#receiveCall(topic, payload, notes.call))
+      return undefined;
     const label = labelled ? arrivedLabel(this.#envelope) : undefined;
     const wait = this.arrived(topic, payload, label, notes);
-    if (wait !== undefined) void this.#talk.pauseUntil(wait);
+    if (wait !== undefined) void this.#control.pauseUntil(wait);
     return wait;
   }
 
   /**
    * @returns False if the request or reply is addressed to another peer, but has local subscribers.
    */
-  #takeCall(topic: string, payload: Uint8Array, mark: Uint8Array): boolean {
+  #receiveCall(topic: string, payload: Uint8Array, mark: Uint8Array): boolean {
     const heads = this.framesIn(mark);
     for (const head of heads) {
       const [frame, sender] = frameOf(head, payload);
@@ -173,21 +174,21 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   }
 
   /** Passes a peer's control message to the plexus. */
-  #hear(frame: Uint8Array): void {
+  #receiveControl(frame: Uint8Array): void {
     try {
-      const control = this.#talk.read(frame);
+      const control = this.#control.read(frame);
       if (control !== undefined) this.junction?.heard?.(control.message, this, control.from);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
-      this.#refuse(cause);
+      this.#dropMalformed(cause);
     }
   }
 
   protected override get plexusTalk(): Talk {
-    return this.#talk;
+    return this.#control;
   }
 
-  #refuse(cause: PlexoError): void {
+  #dropMalformed(cause: PlexoError): void {
     this.otherCounters.received += 1;
     this.droppedElsewhere("malformed", undefined, cause);
   }
@@ -232,18 +233,18 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
           const send = (): unknown => this.#medium.send(message);
           const sent = context === undefined ? send() : context.runInAsyncScope(send);
           if (isThenable(sent)) {
-            void this.#follow(sent, synapse);
+            void this.#awaitSend(sent, synapse);
             return;
           }
         } catch (cause) {
           synapse.dropped("unsendable", 1, cause);
         }
-        this.#goOn();
+        this.#sendNext();
       },
     };
   }
 
-  async #follow(sent: PromiseLike<unknown>, synapse: EnvelopeSynapse): Promise<void> {
+  async #awaitSend(sent: PromiseLike<unknown>, synapse: EnvelopeSynapse): Promise<void> {
     this.#sending = synapse;
     try {
       await sent;
@@ -253,21 +254,21 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     }
     this.#sending = undefined;
     this.#sent.left(1, 0);
-    this.#goOn();
+    this.#sendNext();
   }
 
   /** Continues with the queued messages after `send` has finished. */
-  #goOn(): void {
+  #sendNext(): void {
     this.#isBusy = false;
     // The running loop in `flush` sends the next message. Recursing would overflow the stack.
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     try {
       do {
-        this.#talk.outbox.flush();
+        this.#control.outbox.flush();
         this.#outbox.flush();
         // `send` itself may have queued control messages.
-      } while (!this.#isBusy && (!this.#talk.outbox.isEmpty || this.#talk.outbox.hasFrames));
+      } while (!this.#isBusy && (!this.#control.outbox.isEmpty || this.#control.outbox.hasFrames));
     } finally {
       this.#isFlushing = false;
     }
@@ -293,12 +294,12 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   protected override async shut(endsMs: number): Promise<void> {
     await closeWithin(endsMs, async (lingerOver) => {
       await Promise.race([this.#allSent(), lingerOver]);
-      this.#talk.outbox.close();
+      this.#control.outbox.close();
       this.#outbox.close(new ClosedError("the ganglion was closed while the message waited"));
       this.#isShut = true;
       this.#sending?.dropped("unconfirmed");
       this.#sending = undefined;
-      this.#sent.giveUp(
+      this.#sent.rejectAll(
         new ClosedError("the ganglion was closed while the message was being sent"),
       );
       await Promise.race([this.#medium.close?.(), lingerOver]);
@@ -307,7 +308,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
 
   async #allSent(): Promise<void> {
     await this.#outbox.empty();
-    await this.#talk.outbox.empty();
+    await this.#control.outbox.empty();
     await this.flushed(undefined);
     // Call frames are queued only while `send` is busy.
     while (this.#sending !== undefined) await this.#sent.wait(1);

@@ -1,6 +1,6 @@
 /** The filters that decide which neurons a ganglion accepts. */
 
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import type { OptionTable } from "../checks/options.ts";
 import type { Codec } from "../codec/codec.ts";
 import { type Neuron, topicOf } from "../neuron.ts";

@@ -1,6 +1,6 @@
 /** The `Ganglion` interface, which every transport implements, and its interfaces to a plexus. */
 
-import { hasFunctions, wrongArgument } from "../checks/given.ts";
+import { hasFunctions, wrongArgument } from "../checks/arguments.ts";
 import type { Impulse } from "../impulse.ts";
 import type { Incident, IncidentListener } from "../incident.ts";
 import type { Neuron } from "../neuron.ts";
@@ -11,7 +11,7 @@ import type { Counts, Stats } from "../stats.ts";
 import type { Subscription } from "../subscription.ts";
 import type { TopicPattern } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
-import type { Requests } from "./requests.ts";
+import type { Requests } from "./native-requests.ts";
 import type { Talk } from "./talk.ts";
 
 /** Options of `transmit`. */

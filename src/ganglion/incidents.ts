@@ -3,22 +3,24 @@ import {
   failureIncident,
   type Incident,
   type IncidentListener,
-  reportUnheard,
+  reportUnhandled,
   withSimilarTopic,
 } from "../incident.ts";
 import { Registration, type Subscription } from "../subscription.ts";
 import { callSafely } from "../waiting/call-safely.ts";
 import type { Junction } from "./ganglion.ts";
-import { IncidentRation } from "./incident-ration.ts";
+import { IncidentRateLimiter } from "./incident-rate-limiter.ts";
 
 export class Incidents {
   /** Summarizes incidents that a peer or a reactant causes repeatedly. */
-  readonly ration: IncidentRation = new IncidentRation((incident) => this.passOn(incident, false));
+  readonly rateLimiter: IncidentRateLimiter = new IncidentRateLimiter((incident) =>
+    this.dispatch(incident, false),
+  );
   readonly #reporter = new IncidentReporter();
   readonly #junction: () => Junction | undefined;
   readonly #wanted: () => Iterable<string>;
   /** Receives all incidents, but does not count as a listener. */
-  noted: ((incident: Incident) => void) | undefined;
+  observer: ((incident: Incident) => void) | undefined;
 
   /**
    * @param junction Returns the enclosing plexus, if any.
@@ -38,28 +40,28 @@ export class Incidents {
    * has its own caller.
    */
   report(incident: Incident): void {
-    if (incident.kind === "transmit-failed") this.passOn(incident, false);
-    else this.ration.take(incident);
+    if (incident.kind === "transmit-failed") this.dispatch(incident, false);
+    else this.rateLimiter.report(incident);
   }
 
   /**
    * Notifies the listeners of this ganglion and of its plexus. Without any, reports to the process.
    * @param isHandled True if a listener has already received the incident.
    */
-  passOn(reported: Incident, isHandled: boolean): void {
+  dispatch(reported: Incident, isHandled: boolean): void {
     // The outermost plexus knows the most subscriptions.
     const isOutermost = this.#junction() === undefined;
     const incident = isOutermost ? withSimilarTopic(reported, this.#wanted) : reported;
-    this.noted?.(incident);
+    this.observer?.(incident);
     const isHandledHere = this.#reporter.notify(incident) || isHandled;
     const junction = this.#junction();
     if (junction !== undefined) junction.passOn(incident, isHandledHere);
-    else if (!isHandledHere) reportUnheard(incident);
+    else if (!isHandledHere) reportUnhandled(incident);
   }
 
   /** Reports the pending summaries, and removes all listeners. */
   end(): void {
-    this.ration.end();
+    this.rateLimiter.end();
     this.#reporter.end();
   }
 }
@@ -113,7 +115,7 @@ function notifySafely(listener: IncidentListener, incident: Incident): void {
     () => listener(incident),
     (cause) => {
       const what = `a listener for incidents failed on "${incident.message}"`;
-      reportUnheard(failureIncident("reactant-failed", what, cause));
+      reportUnhandled(failureIncident("reactant-failed", what, cause));
     },
   );
 }

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { unfitText } from "../../test/support/counting-codec.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
-import { incidentsOf, makeGate, microtasks, outcomeOf } from "../../test/support/notebook.ts";
+import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import type { Codec } from "../codec/codec.ts";
 import { ClosedError, TransportError, UsageError } from "../errors.ts";
 import type { Incident } from "../incident.ts";
@@ -102,7 +102,7 @@ describe("a reactant that subscribes or unsubscribes while it is called", () => 
   });
 
   test("ends its own subscription, and is not called for waiting messages", async () => {
-    const gate = makeGate();
+    const gate = makeLatch();
     const got: string[] = [];
     const subscription = ganglion.react(text, async (each) => {
       got.push(each);
@@ -192,7 +192,7 @@ describe("transmitting from a reactant", () => {
 describe("the promise of transmit", () => {
   test("waits 10 s for a place in a full queue, unless told otherwise", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-    ganglion.react(text, () => makeGate().opened, { queue: { limit: 1 } });
+    ganglion.react(text, () => makeLatch().opened, { queue: { limit: 1 } });
     for (const each of ["0", "1"]) await ganglion.transmit(text, each);
     const waits = ganglion.transmit(text, "2");
     await vi.advanceTimersByTimeAsync(9_999);
@@ -210,7 +210,7 @@ describe("the promise of transmit", () => {
     const unhandled = vi.fn();
     process.on("unhandledRejection", unhandled);
     const queue = { limit: 1, policy: "error" } as const;
-    ganglion.react(text, () => makeGate().opened, { queue });
+    ganglion.react(text, () => makeLatch().opened, { queue });
     for (const each of ["running", "queued", "refused"]) void ganglion.transmit(text, each);
     void ganglion.transmit(new Date());
     void ganglion.transmitRaw("no topic", new Uint8Array());
@@ -234,7 +234,7 @@ describe("the promise of transmit", () => {
   test("rejects if one reactant refuses the message, which the others still get", async () => {
     const got: string[] = [];
     const queue = { limit: 1, policy: "error" } as const;
-    ganglion.react(text, () => makeGate().opened, { queue });
+    ganglion.react(text, () => makeLatch().opened, { queue });
     ganglion.react(text, (each) => void got.push(each));
     for (const each of ["a", "b"]) await ganglion.transmit(text, each);
     await expect(ganglion.transmit(text, "c")).rejects.toThrow(TransportError);
@@ -319,7 +319,7 @@ describe("readiness in the process", () => {
 
 describe("stats in the process", () => {
   test("count a message that waits once, also for a reactant to several topics", async () => {
-    ganglion.reactRaw("dev.>", () => makeGate().opened);
+    ganglion.reactRaw("dev.>", () => makeLatch().opened);
     await ganglion.transmit(text, "running");
     await ganglion.transmit(text, "waits");
     await ganglion.transmit(answer, "waits");
@@ -339,7 +339,7 @@ describe("stats in the process", () => {
 describe("incidents", () => {
   test("that a listener causes by transmitting do not repeat for ever", async () => {
     const queue = { limit: 1, policy: "drop-newest" } as const;
-    ganglion.react(text, () => makeGate().opened, { queue });
+    ganglion.react(text, () => makeLatch().opened, { queue });
     let told = 0;
     ganglion.on("incident", () => {
       told += 1;

@@ -6,7 +6,7 @@ import type { Neuron } from "../neuron.ts";
 import type { Patience } from "../queue.ts";
 import { Synapse } from "../synapse.ts";
 import type { TopicPattern } from "../topic.ts";
-import { both, type Wait } from "../waiting/wait.ts";
+import { joinWaits, type Wait } from "../waiting/wait.ts";
 import { GanglionBase } from "./base.ts";
 import type { Junction } from "./ganglion.ts";
 import { type GanglionOptions, ganglionOptionTable } from "./options.ts";
@@ -32,7 +32,7 @@ export class InprocGanglion extends GanglionBase<Synapse> {
     else if (this.junction === undefined) synapse.dropped("unclaimed");
     // Forward first, so that messages transmitted by local reactants cannot overtake this one.
     const forwarded = this.junction?.arrive(impulse, this, patience);
-    return both(synapse.transduce(impulse, patience), forwarded);
+    return joinWaits(synapse.transduce(impulse, patience), forwarded);
   }
 
   override transduce(impulse: Impulse, patience?: Patience): Wait {

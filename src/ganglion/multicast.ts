@@ -48,24 +48,25 @@ const portDefault = 5560;
  * when the node has joined the control groups, and rejects if the operating system refuses.
  */
 export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
-  readonly #control: ControlPlane;
-  readonly #troubles = new IncidentReporter(this, this.otherCounters, this.incidents.ration);
-  readonly #uplink: NodeSockets;
+  readonly #controlPlane: ControlPlane;
+  readonly #reporter = new IncidentReporter(this, this.otherCounters, this.incidents.rateLimiter);
+  readonly #sockets: NodeSockets;
   readonly #loopbackCheck: LoopbackCheck;
-  readonly #unheard = new NoSubscriberCheck(
+  readonly #noSubscriberCheck = new NoSubscriberCheck(
     (topic) =>
       // Legacy peers do not announce their subscriptions.
-      this.#control.hasLegacyPeers || (this.junction?.isHeard(topic) ?? this.receivers(topic) > 0),
+      this.#controlPlane.hasLegacyPeers ||
+      (this.junction?.isHeard(topic) ?? this.receivers(topic) > 0),
     (topic) => this.tellNobodyListens(topic),
   );
-  readonly #traffic: MulticastDataPlane;
-  readonly #talk: MulticastControlCarrier;
+  readonly #dataPlane: MulticastDataPlane;
+  readonly #controlCarrier: MulticastControlCarrier;
   readonly #patterns = new Set<TopicPattern>();
   readonly #peerListeners = new Set<() => void>();
   #isOpen = false;
   #isReferenced = true;
   /** True once shutdown has reached the point where no further type may be used. */
-  #isShutting = false;
+  #isShuttingDown = false;
 
   /** @throws {UsageError} if an option is invalid. */
   constructor(options: MulticastOptions = {}) {
@@ -73,36 +74,36 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     const { network = networkDefault, port = portDefault } = options;
     super(options, `multicast://${network}:${port}`);
     const space = new AddressSpace(network);
-    this.#control = new ControlPlane(space, options.heartbeatIntervalMs, {
+    this.#controlPlane = new ControlPlane(space, options.heartbeatIntervalMs, {
       route: (route) => this.#route(route),
       recorded: ({ typeName }) => this.#recorded(typeName),
       changed: (topics) => this.#changed(topics),
-      incident: (incident) => this.#troubles.disagreed(incident),
-      malformed: (cause) => this.#troubles.malformed(cause),
-      misplaced: (cause) => this.#troubles.misplaced(cause),
-      refused: (reason) => this.#troubles.refused(reason),
-      failed: (cause) => this.#troubles.failed(cause),
+      incident: (incident) => this.#reporter.disagreed(incident),
+      malformed: (cause) => this.#reporter.malformed(cause),
+      misplaced: (cause) => this.#reporter.misplaced(cause),
+      refused: (reason) => this.#reporter.refused(reason),
+      failed: (cause) => this.#reporter.failed(cause),
       watches: () => this.junction?.watches !== undefined,
     });
-    this.#uplink = new NodeSockets(epgmOptionsOf(options, network, port), {
+    this.#sockets = new NodeSockets(epgmOptionsOf(options, network, port), {
       rejoin: () => this.#rejoin(),
-      interfaceChanged: (cause) => this.#troubles.interfaceChanged(cause),
-      loopbackOnly: (others) => this.#troubles.loopbackOnly(others),
-      failed: (cause) => this.#troubles.failed(cause),
+      interfaceChanged: (cause) => this.#reporter.interfaceChanged(cause),
+      loopbackOnly: (others) => this.#reporter.loopbackOnly(others),
+      failed: (cause) => this.#reporter.failed(cause),
     });
-    this.#traffic = new MulticastDataPlane(options, {
+    this.#dataPlane = new MulticastDataPlane(options, {
       space,
-      control: this.#control,
-      sockets: this.#uplink,
-      reporter: this.#troubles,
+      control: this.#controlPlane,
+      sockets: this.#sockets,
+      reporter: this.#reporter,
       deliver: (...arrived) => this.arrivedAt(...arrived),
     });
-    this.#talk = new MulticastControlCarrier({
+    this.#controlCarrier = new MulticastControlCarrier({
       space,
-      control: this.#control,
-      sockets: this.#uplink,
-      reporter: this.#troubles,
-      messageBytesMax: this.#traffic.messageBytesMax,
+      control: this.#controlPlane,
+      sockets: this.#sockets,
+      reporter: this.#reporter,
+      messageBytesMax: this.#dataPlane.messageBytesMax,
       groupKey: options.groupKey,
       host: this.carrierHost,
       willSend: (synapse) => this.#willSend(synapse),
@@ -110,18 +111,18 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       changed: () => this.junction?.talkersChanged?.(this),
     });
     this.#loopbackCheck = new LoopbackCheck({
-      traffic: () => this.#control.ownTraffic,
+      traffic: () => this.#controlPlane.ownTraffic,
       neverReceived: () => {
-        if (this.interface !== undefined) this.#troubles.noLoopback(this.interface, port, network);
+        if (this.interface !== undefined) this.#reporter.noLoopback(this.interface, port, network);
       },
-      stoppedReceiving: () => this.#uplink.stoppedReceiving(),
+      stoppedReceiving: () => this.#sockets.stoppedReceiving(),
     });
     this.opening.begin(this.#open());
   }
 
   /** @internal The sockets, for tests; undefined until the ganglion has opened. */
   get node(): EpgmNode | undefined {
-    return this.#uplink.node;
+    return this.#sockets.node;
   }
 
   /** @internal True if no message waits for an address, or for room in its channels; for tests. */
@@ -136,12 +137,12 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
 
   /** The other nodes that this node receives heartbeats from. */
   get peers(): readonly MulticastPeer[] {
-    return this.#control.peers;
+    return this.#controlPlane.peers;
   }
 
   /** The group addresses of all types that this node knows. */
   get assignments(): readonly Assignment[] {
-    return this.#control.assignments;
+    return this.#controlPlane.assignments;
   }
 
   /**
@@ -152,9 +153,9 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
    */
   get refusals(): Readonly<Record<string, number>> {
     const elsewhere = this.node?.elsewhereCount ?? 0;
-    const otherGroup = this.#troubles.otherGroupCount;
+    const otherGroup = this.#reporter.otherGroupCount;
     return {
-      ...this.#control.refusals,
+      ...this.#controlPlane.refusals,
       ...(elsewhere > 0 && { elsewhere }),
       ...(otherGroup > 0 && { otherGroup }),
     };
@@ -171,22 +172,22 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   }
 
   async #open(): Promise<void> {
-    const node = await this.#uplink.open();
+    const node = await this.#sockets.open();
     try {
       // Messages transmitted before `close` are still sent.
       if (this.isClosing && this.isDrained) return;
-      void this.#talk.join();
-      await this.#control.open(node);
+      void this.#controlCarrier.join();
+      await this.#controlPlane.open(node);
     } catch (cause) {
-      await this.#talk.close(0);
-      await this.#uplink.close();
+      await this.#controlCarrier.close(0);
+      await this.#sockets.close();
       throw cause;
     }
     this.#isOpen = true;
     this.#nameInterface(node);
-    this.#uplink.checkReach();
+    this.#sockets.checkReach();
     this.#loopbackCheck.begin();
-    for (const pattern of this.#patterns) this.#control.subscribeToPattern(pattern, true);
+    for (const pattern of this.#patterns) this.#controlPlane.subscribeToPattern(pattern, true);
     for (const synapse of this.synapses.values()) this.#update(synapse);
   }
 
@@ -196,13 +197,13 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
 
   /** Rejoins all groups on new sockets, after the network address has changed. */
   async #rejoin(): Promise<void> {
-    const { node } = this.#uplink;
-    if (!this.#isOpen || this.#isShutting || node === undefined) return;
+    const { node } = this.#sockets;
+    if (!this.#isOpen || this.#isShuttingDown || node === undefined) return;
     this.#nameInterface(node);
     // The old sockets are closed in any case, so one failure must not keep the others from joining.
     const joined = await Promise.allSettled([
-      this.#control.open(node),
-      this.#talk.join(),
+      this.#controlPlane.open(node),
+      this.#controlCarrier.join(),
       ...[...this.synapses.values()].map((synapse) => synapse.rejoin()),
     ]);
     for (const each of joined) if (each.status === "rejected") throw each.reason;
@@ -213,15 +214,15 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
 
   /** Reports to the address agreement whether this node sends or subscribes to a topic. */
   #update(synapse: MulticastSynapse): void {
-    if (!this.#isOpen || this.#isShutting) return;
+    if (!this.#isOpen || this.#isShuttingDown) return;
     const { topic, sends } = synapse;
     const listens = this.#listens(synapse);
     if (listens || sends || synapse.isAdapted) {
       synapse.isUsed = true;
-      this.#control.use(topic, { sends, listens });
+      this.#controlPlane.use(topic, { sends, listens });
     } else if (synapse.isUsed) {
       synapse.isUsed = false;
-      this.#control.release(topic);
+      this.#controlPlane.release(topic);
     }
   }
 
@@ -251,8 +252,9 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     if (isWanted) this.#patterns.add(pattern);
     else this.#patterns.delete(pattern);
     if (!this.#isOpen) return;
-    this.#control.subscribeToPattern(pattern, isWanted);
-    if (wanted) for (const { topic } of this.#control.assignments) this.#obtainByPattern(topic);
+    this.#controlPlane.subscribeToPattern(pattern, isWanted);
+    if (wanted)
+      for (const { topic } of this.#controlPlane.assignments) this.#obtainByPattern(topic);
   }
 
   /** True if a local reactant, or the plexus, wants the pattern. */
@@ -278,7 +280,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   // Control messages.
 
   protected override get plexusTalk(): Talk {
-    return this.#talk;
+    return this.#controlCarrier;
   }
 
   // Addresses.
@@ -291,13 +293,13 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   // Sending.
 
   protected override makeWireSynapse(topic: string, neuron: Neuron | undefined): MulticastSynapse {
-    const synapse = new MulticastSynapse(topic, neuron, this, this.#traffic);
+    const synapse = new MulticastSynapse(topic, neuron, this, this.#dataPlane);
     if (!this.#isReferenced) synapse.unref();
     return synapse;
   }
 
   protected override checkSize(synapse: MulticastSynapse, byteCount: number): void {
-    this.#traffic.checkSize(synapse, byteCount);
+    this.#dataPlane.checkSize(synapse, byteCount);
   }
 
   protected override offer(
@@ -308,7 +310,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     // Check for subscribers only here: callers of `ready` already know, bridges need not know, and
     // a kept value is also meant for late subscribers.
     const isMeantForNow = impulse.source === undefined && synapse.neuron?.isKept !== true;
-    if (!synapse.sends && isMeantForNow) this.#unheard.sent(synapse.topic);
+    if (!synapse.sends && isMeantForNow) this.#noSubscriberCheck.sent(synapse.topic);
     this.#willSend(synapse);
     return synapse.offer(impulse, patience);
   }
@@ -339,7 +341,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       options.signal?.throwIfAborted();
       this.checkOpen();
       this.opening.check();
-      return this.#control.hasRecord(topic);
+      return this.#controlPlane.hasRecord(topic);
     };
     try {
       await unlessAborted(this.untilReady(hasAddress, timeout, topic), options.signal);
@@ -353,15 +355,15 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   }
 
   protected override receivers(topic: string): number {
-    return this.#control.receiverCount(topic);
+    return this.#controlPlane.receiverCount(topic);
   }
 
   protected override watchers(topic: string): number {
-    return this.#control.watcherCount(topic);
+    return this.#controlPlane.watcherCount(topic);
   }
 
   protected override wantedByPeers(): Iterable<TopicPattern> {
-    return this.#control.subscribedTopics;
+    return this.#controlPlane.subscribedTopics;
   }
 
   protected override isReady(topic: string, receivers: number = 1 + this.watchers(topic)): boolean {
@@ -371,14 +373,14 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#willSend(synapse);
     if (!synapse.hasOutgoing || this.receivers(topic) < receivers) return false;
     // While the type moves, a new subscriber does not receive on the old address.
-    return receivers === 0 || synapse.sendsOn(this.#control.addressOf(topic));
+    return receivers === 0 || synapse.sendsOn(this.#controlPlane.addressOf(topic));
   }
 
   protected override inEffect(target: TopicPattern): Promise<void> {
     const isInEffect = (): boolean => {
       if (this.isClosing) return true;
       this.opening.check();
-      if (!this.#isOpen || !this.#control.hasAnnouncedSubscription(target)) return false;
+      if (!this.#isOpen || !this.#controlPlane.hasAnnouncedSubscription(target)) return false;
       return this.synapses
         .matching(target)
         .every((each) => each.hasIncoming || !this.#listens(each));
@@ -387,13 +389,13 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   }
 
   override stats(): Stats {
-    for (const synapse of this.synapses.values()) this.#traffic.countDepth(synapse);
+    for (const synapse of this.synapses.values()) this.#dataPlane.countDepth(synapse);
     return super.stats();
   }
 
   override statsOf(target: Neuron | string): Counts {
     const synapse = this.synapses.find(topicOf(target, "the target given to statsOf"));
-    if (synapse !== undefined) this.#traffic.countDepth(synapse);
+    if (synapse !== undefined) this.#dataPlane.countDepth(synapse);
     return super.statsOf(target);
   }
 
@@ -401,12 +403,12 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
    * Adapts to changes among the nodes, and wakes the callers that wait for `topics` (default: all).
    */
   #changed(topics?: readonly string[]): void {
-    this.#traffic.adaptToNodes(this.synapses.values());
-    this.#talk.refresh();
+    this.#dataPlane.adaptToNodes(this.synapses.values());
+    this.#controlCarrier.refresh();
     if (topics === undefined) this.readinessChanged();
     else for (const topic of topics) this.readinessChanged(topic);
     for (const watcher of this.#peerListeners) {
-      callSafely(watcher, (cause) => this.#troubles.watcherFailed(cause));
+      callSafely(watcher, (cause) => this.#reporter.watcherFailed(cause));
     }
   }
 
@@ -415,37 +417,37 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     const synapses = [...this.synapses.values()];
     const flushes = synapses.map((synapse) => synapse.flushed(signal));
     await this.opening.unlessFailed(Promise.all(flushes));
-    if (synapses.some(({ hasOutgoing }) => hasOutgoing)) this.#uplink.checkAddress();
+    if (synapses.some(({ hasOutgoing }) => hasOutgoing)) this.#sockets.checkAddress();
   }
 
   protected override async shut(endsMs: number): Promise<void> {
-    this.#troubles.closing();
-    await this.opening.over();
+    this.#reporter.closing();
+    await this.opening.settled();
     const drained = this.untilReady(() => !this.#isOpen || this.isDrained);
     await closeWithin(endsMs, (lingerOver) => Promise.race([drained, lingerOver]));
-    this.#isShutting = true;
+    this.#isShuttingDown = true;
     this.#loopbackCheck.end();
-    this.#unheard.end();
+    this.#noSubscriberCheck.end();
     const lingerMs = Math.max(0, endsMs - systemClock.nowMs());
     const why = new ClosedError(`${this.name} was closed while the message waited to be sent`);
     const synapses = [...this.synapses.values()];
     await Promise.all([
-      this.#talk.close(lingerMs),
+      this.#controlCarrier.close(lingerMs),
       ...synapses.map((synapse) => synapse.close(lingerMs, why)),
     ]);
     // Send the close notice last, so that peers get all messages before they see this node leave.
-    await this.#control.close(Math.max(0, endsMs - systemClock.nowMs()));
-    this.#traffic.close();
-    await this.#uplink.close();
+    await this.#controlPlane.close(Math.max(0, endsMs - systemClock.nowMs()));
+    this.#dataPlane.close();
+    await this.#sockets.close();
   }
 
   override ref(): void {
     this.#isReferenced = true;
-    for (const each of [this.#control, this.#uplink, ...this.synapses.values()]) each.ref();
+    for (const each of [this.#controlPlane, this.#sockets, ...this.synapses.values()]) each.ref();
   }
 
   override unref(): void {
     this.#isReferenced = false;
-    for (const each of [this.#control, this.#uplink, ...this.synapses.values()]) each.unref();
+    for (const each of [this.#controlPlane, this.#sockets, ...this.synapses.values()]) each.unref();
   }
 }

@@ -16,10 +16,11 @@ import { type DropReason, dropIncident, failureIncident } from "../incident.ts";
 import { BackOff } from "../io/back-off.ts";
 import type { Neuron } from "../neuron.ts";
 import type { Patience } from "../queue.ts";
-import { because } from "../text/cause.ts";
+import { because } from "../text/failure-reason.ts";
 import { checkTopicPart, type TopicPattern } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
 import { closeWithin } from "./linger.ts";
+import type { Requests } from "./native-requests.ts";
 import type { NatsArrival } from "./nats/arrival.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
@@ -38,7 +39,6 @@ import { completeStreamOptions } from "./nats/stream/options.ts";
 import { StreamDataPlane } from "./nats/stream-data-plane.ts";
 import { isControlSubject, isDiscoverySubject, Subjects } from "./nats/subjects.ts";
 import { NatsSynapse } from "./nats/synapse.ts";
-import type { Requests } from "./requests.ts";
 import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
 import { Outbox } from "./wire/outbox.ts";
@@ -66,27 +66,27 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly backlogBytesMax: number | undefined;
   readonly #subjects: Subjects;
   readonly #link: NatsLink;
-  readonly #traffic: DataPlane;
+  readonly #dataPlane: DataPlane;
   readonly #outbox: Outbox<NatsSynapse>;
   readonly #traces: OutgoingTraces;
-  readonly #talk: NatsControlCarrier;
+  readonly #control: NatsControlCarrier;
   readonly #calls: NatsCallCarrier;
   readonly #replies: ReplyInbox;
   readonly #hasStream: boolean;
   readonly #waitsForServer: boolean;
   /** These two settle the opening once it is clear whether the connection is usable. */
-  #isOfUse = (): void => {};
-  #isUseless = (_cause: unknown): void => {};
+  #resolveUsable = (): void => {};
+  #rejectUsable = (_cause: unknown): void => {};
   #isOpen = false;
   /** True after the first connection, or the first failed attempt. */
-  #hasTried = false;
+  #hasAttempted = false;
   /** Counts attempts to set up a connection. Only the result of the latest attempt is used. */
-  #tryCount = 0;
+  #attemptCount = 0;
   readonly #backOff: BackOff;
   /** The wait for subscriptions to take effect, shared by callers in the same microtask. */
   #inEffect: Promise<void> | undefined;
   /** The subjects whose permission violations were already reported on this connection. */
-  readonly #refusedRequests = new Set<string>();
+  readonly #deniedSubjects = new Set<string>();
 
   /** @throws {UsageError} if an option is invalid. */
   constructor(options: NatsOptions = {}) {
@@ -107,20 +107,20 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       connected: () => void this.#connected(),
       disconnected: (server, unconfirmedCount) => this.#disconnected(server, unconfirmedCount),
       writable: () => this.#outbox.flush(),
-      refused: (subject, cause) => this.#refused(subject, cause),
+      refused: (subject, cause) => this.#publishDenied(subject, cause),
       failed: (what, cause, subject) => {
         this.#failed(what, cause, subject);
-        this.#tried();
+        this.#attemptFinished();
       },
     });
-    this.#traffic = this.#makeTraffic(options, linkOptions.sendHighWaterBytes);
-    this.#talk = this.#makeTalk();
+    this.#dataPlane = this.#makeDataPlane(options, linkOptions.sendHighWaterBytes);
+    this.#control = this.#makeControl();
     this.#hasStream = options.stream !== undefined;
     this.#replies = new ReplyInbox(this.#link, inboxPrefix);
     this.#calls = new NatsCallCarrier({
       host: this.carrierHost,
       link: this.#link,
-      control: this.#talk,
+      control: this.#control,
       outbox: this.#outbox,
       subjects: this.#subjects,
       traces: this.#traces,
@@ -129,11 +129,11 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       hasGroup: options.group !== undefined,
       frameReceived: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
     });
-    this.#talk.calls = this.#calls;
+    this.#control.calls = this.#calls;
     this.opening.begin(this.#open());
   }
 
-  #makeTraffic({ group, stream, inboxPrefix }: NatsOptions, bytesMax: number): DataPlane {
+  #makeDataPlane({ group, stream, inboxPrefix }: NatsOptions, bytesMax: number): DataPlane {
     const owner: DataPlaneOwner = {
       synapseFor: (topic) => this.#synapseFor(topic),
       called: (topic, payload, notes) => this.#calls.receive(topic, payload, notes),
@@ -163,22 +163,22 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
   }
 
-  #makeTalk(): NatsControlCarrier {
+  #makeControl(): NatsControlCarrier {
     return new NatsControlCarrier(this.#link, this.#subjects, {
-      isOpening: () => !this.#hasTried,
+      isOpening: () => !this.#hasAttempted,
       // Pass the topic: permission to publish on one topic does not extend to others.
       received: (message, peer, topic) => this.junction?.heard?.(message, this, peer, topic),
       malformed: (topic, cause) => this.droppedElsewhere("malformed", topic, cause),
       tooLong: (topic, cause) => {
         this.report({ topic, ganglion: this.name, ...dropIncident("unsendable", 1, cause) });
       },
-      stored: this.#traffic.last && ((topic) => this.#lastOf(topic)),
+      stored: this.#dataPlane.last && ((topic) => this.#lastOf(topic)),
     });
   }
 
   async #lastOf(topic: string): Promise<Impulse | undefined> {
     // If the server does not reply, live publishers still deliver their values.
-    return await this.#traffic.last?.(topic).catch(() => undefined);
+    return await this.#dataPlane.last?.(topic).catch(() => undefined);
   }
 
   /** `HOST:PORT` of the connected server; undefined while disconnected. */
@@ -197,7 +197,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.opening.check();
     await this.#outbox.passed(signal);
     try {
-      await this.#traffic.flushed(signal);
+      await this.#dataPlane.flushed(signal);
     } catch (cause) {
       if (cause instanceof ClosedError) throw cause;
       throw new TransportError(because(`the connection of ${this.name} broke`, cause), { cause });
@@ -208,8 +208,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     try {
       const library = loadNats();
       const usable = new Promise<void>((resolve, reject) => {
-        this.#isOfUse = resolve;
-        this.#isUseless = reject;
+        this.#resolveUsable = resolve;
+        this.#rejectUsable = reject;
       });
       await Promise.all([this.#link.open(library), usable]);
     } catch (cause) {
@@ -217,7 +217,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       await this.#link.close(Promise.resolve());
       // Close the outbox last: it accepts messages until then. "as": only errors are thrown here.
       this.#outbox.close(cause as Error);
-      this.#tried();
+      this.#attemptFinished();
       throw cause;
     }
   }
@@ -227,52 +227,52 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   async #connected(): Promise<void> {
     const { connection } = this.#link;
     if (connection === undefined) return;
-    this.#tryCount += 1;
-    const attempt = this.#tryCount;
+    this.#attemptCount += 1;
+    const attempt = this.#attemptCount;
     try {
-      await this.#traffic.connected(connection);
+      await this.#dataPlane.connected(connection);
     } catch (cause) {
-      if (attempt === this.#tryCount) await this.#tryLater(cause);
+      if (attempt === this.#attemptCount) await this.#retryLater(cause);
       return;
     }
-    if (attempt !== this.#tryCount) return;
+    if (attempt !== this.#attemptCount) return;
     this.#backOff.worked(Number.POSITIVE_INFINITY);
     this.#isOpen = true;
-    this.#isOfUse();
+    this.#resolveUsable();
     if (!this.#link.isConnected) return;
     this.#outbox.connect(this);
     this.readinessChanged();
-    this.#hasTried = true;
+    this.#hasAttempted = true;
     this.junction?.talkersChanged?.(this);
   }
 
   /** Retries after a pause if the connection is not usable yet. Otherwise opening fails. */
-  async #tryLater(cause: unknown): Promise<void> {
+  async #retryLater(cause: unknown): Promise<void> {
     // JetStream may start later than its server.
     const mayRecover = this.#waitsForServer && classifyError(cause).isTransient;
     if (this.isClosing || !(this.#isOpen || mayRecover)) {
-      this.#isUseless(cause);
+      this.#rejectUsable(cause);
       return;
     }
     // If disconnected, the next connection starts its own attempt.
     if (!this.#link.isConnected) return;
     this.#failed("the connection is not usable yet", cause);
-    const attempt = this.#tryCount;
+    const attempt = this.#attemptCount;
     await this.#link.pause(this.#backOff.next());
-    if (attempt === this.#tryCount && this.#link.isConnected) void this.#connected();
+    if (attempt === this.#attemptCount && this.#link.isConnected) void this.#connected();
   }
 
   /** Records that a connection attempt has finished. */
-  #tried(): void {
-    if (this.#hasTried) return;
-    this.#hasTried = true;
+  #attemptFinished(): void {
+    if (this.#hasAttempted) return;
+    this.#hasAttempted = true;
     this.junction?.talkersChanged?.(this);
   }
 
   #disconnected(server: string, unconfirmedCount: number): void {
     this.#outbox.connect(undefined);
-    this.#refusedRequests.clear();
-    this.#talk.disconnected();
+    this.#deniedSubjects.clear();
+    this.#control.disconnected();
     this.#replies.disconnected();
     this.readinessChanged();
     const lost = `the connection to the NATS server at ${server} was lost`;
@@ -302,9 +302,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   protected override checkSize(synapse: NatsSynapse, byteCount: number): void {
-    const bytesMax = this.#link.messageBytesMax - this.#traffic.headerByteCount(synapse);
+    const bytesMax = this.#link.messageBytesMax - this.#dataPlane.headerByteCount(synapse);
     if (byteCount <= bytesMax) {
-      this.#traffic.checkSize?.(synapse, byteCount);
+      this.#dataPlane.checkSize?.(synapse, byteCount);
       return;
     }
     const { topic } = synapse;
@@ -326,7 +326,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** @internal For its outbox. */
   get isWritable(): boolean {
-    return this.#traffic.isWritable;
+    return this.#dataPlane.isWritable;
   }
 
   /** @internal For its outbox. */
@@ -340,7 +340,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       return;
     }
     const marks = this.#traces.marksOf(impulse);
-    const byteCount = length + this.#traffic.headerByteCount(synapse) + marksByteCount(marks);
+    const byteCount = length + this.#dataPlane.headerByteCount(synapse) + marksByteCount(marks);
     // Omit optional headers that do not fit, so that the message can still be sent.
     const hasRoom = byteCount <= this.#link.messageBytesMax;
     // Without its call mark, every responder would execute the copy of a request.
@@ -349,19 +349,19 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       return;
     }
     const reply = this.#replies.subjectFor(synapse.topic, impulse.label);
-    this.#traffic.publish(synapse, impulse, hasRoom ? marks : undefined, reply);
+    this.#dataPlane.publish(synapse, impulse, hasRoom ? marks : undefined, reply);
   }
 
   /** Handles a permission violation for publishing to the subject. */
-  #refused(subject: string, cause: Error): void {
-    if (this.#traffic.refused(subject, cause) || isDiscoverySubject(subject)) return;
+  #publishDenied(subject: string, cause: Error): void {
+    if (this.#dataPlane.refused(subject, cause) || isDiscoverySubject(subject)) return;
     if (isControlSubject(subject)) {
-      this.#talk.refused(subject);
+      this.#control.refused(subject);
       return;
     }
     const topic = this.#subjects.topicIn(subject);
     const synapse = topic === undefined ? undefined : this.synapses.find(topic);
-    if (synapse === undefined) this.#refusedRequest(subject, cause);
+    if (synapse === undefined) this.#reportDenied(subject, cause);
     else synapse.dropped("refused", 1, cause);
   }
 
@@ -369,62 +369,62 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
    * Reports a permission violation for an internal JetStream message, such as an ack, for which no
    * caller awaits a reply.
    */
-  #refusedRequest(subject: string, cause: Error): void {
+  #reportDenied(subject: string, cause: Error): void {
     // Each ack has its own subject, so report only the first.
     const [target = subject] = /^\$JS\.ACK\./.exec(subject) ?? [];
-    if (this.#refusedRequests.has(target)) return;
-    if (this.#refusedRequests.size === deniedSubjectsMax) this.#refusedRequests.clear();
-    this.#refusedRequests.add(target);
+    if (this.#deniedSubjects.has(target)) return;
+    if (this.#deniedSubjects.size === deniedSubjectsMax) this.#deniedSubjects.clear();
+    this.#deniedSubjects.add(target);
     this.#failed(`the NATS server does not let this client publish to ${subject}`, cause);
   }
 
   // Control messages.
 
   protected override get plexusTalk(): Talk {
-    return this.#talk;
+    return this.#control;
   }
 
   protected override get requests(): Requests | undefined {
     const parts = { link: this.#link, subjects: this.#subjects, replies: this.#replies };
-    return requestsOf({ ...parts, dataPlane: this.#traffic, hasStream: this.#hasStream });
+    return requestsOf({ ...parts, dataPlane: this.#dataPlane, hasStream: this.#hasStream });
   }
 
   protected override junctionChanged(): void {
     super.junctionChanged();
-    if (this.junction === undefined) this.#talk.leave();
+    if (this.junction === undefined) this.#control.leave();
   }
 
   // Subscriptions.
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {
-    if (wanted) this.#traffic.want(target);
-    else this.#traffic.unwant(target);
+    if (wanted) this.#dataPlane.want(target);
+    else this.#dataPlane.unwant(target);
   }
 
   /** @throws {TransportError} (rejects) if the server does not permit the subscription. */
   protected override async inEffect(target: TopicPattern): Promise<void> {
     this.#inEffect ??= Promise.resolve().then(() => {
       this.#inEffect = undefined;
-      return this.#isToldOrCloses();
+      return this.#untilSubscribedOrClosing();
     });
     await this.#inEffect;
-    const refusal = this.#traffic.refusalOf?.(target);
+    const refusal = this.#dataPlane.refusalOf?.(target);
     if (refusal !== undefined) throw refusal;
   }
 
-  async #isToldOrCloses(): Promise<void> {
+  async #untilSubscribedOrClosing(): Promise<void> {
     const done = new AbortController();
     // Once the client library is closed, it never settles promises that wait for the server.
     const closing = this.untilReady(() => this.isClosing, done.signal);
     try {
-      await Promise.race([this.#isTold(), closing]);
+      await Promise.race([this.#untilSubscribed(), closing]);
     } finally {
       done.abort();
     }
   }
 
   /** Resolves when the server knows all subscriptions. */
-  async #isTold(): Promise<void> {
+  async #untilSubscribed(): Promise<void> {
     while (!this.isClosing) {
       await this.untilReady(() => {
         this.opening.check();
@@ -432,7 +432,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       });
       if (this.isClosing) return;
       try {
-        await this.#traffic.inEffect();
+        await this.#dataPlane.inEffect();
         return;
       } catch {
         // The connection broke. The next connection sends all subscriptions again.
@@ -467,16 +467,16 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   protected override async shut(endsMs: number): Promise<void> {
-    this.#traffic.recall();
+    this.#dataPlane.recall();
     await closeWithin(endsMs, async (lingerOver) => {
       // A ganglion that never had a connection waits for one only if it has messages to send.
       if (this.#isOpen || !this.#outbox.isEmpty) {
-        await Promise.race([this.opening.over(), lingerOver]);
+        await Promise.race([this.opening.settled(), lingerOver]);
         await Promise.race([this.#outbox.empty(), lingerOver]);
       }
       this.#outbox.close(new ClosedError("the ganglion was closed while the message waited"));
-      this.#countUnconfirmed(await this.#traffic.close(lingerOver), "the ganglion was closed");
-      this.#isUseless(new ClosedError("closed before it was open"));
+      this.#countUnconfirmed(await this.#dataPlane.close(lingerOver), "the ganglion was closed");
+      this.#rejectUsable(new ClosedError("closed before it was open"));
       await this.#link.close(lingerOver);
       await Promise.all([...this.synapses.values()].map((synapse) => synapse.close(lingerOver)));
     });

@@ -1,6 +1,6 @@
 /** Opens a transport by its URL, and loads only the code for that scheme. */
-import { wrongArgument } from "../checks/given.ts";
-import { checkSockets } from "../io/sockets.ts";
+import { wrongArgument } from "../checks/arguments.ts";
+import { checkSockets } from "../io/check-sockets.ts";
 import type { Ganglion } from "./ganglion.ts";
 import { openable } from "./openable.ts";
 import { type GanglionUrls, schemeOf, urlError } from "./url.ts";

@@ -37,7 +37,7 @@ export class Opening {
   }
 
   /** Resolves when the ganglion has opened or failed to. Never rejects. */
-  async over(): Promise<void> {
+  async settled(): Promise<void> {
     await this.#opened.catch(() => {});
   }
 
@@ -46,7 +46,7 @@ export class Opening {
    * @throws (rejects) the error with which opening failed, because `sent` would then never settle.
    */
   async unlessFailed(sent: Promise<unknown>): Promise<void> {
-    const opened = this.over().then(() => this.check());
+    const opened = this.settled().then(() => this.check());
     await Promise.race([sent, opened.then(() => sent)]);
   }
 

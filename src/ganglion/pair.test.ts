@@ -14,7 +14,7 @@ import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 import { Plexus } from "../plexus.ts";
 import { turn, until } from "../testing/until.ts";
-import { makeGate } from "../waiting/gate.ts";
+import { makeLatch } from "../waiting/latch.ts";
 import { PairGanglion, type PairOptions } from "./pair.ts";
 
 const loopback = { host: "127.0.0.1", port: 0 };
@@ -206,7 +206,7 @@ describe("the fate of messages", () => {
 
   test("messages that wait because a peer is slow go to the next one when it closes", async () => {
     needs("Unix-domain sockets");
-    const gate = makeGate();
+    const gate = makeLatch();
     const got = { slow: 0, next: 0 };
     const folder = new SocketFolder();
     opened.push({ close: () => folder.remove() });

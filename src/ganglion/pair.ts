@@ -9,10 +9,10 @@
 
 import { checkOptions } from "../checks/options.ts";
 import { ClosedError, PeerError, TransportError, UsageError } from "../errors.ts";
-import type { ArrivalNotes, Impulse } from "../impulse.ts";
-import { notesOf } from "../impulse-fields.ts";
+import { metadataOf } from "../impulse/metadata-fields.ts";
+import type { ArrivalMetadata, Impulse } from "../impulse.ts";
 import { pairTakenReason } from "../incident.ts";
-import { formatUrl, type Place, type StreamAddress } from "../io/address.ts";
+import { formatUrl, type PeerAddress, type StreamAddress } from "../io/address.ts";
 import { checkAddress, checkRemoteAddress } from "../io/check-address.ts";
 import type { CloseReason, Connection } from "../io/connection.ts";
 import { Connector, type ConnectorOptions } from "../io/connector.ts";
@@ -23,7 +23,7 @@ import type { Neuron } from "../neuron.ts";
 import type { CompactReader } from "../protocol/compact/reader.ts";
 import { TopicNumbering } from "../protocol/compact/topic.ts";
 import type { EnvelopeReader } from "../protocol/envelope.ts";
-import type { Label } from "../protocol/label.ts";
+import type { Label } from "../protocol/message-id.ts";
 import { Span } from "../protocol/span.ts";
 import type { Patience } from "../queue.ts";
 import type { Wait } from "../waiting/wait.ts";
@@ -62,10 +62,10 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   readonly #outbox: Outbox<PairSynapse>;
   readonly #links = new Set<PairLink>();
   /** Links to peers that only inspect the network. They do not occupy the peer slot. */
-  readonly #lookers = new Set<PairLink>();
-  readonly #seat: PeerSlot;
+  readonly #inspectors = new Set<PairLink>();
+  readonly #slot: PeerSlot;
   readonly #connectionOptions: ConnectorOptions & ListenerOptions;
-  readonly #leftovers = new UndeliveredFrames<WireLink>((link, count) =>
+  readonly #undelivered = new UndeliveredFrames<WireLink>((link, count) =>
     this.countUntaken(link, count),
   );
   readonly #failures = new RepeatedFailureFilter((cause, remote) =>
@@ -112,7 +112,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       replaced: (link) => this.#replaced(link),
       refused: (link, why) => this.#refused(link, why),
     };
-    this.#seat = new PeerSlot(owner, this.silenceMsMax);
+    this.#slot = new PeerSlot(owner, this.silenceMsMax);
     this.opening.begin(connects ? this.#connect() : this.#listen());
   }
 
@@ -126,7 +126,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   /** The peer's address; undefined while no peer is connected. */
   get remote(): string | undefined {
-    return this.#seat.active?.remote;
+    return this.#slot.active?.remote;
   }
 
   #connect(): Promise<void> {
@@ -177,7 +177,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     patience: Patience | undefined,
   ): Wait {
     if (!this.#firstUse.hasBegun) this.#firstUse.begin();
-    const isForLater = synapse.neuron?.isKept === true && this.#reader === undefined;
+    const isForLater = synapse.neuron?.isKept === true && this.#consumer === undefined;
     if (!isForLater) return this.#outbox.offer(synapse, impulse, patience);
     // Do not block the sender: a peer that connects later gets the kept values anyway.
     this.#outbox.offer(synapse, impulse, noWait)?.catch(() => {});
@@ -196,7 +196,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     // Skip this for short messages, because only non-plexo peers need envelopes.
     if (byteCount >= byReferenceBytesMin) synapse.envelopes.checkPayload(byteCount);
     // The peer may have a lower limit.
-    const sizeError = this.#seat.active?.sizeErrorFor(synapse, byteCount);
+    const sizeError = this.#slot.active?.sizeErrorFor(synapse, byteCount);
     if (sizeError !== undefined) throw sizeError;
   }
 
@@ -205,19 +205,19 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   #accept(connection: Connection): PairLink {
     const synapses = new NumberedSynapses<PairSynapse>();
     const link: PairLink = new PairLink(connection, {
-      undelivered: this.#leftovers,
-      admissionRequested: () => this.#knocked(link),
-      ready: () => this.#entered(link),
+      undelivered: this.#undelivered,
+      admissionRequested: () => this.#admissionRequested(link),
+      ready: () => this.#handshakeDone(link),
       writable: () => this.#outbox.flush(),
       arrived: (envelope) => this.#arrived(envelope, link),
       arrivedCompact: (message) =>
         this.#firstUse.hasBegun
           ? this.arrivedNumbered(message, synapses)
-          : this.#arrivedEarly(message, link, message.fields && notesOf(message.fields)),
+          : this.#arrivedEarly(message, link, message.fields && metadataOf(message.fields)),
       numberTopic: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
       malformed: (cause) => this.malformed(cause, link),
       controlReceived: (message) => this.talked(message, link),
-      identityUpdated: () => this.#introduced(link),
+      identityUpdated: () => this.#identityUpdated(link),
       closed: (reason) => this.#closed(link, reason),
     });
     this.#links.add(link);
@@ -227,45 +227,45 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   /** Handles a request for admission. A peer that only inspects the network bypasses the slot. */
-  #knocked(link: PairLink): void {
+  #admissionRequested(link: PairLink): void {
     if (link.isIdentified && !link.consumesMessages) {
-      this.#seat.remove(link);
+      this.#slot.remove(link);
       link.admit();
-    } else this.#seat.request(link);
+    } else this.#slot.request(link);
   }
 
-  #entered(link: PairLink): void {
+  #handshakeDone(link: PairLink): void {
     if (link.consumesMessages || this.#connector !== undefined) {
-      this.#seat.activate(link);
+      this.#slot.activate(link);
       return;
     }
-    this.#lookers.add(link);
+    this.#inspectors.add(link);
     // The link was admitted to the slot before it had identified itself.
-    this.#seat.remove(link);
+    this.#slot.remove(link);
     this.peersChanged();
   }
 
   #connected(link: PairLink): void {
     this.#failures.reset();
     this.#peerNodeId = link.nodeId;
-    this.#outbox.connect(this.#reader);
+    this.#outbox.connect(this.#consumer);
     this.junction?.changed(this);
     this.readinessChanged();
-    this.#triedToConnect();
+    this.#firstAttemptEnded();
   }
 
-  #introduced(link: PairLink): void {
-    if (link !== this.#seat.active) return;
+  #identityUpdated(link: PairLink): void {
+    if (link !== this.#slot.active) return;
     this.#peerNodeId = link.nodeId;
-    this.#outbox.connect(this.#reader);
+    this.#outbox.connect(this.#consumer);
     this.junction?.changed(this);
     this.readinessChanged();
     this.peersChanged();
   }
 
   /** The peer, unless it only inspects the network: messages stay queued for a real consumer. */
-  get #reader(): PairLink | undefined {
-    const { active } = this.#seat;
+  get #consumer(): PairLink | undefined {
+    const { active } = this.#slot;
     return active?.consumesMessages === true ? active : undefined;
   }
 
@@ -280,8 +280,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   protected override talkOwner(): ConnectionControlOwner {
-    const links = (): PairLink[] => (this.#seat.active === undefined ? [] : [this.#seat.active]);
-    const all = (): PairLink[] => [...links(), ...this.#lookers];
+    const links = (): PairLink[] => (this.#slot.active === undefined ? [] : [this.#slot.active]);
+    const all = (): PairLink[] => [...links(), ...this.#inspectors];
     return {
       sources: links,
       links: all,
@@ -293,14 +293,16 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   protected override callsOwner(): ConnectionCallsOwner {
     return {
       linkTo: (peerId) => {
-        const link = [this.#seat.active, ...this.#lookers].find((each) => each?.peerId === peerId);
-        return link && { link, outbox: link === this.#reader ? this.#outbox : undefined };
+        const link = [this.#slot.active, ...this.#inspectors].find(
+          (each) => each?.peerId === peerId,
+        );
+        return link && { link, outbox: link === this.#consumer ? this.#outbox : undefined };
       },
     };
   }
 
   /** The first connection attempt has ended, so callers can stop waiting for the peer. */
-  #triedToConnect(): void {
+  #firstAttemptEnded(): void {
     this.#isConnecting = false;
     this.peersChanged();
   }
@@ -326,15 +328,15 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   #closed(link: PairLink, reason: CloseReason): void {
     this.#links.delete(link);
-    if (this.#lookers.delete(link)) this.peersChanged();
+    if (this.#inspectors.delete(link)) this.peersChanged();
     this.countLost(link);
     if (reason !== undefined) this.#failed(reason, link);
-    this.#seat.remove(link);
+    this.#slot.remove(link);
   }
 
   /** A listener has many peers, so it reports each failure. A connector suppresses repeats. */
-  #failed(cause: NonNullable<CloseReason>, place?: Place): void {
-    if (this.#isConnecting) this.#triedToConnect();
+  #failed(cause: NonNullable<CloseReason>, place?: PeerAddress): void {
+    if (this.#isConnecting) this.#firstAttemptEnded();
     if (this.#connector === undefined) this.listenerFailed(cause, place);
     else this.#failures.report(cause, place);
   }
@@ -354,7 +356,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   async #arrivedEarly(
     message: EnvelopeReader | CompactReader,
     link: PairLink,
-    notes?: ArrivalNotes,
+    notes?: ArrivalMetadata,
   ): Promise<void> {
     const { payload, labelled, originHigh, originLow, sequence, hops } = message;
     // The next message overwrites the reader.
@@ -378,7 +380,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   /** 1 while a peer is connected, otherwise 0. */
   get peerCount(): number {
-    return this.#seat.active === undefined ? 0 : 1;
+    return this.#slot.active === undefined ? 0 : 1;
   }
 
   /**
@@ -392,14 +394,14 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     const sent = this.opening.unlessFailed(this.#outbox.passed(signal));
     const confirmed = sent.then(() => this.#confirmed(signal));
-    await withIdleTimeout(confirmed, () => this.#seat.active, this.silenceMsMax);
+    await withIdleTimeout(confirmed, () => this.#slot.active, this.silenceMsMax);
   }
 
   async #confirmed(signal: AbortSignal | undefined): Promise<void> {
-    const link = this.#seat.active;
+    const link = this.#slot.active;
     await link?.caughtUp(signal);
     // If the link still occupies the slot, the peer has confirmed.
-    if (link === undefined || link === this.#seat.active || link.unconfirmed === 0) return;
+    if (link === undefined || link === this.#slot.active || link.unconfirmed === 0) return;
     const { remote, unconfirmed } = link;
     const what = `before the peer at ${remote} had confirmed ${unconfirmed} messages`;
     if (this.#isShut) throw new ClosedError(`the pair was closed ${what}`);
@@ -409,11 +411,11 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   }
 
   protected override receivers(): number {
-    return this.#reader?.isPeerAccepting === true ? 1 : 0;
+    return this.#consumer?.isPeerAccepting === true ? 1 : 0;
   }
 
   protected override watchers(): number {
-    return this.#seat.active?.isWatcher === true ? this.receivers() : 0;
+    return this.#slot.active?.isWatcher === true ? this.receivers() : 0;
   }
 
   protected override receiversMax(): number {
@@ -427,18 +429,18 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   protected override async shut(endsMs: number): Promise<void> {
     this.#firstUse.begin();
-    await this.opening.over();
+    await this.opening.settled();
     await closeWithin(endsMs, async (lingerOver) => {
       await Promise.race([this.#outbox.empty(), lingerOver]);
       this.#isShut = true;
       this.#outbox.close(new ClosedError("the pair was closed while the message waited"));
       this.#connector?.close();
       const unbound = this.#listener?.close();
-      const peer = this.#seat.active;
+      const peer = this.#slot.active;
       for (const link of this.#links) if (link !== peer) link.destroy();
       await peer?.finish(endsMs, lingerOver);
       await unbound;
-      await this.#leftovers.close(lingerOver);
+      await this.#undelivered.close(lingerOver);
     });
   }
 

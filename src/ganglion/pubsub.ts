@@ -46,10 +46,10 @@ const subscribersMaxDefault = 1_024;
  */
 export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   readonly #publisher: Publisher;
-  readonly #sources: RemotePublishers;
+  readonly #remotePublishers: RemotePublishers;
   readonly #subscribersMax: number;
   /** The link on which the last message arrived. */
-  #speaker: WireLink | undefined;
+  #lastLink: WireLink | undefined;
   #address: StreamAddress | undefined;
 
   /** @throws {UsageError} if an address or an option is invalid, or a peer is listed twice. */
@@ -79,7 +79,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
         subscribersChanged: () => this.readinessChanged(),
         linksChanged: () => this.peersChanged(),
         // The new node may also be one of our publishers, and the next retry may be seconds away.
-        nodeConnected: () => this.#sources.retryNow(),
+        nodeConnected: () => this.#remotePublishers.retryNow(),
         malformed: (cause, link) => this.malformed(cause, link),
         failed: (cause, place) => this.listenerFailed(cause, place),
         controlReceived: (message, link) => this.talked(message, link),
@@ -90,14 +90,14 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       // The limit applies to each frame, so it must also allow the longest topic.
       bodyBytesMax: Math.max(this.messageBytesMax, topicBytesMax),
     });
-    this.#sources = new RemotePublishers(sourceOptions, {
+    this.#remotePublishers = new RemotePublishers(sourceOptions, {
       isItself: (link) => this.isItself(link),
       arrived: (link, topic, payload, id) => {
-        this.#speaker = link;
+        this.#lastLink = link;
         return this.arrivedBytes(topic, payload, id);
       },
       arrivedCompact: (link, message) => {
-        this.#speaker = link;
+        this.#lastLink = link;
         return this.arrivedNumbered(message, link.synapses);
       },
       malformed: (cause, link) => this.malformed(cause, link),
@@ -107,13 +107,13 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       controlReceived: (message, link) => this.talked(message, link),
       changed: () => this.peersChanged(),
     });
-    this.#sources.add(options.peers ?? []);
+    this.#remotePublishers.add(options.peers ?? []);
     this.opening.begin(bind === undefined ? Promise.resolve() : this.#listen(bind));
   }
 
   /** The address of the publisher that sent the last message. */
   get remote(): string | undefined {
-    return this.#speaker?.remote;
+    return this.#lastLink?.remote;
   }
 
   /**
@@ -131,7 +131,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
    */
   addPeer(address: StreamAddress): void {
     this.checkOpen();
-    this.#sources.add([address]);
+    this.#remotePublishers.add([address]);
   }
 
   /**
@@ -144,12 +144,12 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   async removePeer(address: StreamAddress): Promise<void> {
     this.checkOpen();
     const endsMs = systemClock.nowMs() + this.lingerMs;
-    await closeWithin(endsMs, (over) => this.#sources.remove(address, endsMs, over));
+    await closeWithin(endsMs, (over) => this.#remotePublishers.remove(address, endsMs, over));
   }
 
   /** The number of currently connected peers. */
   get peerCount(): number {
-    return this.#sources.connectedCount;
+    return this.#remotePublishers.connectedCount;
   }
 
   /**
@@ -218,24 +218,24 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   // Subscriptions and control messages.
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {
-    if (wanted) this.#sources.want(target);
-    else this.#sources.unwant(target);
+    if (wanted) this.#remotePublishers.want(target);
+    else this.#remotePublishers.unwant(target);
   }
 
   protected override links(): Iterable<WireLink> {
-    return [...this.#publisher.links(), ...this.#sources.allLinks()];
+    return [...this.#publisher.links(), ...this.#remotePublishers.allLinks()];
   }
 
   /** Subscribers request snapshots of kept values from their publishers, which send them back. */
   protected override talkOwner(): ConnectionControlOwner {
-    const links = (): WireLink[] => [...this.#publisher.links(), ...this.#sources.links()];
+    const links = (): WireLink[] => [...this.#publisher.links(), ...this.#remotePublishers.links()];
     const linkTo = (peerId: string): WireLink | undefined => {
       for (const link of this.#publisher.links()) if (link.peerId === peerId) return link;
-      for (const link of this.#sources.links()) if (link.peerId === peerId) return link;
+      for (const link of this.#remotePublishers.links()) if (link.peerId === peerId) return link;
       return undefined;
     };
-    const isOpening = (): boolean => this.#sources.isOpening;
-    return { sources: () => this.#sources.links(), links, linkTo, isOpening };
+    const isOpening = (): boolean => this.#remotePublishers.isOpening;
+    return { sources: () => this.#remotePublishers.links(), links, linkTo, isOpening };
   }
 
   /** Requests and replies may travel in either direction of a connection. */
@@ -244,7 +244,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       linkTo: (peerId) => {
         const subscriber = this.#publisher.subscriberOf(peerId);
         if (subscriber !== undefined) return subscriber;
-        const link = [...this.#sources.links()].find((each) => each.peerId === peerId);
+        const link = [...this.#remotePublishers.links()].find((each) => each.peerId === peerId);
         return link && { link, outbox: undefined };
       },
       publish: (impulse, peers) => this.#publishCopy(impulse, peers),
@@ -264,7 +264,7 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   protected override inEffect(): Promise<void> {
-    return this.#sources.inEffect();
+    return this.#remotePublishers.inEffect();
   }
 
   // Readiness and lifecycle.
@@ -297,22 +297,22 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   protected override async shut(endsMs: number): Promise<void> {
-    await this.opening.over();
+    await this.opening.settled();
     for (const synapse of this.synapses.values()) synapse.reportUnclaimed();
     await closeWithin(endsMs, async (lingerOver) => {
-      const ends = [this.#publisher, this.#sources];
+      const ends = [this.#publisher, this.#remotePublishers];
       await Promise.all(ends.map((end) => end.close(endsMs, lingerOver)));
     });
   }
 
   override ref(): void {
     this.#publisher.ref();
-    this.#sources.ref();
+    this.#remotePublishers.ref();
   }
 
   override unref(): void {
     this.#publisher.unref();
-    this.#sources.unref();
+    this.#remotePublishers.unref();
   }
 }
 

@@ -1,15 +1,15 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { microtasks } from "../../test/support/notebook.ts";
-import { Refusal } from "../waiting/refusal.ts";
+import { TrackedRejection } from "../waiting/tracked-rejection.ts";
 import { RejectionWatcher } from "./rejection-watcher.ts";
 
 const cause = new Error("on purpose");
 
 /** What is told of a refusal once `use` has had it. */
-async function toldAfter(use: (refusal: Refusal) => unknown): Promise<unknown[]> {
+async function toldAfter(use: (refusal: TrackedRejection) => unknown): Promise<unknown[]> {
   const told: unknown[] = [];
   const watch = new RejectionWatcher<string>((...each) => void told.push(each));
-  const refusal = new Refusal(cause);
+  const refusal = new TrackedRejection(cause);
   watch.watch(refusal, "here");
   use(refusal);
   await microtasks();
@@ -24,7 +24,7 @@ test("a refusal that nobody handles is reported once, and does not end the proce
   expect(unhandled).not.toHaveBeenCalled();
 });
 
-test.each<[string, (refusal: Refusal) => unknown]>([
+test.each<[string, (refusal: TrackedRejection) => unknown]>([
   ["awaited", async (refusal) => await expect(refusal).rejects.toBe(cause)],
   ["caught", (refusal) => refusal.catch(() => {})],
   ["one of several", (refusal) => Promise.allSettled([Promise.resolve(), refusal])],

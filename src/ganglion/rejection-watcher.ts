@@ -1,20 +1,20 @@
 /** Reports failed sends whose promise the caller has ignored. */
-import { Turn } from "../io/turn.ts";
-import type { Refusal } from "../waiting/refusal.ts";
+import { CoalescedImmediate } from "../io/immediate.ts";
+import type { TrackedRejection } from "../waiting/tracked-rejection.ts";
 
 /** Reports rejections that are still unhandled at the end of the event-loop tick. */
 export class RejectionWatcher<Place> {
   readonly #report: (cause: unknown, context: Place) => void;
-  readonly #turn = new Turn(() => this.check());
-  #watched: { readonly refusal: Refusal; readonly place: Place }[] = [];
+  readonly #turn = new CoalescedImmediate(() => this.check());
+  #watched: { readonly refusal: TrackedRejection; readonly place: Place }[] = [];
 
   constructor(report: (cause: unknown, context: Place) => void) {
     this.#report = report;
   }
 
-  watch(rejection: Refusal, context: Place): void {
+  watch(rejection: TrackedRejection, context: Place): void {
     this.#watched.push({ refusal: rejection, place: context });
-    this.#turn.ask();
+    this.#turn.schedule();
   }
 
   /** Immediately reports the rejections that are still unhandled. */
@@ -23,7 +23,7 @@ export class RejectionWatcher<Place> {
     const watched = this.#watched;
     this.#watched = [];
     for (const { refusal: rejection, place: context } of watched) {
-      if (!rejection.isHeard) this.#report(rejection.cause, context);
+      if (!rejection.isHandled) this.#report(rejection.cause, context);
     }
   }
 }

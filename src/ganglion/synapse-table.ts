@@ -2,7 +2,7 @@
  * The synapses of one ganglion by topic, and the pattern subscriptions that apply to new topics.
  */
 
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { UsageError } from "../errors.ts";
 import { checkNeuronCopy, type Neuron } from "../neuron.ts";
 import type { Receptor } from "../receptor.ts";

@@ -1,13 +1,13 @@
 import { describe, expect, test, vi } from "vitest";
-import { RepeatWindowPool } from "../identity.ts";
+import { DuplicateWindowPool } from "../impulse-id.ts";
 import { Chunk } from "../protocol/chunk.ts";
 import { Span } from "../protocol/span.ts";
-import { topicHashOf } from "../protocol/topic-numbers.ts";
+import { topicHashOf } from "../protocol/topic-hash-table.ts";
 import { Synapse } from "../synapse.ts";
 import { TopicIndex } from "./topic-index.ts";
 import { WireSynapse } from "./transport.ts";
 
-const owner = { name: "test", repeatWindows: new RepeatWindowPool(), report: (): void => {} };
+const owner = { name: "test", repeatWindows: new DuplicateWindowPool(), report: (): void => {} };
 const utf8 = new TextEncoder();
 
 function makeIndex(...topics: string[]): {

@@ -1,14 +1,15 @@
 /** Finds the synapse for a topic's bytes, usually without decoding them to a string. */
+
+import { decodeTopic } from "../protocol/decode-topic.ts";
 import type { Span } from "../protocol/span.ts";
-import { TopicNumbers } from "../protocol/topic-numbers.ts";
-import { decodeTopic } from "../protocol/topic-text.ts";
+import { TopicHashTable } from "../protocol/topic-hash-table.ts";
 
 /** Looks a topic up by its text. */
 export type FindByTopic<S> = (topic: string) => S | undefined;
 
 export class TopicIndex<S> {
   readonly #find: FindByTopic<S>;
-  readonly #numbers = new TopicNumbers();
+  readonly #numbers = new TopicHashTable();
   /** The synapses, indexed by the numbers of their topics. */
   readonly #synapses: S[] = [];
   /** The synapse of the topic that `#numbers` found last. Senders usually repeat the same topic. */

@@ -2,9 +2,9 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { unfitBytes, unfitText } from "../../test/support/counting-codec.ts";
 import { MemoryGanglion, memoryPair } from "../../test/support/memory-ganglion.ts";
 import { namespace, textNeuron } from "../../test/support/neurons.ts";
-import { incidentsOf, makeGate, microtasks, outcomeOf } from "../../test/support/notebook.ts";
+import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import { ClosedError, CodecError, TransportError, UsageError } from "../errors.ts";
-import type { ImpulseId, Label } from "../identity.ts";
+import type { ImpulseId, Label } from "../impulse-id.ts";
 import type { Incident } from "../incident.ts";
 import { Neuron } from "../neuron.ts";
 import { Plexus } from "../plexus.ts";
@@ -295,7 +295,7 @@ describe("a message that arrives at a transport", () => {
 
 describe("a reactant that is slower than the transport", () => {
   test("pauses the transport with the policy block, and nothing is lost", async () => {
-    const gate = makeGate();
+    const gate = makeLatch();
     const got: string[] = [];
     far.react(
       text,
@@ -315,7 +315,7 @@ describe("a reactant that is slower than the transport", () => {
   });
 
   test("causes no error in the transport if it refuses a message", async () => {
-    const gate = makeGate();
+    const gate = makeLatch();
     const queue = { limit: 1, policy: "error" } as const;
     far.react(text, () => gate.opened, { queue });
     for (const each of ["a", "b", "c"]) await near.transmit(text, each);
@@ -326,7 +326,7 @@ describe("a reactant that is slower than the transport", () => {
   });
 
   test("causes no error in the transport if it is unsubscribed during the wait", async () => {
-    const gate = makeGate();
+    const gate = makeLatch();
     const subscription = far.react(text, () => gate.opened, { queue: { limit: 1 } });
     for (const each of ["a", "b", "c"]) await near.transmit(text, each);
     await microtasks();

@@ -1,15 +1,15 @@
 /** The base class of all ganglia that reach other processes. */
 
 import { ClosedError, PeerError } from "../errors.ts";
-import { type Label, Origin } from "../identity.ts";
-import { type ArrivalNotes, Impulse } from "../impulse.ts";
+import { type ArrivalMetadata, Impulse } from "../impulse.ts";
+import { type Label, Origin } from "../impulse-id.ts";
 import type { Neuron } from "../neuron.ts";
-import { headsFor, isCopy, roleOnly } from "../protocol/questions/call-mark.ts";
+import { headsFor, isCopy, roleOnly } from "../protocol/requests/call-mark.ts";
 import type { Patience } from "../queue.ts";
 import { Synapse } from "../synapse.ts";
 import { Utf8Writer } from "../text/utf8-writer.ts";
 import { isPattern, type TopicPattern, TopicSet } from "../topic.ts";
-import { both, type Wait } from "../waiting/wait.ts";
+import { joinWaits, type Wait } from "../waiting/wait.ts";
 import { GanglionBase } from "./base.ts";
 import type { CarrierHost } from "./call-carrier.ts";
 import { Opening } from "./opening.ts";
@@ -47,7 +47,7 @@ export abstract class TransportGanglion<
   readonly external = true;
   protected readonly opening: Opening = new Opening(this);
   readonly #origin = new Origin();
-  readonly #wantedAbove = new TopicSet();
+  readonly #wantedByPlexus = new TopicSet();
 
   /**
    * Resolves when the ganglion is open: it is listening or has started to connect, is connected to
@@ -113,7 +113,7 @@ export abstract class TransportGanglion<
     topic: string,
     bytes: Uint8Array,
     label: Label | undefined,
-    notes?: ArrivalNotes,
+    notes?: ArrivalMetadata,
   ): Wait {
     const synapse = this.synapseForArrival(topic);
     if (typeof synapse === "string") {
@@ -130,7 +130,7 @@ export abstract class TransportGanglion<
     synapse: S,
     bytes: Uint8Array,
     label: Label | undefined,
-    notes?: ArrivalNotes,
+    notes?: ArrivalMetadata,
   ): Wait {
     if (notes?.call !== undefined) {
       if (this.framesIn(notes.call).length > 0) return undefined;
@@ -139,7 +139,7 @@ export abstract class TransportGanglion<
     synapse.received += 1;
     synapse.bytesReceived += bytes.length;
     const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, bytes, this, label, notes);
-    const wait = this.#handOn(synapse, impulse);
+    const wait = this.#dispatch(synapse, impulse);
     // The queue that refused the message has counted the drop, and there is no local sender to
     // notify.
     return wait?.catch(() => {});
@@ -193,12 +193,14 @@ export abstract class TransportGanglion<
     };
   }
 
-  #handOn(synapse: S, impulse: Impulse): Wait {
+  #dispatch(synapse: S, impulse: Impulse): Wait {
     const junction = this.junction;
     if (junction === undefined || !synapse.isWantedByPlexus) return this.#deliver(synapse, impulse);
     synapse.entry ??= junction.entryOf(synapse.topic);
     const forwarded = junction.arrive(impulse, this, undefined, synapse.entry);
-    return !synapse.hasReceptors ? forwarded : both(this.#deliver(synapse, impulse), forwarded);
+    return !synapse.hasReceptors
+      ? forwarded
+      : joinWaits(this.#deliver(synapse, impulse), forwarded);
   }
 
   #deliver(synapse: S, impulse: Impulse): Wait {
@@ -209,7 +211,7 @@ export abstract class TransportGanglion<
       return undefined;
     }
     if (impulse.label !== undefined) {
-      const verdict = synapse.recognise(impulse, impulse.label, this.#origin);
+      const verdict = synapse.checkDuplicate(impulse, impulse.label, this.#origin);
       if (verdict === "duplicate") return undefined;
       if (verdict === "late") synapse.rare.late += 1;
     }
@@ -223,25 +225,26 @@ export abstract class TransportGanglion<
    */
   protected synapseAskedFor(topic: string): S | undefined {
     const known = this.synapses.find(topic);
-    if (known !== undefined || !this.#wantedAbove.names(topic) || isPattern(topic)) return known;
+    if (known !== undefined || !this.#wantedByPlexus.hasExactly(topic) || isPattern(topic))
+      return known;
     return this.obtainPassing(topic, undefined);
   }
 
   protected override makeSynapse(topic: string, neuron: Neuron | undefined): S {
     // Incoming messages carry the neuron, so that other transports can find their synapse by it.
     const synapse = this.makeWireSynapse(topic, neuron ?? this.junction?.neuronOf(topic));
-    synapse.isWantedByPlexus = this.#wantedAbove.has(topic);
+    synapse.isWantedByPlexus = this.#wantedByPlexus.has(topic);
     return synapse;
   }
 
   protected abstract makeWireSynapse(topic: string, neuron: Neuron | undefined): S;
 
   protected override wantsUnknown(topic: string): boolean {
-    return super.wantsUnknown(topic) || this.#wantedAbove.has(topic);
+    return super.wantsUnknown(topic) || this.#wantedByPlexus.has(topic);
   }
 
   protected override isNamedAround(target: TopicPattern): boolean {
-    return this.#wantedAbove.names(target);
+    return this.#wantedByPlexus.hasExactly(target);
   }
 
   protected override junctionChanged(): void {
@@ -253,10 +256,10 @@ export abstract class TransportGanglion<
   }
 
   protected override junctionWants(target: TopicPattern, wanted: boolean): void {
-    if (wanted) this.#wantedAbove.add(target);
-    else this.#wantedAbove.delete(target);
+    if (wanted) this.#wantedByPlexus.add(target);
+    else this.#wantedByPlexus.delete(target);
     for (const synapse of this.synapses.matching(target)) {
-      synapse.isWantedByPlexus = this.#wantedAbove.has(synapse.topic);
+      synapse.isWantedByPlexus = this.#wantedByPlexus.has(synapse.topic);
     }
     this.interestChanged(target, wanted);
   }

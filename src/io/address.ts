@@ -31,7 +31,7 @@ export interface IpcAddress {
 export type StreamAddress = TcpAddress | IpcAddress;
 
 /** The address of a peer. */
-export interface Place {
+export interface PeerAddress {
   /** The peer's address, for display. */
   readonly remote: string;
   /** The address of an outgoing connection; undefined for an incoming one. */

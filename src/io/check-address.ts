@@ -1,6 +1,6 @@
 /** Validates socket addresses. Separate from `address.ts`, because checking a path needs Node. */
 import { resolve } from "node:path";
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { UsageError } from "../errors.ts";
 import { allHosts, type IpcAddress, portMax, type StreamAddress } from "./address.ts";
 

@@ -6,9 +6,9 @@ import type { Peer } from "../protocol/zmtp/handshake.ts";
 import type { FrameCipher, MechanismFactory } from "../protocol/zmtp/mechanism.ts";
 import { Session, type SessionOptions, type SessionSink } from "../protocol/zmtp/session.ts";
 import type { MessageSink } from "../protocol/zmtp/subscription.ts";
-import type { Place, StreamAddress } from "./address.ts";
+import type { PeerAddress, StreamAddress } from "./address.ts";
 import type { Clock } from "./clock.ts";
-import { FairAlarm } from "./fair-alarm.ts";
+import { DeferredAlarm } from "./deferred-alarm.ts";
 import { SendBuffer, type SendTarget } from "./send-buffer.ts";
 
 export interface ConnectionOptions extends Omit<SessionOptions, "mechanism"> {
@@ -71,7 +71,7 @@ export class Connection {
   readonly #output: SendBuffer;
   readonly #hooks: ConnectionHooks;
   readonly #sink: ConnectionSink;
-  readonly #alarm: FairAlarm;
+  readonly #alarm: DeferredAlarm;
   #reason: CloseReason;
   /** When to destroy a connection that is ending. */
   #lingerEndsMs: number | undefined;
@@ -92,7 +92,7 @@ export class Connection {
    */
   constructor(
     socket: Socket,
-    { remote, address }: Place,
+    { remote, address }: PeerAddress,
     options: ConnectionOptions,
     hooks: ConnectionHooks,
     clock: Clock,
@@ -101,7 +101,7 @@ export class Connection {
     this.address = address;
     this.#socket = socket;
     this.#clock = clock;
-    this.#alarm = new FairAlarm(clock, () => this.#handleAlarm());
+    this.#alarm = new DeferredAlarm(clock, () => this.#handleAlarm());
     this.#output = new SendBuffer(this.#sendTarget(), {
       highWater: options.sendHighWaterBytes ?? sendHighWaterDefault,
     });
@@ -146,7 +146,7 @@ export class Connection {
   }
 
   /** How often the socket has drained after being full, which shows that the peer is reading. */
-  get roomCount(): number {
+  get drainCount(): number {
     return this.#drainCount;
   }
 
@@ -222,7 +222,7 @@ export class Connection {
   }
 
   /** Like `refuse`, after a protocol violation. `cause` becomes the close reason. */
-  giveUp(cause: PeerError): void {
+  refuseWithError(cause: PeerError): void {
     this.#reason ??= cause;
     this.refuse(cause.message);
   }
@@ -252,8 +252,8 @@ export class Connection {
       send: (bytes) => {
         if (!this.#output.closed) this.#output.append(bytes);
       },
-      knocks: (peer) => {
-        this.#sink.knocks(peer);
+      admissionRequested: (peer) => {
+        this.#sink.admissionRequested(peer);
         this.#updateReading();
       },
       ready: (peer, cipher) => {

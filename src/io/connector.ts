@@ -17,7 +17,7 @@ import { Dial } from "./dial.ts";
 import { type EndpointOwner, remoteOf } from "./endpoint.ts";
 import { systemResolver } from "./host-resolver.ts";
 import { isKeptAliveByConnecting } from "./pending-connects.ts";
-import { hasErrorCode, judge, type SystemErrorInfo } from "./system-error.ts";
+import { explainSystemError, hasErrorCode, type SystemErrorInfo } from "./system-error.ts";
 
 export interface ConnectorOptions extends ConnectionOptions, BackOffOptions {
   /** The timeout for connecting; the handshake has its own timeout. Default: 10,000. */
@@ -124,7 +124,7 @@ export class Connector {
       clock: this.#clock,
       addressesOf: (host) => systemResolver.addressesOf(host),
       connected: (socket) => this.#connected(socket),
-      failed: (cause) => this.#failed(judge("connect", cause), cause),
+      failed: (cause) => this.#failed(explainSystemError("connect", cause), cause),
     });
     if (!this.#referenced) this.#dial.unref();
     this.#alarm.set(this.#clock.nowMs() + this.#connectTimeoutMs);

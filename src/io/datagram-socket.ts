@@ -3,9 +3,9 @@ import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { TransportError } from "../errors.ts";
 import { parseIp } from "../protocol/ip.ts";
 import { hostInterfaces, scopeOf } from "./host-interfaces.ts";
-import type { InterfaceNetworks } from "./interface-networks.ts";
+import type { InterfaceFilter } from "./interface-filter.ts";
 import type { MulticastInterface } from "./multicast-interface.ts";
-import { hasErrorCode, judge } from "./system-error.ts";
+import { explainSystemError, hasErrorCode } from "./system-error.ts";
 
 /**
  * The kernel's receive buffer, which holds datagrams while the process is busy. The system may
@@ -31,7 +31,7 @@ export interface DatagramSocketOptions {
   /** A multicast group to join. */
   readonly group?: string;
   /** If given, datagrams that arrived on another interface are ignored. */
-  readonly networks?: InterfaceNetworks;
+  readonly networks?: InterfaceFilter;
   /** The multicast TTL: how many routers a packet may pass, plus one. */
   readonly hops?: number;
   readonly receive?: (bytes: Uint8Array, from: Uint8Array) => void;
@@ -116,7 +116,7 @@ export class DatagramSocket {
     this.#socket.send(bytes, port, scoped(address, this.#scope), (cause) => {
       this.#pendingCount -= 1;
       if (cause !== null && cause !== undefined && !this.#isClosed) {
-        this.#fail(address, judge("send", cause).text, cause);
+        this.#fail(address, explainSystemError("send", cause).text, cause);
       }
       done?.();
     });
@@ -220,7 +220,9 @@ function scoped(address: string, scope: string): string {
 
 function openError(options: DatagramSocketOptions, cause: unknown): TransportError {
   const { via, group } = options;
-  const why = hasErrorCode(cause, "EADDRINUSE") ? portInUseText : judge("join", cause).text;
+  const why = hasErrorCode(cause, "EADDRINUSE")
+    ? portInUseText
+    : explainSystemError("join", cause).text;
   return new TransportError(`cannot open UDP ${describeSocket(options)}: ${why}`, {
     cause,
     details: { group, interface: via.name, code: (cause as NodeJS.ErrnoException).code },

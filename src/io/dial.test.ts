@@ -6,7 +6,7 @@ import { Mailbox } from "../../test/zmtp/mailbox.ts";
 import { StreamEnds } from "../../test/zmtp/stream-ends.ts";
 import type { TcpAddress } from "./address.ts";
 import { Dial } from "./dial.ts";
-import { judge } from "./system-error.ts";
+import { explainSystemError } from "./system-error.ts";
 
 let ends: StreamEnds;
 let outcomes: Mailbox<string>;
@@ -26,7 +26,7 @@ function dial(address: TcpAddress, addresses: readonly string[]): Dial {
       outcomes.put(`connected to ${socket.remoteAddress}`);
       socket.destroy();
     },
-    failed: (cause) => outcomes.put(judge("connect", cause).codes),
+    failed: (cause) => outcomes.put(explainSystemError("connect", cause).codes),
   });
   ends.afterwards(() => dialled.abort());
   return dialled;

@@ -1,7 +1,7 @@
 /** What listeners and connectors share: the interface of their owner, and the peer's address. */
 import type { Socket } from "node:net";
 import type { TransportError } from "../errors.ts";
-import { formatAddress, type Place, type StreamAddress } from "./address.ts";
+import { formatAddress, type PeerAddress, type StreamAddress } from "./address.ts";
 import type { Connection, ConnectionSink } from "./connection.ts";
 
 /** The callbacks through which listeners and connectors report to their owner. */
@@ -13,7 +13,7 @@ export interface EndpointOwner {
    * the endpoint keeps running.
    * @param peer The origin of a rejected connection.
    */
-  failed(error: TransportError, peer?: Place): void;
+  failed(error: TransportError, peer?: PeerAddress): void;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { getSystemErrorMap } from "node:util";
 import { TransportError } from "../errors.ts";
-import { judge } from "./system-error.ts";
+import { explainSystemError } from "./system-error.ts";
 
 /**
  * The addresses of each interface, by its name.
@@ -16,7 +16,7 @@ export function hostInterfaces(): ReadonlyMap<string, readonly NetworkInterfaceI
     if (code !== "ERR_SYSTEM_ERROR") throw cause;
     // Node reports this errno without its sign, and so cannot name it.
     const [name] = getSystemErrorMap().get(-Math.abs(errno)) ?? [];
-    const why = judge("read", { code: name, message }).text;
+    const why = explainSystemError("read", { code: name, message }).text;
     throw new TransportError(`cannot list the network interfaces: ${why}`, { cause });
   }
 }

@@ -10,7 +10,7 @@ import { Connection, type ConnectionHooks, type ConnectionOptions } from "./conn
 import { ConnectionLimit } from "./connection-limit.ts";
 import { type EndpointOwner, remoteOf } from "./endpoint.ts";
 import { checkSocketMode, SocketFile } from "./socket-file.ts";
-import { judge } from "./system-error.ts";
+import { explainSystemError } from "./system-error.ts";
 
 export interface ListenerOptions extends ConnectionOptions {
   /**
@@ -132,7 +132,7 @@ function closed(server: Server): Promise<void> {
 }
 
 function systemListenError(address: StreamAddress, cause: unknown): TransportError {
-  return listenError(address, judge("listen", cause).text, cause);
+  return listenError(address, explainSystemError("listen", cause).text, cause);
 }
 
 function tooManyConnectionsError(remote: string, connectionsMax: number): TransportError {

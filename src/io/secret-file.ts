@@ -4,7 +4,7 @@
  */
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { TransportError, UsageError } from "../errors.ts";
-import { judge } from "./system-error.ts";
+import { explainSystemError } from "./system-error.ts";
 
 /** The rest of a longer file is ignored. No file with real keys is that long. */
 const fileBytesMax = 1024 * 1024;
@@ -72,8 +72,11 @@ async function readSmall(path: string): Promise<{ readonly text: string; readonl
 
 function fileError(act: "read" | "write", path: string, cause: unknown): TransportError {
   const verb = act === "write" ? "make" : "read";
-  return new TransportError(`cannot ${verb} the key file ${path}: ${judge(act, cause).text}`, {
-    cause,
-    details: { path },
-  });
+  return new TransportError(
+    `cannot ${verb} the key file ${path}: ${explainSystemError(act, cause).text}`,
+    {
+      cause,
+      details: { path },
+    },
+  );
 }

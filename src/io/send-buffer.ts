@@ -8,7 +8,7 @@
  */
 import { ClosedError } from "../errors.ts";
 import { Chunk, noChunk } from "../protocol/chunk.ts";
-import { Departures } from "../waiting/departures.ts";
+import { DrainCounter } from "../waiting/drain-counter.ts";
 
 /** The socket, as the buffer sees it. */
 export interface SendTarget {
@@ -68,7 +68,7 @@ export class SendBuffer {
   /** Bytes in the queue, plus the bytes of the write in flight. */
   #queuedBytes = 0;
   #writingBytes = 0;
-  readonly #drainCounter = new Departures();
+  readonly #drainCounter = new DrainCounter();
   #turnBytes = 0;
   #turnEnd: NodeJS.Immediate | undefined;
   #isFlushScheduled = false;

@@ -16,7 +16,7 @@ import {
 import { connect, createServer, type Server } from "node:net";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { makeGate } from "../../test/support/notebook.ts";
+import { makeLatch } from "../../test/support/notebook.ts";
 import { allNeed } from "../../test/support/platform.ts";
 import { SocketFolder } from "../../test/support/socket-folder.ts";
 import { ManualClock } from "../../test/zmtp/manual-clock.ts";
@@ -252,7 +252,7 @@ describe("only one of several that bind a path at once gets it", () => {
 
   test("a process without its claim does not get the path, nor disturb the new owner", async () => {
     await folder.leaveBehind("x.sock");
-    const [bound, mayGoOn] = [makeGate(), makeGate()];
+    const [bound, mayGoOn] = [makeLatch(), makeLatch()];
     const slow = take(path, {
       bind: async (at) => {
         await bind(at);

@@ -34,7 +34,7 @@ import { UsageError } from "../errors.ts";
 import { listenError } from "./address.ts";
 import { pathBytesMax } from "./check-address.ts";
 import type { Clock } from "./clock.ts";
-import { hasErrorCode, judge } from "./system-error.ts";
+import { explainSystemError, hasErrorCode } from "./system-error.ts";
 
 export interface SocketFileOptions {
   /** The file mode. Write permission allows connecting. */
@@ -136,7 +136,7 @@ function makeStagingFolder(path: string): string {
 function folderErrorText(folder: string, cause: unknown): string {
   if (hasErrorCode(cause, "ENOENT")) return `there is no folder ${folder}`;
   if (hasErrorCode(cause, "ENOTDIR")) return `${folder} is not a folder`;
-  return `no socket can be made in the folder ${folder}: ${judge("write", cause).text}`;
+  return `no socket can be made in the folder ${folder}: ${explainSystemError("write", cause).text}`;
 }
 
 /**
@@ -211,7 +211,7 @@ async function checkVacant(path: string): Promise<void> {
   if (refusal === undefined || hasErrorCode(refusal, "EAGAIN")) {
     throw listenError({ path }, "in use by a listening process", addressInUseError(path));
   }
-  const { text } = judge("connect", refusal);
+  const { text } = explainSystemError("connect", refusal);
   throw listenError({ path }, `a socket is there, and may be in use: ${text}`);
 }
 

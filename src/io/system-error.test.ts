@@ -1,6 +1,6 @@
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { hasErrorCode, judge, type Operation } from "./system-error.ts";
+import { explainSystemError, hasErrorCode, type Operation } from "./system-error.ts";
 
 const systemError = (code: string): Error => Object.assign(new Error(`call ${code}`), { code });
 
@@ -33,7 +33,7 @@ test.each([
   ["write", "ENOSPC", "the disk is full", "here", "passing"],
   ["read", "ENOENT", "there is no such file", "here", "final"],
 ] as const)("%s: %s", (act: Operation, code, text, blame, lasts) => {
-  const judgement = judge(act, systemError(code), "linux");
+  const judgement = explainSystemError(act, systemError(code), "linux");
   expect(judgement).toMatchObject({ codes: code, blame, isFinal: lasts === "final" });
   if (typeof text === "string") expect(judgement.text).toBe(`${text} (${code})`);
   else expect(judgement.text).toMatch(text);
@@ -47,35 +47,37 @@ test.each([
   ["linux", "join", "ENOBUFS", /net\.core\.optmem_max/],
 ] as const)("only %s gets its hint for %s: %s", (platform, act, code, hint) => {
   const hinted = ["linux", "darwin", "win32", "freebsd"].filter((each) =>
-    hint.test(judge(act, systemError(code), each).text),
+    hint.test(explainSystemError(act, systemError(code), each).text),
   );
   expect(hinted).toEqual([platform]);
 });
 
 test("macOS does not blame the network for what may be its own refusal, and Windows has no ulimit", () => {
-  expect(judge("connect", systemError("EHOSTUNREACH"), "darwin").blame).toBeUndefined();
-  expect(judge("listen", systemError("EMFILE"), "win32").text).not.toContain("ulimit");
+  expect(
+    explainSystemError("connect", systemError("EHOSTUNREACH"), "darwin").blame,
+  ).toBeUndefined();
+  expect(explainSystemError("listen", systemError("EMFILE"), "win32").text).not.toContain("ulimit");
 });
 
 test("errors of several addresses are judged together", () => {
   const errors = ["ECONNREFUSED", "ECONNREFUSED", "ENETUNREACH"].map(systemError);
-  expect(judge("connect", new AggregateError(errors))).toEqual({
+  expect(explainSystemError("connect", new AggregateError(errors))).toEqual({
     codes: "ECONNREFUSED, ENETUNREACH",
     text: "nobody listens there (ECONNREFUSED), no route leads there (ENETUNREACH)",
     blame: undefined,
     isFinal: false,
   });
   const finalAndPassing = new AggregateError(["EPERM", "ETIMEDOUT"].map(systemError));
-  expect(judge("connect", finalAndPassing).isFinal).toBe(false);
+  expect(explainSystemError("connect", finalAndPassing).isFinal).toBe(false);
 });
 
 test("an error that is not known is shown as it is", () => {
   const unknown = { blame: undefined, isFinal: false };
   const odd = { ...unknown, codes: "EODD", text: "EODD" };
-  expect(judge("connect", systemError("EODD"))).toEqual(odd);
-  expect(judge("connect", new Error("odd")).text).toBe("odd");
-  expect(judge("connect", undefined).text).toBe("undefined");
-  expect(judge("connect", systemError("toString")).text).toBe("toString");
+  expect(explainSystemError("connect", systemError("EODD"))).toEqual(odd);
+  expect(explainSystemError("connect", new Error("odd")).text).toBe("odd");
+  expect(explainSystemError("connect", undefined).text).toBe("undefined");
+  expect(explainSystemError("connect", systemError("toString")).text).toBe("toString");
 });
 
 test("an error of another realm is judged, too, as test runners make them", () => {

@@ -206,7 +206,7 @@ export interface SystemErrorInfo {
 }
 
 /** Explains and classifies a system error. */
-export function judge(
+export function explainSystemError(
   operation: Operation,
   error: unknown,
   platform: string = process.platform,

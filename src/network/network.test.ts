@@ -7,7 +7,7 @@ import { jsonCodec } from "../codec/json.ts";
 import { openGanglion } from "../ganglion/open.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
-import { changed } from "../testing/ganglion/changed.ts";
+import { untilChanged } from "../testing/ganglion/until-changed.ts";
 import { Network } from "./index.ts";
 
 /** Its peers close before it, and get types that they do not react to. */
@@ -40,7 +40,7 @@ test("over two bridges, who looks sees everybody, and what they send and listen 
 
   const Pressure = new Neuron("Pressure", brewery, jsonCodec());
   cellar.react(Pressure, () => {});
-  await changed(network, () => network.type(Pressure.name) !== undefined);
+  await untilChanged(network, () => network.type(Pressure.name) !== undefined);
   expect(network.types.map(({ topic }) => topic)).toEqual([Pressure.name, Temperature.name]);
 });
 
@@ -50,12 +50,12 @@ test("whoever makes its plexus after its ganglion has connected is seen, and kee
   const cellar = openPlexus({ name: "cellar", ganglia: [near] });
   const office = openPlexus({ name: "office", ganglia: [far] });
   const network = new Network(office);
-  await changed(network, () => network.nodes.length === 2);
+  await untilChanged(network, () => network.nodes.length === 2);
   expect(near.segment).toBe(`plexus ${office.nodeId}`);
   const Door = new Neuron("Door", brewery, jsonCodec(), { keep: true });
   await cellar.transmit(Door, "open");
   const state = office.state(Door);
-  await changed(state, () => state.get() === "open");
+  await untilChanged(state, () => state.get() === "open");
   network.close();
 });
 
@@ -83,7 +83,7 @@ test("a plexus that closes is gone, with its types", async () => {
   await network.ready;
   expect(network.types).toHaveLength(1);
   await cellar.close();
-  await changed(network, () => network.types.length === 0 && network.nodes.length === 1);
+  await untilChanged(network, () => network.types.length === 0 && network.nodes.length === 1);
   expect(network.nodes[0].name).toBe("office");
   network.close();
 });
@@ -151,7 +151,7 @@ test("rates are told while messages are sent", async () => {
   await network.ready;
   const timer = setInterval(() => void cellar.transmit(Temperature, {}), 20);
   onTestFinished(() => clearInterval(timer));
-  await changed(network, () => network.type(Temperature.name)?.perSecond > 5);
+  await untilChanged(network, () => network.type(Temperature.name)?.perSecond > 5);
   const { lastSent, senders } = network.type(Temperature.name);
   expect(lastSent).toBeInstanceOf(Date);
   expect(senders[0].sentCount).toBeGreaterThan(1);
@@ -165,13 +165,13 @@ test("a type that goes is reported once, though its schema goes, too", async () 
   cellar.react(new Neuron("Level", brewery, jsonCodec(z.number())), () => {});
   const network = new Network(office);
   const topic = "dev.brewery.Level.json";
-  await changed(network, () => network.type(topic)?.schema !== undefined);
+  await untilChanged(network, () => network.type(topic)?.schema !== undefined);
   const gone = [];
   network.on("change", (change) => {
     if (change.topic === topic && change.type === undefined) gone.push(topic);
   });
   await cellar.close();
-  await changed(network, () => network.nodes.length === 1);
+  await untilChanged(network, () => network.nodes.length === 1);
   await new Promise(setImmediate);
   expect(gone).toEqual([topic]);
 });

@@ -1,5 +1,5 @@
 /** A live view of the plexuses on a network, and of the types that they exchange. */
-import { checkFunction, wrongArgument } from "../checks/given.ts";
+import { checkFunction, wrongArgument } from "../checks/arguments.ts";
 import { systemClock } from "../io/clock.ts";
 import {
   type Description,
@@ -9,7 +9,7 @@ import {
   type SchemaText,
   type TypeDescription,
 } from "../plexus/network/description.ts";
-import type { Trouble as ReportedTrouble } from "../plexus/network/troubles.ts";
+import type { Trouble as ReportedTrouble } from "../plexus/network/trouble-log.ts";
 import type { Plexus } from "../plexus.ts";
 import type { State, StateEntry, StateReadiness } from "../state.ts";
 import type { Subscription } from "../subscription.ts";

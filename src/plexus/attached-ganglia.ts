@@ -1,10 +1,11 @@
 /** The ganglia of one plexus: propagates subscriptions between them, and computes the routes. */
+
+import { isSameList } from "../collections/same-list.ts";
 import type { Ganglion, Junction } from "../ganglion/ganglion.ts";
-import { isSameList } from "../same-list.ts";
 import { isPattern, type TopicPattern } from "../topic.ts";
+import { AttachedGanglion } from "./attached-ganglion.ts";
 import { type Holder, Interest } from "./interest.ts";
-import { Joint } from "./joint.ts";
-import type { Network } from "./loops/network.ts";
+import type { Segment } from "./loops/segment.ts";
 import { Routes } from "./routes.ts";
 
 /** Holds the subscriptions that a plexus with two or more external ganglia needs as a bridge. */
@@ -13,7 +14,7 @@ const bridge: Holder = {};
 export class AttachedGanglia {
   readonly #plexus: Junction & Ganglion;
   readonly #interest = new Interest();
-  #all: readonly Joint[] = [];
+  #all: readonly AttachedGanglion[] = [];
   /** The routes found since the last `regroup`. Topics with equal routes share them. */
   #routes: Routes[] = [];
   #parent: Junction | undefined;
@@ -23,16 +24,16 @@ export class AttachedGanglia {
     this.#plexus = plexus;
   }
 
-  get all(): readonly Joint[] {
+  get all(): readonly AttachedGanglion[] {
     return this.#all;
   }
 
-  get external(): readonly Joint[] {
+  get external(): readonly AttachedGanglion[] {
     return this.#all.filter(({ ganglion }) => ganglion.external);
   }
 
   /** The external ganglia that can send. */
-  get outgoing(): readonly Joint[] {
+  get outgoing(): readonly AttachedGanglion[] {
     return this.external.filter(({ sends }) => sends);
   }
 
@@ -43,7 +44,7 @@ export class AttachedGanglia {
 
   /** @throws what `attach` of the ganglion throws. */
   add(ganglion: Ganglion): void {
-    const attached = new Joint(ganglion, this.#plexus);
+    const attached = new AttachedGanglion(ganglion, this.#plexus);
     const before = this.#all;
     // Before `attach`, in which the ganglion reports its own subscriptions.
     this.#all = [...before, attached];
@@ -73,7 +74,7 @@ export class AttachedGanglia {
     }
   }
 
-  of(ganglion: Ganglion | Junction | undefined): Joint | undefined {
+  of(ganglion: Ganglion | Junction | undefined): AttachedGanglion | undefined {
     return this.#all.find((attached) => attached.ganglion === ganglion);
   }
 
@@ -106,7 +107,7 @@ export class AttachedGanglia {
         (attached) => !attached.ganglion.external && this.#interest.isWantedBy(attached, topic),
       ),
     ];
-    const known = this.#routes.find((routes) => isSameList(routes.joints, ganglia));
+    const known = this.#routes.find((routes) => isSameList(routes.ganglia, ganglia));
     if (known !== undefined) return known;
     const routes = new Routes(ganglia);
     this.#routes.push(routes);
@@ -170,7 +171,7 @@ export class AttachedGanglia {
    */
   regroup(): void {
     this.#routes = [];
-    const bySegment = new Map<string, Network>();
+    const bySegment = new Map<string, Segment>();
     for (const attached of this.#all) {
       const { segment } = attached.ganglion;
       if (segment === undefined) {
@@ -183,7 +184,7 @@ export class AttachedGanglia {
     this.#isSegmented = new Set(this.#all.map(({ network }) => network)).size < this.#all.length;
   }
 
-  #updateSubscription(target: TopicPattern, attached: Joint): void {
+  #updateSubscription(target: TopicPattern, attached: AttachedGanglion): void {
     const isWanted = this.#interest.isWantedByOthers(target, attached);
     attached.setSubscribed(target, isWanted && mayDeliver(attached, target));
   }
@@ -197,6 +198,6 @@ export class AttachedGanglia {
 }
 
 /** A pattern cannot be checked against the filters: its topics are known only when they arrive. */
-function mayDeliver({ ganglion }: Joint, target: TopicPattern): boolean {
+function mayDeliver({ ganglion }: AttachedGanglion, target: TopicPattern): boolean {
   return isPattern(target) || ganglion.capable(target);
 }

@@ -4,16 +4,16 @@
  */
 
 import { checkChoice } from "../checks/choice.ts";
+import { evictOldest } from "../collections/evict-oldest.ts";
 import { UsageError } from "../errors.ts";
-import { forgetOldest } from "../forget-oldest.ts";
 import { GanglionBase } from "../ganglion/base.ts";
 import type { Ganglion, ReadyOptions } from "../ganglion/ganglion.ts";
 import type { Talk } from "../ganglion/talk.ts";
-import { Origin } from "../identity.ts";
 import type { Impulse } from "../impulse.ts";
+import { Origin } from "../impulse-id.ts";
 import { failureIncident } from "../incident.ts";
 import { checkNeuron, type Neuron, topicOf } from "../neuron.ts";
-import type { KeptLimits } from "../protocol/kept/shelf.ts";
+import type { KeptLimits } from "../protocol/kept/topic-cache.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../question.ts";
 import type { Reactant, ReactOptions } from "../reactant.ts";
@@ -21,14 +21,13 @@ import { Receptor } from "../receptor.ts";
 import { checkedKey, State } from "../state.ts";
 import type { RequestStats } from "../stats.ts";
 import type { Subscription } from "../subscription.ts";
-import { stoppable } from "../waiting/stoppable.ts";
-import { both, type Wait } from "../waiting/wait.ts";
+import { stoppable } from "../waiting/stoppable-generator.ts";
+import { joinWaits, type Wait } from "../waiting/wait.ts";
+import type { AttachedGanglion } from "./attached-ganglion.ts";
 import { ControlLoader } from "./control/loader.ts";
 import { isReserved, networkTopic } from "./control/reserved-topics.ts";
 import type * as controlCode from "./control-services.ts";
-import type { Crossing } from "./crossing.ts";
 import type { PlexusHost } from "./host.ts";
-import type { Joint } from "./joint.ts";
 import type { EarlyMessage } from "./kept/kept-values.ts";
 import { LastValueCache } from "./kept/last-value-cache.ts";
 import { completeKeptOptions } from "./kept/options.ts";
@@ -36,15 +35,16 @@ import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
 import { PendingSource } from "./kept/pending-source.ts";
 import { ActivitySampler } from "./network/activity-sampler.ts";
 import type { NodeSources, PendingReady, WantedPattern } from "./network/node-info.ts";
-import { TroubleLog } from "./network/troubles.ts";
+import { TroubleLog } from "./network/trouble-log.ts";
 import { type PlexusBaseOptions, type Visibility, visibilities, watchModes } from "./options.ts";
-import { RequestLoader } from "./questions/loader.ts";
+import type { PlexusSynapse } from "./plexus-synapse.ts";
+import { RequestLoader } from "./requests/loader.ts";
 import { Stamper, type StamperOptions } from "./stamper.ts";
 
 /** How many messages a state buffers while its code is loading. */
 const earlyMax = 10_000;
 
-export abstract class PlexusBase extends GanglionBase<Crossing> {
+export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   /** @internal The sender id of the messages that are transmitted on this plexus. */
   protected readonly impulseOrigin: Origin = new Origin();
   readonly #keptLimits: KeptLimits;
@@ -81,7 +81,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
       (code) => new code.ControlServices(this.#host, this.#obtainCache(), this.#nodeSources),
     );
     this.#requests = new RequestLoader(this.#host, () => this.#control.load());
-    this.incidents.noted = (incident) => this.#troubles.add(incident);
+    this.incidents.observer = (incident) => this.#troubles.add(incident);
     if (options.traceContext !== undefined || options.timestamps) this.#enableStamping(options);
   }
 
@@ -90,7 +90,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     return this.junction === undefined ? this.#watches : this.junction.watches;
   }
 
-  protected abstract get allJoints(): readonly Joint[];
+  protected abstract get allJoints(): readonly AttachedGanglion[];
   /**
    * True if the plexus subscribes to a pattern, and so forwards matching topics when they arrive.
    */
@@ -148,7 +148,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     const buffer = (value: T, impulse: Impulse): void => {
       if (this.#control.services?.kept.hasReplica(neuron.name) === true) return;
       early.add({ value, impulse });
-      forgetOldest(early, earlyMax);
+      evictOldest(early, earlyMax);
     };
     const buffering = isReserved(neuron.name)
       ? undefined
@@ -189,7 +189,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
     return subscription;
   }
 
-  protected override neuronNamed(neuron: Neuron, synapse: Crossing): void {
+  protected override neuronNamed(neuron: Neuron, synapse: PlexusSynapse): void {
     if (!neuron.isKept) return;
     synapse.kept ??= neuron;
     this.#wrapConduct();
@@ -200,7 +200,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
    *   `keep` here.
    * @throws {ClosedError}
    */
-  #keptSynapse(call: string, neuron: Neuron): Crossing {
+  #keptSynapse(call: string, neuron: Neuron): PlexusSynapse {
     checkKept(call, neuron);
     const synapse = this.obtainSynapse(neuron.name, neuron);
     if (synapse.kept?.hasKeys === neuron.hasKeys) return synapse;
@@ -213,7 +213,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   }
 
   /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */
-  protected keepImpulse(synapse: Crossing, impulse: Impulse): void {
+  protected keepImpulse(synapse: PlexusSynapse, impulse: Impulse): void {
     const isFirst = this.#obtainCache().keep(synapse, impulse);
     if (isFirst) this.#control.loadIfNeeded(true);
   }
@@ -293,7 +293,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   /** @internal Lets the running request handlers finish, here and in the nested plexuses. */
   protected override drain(endsMs: number): Wait {
     let wait = this.#requests.drain(endsMs);
-    for (const nested of this.#nested) wait = both(wait, nested.drain(endsMs));
+    for (const nested of this.#nested) wait = joinWaits(wait, nested.drain(endsMs));
     return wait;
   }
 
@@ -335,7 +335,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
       origin: this.impulseOrigin,
       givenName,
       patience,
-      joints: () => this.allJoints,
+      ganglia: () => this.allJoints,
       junction: () => this.junction,
       outermost: () =>
         this.junction instanceof PlexusBase ? this.junction.#host.outermost() : this.#host,
@@ -343,7 +343,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
       checkOpen: () => this.checkOpen(),
       closedError: () => this.closedError(),
       synapseOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
-      findCrossing: (topic) => {
+      findSynapse: (topic) => {
         const synapse = this.synapseForArrival(topic);
         return typeof synapse === "string" ? undefined : synapse;
       },
@@ -409,7 +409,7 @@ export abstract class PlexusBase extends GanglionBase<Crossing> {
   /** Called when the ganglia of the plexus, or the topics that they carry, have changed. */
   protected jointsChanged(): void {
     if (this.#visibility !== "hidden") {
-      for (const { talk: control } of this.allJoints) control?.expect?.(networkTopic);
+      for (const { control } of this.allJoints) control?.expect?.(networkTopic);
       const isObservable = this.allJoints.some(({ ganglion }) => ganglion.external);
       if (isObservable && !this.isClosing) this.activity.start();
     }

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { unfitBytes } from "../../test/support/counting-codec.ts";
 import type { MemoryOptions } from "../../test/support/memory-ganglion.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
-import { incidentsOf, makeGate, microtasks } from "../../test/support/notebook.ts";
+import { incidentsOf, makeLatch, microtasks } from "../../test/support/notebook.ts";
 import { type Wire, Wiring } from "../../test/support/wiring.ts";
 import type { Incident } from "../incident.ts";
 import { Plexus } from "../plexus.ts";
@@ -112,7 +112,7 @@ describe("a bridge of two external ganglia", () => {
   test("slows down a sender to the pace of a slow side with a peer", async () => {
     const [a, b] = [wire("a"), wire("b", { sendQueue: { limit: 1, policy: "block" } })];
     await plexus.adapt(text);
-    const gate = makeGate();
+    const gate = makeLatch();
     const got: string[] = [];
     b.far.react(
       textNeuron(),

@@ -3,10 +3,10 @@
  * network description and the forwarding of call frames. They are loaded on demand, as one chunk.
  */
 import type { Ganglion } from "../ganglion/ganglion.ts";
-import { isCallFrame } from "../protocol/questions/call-kinds.ts";
-import { answersTopic } from "../protocol/questions/overtaking.ts";
+import { isCallFrame } from "../protocol/requests/call-kinds.ts";
+import { answersTopic } from "../protocol/requests/control-priority.ts";
 import type { Wait } from "../waiting/wait.ts";
-import { CallRouter } from "./calls/router.ts";
+import { CallRouter } from "./calls/call-router.ts";
 import { ControlRouter } from "./control/router.ts";
 import type { PlexusHost } from "./host.ts";
 import { KeptValues } from "./kept/kept-values.ts";
@@ -37,8 +37,8 @@ export class ControlServices {
     };
     for (const [topic, topicCache] of cache.topics) router.publish(topic, topicCache);
     this.calls = new CallRouter(host, {
-      lineOf: (ganglion) => router.channelOf(ganglion),
-      wayTo: (id) => router.routeTo(answersTopic, id),
+      channelOf: (ganglion) => router.channelOf(ganglion),
+      routeTo: (id) => router.routeTo(answersTopic, id),
     });
   }
 

@@ -3,13 +3,13 @@
  * message id. For messages without ids, it only prevents forwarding loops.
  */
 import type { Ganglion } from "../ganglion/ganglion.ts";
-import { hopsMax, type Label, type Origin } from "../identity.ts";
 import type { Impulse } from "../impulse.ts";
+import { hopsMax, type Label, type Origin } from "../impulse-id.ts";
 import type { Incident } from "../incident.ts";
 import type { AttachedGanglia } from "./attached-ganglia.ts";
-import type { Crossing } from "./crossing.ts";
-import { LoopGuard, mayCircle } from "./loops/loop-guard.ts";
-import type { Round } from "./loops/round.ts";
+import type { LoopCheck } from "./loops/loop-check.ts";
+import { LoopGuard, mayLoop } from "./loops/loop-guard.ts";
+import type { PlexusSynapse } from "./plexus-synapse.ts";
 
 export class Deduplicator {
   readonly #ganglia: AttachedGanglia;
@@ -23,7 +23,7 @@ export class Deduplicator {
   constructor(
     ganglia: AttachedGanglia,
     origin: Origin,
-    report: (incident: Incident, synapse: Crossing) => void,
+    report: (incident: Incident, synapse: PlexusSynapse) => void,
   ) {
     this.#ganglia = ganglia;
     this.#origin = origin;
@@ -35,15 +35,19 @@ export class Deduplicator {
    * @returns Where the message may go: undefined for anywhere; "refused" for nowhere, which counts
    *   as a drop.
    */
-  admit(synapse: Crossing, impulse: Impulse, from: Ganglion): Round | "refused" | undefined {
+  admit(
+    synapse: PlexusSynapse,
+    impulse: Impulse,
+    from: Ganglion,
+  ): LoopCheck | "refused" | undefined {
     const { label } = impulse;
     if (label !== undefined) {
       const verdict = this.#inspect(synapse, impulse, label, from);
       if (verdict === "duplicate") return "refused";
       if (verdict === "stays") impulse.keepInProcess();
     }
-    const network = mayCircle(synapse, impulse) ? this.#ganglia.of(from)?.network : undefined;
-    const loopCheck = network && this.#loops.begin(synapse, impulse, network);
+    const network = mayLoop(synapse, impulse) ? this.#ganglia.of(from)?.network : undefined;
+    const loopCheck = network && this.#loops.check(synapse, impulse, network);
     if (loopCheck !== "echo") return loopCheck;
     synapse.dropped("echo");
     return "refused";
@@ -53,16 +57,16 @@ export class Deduplicator {
    * Classifies a message by its id: a duplicate, for local delivery only, or free to be forwarded.
    */
   #inspect(
-    synapse: Crossing,
+    synapse: PlexusSynapse,
     impulse: Impulse,
     label: Label,
     from: Ganglion,
   ): "duplicate" | "stays" | "travels" {
-    const verdict = synapse.recognise(impulse, label, this.#origin);
+    const verdict = synapse.checkDuplicate(impulse, label, this.#origin);
     if (verdict === "duplicate") return "duplicate";
     if (verdict === "late") synapse.rare.late += 1;
     if (verdict === "fresh" && label.hops < hopsMax) return "travels";
-    const wouldTravel = synapse.routes.joints.some(
+    const wouldTravel = synapse.routes.ganglia.some(
       ({ ganglion }) => ganglion.external && ganglion !== from,
     );
     if (wouldTravel) synapse.dropped(verdict === "late" ? "late" : "hop-limit");

@@ -1,11 +1,11 @@
 /** The access that control messages, kept values and requests have to their plexus. */
-import type { ArrivalNotes, Impulse } from "../impulse.ts";
+import type { ArrivalMetadata, Impulse } from "../impulse.ts";
 import type { Neuron } from "../neuron.ts";
 import type { Receptor } from "../receptor.ts";
 import type { Subscription } from "../subscription.ts";
 import type { Wait } from "../waiting/wait.ts";
-import type { CallHost } from "./calls/host.ts";
-import type { Crossing } from "./crossing.ts";
+import type { CallHost } from "./calls/call-host.ts";
+import type { PlexusSynapse } from "./plexus-synapse.ts";
 
 export interface PlexusHost extends CallHost {
   /** The `name` option, if the program gave one. */
@@ -17,13 +17,13 @@ export interface PlexusHost extends CallHost {
   checkOpen(): void;
   closedError(): Error;
   /** Finds or creates a neuron's synapse. @throws {UsageError | ClosedError} as `transmit` does. */
-  synapseOf(neuron: Neuron): Crossing;
+  synapseOf(neuron: Neuron): PlexusSynapse;
   /** Subscribes a receptor to the messages of a neuron. */
   addReceptor(neuron: Neuron, receptor: Receptor): Subscription;
   /** Sets the metadata of a request or reply, and adds the trace context and the time. */
-  stampCall(impulse: Impulse, marks: ArrivalNotes): void;
+  stampCall(impulse: Impulse, marks: ArrivalMetadata): void;
   /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */
-  keep(synapse: Crossing, impulse: Impulse): void;
+  keep(synapse: PlexusSynapse, impulse: Impulse): void;
   /** Sends a message to all its subscribers. @throws as `transmit` does. */
-  transmit(synapse: Crossing, impulse: Impulse): Wait;
+  transmit(synapse: PlexusSynapse, impulse: Impulse): Wait;
 }

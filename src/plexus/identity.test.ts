@@ -7,7 +7,7 @@ import {
 import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, microtasks } from "../../test/support/notebook.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import { hopsMax, type ImpulseId, type Label } from "../identity.ts";
+import { hopsMax, type ImpulseId, type Label } from "../impulse-id.ts";
 import type { Incident } from "../incident.ts";
 import { Plexus } from "../plexus.ts";
 

@@ -6,7 +6,7 @@ import {
   memoryPair,
 } from "../../test/support/memory-ganglion.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
-import { incidentsOf, makeGate, microtasks, outcomeOf } from "../../test/support/notebook.ts";
+import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import { ClosedError, UsageError } from "../errors.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
 import { PairGanglion } from "../ganglion/pair.ts";
@@ -48,7 +48,7 @@ describe("flushing a plexus", () => {
 
   test("does not wait for in-process ganglia", async () => {
     plexus.infuse(new InprocGanglion());
-    plexus.react(text, () => makeGate().opened);
+    plexus.react(text, () => makeLatch().opened);
     for (const each of ["a", "b"]) await plexus.transmit(text, each);
     expect(await outcomeOf(plexus.flush())).toBe("resolved");
   });
@@ -108,7 +108,7 @@ describe("closing a plexus", () => {
     const { far } = wire("a");
     const got: string[] = [];
     far.react(text, (each) => void got.push(each));
-    const gate = makeGate();
+    const gate = makeLatch();
     const slow: string[] = [];
     plexus.react(text, async (each) => {
       await gate.opened;
@@ -125,7 +125,7 @@ describe("closing a plexus", () => {
   test("gives up after the linger time, and counts the messages left in all queues", async () => {
     const { far } = wire("a");
     far.cut();
-    plexus.react(text, () => makeGate().opened);
+    plexus.react(text, () => makeLatch().opened);
     for (const each of ["a", "b", "c"]) await plexus.transmit(text, each);
     await plexus.close();
     // Three in the queue of the wire; one under way here, two behind it.

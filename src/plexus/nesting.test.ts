@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { textNeuron } from "../../test/support/neurons.ts";
-import { incidentsOf, makeGate, microtasks, outcomeOf } from "../../test/support/notebook.ts";
+import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import { NotedReceipt } from "../../test/support/noted-receipt.ts";
 import { Wiring } from "../../test/support/wiring.ts";
 import { ClosedError, UsageError } from "../errors.ts";
@@ -205,7 +205,7 @@ test("a subscription anywhere inside is ready when it is in effect on all transp
   outer.infuse(beside);
   inner.infuse(inproc);
   const gates = [outer, inner, beside].map((plexus) => {
-    const gate = makeGate();
+    const gate = makeLatch();
     Object.assign(wiring.wire(plexus, plexus.name).near, { inEffect: () => gate.opened });
     return gate;
   });

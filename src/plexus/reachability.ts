@@ -2,7 +2,7 @@
 
 import { UsageError } from "../errors.ts";
 import type { AttachedGanglia } from "./attached-ganglia.ts";
-import type { Joint } from "./joint.ts";
+import type { AttachedGanglion } from "./attached-ganglion.ts";
 
 export class Reachability {
   readonly #ganglia: AttachedGanglia;
@@ -102,11 +102,11 @@ export class Reachability {
     if (failure !== undefined && possible < receivers) throw failure.cause;
   }
 
-  #outgoing(topic: string): readonly Joint[] {
+  #outgoing(topic: string): readonly AttachedGanglion[] {
     return capable(this.#ganglia.outgoing, topic);
   }
 }
 
-function capable(ganglia: readonly Joint[], topic: string): readonly Joint[] {
+function capable(ganglia: readonly AttachedGanglion[], topic: string): readonly AttachedGanglion[] {
   return ganglia.filter(({ ganglion }) => ganglion.capable(topic));
 }

@@ -6,9 +6,9 @@ import { incidentsOf, microtasks } from "../../test/support/notebook.ts";
 import { NotedReceipt } from "../../test/support/noted-receipt.ts";
 import { Wiring } from "../../test/support/wiring.ts";
 import { ClosedError } from "../errors.ts";
-import { repeatWindowWidth } from "../identity.ts";
+import { duplicateWindowWidth } from "../impulse-id.ts";
 import { Plexus } from "../plexus.ts";
-import { makeGate } from "../waiting/gate.ts";
+import { makeLatch } from "../waiting/latch.ts";
 
 const text = textNeuron();
 const ale = new TextEncoder().encode("ale");
@@ -77,7 +77,7 @@ test("a message that could not be forwarded is forwarded when it is repeated", a
   await microtasks();
   // With a gap, so that numbers are remembered one by one.
   await bring(3);
-  await bring(3 + repeatWindowWidth);
+  await bring(3 + duplicateWindowWidth);
   const before = near.frames.length;
   expect(await bring(1, 2)).toBeUndefined();
   expect(near.frames).toHaveLength(before + 1);
@@ -97,7 +97,7 @@ test("messages left in an iteration at its end have to be repeated", async () =>
 });
 
 test("no reactant begins with a message that goes back to its server", async () => {
-  const gate = makeGate();
+  const gate = makeLatch();
   const busy = plexus.react(text, () => {
     wiring.log.push("called");
     return gate.opened;

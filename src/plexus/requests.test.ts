@@ -8,7 +8,7 @@ import { PubSubGanglion } from "../ganglion/pubsub.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 import { Question } from "../question.ts";
-import { makeGate } from "../waiting/gate.ts";
+import { makeLatch } from "../waiting/latch.ts";
 
 const brewery = new Namespace("dev.brewery");
 const Stock = new Neuron("Stock", brewery, jsonCodec<{ tank: string }>());
@@ -159,7 +159,7 @@ test("who does not know such questions is found by what it says", async () => {
 
 test("too many questions are refused, and the others are answered in turn", async () => {
   const answered = [];
-  const gate = makeGate();
+  const gate = makeLatch();
   const answerer = async ({ tank }) => {
     if (tank === "") return { bottles: 0 };
     answered.push(tank);
@@ -242,7 +242,7 @@ test("all who do not know questions are heard until the time is over", async () 
 
 test("questions of programs without notes wait within the same limits", async () => {
   const { cellar, office } = await openTwo();
-  const gate = makeGate();
+  const gate = makeLatch();
   let runningMax = 0;
   let running = 0;
   const answerer = async ({ tank }) => {

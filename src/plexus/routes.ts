@@ -1,14 +1,14 @@
 /** The ganglia that a message may go to. Topics with the same ganglia share one instance. */
-import type { Joint } from "./joint.ts";
-import type { Network } from "./loops/network.ts";
+import type { AttachedGanglion } from "./attached-ganglion.ts";
+import type { Segment } from "./loops/segment.ts";
 
 export class Routes {
-  readonly joints: readonly Joint[];
+  readonly ganglia: readonly AttachedGanglion[];
   /** The distinct networks that the external ones of these ganglia reach. */
-  readonly networks: readonly Network[];
+  readonly networks: readonly Segment[];
 
-  constructor(ganglia: readonly Joint[]) {
-    this.joints = ganglia;
+  constructor(ganglia: readonly AttachedGanglion[]) {
+    this.ganglia = ganglia;
     const external = ganglia.filter(({ ganglion }) => ganglion.external);
     this.networks = [...new Set(external.map(({ network }) => network))];
   }
@@ -23,15 +23,15 @@ export class Routes {
    * message came from. While all links to one plexus are down it selects all of them, because any
    * may reconnect first.
    */
-  onePerNetwork(topic: string, source: Network | undefined): readonly Joint[] {
-    const chosen = new Map<Network, Joint>();
-    for (const attached of this.joints) {
+  onePerNetwork(topic: string, source: Segment | undefined): readonly AttachedGanglion[] {
+    const chosen = new Map<Segment, AttachedGanglion>();
+    for (const attached of this.ganglia) {
       if (attached.network === source) continue;
       const before = chosen.get(attached.network);
       const isBetter = before?.receivers(topic) === 0 && attached.receivers(topic) !== 0;
       if (before === undefined || isBetter) chosen.set(attached.network, attached);
     }
-    return this.joints.filter((attached) => {
+    return this.ganglia.filter((attached) => {
       const first = chosen.get(attached.network);
       return attached === first || (first?.receivers(topic) === 0 && attached.leadsToOnePlexus);
     });

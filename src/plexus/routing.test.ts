@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import { unfitText } from "../../test/support/counting-codec.ts";
 import type { MemoryOptions } from "../../test/support/memory-ganglion.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
-import { incidentsOf, makeGate, microtasks, outcomeOf } from "../../test/support/notebook.ts";
+import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import { type Wire, Wiring } from "../../test/support/wiring.ts";
 import { CodecError, TransportError, UsageError } from "../errors.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
@@ -357,7 +357,7 @@ describe("a plexus of in-process ganglia", () => {
   });
 
   test("passes on the value itself, and waits for the reactants of all", async () => {
-    const gate = makeGate();
+    const gate = makeLatch();
     other.react(text, () => gate.opened, { queue: { limit: 1 } });
     await plexus.adapt(text);
     await one.transmit(text, "1");

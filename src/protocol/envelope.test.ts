@@ -13,9 +13,9 @@ import {
 } from "../../test/envelope/vectors.ts";
 import { PeerError, UsageError } from "../errors.ts";
 import { Chunk } from "./chunk.ts";
+import { decodeTopic } from "./decode-topic.ts";
 import { EnvelopeReader, EnvelopeTopic } from "./envelope.ts";
 import { Span } from "./span.ts";
-import { decodeTopic } from "./topic-text.ts";
 
 const utf8 = new TextEncoder();
 const noId = { labelled: false, originHigh: 0, originLow: 0, sequence: 0, hops: 0 };

@@ -8,15 +8,15 @@
  * compact form, with their length prefix.
  */
 import { UsageError } from "../errors.ts";
-import { wordCountOf } from "./capnp/bytes.ts";
 import type { CapnpStruct } from "./capnp/reader.ts";
+import { wordCountOf } from "./capnp/words.ts";
 import { Chunk } from "./chunk.ts";
 import { decodeFields, type MessageFields } from "./compact/fields.ts";
 import { readAnyLayout } from "./envelope/any-layout.ts";
 import { type EnvelopeFields, noFields } from "./envelope/fields.ts";
 import { readUsualLayout, UsualHeads } from "./envelope/usual-layout.ts";
 import { encodeWithFields } from "./envelope/with-fields.ts";
-import { checkId, type Label } from "./label.ts";
+import { checkId, type Label } from "./message-id.ts";
 import { Span } from "./span.ts";
 
 /** Cap'n Proto counts the elements of a list, and so the bytes of a text or a payload, in 29 bits. */

@@ -9,7 +9,7 @@ import {
   readImpulseId,
   writeImpulseId,
 } from "./impulse-id-frame.ts";
-import type { Label } from "./label.ts";
+import type { Label } from "./message-id.ts";
 import { Span } from "./span.ts";
 
 function written(id: Label): Uint8Array {

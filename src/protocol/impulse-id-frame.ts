@@ -12,7 +12,7 @@
  * Integers are unsigned, in network byte order.
  */
 import { PeerError } from "../errors.ts";
-import { checkId, type Label, sequenceOf } from "./label.ts";
+import { checkId, type Label, sequenceOf } from "./message-id.ts";
 import type { Span } from "./span.ts";
 
 export const impulseIdByteCount = 17;

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ids, someId } from "../../test/envelope/ids.ts";
 import { PeerError, UsageError } from "../errors.ts";
-import type { Label } from "./label.ts";
+import type { Label } from "./message-id.ts";
 import {
   idBlockByteCount,
   idFromText,

@@ -19,7 +19,7 @@
 import { PeerError } from "../errors.ts";
 import { fnv1a } from "./hash.ts";
 import { impulseIdByteCount } from "./impulse-id-frame.ts";
-import { checkId, isId, type Label, sequenceOf } from "./label.ts";
+import { checkId, isId, type Label, sequenceOf } from "./message-id.ts";
 import { encodeUtf8 } from "./utf8.ts";
 
 export const idHeaderName = "Plexo-Id";

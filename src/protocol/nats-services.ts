@@ -68,7 +68,7 @@ function statsOf({ requestCount, errorCount, lastError, processingMs }: Endpoint
 const pubAckMembers = new Set(["stream", "seq", "duplicate", "domain", "val", "batch", "count"]);
 
 /** Whether the bytes are a JetStream acknowledgement of a stored message, and thus not a reply. */
-export function isStreamConfirmation(reply: Uint8Array): boolean {
+export function isPubAck(reply: Uint8Array): boolean {
   if (reply.length > pubAckBytesMax) return false;
   const members = objectIn(reply);
   const { stream, seq } = members;

@@ -1,6 +1,6 @@
 /** Parses JSON without silently rounding an integer. */
 import { CodecError } from "../errors.ts";
-import { because } from "../text/cause.ts";
+import { because } from "../text/failure-reason.ts";
 
 /** Strings and numbers. Strings are matched so that digits in them are skipped. */
 const tokens = /"(?:\\.|[^"\\])*"|[-+.\deE]+/g;

@@ -1,5 +1,5 @@
 /** Generates a TypeScript module with neurons from the types of a network. */
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { checkOptions } from "../checks/options.ts";
 import type { SchemaText } from "../plexus/network/description.ts";
 import { loadBinaryCodecs } from "./load-binary-codecs.ts";

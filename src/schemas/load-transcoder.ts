@@ -1,5 +1,5 @@
 /** Chooses the transcoder for a topic by the name of its codec. */
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { stringCodec } from "../codec/string.ts";
 import { UsageError } from "../errors.ts";
 import type { SchemaText } from "../plexus/network/description.ts";

@@ -5,7 +5,7 @@ import { protobuf } from "../codec/protobuf/library.ts";
 import { messageSchema, protobufCodec } from "../codec/protobuf.ts";
 import { CodecError } from "../errors.ts";
 import type { SchemaText } from "../plexus/network/description.ts";
-import { reasonOf } from "../text/cause.ts";
+import { reasonOf } from "../text/failure-reason.ts";
 import { parseExactJson } from "./exact-json.ts";
 import { protobufDefinitionOf } from "./schema-text.ts";
 import type { Transcoder } from "./transcoder.ts";

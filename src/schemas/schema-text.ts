@@ -1,8 +1,8 @@
 /** Checks and reads the fields of a schema that a program has announced. */
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { UsageError } from "../errors.ts";
 import type { SchemaText } from "../plexus/network/description.ts";
-import { because } from "../text/cause.ts";
+import { because } from "../text/failure-reason.ts";
 
 /** @throws {UsageError} unless `schema` has a notation and a text. */
 export function checkSchemaText(what: string, schema: SchemaText): void {

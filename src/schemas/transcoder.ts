@@ -1,5 +1,5 @@
 /** The interface that converts payloads to JSON and back, and the checks of its arguments. */
-import { wrongArgument } from "../checks/given.ts";
+import { wrongArgument } from "../checks/arguments.ts";
 import { CodecError } from "../errors.ts";
 
 /**

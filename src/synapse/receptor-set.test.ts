@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { CountingCodec, unfitBytes, unfitText } from "../../test/support/counting-codec.ts";
-import { makeGate, outcomeOf } from "../../test/support/notebook.ts";
-import { RepeatWindowPool } from "../identity.ts";
+import { makeLatch, outcomeOf } from "../../test/support/notebook.ts";
 import { Impulse } from "../impulse.ts";
+import { DuplicateWindowPool } from "../impulse-id.ts";
 import type { Incident } from "../incident.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
@@ -23,7 +23,7 @@ beforeEach(() => {
   codec.decoded = 0;
   synapse = new Synapse(neuron.name, neuron, {
     name: "test",
-    repeatWindows: new RepeatWindowPool(),
+    repeatWindows: new DuplicateWindowPool(),
     report: (incident) => incidents.push(incident) > 0,
   });
 });
@@ -124,7 +124,7 @@ describe("a receptor set", () => {
   });
 
   test("waits only for receptors that make the sender wait", async () => {
-    const gates = [makeGate(), makeGate()];
+    const gates = [makeLatch(), makeLatch()];
     for (const gate of gates) {
       const queue = { limit: 1 };
       synapse.connect(new Receptor(neuron, () => gate.opened, { queue }));

@@ -4,9 +4,9 @@ import type { Codec } from "../codec/codec.ts";
 import type { Impulse } from "../impulse.ts";
 import type { DropReason } from "../incident.ts";
 import type { Patience } from "../queue.ts";
-import type { Ledger, Receptor } from "../receptor.ts";
+import type { DeliveryRecorder, Receptor } from "../receptor.ts";
 import { Counters } from "../stats.ts";
-import { both, type Wait } from "../waiting/wait.ts";
+import { joinWaits, type Wait } from "../waiting/wait.ts";
 
 // Shared by all topics, because an empty list per topic would make every message touch more memory.
 const none: readonly Receptor[] = [];
@@ -14,7 +14,7 @@ const none: readonly Receptor[] = [];
 /**
  * Counts the outcome of each delivery. `Synapse`, the only direct subclass, reports the failures.
  */
-export abstract class ReceptorSet extends Counters implements Ledger {
+export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
   // `private` instead of `#` for speed; CONTRIBUTING.md says why.
   /**
    * The receptor, while there is only one. Most topics have just one, and a Set would need more
@@ -125,7 +125,7 @@ export abstract class ReceptorSet extends Counters implements Ledger {
         }
       }
       const each = receptor.take(input, impulse, this, patience);
-      if (each !== undefined) wait = both(wait, each);
+      if (each !== undefined) wait = joinWaits(wait, each);
     }
     return wait;
   }

@@ -1,5 +1,5 @@
 /** The entry point `plexo/testing`: conformance suites for codecs and ganglia, and a simulated network. */
-export type { Machine } from "../protocol/machine.ts";
+export type { Machine } from "../protocol/state-machine.ts";
 export { type CodecCase, type CodecSubject, codecCases, type GoldenBytes } from "./codec-cases.ts";
 export {
   type Capabilities,

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { systemClock } from "../io/clock.ts";
-import { nextTurn } from "../io/turn.ts";
+import { nextImmediate } from "../io/immediate.ts";
 
 // Much longer than anything here takes, so that only a real failure reaches it.
 const timeoutMs = 25_000;
@@ -22,7 +22,7 @@ export async function until(what: string, condition: () => boolean): Promise<voi
 /** Waits for one tick of the event loop, in which pending I/O and due timers are handled. */
 export async function turn(): Promise<void> {
   // A timer may fire before or after the immediates that were scheduled with it.
-  const immediates = nextTurn();
+  const immediates = nextImmediate();
   await new Promise<void>((resolve) => {
     systemClock.startTimer(0, resolve);
   });

@@ -1,6 +1,6 @@
 /** Formats incidents for printing. */
 import type { Incident } from "../incident.ts";
-import { placeOf } from "./place.ts";
+import { userFramesOf } from "./stack-frames.ts";
 
 /** The incident's message, plus its topic, ganglion and peer unless the message names them. */
 export function textOfIncident({ message, topic, ganglion, remote }: Incident): string {
@@ -15,8 +15,8 @@ export function textOfIncident({ message, topic, ganglion, remote }: Incident): 
 /**
  * The stack frames in user code where a reactant or a transmit failed; none for other incidents.
  */
-export function placeOfIncident({ kind, cause }: Incident): readonly string[] {
-  return kind === "reactant-failed" || kind === "transmit-failed" ? placeOf(cause) : [];
+export function framesOfIncident({ kind, cause }: Incident): readonly string[] {
+  return kind === "reactant-failed" || kind === "transmit-failed" ? userFramesOf(cause) : [];
 }
 
 /** Subjects stay in memory, and an error message may have any length. */
@@ -31,6 +31,6 @@ export function subjectOfIncident(incident: Incident): string {
   const isOfConnection = kind === "connection-failed" || kind === "connection-lost";
   const beginning = message.slice(0, messageUnitsMax);
   const what = isOfConnection ? beginning : beginning.replaceAll(/\d+/g, "0");
-  const [line] = placeOfIncident(incident);
+  const [line] = framesOfIncident(incident);
   return [topic, ganglion, line, what].join("\n");
 }

@@ -1,4 +1,4 @@
-import { Refusal } from "./refusal.ts";
+import { TrackedRejection } from "./tracked-rejection.ts";
 
 /**
  * Backpressure for a sender: a promise to await, or usually undefined, which saves allocating one.
@@ -9,15 +9,15 @@ export type Wait = undefined | Promise<void>;
  * Joins two waits: settles when both have settled, and rejects with the first failure. If one is
  * already rejected, the result does not wait for the other.
  */
-export function both(first: Wait, second: Wait): Wait {
+export function joinWaits(first: Wait, second: Wait): Wait {
   if (first === undefined) return second;
   if (second === undefined) return first;
-  if (first instanceof Refusal) return ignoringOther(first, second);
-  if (second instanceof Refusal) return ignoringOther(second, first);
+  if (first instanceof TrackedRejection) return ignoringOther(first, second);
+  if (second instanceof TrackedRejection) return ignoringOther(second, first);
   return bothSettled(first, second);
 }
 
-function ignoringOther(rejection: Refusal, other: Promise<void>): Refusal {
+function ignoringOther(rejection: TrackedRejection, other: Promise<void>): TrackedRejection {
   other.catch(() => {});
   return rejection;
 }

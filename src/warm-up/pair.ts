@@ -17,8 +17,8 @@ import { Outbox } from "../ganglion/wire/outbox.ts";
 import { SocketGanglion } from "../ganglion/wire/socket-ganglion.ts";
 import type { Impulse } from "../impulse.ts";
 import type { Connection } from "../io/connection.ts";
+import { CoalescedImmediate } from "../io/immediate.ts";
 import { SendBuffer } from "../io/send-buffer.ts";
-import { Turn } from "../io/turn.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 import { Plexus } from "../plexus.ts";
@@ -36,7 +36,7 @@ let isScheduled = false;
 export function warmUpSoon(): void {
   if (isScheduled) return;
   isScheduled = true;
-  new Turn(warmUp).ask();
+  new CoalescedImmediate(warmUp).schedule();
 }
 
 /** @returns The bytes that were received. */

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, type TestContext, test, vi } from "vitest";
-import type { Finding } from "../../src/cli/doctor/finding.ts";
+import type { Finding } from "../../src/cli/commands/doctor/finding.ts";
 import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
 import { installFromDebian, mayInstallFromDebian } from "../support/set-up/debian.ts";
 import { MissingPeer, peersArePromised } from "../support/set-up/missing-peer.ts";

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { AddressSpace } from "../../src/protocol/consensus/address-space.ts";
 import {
-  type ControlChannel,
-  controlChannels,
+  type AgreementChannel,
+  agreementChannels,
 } from "../../src/protocol/consensus/messages/channel.ts";
 import type { ControlMessage } from "../../src/protocol/consensus/messages/message.ts";
 import { bytesOf } from "../envelope/vectors.ts";
@@ -14,7 +14,7 @@ const ipv6Space: AddressSpace = new AddressSpace("ff15::/112");
 export interface ControlVector {
   readonly name: string;
   /** The channel on which the message arrived. */
-  readonly channel: ControlChannel;
+  readonly channel: AgreementChannel;
   /** The network that contains the addresses in the message. */
   readonly space: AddressSpace;
   readonly bytes: Uint8Array;
@@ -77,7 +77,7 @@ function entriesOf<T>(file: string): T[] {
 }
 
 function vectorOf({ name, schema, topic, hex, expected }: Entry): ControlVector {
-  const channel = controlChannels.find((each) => each.topic === topic);
+  const channel = agreementChannels.find((each) => each.topic === topic);
   if (channel === undefined) throw new Error(`${name}: no channel ${topic}`);
   const space = JSON.stringify(expected).includes('"ff15') ? ipv6Space : ipv4Space;
   const message = messageOf({ schema, misdirected: !topic.includes(schema), space }, expected);

@@ -1,6 +1,6 @@
 import { encodeFields, type MessageFields } from "../../src/protocol/compact/fields.ts";
 import { EnvelopeTopic } from "../../src/protocol/envelope.ts";
-import type { Label } from "../../src/protocol/label.ts";
+import type { Label } from "../../src/protocol/message-id.ts";
 
 const utf8 = new TextEncoder();
 

@@ -1,6 +1,6 @@
 /** Impulse ids for tests: a fixed one, and random ones. */
 import fc from "fast-check";
-import type { Label } from "../../src/protocol/label.ts";
+import type { Label } from "../../src/protocol/message-id.ts";
 
 export const someId = {
   originHigh: 0x8899_aabb | 0,

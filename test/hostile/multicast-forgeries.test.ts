@@ -10,7 +10,7 @@ import type { MulticastGanglion } from "../../src/ganglion/multicast.ts";
 import { Namespace } from "../../src/namespace.ts";
 import { Neuron } from "../../src/neuron.ts";
 import { AddressSpace } from "../../src/protocol/consensus/address-space.ts";
-import { channelOf, controlChannels } from "../../src/protocol/consensus/messages/channel.ts";
+import { agreementChannels, channelOf } from "../../src/protocol/consensus/messages/channel.ts";
 import type { ControlMessage } from "../../src/protocol/consensus/messages/message.ts";
 import { ControlMessageCodec } from "../../src/protocol/consensus/messages/message-codec.ts";
 import { Random } from "../../src/testing/random.ts";
@@ -32,7 +32,7 @@ class Forger {
     const node = await EpgmNode.open({ port, interface: "127.0.0.1", graceMs: 50 }, () => {});
     onTestFinished(() => node.close({ lingerMs: 0 }));
     const channels = new Map<string, EpgmChannel>();
-    for (const { kind, offset } of controlChannels) {
+    for (const { kind, offset } of agreementChannels) {
       const channel = await node.join(space.textAt(offset));
       await channel.openSource();
       channels.set(kind, channel);

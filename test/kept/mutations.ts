@@ -4,18 +4,18 @@ import type { Mutation } from "../simulation/mutations.ts";
 const kept = "src/protocol/kept";
 
 export const keptMutations: readonly Mutation[] = [
-  mutation("older-after-newer", "an older value never replaces a newer one", "view.js", {
+  mutation("older-after-newer", "an older value never replaces a newer one", "subscriber-view.js", {
     code: ">= number)",
     broken: ">= number && false)",
   }),
-  mutation("ignored-holes", "who has missed a message asks for it", "following.js", {
+  mutation("ignored-holes", "who has missed a message asks for it", "topic-subscriber.js", {
     code: "if (!isMissing ||",
     broken: "if (isMissing || !isMissing ||",
   }),
   mutation(
     "no-alive-list",
     "what was withdrawn unheard is told by what is still kept",
-    "following.js",
+    "topic-subscriber.js",
     {
       code: "if (alive !== undefined)",
       broken: "if (false)",
@@ -25,7 +25,7 @@ export const keptMutations: readonly Mutation[] = [
     code: "this.send(this.#peerTable.subscriberRoutes(nowMs));\n        this.schedule(nowMs);",
     broken: "this.send(this.#peerTable.subscriberRoutes(nowMs));",
   }),
-  mutation("never-silent", "a sender that is not heard is stale", "following.js", {
+  mutation("never-silent", "a sender that is not heard is stale", "topic-subscriber.js", {
     code: "beatsMissedMax * sender.intervalMs",
     broken: "100 * sender.intervalMs",
   }),
@@ -58,7 +58,7 @@ export const keptMutations: readonly Mutation[] = [
       broken: "const number = this.#owner.nextNumber();",
     },
   ),
-  mutation("no-greeting", "a newcomer hears who follows", "talk.js", {
+  mutation("no-greeting", "a newcomer hears who follows", "kept-protocol.js", {
     code: "topic.peersJoined(channel, joined, nowMs);",
     broken: "{ }",
   }),
@@ -71,26 +71,31 @@ export const keptMutations: readonly Mutation[] = [
     broken: "renewalMs;",
   }),
   mutation("no-bridge", "who is on several networks passes messages on", "topic-protocol.js", {
-    code: "this.#channels.filter((channel) => channel !== from.line)",
+    code: "this.#channels.filter((channel) => channel !== from.channel)",
     broken: "[]",
   }),
   mutation(
     "forgotten-loot",
     "what gave way to others is asked for when its sender is back",
-    "following.js",
+    "topic-subscriber.js",
     {
       code: "!this.view.wasEvicted(id)",
       broken: "true",
     },
   ),
-  mutation("impatient-reader", "who does not read takes nobody for gone", "following.js", {
+  mutation("impatient-reader", "who does not read takes nobody for gone", "topic-subscriber.js", {
     code: "this.#owner.isPaused(id)",
     broken: "false",
   }),
-  mutation("endless-news", "news beyond a gap do not delay the question for it", "following.js", {
-    code: "if (sender.received.upTo > knownUpTo)",
-    broken: "if (true)",
-  }),
+  mutation(
+    "endless-news",
+    "news beyond a gap do not delay the question for it",
+    "topic-subscriber.js",
+    {
+      code: "if (sender.received.upTo > knownUpTo)",
+      broken: "if (true)",
+    },
+  ),
   mutation(
     "late-ghost",
     "what was withdrawn is not taken from a late answer",

@@ -1,6 +1,6 @@
 /** Networks that the simulated programs share, with delays, losses and cuts. */
-import type { Line } from "../../src/protocol/kept/line.ts";
-import type { KeptMessage } from "../../src/protocol/kept/message.ts";
+import type { Channel } from "../../src/protocol/kept/channel.ts";
+import type { KeptMessage } from "../../src/protocol/kept/control-messages.ts";
 import type { Program } from "./program.ts";
 import type { World } from "./world.ts";
 
@@ -32,7 +32,7 @@ const silenceMsMax = 5_000;
 const noticeMsMax = 20;
 const openingMsMax = 600;
 
-export class Port implements Line {
+export class Port implements Channel {
   readonly network: Network;
   readonly program: Program;
   /** Whom this program takes for connected. */
@@ -61,15 +61,15 @@ export class Port implements Line {
     return this.network.kind !== "tcp";
   }
 
-  get isOverheard(): boolean {
+  get isBroadcastOnly(): boolean {
     return this.network.kind === "multicast";
   }
 
-  get isHeld(): boolean {
+  get isPaused(): boolean {
     return this.#unread !== undefined;
   }
 
-  takes(): boolean {
+  carries(): boolean {
     return true;
   }
 

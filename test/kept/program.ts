@@ -1,10 +1,15 @@
 /** A simulated program: it sends kept values, follows them, and joins the networks that it is in. */
-import { decodeKeptMessage, encodeKeptMessage } from "../../src/protocol/kept/codec.ts";
-import type { Way } from "../../src/protocol/kept/line.ts";
-import type { KeptMessage } from "../../src/protocol/kept/message.ts";
-import { Shelf, ShelfSpace } from "../../src/protocol/kept/shelf.ts";
-import { type KeptOutput, KeptTalk, type ReadyOutput } from "../../src/protocol/kept/talk.ts";
-import { View } from "../../src/protocol/kept/view.ts";
+
+import type { Route } from "../../src/protocol/kept/channel.ts";
+import { decodeKeptMessage, encodeKeptMessage } from "../../src/protocol/kept/control-codec.ts";
+import type { KeptMessage } from "../../src/protocol/kept/control-messages.ts";
+import {
+  type KeptOutput,
+  KeptProtocol,
+  type ReadyOutput,
+} from "../../src/protocol/kept/kept-protocol.ts";
+import { SubscriberView } from "../../src/protocol/kept/subscriber-view.ts";
+import { CacheBudget, TopicCache } from "../../src/protocol/kept/topic-cache.ts";
 import type { Message, Network, Packet, Port } from "./network.ts";
 import { contentOf } from "./payload.ts";
 import type { World } from "./world.ts";
@@ -13,8 +18,8 @@ const topic = "dev.home.Door.json";
 const nothing = new Uint8Array();
 
 /** All lines here are ports. */
-interface PortWay extends Way {
-  readonly line: Port;
+interface PortWay extends Route {
+  readonly channel: Port;
   readonly peer: string | undefined;
 }
 
@@ -23,14 +28,17 @@ export class Program {
   readonly ports: readonly Port[];
   /** What it keeps, by key. */
   readonly kept = new Map<string, number>();
-  view: View<number> | undefined;
+  view: SubscriberView<number> | undefined;
   isReady = false;
   isRunning = true;
   /** For how long it has stood still, in all. */
   stillMs = 0;
   readonly #world: World;
-  readonly #talk: KeptTalk<number>;
-  readonly #shelf = new Shelf(topic, new ShelfSpace({ keysMax: 1_000, bytesMax: 10_000_000 }));
+  readonly #talk: KeptProtocol<number>;
+  readonly #shelf = new TopicCache(
+    topic,
+    new CacheBudget({ keysMax: 1_000, bytesMax: 10_000_000 }),
+  );
   /** For each sender and key the number of the last message that was taken. It must grow. */
   readonly #taken = new Map<string, Map<string, number>>();
   #isKeeper = false;
@@ -44,7 +52,7 @@ export class Program {
   constructor(world: World, id: string, networks: readonly Network[]) {
     this.#world = world;
     this.id = id;
-    this.#talk = new KeptTalk({ id, lines: () => this.ports });
+    this.#talk = new KeptProtocol({ id, channels: () => this.ports });
     this.ports = networks.map((network) => network.join(this));
     this.#talk.peersChanged(this.#nowMs);
   }
@@ -73,9 +81,9 @@ export class Program {
     this.kept.set(key, value);
     if (!this.#isKeeper) {
       this.#isKeeper = true;
-      this.#talk.keepOn(topic, this.#shelf, this.#nowMs, !this.#world.isOnlyTalk);
+      this.#talk.serve(topic, this.#shelf, this.#nowMs, !this.#world.isOnlyTalk);
     }
-    if (this.#world.isOnlyTalk) this.#talk.tellNews(topic, latest, this.#nowMs);
+    if (this.#world.isOnlyTalk) this.#talk.pushChanges(topic, latest, this.#nowMs);
     this.#settle();
     if (this.#world.isOnlyTalk) return;
     this.#spread({ sender: this.id, sequence, key, value, reached: new Set() }, undefined);
@@ -86,7 +94,7 @@ export class Program {
     const { latest } = this.#shelf;
     const withdrawn = this.#shelf.withdraw(key, this.#sequence++);
     this.kept.delete(key);
-    if (this.#world.isOnlyTalk) this.#talk.tellNews(topic, latest, this.#nowMs);
+    if (this.#world.isOnlyTalk) this.#talk.pushChanges(topic, latest, this.#nowMs);
     else if (withdrawn !== undefined) this.#talk.withdrew(topic, withdrawn, this.#nowMs);
     this.#settle();
   }
@@ -95,9 +103,9 @@ export class Program {
 
   follow(): void {
     if (this.view !== undefined) return;
-    this.view = new View<number>(10_000, () => {});
+    this.view = new SubscriberView<number>(10_000, () => {});
     this.#world.followed(this);
-    this.#talk.follow(topic, this.view, this.#nowMs);
+    this.#talk.subscribe(topic, this.view, this.#nowMs);
     this.#settle();
   }
 
@@ -106,7 +114,7 @@ export class Program {
     this.view = undefined;
     this.isReady = false;
     this.#taken.clear();
-    this.#talk.unfollow(topic, this.#nowMs);
+    this.#talk.unsubscribe(topic, this.#nowMs);
     this.#settle();
   }
 
@@ -163,7 +171,7 @@ export class Program {
     else if (packet.kind === "message") this.#spread(packet.message, port);
     else {
       this.#talk.receive(
-        { message: packet.talk, way: { line: port, peer: packet.from } },
+        { message: packet.talk, route: { channel: port, peer: packet.from } },
         this.#nowMs,
       );
       this.#settle();
@@ -174,7 +182,7 @@ export class Program {
   #spread(message: Message, from: Port | undefined): void {
     if (message.reached.has(this)) return;
     message.reached.add(this);
-    if (this.view !== undefined && this.#talk.heardMessage(topic, message, this.#nowMs)) {
+    if (this.view !== undefined && this.#talk.handleMessage(topic, message, this.#nowMs)) {
       this.#take(message.sender, message.sequence, message.key, message.value);
     }
     this.#settle();
@@ -185,7 +193,7 @@ export class Program {
   }
 
   #take(sender: string, sequence: number, key: string, value: number): void {
-    const result = this.#talk.following(topic)?.put(key, value, { sender, sequence });
+    const result = this.#talk.subscriberOf(topic)?.put(key, value, { sender, sequence });
     if (result !== "taken") return;
     let ofSender = this.#taken.get(sender);
     if (ofSender === undefined) this.#taken.set(sender, (ofSender = new Map<string, number>()));
@@ -221,10 +229,10 @@ export class Program {
   #perform(output: KeptOutput): void {
     switch (output.kind) {
       case "say":
-        this.#say(output.way, output.message);
+        this.#say(output.route, output.message);
         break;
       case "tell":
-        this.#tell(output.way, output.messages);
+        this.#tell(output.route, output.messages);
         break;
       case "took": {
         const { sender, value } = output;
@@ -249,7 +257,7 @@ export class Program {
   }
 
   /** Says one after the other, as there is room for them. */
-  #tell(way: Way, messages: Iterator<KeptMessage>): void {
+  #tell(way: Route, messages: Iterator<KeptMessage>): void {
     const next = messages.next();
     if (next.done === true) return;
     this.#say(way, next.value);
@@ -258,8 +266,8 @@ export class Program {
     );
   }
 
-  #say(way: Way, message: KeptMessage): void {
-    const { line, peer } = way as PortWay;
+  #say(way: Route, message: KeptMessage): void {
+    const { channel: line, peer } = way as PortWay;
     this.#world.says(this, message, line, peer);
     const talk = this.#world.isEncoded ? this.#encoded(message) : message;
     if (talk !== undefined) line.network.send({ kind: "talk", talk, from: this.id }, line, peer);

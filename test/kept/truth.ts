@@ -1,5 +1,5 @@
 /** Truth: what each follower has to know, as only the simulation can see it. */
-import type { ReadyOutput } from "../../src/protocol/kept/talk.ts";
+import type { ReadyOutput } from "../../src/protocol/kept/kept-protocol.ts";
 import type { Program } from "./program.ts";
 
 /** What was reachable when a program began to follow. */

@@ -1,6 +1,6 @@
 /** World: programs, the networks between them, and the time. Equal seeds give equal worlds. */
-import type { KeptMessage } from "../../src/protocol/kept/message.ts";
-import type { ReadyOutput } from "../../src/protocol/kept/talk.ts";
+import type { KeptMessage } from "../../src/protocol/kept/control-messages.ts";
+import type { ReadyOutput } from "../../src/protocol/kept/kept-protocol.ts";
 import { Random } from "../../src/testing/random.ts";
 import { EventQueue } from "../../src/testing/sim/event-queue.ts";
 import { Network, type NetworkKind, type Packet, type Port } from "./network.ts";

@@ -4,9 +4,9 @@ import { connect as connectBare } from "@nats-io/transport-node";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Directory } from "../../src/plexus/questions/directory.ts";
+import { Directory } from "../../src/plexus/requests/directory.ts";
 import { until } from "../../src/testing/until.ts";
-import { makeGate } from "../../src/waiting/gate.ts";
+import { makeLatch } from "../../src/waiting/latch.ts";
 import {
   Charge,
   collect,
@@ -157,7 +157,7 @@ test.each(serverKinds)(
 test("close finishes the running request, and hands the waiting ones to another", async () => {
   const server = await startServer();
   const [first, second, requester] = await Promise.all(range(3).map(() => join(server)));
-  const gate = makeGate();
+  const gate = makeLatch();
   first.answer(
     Pay,
     probed(() => gate.opened.then(() => "first")),

@@ -5,7 +5,7 @@ import type { Impulse } from "../../src/impulse.ts";
 import type { Reactant } from "../../src/reactant.ts";
 import { countNeuron, numbers, sendCounts } from "../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../src/testing/until.ts";
-import { makeGate } from "../../src/waiting/gate.ts";
+import { makeLatch } from "../../src/waiting/latch.ts";
 import { join, manage, streamName } from "./brewery.ts";
 import { type Client, startServer } from "./server.ts";
 
@@ -44,7 +44,7 @@ async function setScene(inFlightMax = 500): Promise<Scene> {
 
 test("the next program gets the unfinished messages at once, in order", async () => {
   const { sender, work, underWay } = await setScene();
-  const gate = makeGate();
+  const gate = makeLatch();
   const first = await work(async () => {
     await gate.opened;
     throw new ClosedError("what it needs is closed");
@@ -62,7 +62,7 @@ test("the next program gets the unfinished messages at once, in order", async ()
 
 test("a closing program finishes the message it works on, and begins with no other", async () => {
   const { sender, work, underWay } = await setScene();
-  const gate = makeGate();
+  const gate = makeLatch();
   const begun: number[] = [];
   const first = await work((count) => {
     begun.push(count);

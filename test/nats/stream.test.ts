@@ -8,7 +8,7 @@ import type { Impulse } from "../../src/impulse.ts";
 import { Plexus } from "../../src/plexus.ts";
 import { countNeuron, numbers, sendCounts } from "../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../src/testing/until.ts";
-import { makeGate } from "../../src/waiting/gate.ts";
+import { makeLatch } from "../../src/waiting/latch.ts";
 import type { NatsServer } from "../support/nats-server.ts";
 import { countsOf, join, manage, streamName as name } from "./brewery.ts";
 import { begin, startServer } from "./server.ts";
@@ -240,7 +240,7 @@ test("a message refused by the limit of topics is repeated until it becomes a de
 test("the server is told that a slow reactant is still working, and does not repeat the message", async () => {
   const server = await start();
   const [sender, receiver] = [await join(server), await join(server, { ackWaitMs: 2_000 })];
-  const gate = makeGate();
+  const gate = makeLatch();
   const attempts: unknown[] = [];
   await receiver.ganglion.react(countNeuron, (_, { delivery }) => {
     attempts.push(delivery?.attempt);
@@ -284,7 +284,7 @@ test("a program that ends returns unprocessed messages, and those it sent are in
   const server = await start();
   const sender = await join(server);
   const first = await join(server, { service: "billing" });
-  const gate = makeGate();
+  const gate = makeLatch();
   let startedCount = 0;
   await first.ganglion.react(countNeuron, () => {
     startedCount += 1;
@@ -313,7 +313,7 @@ test("a returned message does not become a dead letter", async () => {
   // nats-server 2.9.10 does not count all of them.
   for (const _ of numbers(3)) {
     const { ganglion } = await join(server, { ...options, from: "all" });
-    const gate = makeGate();
+    const gate = makeLatch();
     let hasStarted = false;
     await ganglion.react(countNeuron, () => {
       hasStarted = true;
@@ -331,7 +331,7 @@ test("a returned message does not become a dead letter", async () => {
 test("messages that wait for a slow reactant are kept, not returned", async () => {
   const server = await start();
   const [sender, receiver] = [await join(server), await join(server, {}, { queueBytesMax: 1 })];
-  const gate = makeGate();
+  const gate = makeLatch();
   const attempts: unknown[] = [];
   const slow = (_: number, { delivery }: Impulse): Promise<void> => {
     attempts.push(delivery?.attempt);

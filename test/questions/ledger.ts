@@ -1,5 +1,5 @@
 /** Ledger: the side effects of all requests, against which the guarantees are checked. */
-import { costOf, windowCost } from "../../src/protocol/questions/call-frame.ts";
+import { costOf, windowCost } from "../../src/protocol/requests/call-frame.ts";
 import type { Process } from "./process.ts";
 import type { World } from "./world.ts";
 

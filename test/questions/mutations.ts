@@ -1,7 +1,7 @@
 /** Mutations: for each rule of requests, a way to break it. The simulation has to find each. */
 import type { Mutation } from "../simulation/mutations.ts";
 
-const folder = "src/protocol/questions";
+const folder = "src/protocol/requests";
 
 export const questionMutations: readonly Mutation[] = [
   // This is how plexo 0.2 decides: a responder that starts also executes requests meant for others.

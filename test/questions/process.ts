@@ -1,6 +1,6 @@
 /** Process: a simulated program, with a clock of its own, that can be paused and killed. */
-import type { CallFrame } from "../../src/protocol/questions/call-frame.ts";
-import { tickMs } from "../../src/protocol/questions/call-frame.ts";
+import type { CallFrame } from "../../src/protocol/requests/call-frame.ts";
+import { tickMs } from "../../src/protocol/requests/call-frame.ts";
 import type { World } from "./world.ts";
 
 /** A request or a part of a reply. Its text says which. */

@@ -3,12 +3,12 @@ import {
   type CallFrame,
   costOf,
   isRequesterFrame,
-} from "../../src/protocol/questions/call-frame.ts";
+} from "../../src/protocol/requests/call-frame.ts";
 import {
   isSafeToRepeat,
   OutgoingCall,
   RequesterSession,
-} from "../../src/protocol/questions/requester-session.ts";
+} from "../../src/protocol/requests/requester-session.ts";
 import type { Request } from "./ledger.ts";
 import { type Message, messageOf, Process, requestTopic, textOf } from "./process.ts";
 
@@ -96,7 +96,7 @@ export class Requester extends Process {
     );
     this.#current.set(to, session);
     this.sessions.set(address.session, session);
-    session.greet(this.nowMs);
+    session.sendHello(this.nowMs);
     return session;
   }
 }

@@ -3,10 +3,10 @@ import {
   type CallFrame,
   isRequesterFrame,
   type ResponderFrame,
-} from "../../src/protocol/questions/call-frame.ts";
-import { isPlainRequest } from "../../src/protocol/questions/call-mark.ts";
-import { type Call, CallQueue } from "../../src/protocol/questions/call-queue.ts";
-import { ResponderSessions } from "../../src/protocol/questions/responder-sessions.ts";
+} from "../../src/protocol/requests/call-frame.ts";
+import { isPlainRequest } from "../../src/protocol/requests/call-mark.ts";
+import { type Call, CallQueue } from "../../src/protocol/requests/call-queue.ts";
+import { ResponderSessions } from "../../src/protocol/requests/responder-sessions.ts";
 import { type Message, messageOf, Process, replyTopic, textOf } from "./process.ts";
 import type { World } from "./world.ts";
 

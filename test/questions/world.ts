@@ -1,9 +1,9 @@
 /** World: requesters, responders and the network between them. Equal seeds give equal worlds. */
-import type { CallFrame } from "../../src/protocol/questions/call-frame.ts";
-import { callRoles } from "../../src/protocol/questions/call-mark.ts";
-import type { CallLimits } from "../../src/protocol/questions/call-queue.ts";
-import { FrameReader } from "../../src/protocol/questions/frame-reader.ts";
-import { FrameWriter } from "../../src/protocol/questions/frame-writer.ts";
+import type { CallFrame } from "../../src/protocol/requests/call-frame.ts";
+import { callRoles } from "../../src/protocol/requests/call-mark.ts";
+import type { CallLimits } from "../../src/protocol/requests/call-queue.ts";
+import { FrameReader } from "../../src/protocol/requests/frame-reader.ts";
+import { FrameWriter } from "../../src/protocol/requests/frame-writer.ts";
 import { joinBytes } from "../../src/protocol/zmtp/join-bytes.ts";
 import { Random } from "../../src/testing/random.ts";
 import { EventQueue } from "../../src/testing/sim/event-queue.ts";

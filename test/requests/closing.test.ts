@@ -3,7 +3,7 @@ import { Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { describe, expect, test } from "vitest";
 import { until } from "../../src/testing/until.ts";
-import { makeGate } from "../../src/waiting/gate.ts";
+import { makeLatch } from "../../src/waiting/latch.ts";
 import {
   Bus,
   collect,
@@ -34,7 +34,7 @@ describe.each(transports)("over %s, during close", (transport) => {
     const audited: unknown[] = [];
     await till.react(Audit, (id) => void audited.push(id)).ready;
     await till.answer(Price, (id) => 100 + id).ready;
-    const gate = makeGate();
+    const gate = makeLatch();
     const handler = async (id: number) => {
       await gate.opened;
       await worker.transmit(Audit, id);
@@ -94,7 +94,7 @@ describe.each(transports)("over %s, during close", (transport) => {
 describe.each(sharedTransports)("over %s", (transport) => {
   test.each(["close", "unsubscribe"])("%s hands waiting requests to another", async (end) => {
     const [first, second, till] = await openPlexuses(transport, 3);
-    const gate = makeGate();
+    const gate = makeLatch();
     const runs: number[] = [];
     const slow = async (id: number) => {
       runs.push(id);
@@ -122,7 +122,7 @@ describe.each(sharedTransports)("over %s", (transport) => {
 test("silenceMsMax lets a request outlast a silence", { tags: ["long"] }, async () => {
   const bus = new Bus();
   const [worker, till] = [quietPlexus([await bus.open()]), quietPlexus([await bus.open()])];
-  const gate = makeGate();
+  const gate = makeLatch();
   const signals: AbortSignal[] = [];
   const handler = probed(async (_: never, { signal }) => {
     signals.push(signal);

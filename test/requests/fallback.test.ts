@@ -1,6 +1,6 @@
 /** A path that drops call frames, as a bridge of plexo 0.2 does. */
 import { expect, test, vi } from "vitest";
-import { CallRouter } from "../../src/plexus/calls/router.ts";
+import { CallRouter } from "../../src/plexus/calls/call-router.ts";
 import { Charge, openPlexuses, Pay, patient, range, sharedTransports } from "./network.ts";
 
 test.each(sharedTransports)(

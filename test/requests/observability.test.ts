@@ -5,7 +5,7 @@ import { openMetrics } from "plexo/metrics";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { until } from "../../src/testing/until.ts";
-import { makeGate } from "../../src/waiting/gate.ts";
+import { makeLatch } from "../../src/waiting/latch.ts";
 import {
   Charge,
   discover,
@@ -73,7 +73,7 @@ test("error data that does not fit its codec is reported with the line of the th
 
 test("the metrics show an overloaded responder, and each outcome", async () => {
   const [responder, requester] = await openPlexuses("pair");
-  const gate = makeGate();
+  const gate = makeLatch();
   const handler = async (id: number) => {
     await gate.opened;
     if (id === 1) throw Pay.error("no funds");

@@ -3,7 +3,7 @@ import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import { until } from "../../src/testing/until.ts";
-import { makeGate } from "../../src/waiting/gate.ts";
+import { makeLatch } from "../../src/waiting/latch.ts";
 import {
   discover,
   openChain,
@@ -40,7 +40,7 @@ test.each(["pair", "pair with CURVE", "pair + pair"])(
   async (transport) => {
     const { responder: store, requester: billing } = await openChain(transport);
     store.answer(Pay, (request) => request);
-    const gate = makeGate();
+    const gate = makeLatch();
     const ids: number[] = [];
     const take = async ({ id }) => {
       await gate.opened;

@@ -5,7 +5,7 @@ import { jsonCodec } from "plexo/json";
 import { describe, expect, test } from "vitest";
 import { encryptedCodec } from "../../src/codec/encrypted.ts";
 import { until } from "../../src/testing/until.ts";
-import { makeGate } from "../../src/waiting/gate.ts";
+import { makeLatch } from "../../src/waiting/latch.ts";
 import {
   Bus,
   Charge,
@@ -81,7 +81,7 @@ describe("through bridges", () => {
   ])("over %s, when bridge %i restarts", (chain, index, tags) => {
     test("a running request gets its reply", { tags }, async () => {
       const { requester, responder, bridges, startBridge } = await openChain(chain);
-      const gate = makeGate();
+      const gate = makeLatch();
       const runs: unknown[] = [];
       const handler = async (request: unknown) => {
         runs.push(request);
@@ -153,7 +153,7 @@ describe("nested plexuses", () => {
 
   test("an inner handler finishes when the outer plexus closes", async () => {
     const { requester, responder } = await openChain("pair");
-    const [inner, gate] = [nest(responder), makeGate()];
+    const [inner, gate] = [nest(responder), makeLatch()];
     inner.answer(
       Pay,
       probed(() => gate.opened.then(() => "done")),

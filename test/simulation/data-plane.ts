@@ -4,8 +4,9 @@
  * but there is no order between two streams of a sender. A receiver gets the messages at the addresses
  * that it has joined.
  */
+
+import { Handover } from "../../src/protocol/consensus/handover.ts";
 import type { RouteOutput } from "../../src/protocol/consensus/output.ts";
-import { StreamSuccession } from "../../src/protocol/consensus/succession.ts";
 import type { Random } from "../../src/testing/random.ts";
 import type { AgreementHost, Place, Running } from "./agreement-host.ts";
 import type { ContinuityChecker } from "./checkers/continuity.ts";
@@ -43,7 +44,7 @@ interface Stream {
 
 interface Receiving {
   readonly place: Place;
-  readonly succession: StreamSuccession<number>;
+  readonly succession: Handover<number>;
   readonly joined: Set<number>;
   /** The streams from which something has arrived. */
   readonly begun: WeakSet<Stream>;
@@ -136,7 +137,7 @@ export class DataPlane {
         place,
         joined: new Set(),
         begun: new WeakSet(),
-        succession: new StreamSuccession<number>({
+        succession: new Handover<number>({
           deliver: (senderId, number) => this.#deliver(senderId, typeName, running, number),
           // Missing messages are detected by their numbers.
           gap: () => undefined,

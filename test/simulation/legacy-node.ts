@@ -11,13 +11,13 @@
  */
 import type { AddressSpace } from "../../src/protocol/consensus/address-space.ts";
 import { type Ballot, compareBallots, noBallot } from "../../src/protocol/consensus/ballot.ts";
-import { legacyHeartbeat } from "../../src/protocol/consensus/legacy/legacy.ts";
+import { legacyHeartbeat } from "../../src/protocol/consensus/legacy/legacy-interop.ts";
 import type {
   ControlMessage,
   PromiseMessage,
 } from "../../src/protocol/consensus/messages/message.ts";
 import type { AgreementOutput } from "../../src/protocol/consensus/output.ts";
-import type { Machine } from "../../src/protocol/machine.ts";
+import type { Machine } from "../../src/protocol/state-machine.ts";
 import type { Random } from "../../src/testing/random.ts";
 
 export interface LegacyNodeOptions {

@@ -174,7 +174,7 @@ export const mutations: readonly SeededMutation[] = [
     seed: 116,
     edits: [
       {
-        file: `${consensus}/succession.js`,
+        file: `${consensus}/handover.js`,
         code: "if (continues === undefined)",
         broken: "if (true)",
       },

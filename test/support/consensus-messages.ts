@@ -11,7 +11,7 @@ import type {
 } from "../../src/protocol/consensus/messages/message.ts";
 import type { AddressRecord } from "../../src/protocol/consensus/record.ts";
 
-export { legacyHeartbeat } from "../../src/protocol/consensus/legacy/legacy.ts";
+export { legacyHeartbeat } from "../../src/protocol/consensus/legacy/legacy-interop.ts";
 
 export function ballot(proposalId: bigint, instanceId: bigint): Ballot {
   return { proposalId, instanceId };

@@ -7,8 +7,8 @@ import { ClosedError, UsageError } from "../../src/errors.ts";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
 import type { Talk } from "../../src/ganglion/talk.ts";
 import { TransportGanglion, WireSynapse } from "../../src/ganglion/transport.ts";
-import type { Label } from "../../src/identity.ts";
-import type { ArrivalNotes, Impulse } from "../../src/impulse.ts";
+import type { ArrivalMetadata, Impulse } from "../../src/impulse.ts";
+import type { Label } from "../../src/impulse-id.ts";
 import { systemClock } from "../../src/io/clock.ts";
 import type { Neuron } from "../../src/neuron.ts";
 import { BoundedQueue, type Patience, type QueuePolicy } from "../../src/queue.ts";
@@ -92,7 +92,12 @@ export class MemoryGanglion extends TransportGanglion {
    * Handles a frame as if it had arrived from the other end. `notes` is what a transport knows about
    * it.
    */
-  inject(topic: string, payload: Uint8Array, label?: Label, notes?: ArrivalNotes): Promise<void> {
+  inject(
+    topic: string,
+    payload: Uint8Array,
+    label?: Label,
+    notes?: ArrivalMetadata,
+  ): Promise<void> {
     return this.#receive(encodeFrame(topic, payload, label), notes);
   }
 
@@ -141,7 +146,7 @@ export class MemoryGanglion extends TransportGanglion {
   }
 
   protected override async flushed(): Promise<void> {
-    await this.#queue.passed();
+    await this.#queue.drained();
     await this.untilReady(() => !this.#pumping && this.#queue.depth === 0);
   }
 
@@ -202,7 +207,7 @@ export class MemoryGanglion extends TransportGanglion {
     return this.#options.framesMax ?? Number.POSITIVE_INFINITY;
   }
 
-  async #receive(frame: Uint8Array, notes?: ArrivalNotes): Promise<void> {
+  async #receive(frame: Uint8Array, notes?: ArrivalMetadata): Promise<void> {
     const { topic, payload, label } = decodeFrame(frame);
     if (this.#does("spares") && !this.#isWanted(topic)) return;
     try {

@@ -5,7 +5,7 @@
 import type { Ganglion } from "../../src/ganglion/ganglion.ts";
 import type { Incident } from "../../src/incident.ts";
 
-export { type Gate, makeGate } from "../../src/waiting/gate.ts";
+export { type Latch, makeLatch } from "../../src/waiting/latch.ts";
 
 /**
  * Collects the incidents of a ganglion from now on. Without a listener they would become process

@@ -4,8 +4,11 @@
  */
 import { describe, expectTypeOf, test } from "vitest";
 import type { CallLink } from "../../src/ganglion/control/connection-calls.ts";
-import { SocketCalls } from "../../src/ganglion/control/connection-calls.ts";
-import { type ControlLink, SocketTalk } from "../../src/ganglion/control/connection-control.ts";
+import { ConnectionCalls } from "../../src/ganglion/control/connection-calls.ts";
+import {
+  ConnectionControl,
+  type ControlLink,
+} from "../../src/ganglion/control/connection-control.ts";
 import { CustomGanglion } from "../../src/ganglion/custom.ts";
 import type { Ganglion } from "../../src/ganglion/ganglion.ts";
 import type { Talk } from "../../src/ganglion/talk.ts";
@@ -44,14 +47,14 @@ describe("a transport", () => {
   test("can use the carrier over connections with links of its own", () => {
     class OverConnections extends DataOnly {
       readonly #links = new Map<string, ControlLink & CallLink>();
-      readonly #control = new SocketTalk(
+      readonly #control = new ConnectionControl(
         "own id",
         {
           sources: () => this.#links.values(),
           linkTo: (peerId) => this.#links.get(peerId),
           isOpening: () => false,
         },
-        new SocketCalls(this.carrierHost, {
+        new ConnectionCalls(this.carrierHost, {
           linkTo: (peerId) => {
             const link = this.#links.get(peerId);
             return link && { link, outbox: undefined };

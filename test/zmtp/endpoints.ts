@@ -1,6 +1,6 @@
 /** The two ends of a connection in tests: an owner that records its calls, and a bare socket. */
 import { connect, createServer, type Server, type Socket } from "node:net";
-import type { Place, StreamAddress, TcpAddress } from "../../src/io/address.ts";
+import type { PeerAddress, StreamAddress, TcpAddress } from "../../src/io/address.ts";
 import type { CloseReason, Connection, ConnectionSink } from "../../src/io/connection.ts";
 import type { EndpointOwner } from "../../src/io/endpoint.ts";
 import type { SendBuffer } from "../../src/io/send-buffer.ts";
@@ -23,7 +23,7 @@ export class Accepted implements ConnectionSink {
     this.connection = connection;
   }
 
-  knocks(peer: Peer | undefined): void {
+  admissionRequested(peer: Peer | undefined): void {
     this.events.put(`knocks ${peer === undefined ? "unknown" : peer.socketType}`);
   }
 
@@ -88,7 +88,7 @@ export class Owner implements EndpointOwner {
     return accepted;
   }
 
-  failed(error: Error, place?: Place): void {
+  failed(error: Error, place?: PeerAddress): void {
     this.failures.put(place === undefined ? error.message : `${place.remote}: ${error.message}`);
   }
 }

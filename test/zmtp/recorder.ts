@@ -28,7 +28,7 @@ export class Recorder implements SessionSink, MessageSink {
     this.#sent.push(bytes);
   }
 
-  knocks(peer: Peer | undefined): void {
+  admissionRequested(peer: Peer | undefined): void {
     this.noted.push({ kind: "knocks", peer });
     this.onKnock(peer);
   }

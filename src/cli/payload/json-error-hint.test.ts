@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { payloadReaderOf } from "../payload.ts";
+import { payloadReaderOf } from "./payload-text.ts";
 
 test.each([
   ["{", /does not end on this line.*jq -c \./],

@@ -7,7 +7,7 @@
  * long after the message was accepted.
  */
 import type { List, Pointer, Struct, StructCtor } from "capnp-es";
-import { wrongArgument } from "../../checks/given.ts";
+import { wrongArgument } from "../../checks/arguments.ts";
 import { UsageError } from "../../errors.ts";
 import { readCapnpRoot } from "../../protocol/capnp/reader.ts";
 import type { CapnpStructSize } from "../../protocol/capnp/writer.ts";

@@ -2,7 +2,7 @@
 
 import { CodecError } from "../../errors.ts";
 import { type CapnpStructWriter, CapnpWriter } from "../../protocol/capnp/writer.ts";
-import { describe } from "../../text/describe.ts";
+import { describe } from "../../text/describe-value.ts";
 import { fieldOf } from "../data/field-of.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import { stringCodec } from "../string.ts";

@@ -5,7 +5,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkChoice } from "../../checks/choice.ts";
 import { UsageError } from "../../errors.ts";
 import type { Schema as KnownSchema } from "../../schema.ts";
-import { reasonOf } from "../../text/cause.ts";
+import { reasonOf } from "../../text/failure-reason.ts";
 import type { Validate } from "../codec.ts";
 import type { BinaryValues } from "../json-schema/conversion.ts";
 import { documentOf } from "../json-schema/document.ts";

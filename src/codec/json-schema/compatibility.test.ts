@@ -2,7 +2,7 @@ import { Ajv2020 } from "ajv/dist/2020.js";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Comparison } from "./compatibility.ts";
-import type { Part } from "./part.ts";
+import type { Part } from "./subschema.ts";
 
 /** What stands in the way of a reader, as `path: reason`; a doubt with a question mark. */
 function obstacles(reader: Part, writer: Part): string[] {

@@ -2,6 +2,7 @@
 
 import type { Obstacle } from "../../schema.ts";
 import { pointerOf } from "../data/validation-error.ts";
+import { isSameData } from "./deep-equal.ts";
 import { hints } from "./hints.ts";
 import { limitObstacles } from "./limits.ts";
 import {
@@ -21,8 +22,7 @@ import {
   partsIn,
   resolve,
   UnsupportedSchema,
-} from "./part.ts";
-import { isSameData } from "./same-data.ts";
+} from "./subschema.ts";
 import {
   includes,
   isAmong,

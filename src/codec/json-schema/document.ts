@@ -4,7 +4,7 @@ import type { Obstacle, Schema } from "../../schema.ts";
 import { Comparison } from "./compatibility.ts";
 import type { BinaryValues } from "./conversion.ts";
 import { addHint } from "./hints.ts";
-import type { Part } from "./part.ts";
+import type { Part } from "./subschema.ts";
 import { libraries } from "./vendor-options.ts";
 
 const notation = "json-schema";

@@ -1,5 +1,5 @@
 /** Compares the reader's bounds for lengths and numbers with the writer's. */
-import type { Keywords } from "./part.ts";
+import type { Keywords } from "./subschema.ts";
 import type { ValueType, Variant } from "./variants.ts";
 
 interface CountLimit {

@@ -1,8 +1,9 @@
 /**
  * Expands a JSON Schema into variants: alternatives of a single type that contain no further union.
  */
-import { type Keywords, type Part, partsIn, resolve, without } from "./part.ts";
-import { isSameData } from "./same-data.ts";
+
+import { isSameData } from "./deep-equal.ts";
+import { type Keywords, type Part, partsIn, resolve, without } from "./subschema.ts";
 
 /** Aborts a comparison that would take too long. */
 export class TooComplex extends Error {}

@@ -1,7 +1,7 @@
 /** Compiles JSON Schemas with ajv, which is loaded for the first schema. */
 
 import { UsageError } from "../../errors.ts";
-import { reasonOf } from "../../text/cause.ts";
+import { reasonOf } from "../../text/failure-reason.ts";
 import { type LoadModule, loadOptional } from "../optional-package.ts";
 
 /** What plexo needs of an instance of `Ajv` or `Ajv2020`, version 8. */

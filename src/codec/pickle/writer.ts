@@ -3,7 +3,7 @@
  * opcodes, see `machine.ts`.
  */
 import { types } from "node:util";
-import { describe } from "../../text/describe.ts";
+import { describe } from "../../text/describe-value.ts";
 import { eachField, isPlainObject } from "../shape/fields.ts";
 import { type ScalarName, scalarFault } from "../shape/scalar.ts";
 import type { ShapePath } from "../shape/shape-path.ts";

@@ -1,6 +1,6 @@
 /** The scalar shapes, and the values that each accepts. */
 import { types } from "node:util";
-import { describe } from "../../text/describe.ts";
+import { describe } from "../../text/describe-value.ts";
 
 /** The TypeScript type of each scalar. docs/classes.md lists the Python types. */
 export interface Scalars {

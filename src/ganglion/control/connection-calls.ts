@@ -1,7 +1,7 @@
 /** Carries call frames (requests and replies) for a transport that has one connection per peer. */
 import type { UsageError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
-import { isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
+import { isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import {
   type CallCarrier,
@@ -37,7 +37,7 @@ export interface ConnectionCallsOwner {
   readonly publish?: CallCarrier["publish"];
 }
 
-export class SocketCalls implements CallCarrier {
+export class ConnectionCalls implements CallCarrier {
   readonly publish?: NonNullable<CallCarrier["publish"]>;
   readonly #host: CarrierHost<WireSynapse>;
   readonly #owner: ConnectionCallsOwner;

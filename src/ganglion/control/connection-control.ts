@@ -47,7 +47,7 @@ export interface ConnectionControlOwner {
 /** Reports a control message that is too large for a peer. */
 type ReportTooLarge = (topic: string, cause: UsageError) => void;
 
-export class SocketTalk implements Talk {
+export class ConnectionControl implements Talk {
   /** The ganglion's id, which peers learn in the handshake. */
   readonly name: string;
   readonly isShared = false;

@@ -2,17 +2,18 @@
  * Carries call frames for a transport that delivers whole messages to all peers. A request or a
  * reply is one ordinary envelope, with the frame's header in the call mark.
  */
-import type { Label } from "../../identity.ts";
+
 import type { Impulse } from "../../impulse.ts";
-import { isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
-import { encodeCallMark, signedHead } from "../../protocol/questions/call-mark.ts";
+import type { Label } from "../../impulse-id.ts";
+import { isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
+import { encodeCallMark, signedHead } from "../../protocol/requests/call-mark.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import {
   type CallCarrier,
   type CarrierHost,
   type OutgoingFrame,
-  remarked,
+  withCallMark,
 } from "../call-carrier.ts";
 import type { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
 import type { Carrier, Outbox } from "../wire/outbox.ts";
@@ -71,6 +72,6 @@ export class MessageCalls implements CallCarrier {
     const mark = encodeCallMark(impulse.call?.[0] ?? 0, [
       { peer, head: signedHead(this.#parts.name, head) },
     ]);
-    return [host.synapseOf(impulse), remarked(impulse, mark)];
+    return [host.synapseOf(impulse), withCallMark(impulse, mark)];
   }
 }

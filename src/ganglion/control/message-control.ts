@@ -3,15 +3,16 @@
  * `CustomGanglion`. They travel as ordinary messages of one reserved topic, so a peer without
  * support for them sees only messages that have no subscriber.
  */
-import { Origin } from "../../identity.ts";
+
 import { Impulse } from "../../impulse.ts";
+import { Origin } from "../../impulse-id.ts";
 import type { DropReason } from "../../incident.ts";
 import type { SynapseOwner } from "../../synapse.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { Talk } from "../talk.ts";
 import { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
 import { Outbox } from "../wire/outbox.ts";
-import { type HeardTalk, SharedTalk } from "../wire/shared-talk.ts";
+import { BroadcastFrames, type ReceivedControl } from "./broadcast-frames.ts";
 import { MessageCalls, type MessageCallsParts } from "./message-calls.ts";
 
 export const controlTopic = "$plexo.talk";
@@ -35,7 +36,7 @@ export class MessageControl implements Talk {
   /** A separate queue, so that control messages take no room from ordinary messages. */
   readonly outbox: Outbox<EnvelopeSynapse>;
   readonly calls: MessageCalls;
-  readonly #frames = new SharedTalk(new Origin().text);
+  readonly #frames = new BroadcastFrames(new Origin().text);
   /**
    * Gives control messages ids, so that bridges that treat them as ordinary messages drop
    * duplicates.
@@ -80,7 +81,7 @@ export class MessageControl implements Talk {
   /**
    * Returns undefined for own frames and those for other peers. @throws {PeerError} if malformed.
    */
-  read(frame: Uint8Array): HeardTalk | undefined {
+  read(frame: Uint8Array): ReceivedControl | undefined {
     return this.#frames.read(frame);
   }
 

@@ -3,7 +3,7 @@
  * nodes drop them unread. The type's own group gets a copy only if it has further subscribers.
  */
 import type { Impulse } from "../../impulse.ts";
-import { callRoles, encodeCallMark } from "../../protocol/questions/call-mark.ts";
+import { callRoles, encodeCallMark } from "../../protocol/requests/call-mark.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import {
@@ -11,7 +11,7 @@ import {
   type CarrierHost,
   checkFrameLength,
   type OutgoingFrame,
-  remarked,
+  withCallMark,
 } from "../call-carrier.ts";
 import type { Talk } from "../talk.ts";
 import type { ControlPlane } from "./control-plane.ts";
@@ -62,7 +62,7 @@ export class MulticastCallCarrier implements CallCarrier {
     // Before the type has an address, its subscribers may be unknown.
     if (!hasOthers && !control.hasLegacyPeers && synapse.hasOutgoing) return;
     const targets = peers.map((peer) => ({ peer }));
-    host.offer(remarked(impulse, encodeCallMark(role, targets)));
+    host.offer(withCallMark(impulse, encodeCallMark(role, targets)));
   }
 
   received(impulse: Impulse): Wait {

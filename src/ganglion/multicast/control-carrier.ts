@@ -8,13 +8,13 @@ import type { EpgmListener } from "../../epgm/listener.ts";
 import type { EpgmNode } from "../../epgm/node.ts";
 import { ClosedError, PeerError, TransportError } from "../../errors.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
-import { fingerprintOf } from "../../io/seal-crypto.ts";
+import { fingerprintOf } from "../../io/epgm-crypto.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
-import { talkOffset } from "../../protocol/consensus/messages/channel.ts";
+import { controlGroupOffset } from "../../protocol/consensus/messages/channel.ts";
 import type { TopicPattern } from "../../topic.ts";
 import type { Wait } from "../../waiting/wait.ts";
+import { BroadcastFrames, type ReceivedControl } from "../control/broadcast-frames.ts";
 import type { Talk } from "../talk.ts";
-import { type HeardTalk, SharedTalk } from "../wire/shared-talk.ts";
 import { MulticastCallCarrier, type MulticastCallCarrierParts } from "./call-carrier.ts";
 import { closeNoticeGraceMs } from "./control-plane.ts";
 import type { IncidentReporter } from "./incident-reporter.ts";
@@ -48,7 +48,7 @@ export interface ControlCarrierParts extends Omit<MulticastCallCarrierParts, "fr
   readonly reporter: IncidentReporter;
   readonly messageBytesMax: number;
   readonly groupKey: Uint8Array | undefined;
-  received(received: HeardTalk): void;
+  received(received: ReceivedControl): void;
   /** `peers` or `isOpening` has changed. */
   changed(): void;
 }
@@ -61,7 +61,7 @@ export class MulticastControlCarrier implements Talk {
   readonly realm?: string;
   readonly calls: MulticastCallCarrier;
   readonly #parts: ControlCarrierParts;
-  readonly #frames: SharedTalk;
+  readonly #frames: BroadcastFrames;
   #isWanted = false;
   /** True if this node joins the group as soon as another node asks it to. */
   #isExpected = false;
@@ -87,7 +87,7 @@ export class MulticastControlCarrier implements Talk {
     this.#parts = parts;
     const frameBytesMax = parts.messageBytesMax + headBytesMax / 2;
     this.calls = new MulticastCallCarrier(this, { ...parts, frameBytesMax });
-    this.#frames = new SharedTalk(nameOf(parts.control.instanceId));
+    this.#frames = new BroadcastFrames(nameOf(parts.control.instanceId));
     if (parts.groupKey !== undefined) this.realm = `key ${fingerprintOf(parts.groupKey)}`;
   }
 
@@ -240,7 +240,7 @@ export class MulticastControlCarrier implements Talk {
       refused: (reason) => reporter.refused(reason),
       failed: (cause) => reporter.failed(cause),
     };
-    const channel = await node.join(space.textAt(talkOffset), listener, {
+    const channel = await node.join(space.textAt(controlGroupOffset), listener, {
       messageBytesMax: messageBytesMax + headBytesMax,
     });
     try {
@@ -253,7 +253,7 @@ export class MulticastControlCarrier implements Talk {
   }
 
   #receive([frame, ...others]: readonly Uint8Array[]): void {
-    let received: HeardTalk | undefined;
+    let received: ReceivedControl | undefined;
     try {
       if (frame === undefined || others.length > 0) {
         throw new PeerError(`a control message of ${others.length + 1} frames instead of one`);

@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { MulticastNodes } from "../../../test/support/multicast-nodes.ts";
-import { makeGate } from "../../../test/support/notebook.ts";
+import { makeLatch } from "../../../test/support/notebook.ts";
 import { randomPort } from "../../../test/support/random-port.ts";
 import { EpgmChannel } from "../../epgm/channel.ts";
 import { EpgmNode } from "../../epgm/node.ts";
 import { AddressSpace } from "../../protocol/consensus/address-space.ts";
-import { legacyHeartbeat } from "../../protocol/consensus/legacy/legacy.ts";
-import { channelOf, controlChannels } from "../../protocol/consensus/messages/channel.ts";
+import { legacyHeartbeat } from "../../protocol/consensus/legacy/legacy-interop.ts";
+import { agreementChannels, channelOf } from "../../protocol/consensus/messages/channel.ts";
 import { ControlMessageCodec } from "../../protocol/consensus/messages/message-codec.ts";
 import type { RouteOutput } from "../../protocol/consensus/output.ts";
 import { turn, until } from "../../testing/until.ts";
@@ -37,7 +37,7 @@ async function open(route: (route: RouteOutput) => Promise<void>): Promise<Contr
 }
 
 test("an address is announced only after its group was joined", async () => {
-  const gate = makeGate();
+  const gate = makeLatch();
   const routes: RouteOutput[] = [];
   const receiver = await open((route) => {
     routes.push(route);
@@ -59,7 +59,7 @@ test("an address is announced only after its group was joined", async () => {
 });
 
 test("a node that closes says goodbye, even while a group is being joined", async () => {
-  const gate = makeGate();
+  const gate = makeLatch();
   const [leaving, staying] = [await open(() => gate.opened), await open(() => Promise.resolve())];
   await until("they hear each other", () =>
     [leaving, staying].every(({ peers }) => peers.some(({ voter }) => voter)),
@@ -97,9 +97,9 @@ test("while a node of pyplexo is heard, control messages are also sent as slowly
   const channel = await pyplexo.join(space.textAt(offset));
   await channel.send([Buffer.from(name), new ControlMessageCodec(space).encode(heartbeat)]);
   await until("it is heard", () => plane.hasLegacyPeers);
-  expect(setForeign.mock.calls).toEqual(controlChannels.map(() => [true]));
+  expect(setForeign.mock.calls).toEqual(agreementChannels.map(() => [true]));
   setForeign.mockClear();
   // As when the address of this host has changed.
   await plane.open(pyplexo);
-  expect(setForeign.mock.calls).toEqual(controlChannels.map(() => [true]));
+  expect(setForeign.mock.calls).toEqual(agreementChannels.map(() => [true]));
 });

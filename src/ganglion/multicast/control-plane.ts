@@ -8,15 +8,15 @@ import type { EpgmListener, RefusedReason } from "../../epgm/listener.ts";
 import type { EpgmNode } from "../../epgm/node.ts";
 import { ClosedError, PeerError, TransportError } from "../../errors.ts";
 import { systemClock, wallClockNs } from "../../io/clock.ts";
-import { Drive } from "../../io/drive.ts";
 import { randomFraction, randomUint32 } from "../../io/entropy.ts";
-import { WakingClock } from "../../io/waking-clock.ts";
+import { Driver } from "../../io/protocol-driver.ts";
+import { StallAwareClock } from "../../io/stall-aware-clock.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
 import { AddressAgreement } from "../../protocol/consensus/agreement.ts";
 import {
-  type ControlChannel,
+  type AgreementChannel,
+  agreementChannels,
   channelOf,
-  controlChannels,
 } from "../../protocol/consensus/messages/channel.ts";
 import type { ControlMessage } from "../../protocol/consensus/messages/message.ts";
 import { ControlMessageCodec } from "../../protocol/consensus/messages/message-codec.ts";
@@ -90,13 +90,13 @@ export class ControlPlane {
   readonly #space: AddressSpace;
   readonly #codec: ControlMessageCodec;
   readonly #agreement: AddressAgreement;
-  readonly #driver: Drive<ControlMessage, AgreementOutput>;
+  readonly #driver: Driver<ControlMessage, AgreementOutput>;
   /**
    * Pauses while this process is blocked, so that no node counts as gone just because its
    * heartbeats were not read.
    */
-  readonly #clock = new WakingClock(systemClock);
-  readonly #channels = new Map<ControlChannel, EpgmChannel>();
+  readonly #clock = new StallAwareClock(systemClock);
+  readonly #channels = new Map<AgreementChannel, EpgmChannel>();
   #isForeign = false;
   /**
    * Settles when pending group joins, and the messages that wait for them, are done; undefined if
@@ -125,14 +125,14 @@ export class ControlPlane {
       matches,
       watches: () => owner.watches(),
     });
-    this.#driver = new Drive(this.#agreement, (output) => this.#perform(output), this.#clock);
+    this.#driver = new Driver(this.#agreement, (output) => this.#perform(output), this.#clock);
   }
 
   /** Joins the control groups and announces this node. A repeated call switches to new sockets. */
   async open(node: EpgmNode): Promise<void> {
-    await Promise.all(controlChannels.map((channel) => this.#join(node, channel)));
+    await Promise.all(agreementChannels.map((channel) => this.#join(node, channel)));
     this.#agreement.start(this.#clock.nowMs());
-    this.#driver.settle();
+    this.#driver.performOutputs();
   }
 
   /** A string that changes whenever a node may have subscribed, or moved to another address. */
@@ -186,7 +186,7 @@ export class ControlPlane {
 
   /** Changes whenever `controlPeers` or `isAskedToJoin` does. */
   get controlPeersVersion(): number {
-    return this.#agreement.talkersVersion;
+    return this.#agreement.controlGroupVersion;
   }
 
   /** How many packets were sent to the control groups, and how many of them were looped back. */
@@ -212,7 +212,7 @@ export class ControlPlane {
 
   /** Whether this node has announced its subscription to a topic or pattern. */
   hasAnnouncedSubscription(topic: string): boolean {
-    return this.#agreement.hasToldListened(topic) && this.#pending === undefined;
+    return this.#agreement.hasAnnounced(topic) && this.#pending === undefined;
   }
 
   /** The most recently agreed address. Senders may still be moving to it. */
@@ -245,38 +245,38 @@ export class ControlPlane {
 
   use(topic: string, use: Use): void {
     this.#agreement.use(topic, use, this.#clock.nowMs());
-    this.#driver.settle();
+    this.#driver.performOutputs();
   }
 
   subscribeToPattern(pattern: string, listens: boolean): void {
     this.#agreement.listenToAll(pattern, listens, this.#clock.nowMs());
-    this.#driver.settle();
+    this.#driver.performOutputs();
   }
 
   /** Records whether this node has joined the groups of a topic that it subscribes to. */
   setReceiving(topic: string, isReceiving: boolean): void {
-    const hasChanged = this.#agreement.setHearing(topic, isReceiving, this.#clock.nowMs());
+    const hasChanged = this.#agreement.setReceivable(topic, isReceiving, this.#clock.nowMs());
     if (hasChanged) this.#receivingChangeCount += 1;
-    this.#driver.settle();
+    this.#driver.performOutputs();
   }
 
   /**
    * Records whether this node is in the plexus control group, and whether it asks others to join.
    */
   setControlMembership(talks: boolean, calls: boolean): void {
-    this.#agreement.setTalking(talks, calls, this.#clock.nowMs());
-    this.#driver.settle();
+    this.#agreement.setControlGroup(talks, calls, this.#clock.nowMs());
+    this.#driver.performOutputs();
   }
 
   release(topic: string): void {
     this.#agreement.release(topic, this.#clock.nowMs());
-    this.#driver.settle();
+    this.#driver.performOutputs();
   }
 
   /** Sends the close notice and leaves the control groups. */
   async close(lingerMs: number): Promise<void> {
     this.#agreement.close(this.#clock.nowMs());
-    this.#driver.settle();
+    this.#driver.performOutputs();
     this.#driver.stop();
     await this.#pending;
     const graceMs = Math.min(lingerMs, this.peers.length > 0 ? closeNoticeGraceMs : 0);
@@ -292,7 +292,7 @@ export class ControlPlane {
     this.#driver.unref();
   }
 
-  async #join(node: EpgmNode, channel: ControlChannel): Promise<void> {
+  async #join(node: EpgmNode, channel: AgreementChannel): Promise<void> {
     const listener: EpgmListener = {
       message: (parts) => this.#receive(channel, parts),
       refused: (reason) => this.#owner.refused(reason),
@@ -308,7 +308,7 @@ export class ControlPlane {
     await joined.openSource();
   }
 
-  #receive(channel: ControlChannel, frames: readonly Uint8Array[]): void {
+  #receive(channel: AgreementChannel, frames: readonly Uint8Array[]): void {
     let body: Uint8Array | undefined;
     let message: ControlMessage;
     try {
@@ -410,7 +410,7 @@ export class ControlPlane {
 }
 
 /** @throws {PeerError} if the frames are not a message of the channel. */
-function bodyOf({ topic }: ControlChannel, frames: readonly Uint8Array[]): Uint8Array {
+function bodyOf({ topic }: AgreementChannel, frames: readonly Uint8Array[]): Uint8Array {
   const [given, body] = frames;
   if (given === undefined || body === undefined || frames.length > 2) {
     throw new PeerError(`a control message of ${frames.length} frames instead of 2`, {

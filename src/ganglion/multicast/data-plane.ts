@@ -10,7 +10,7 @@ import { ClosedError, PeerError, type TransportError, UsageError } from "../../e
 import type { Impulse } from "../../impulse.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
 import { impulseIdByteCount } from "../../protocol/impulse-id-frame.ts";
-import { callRoles } from "../../protocol/questions/call-mark.ts";
+import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { type CompleteQueueOptions, completeQueueOptions } from "../../queue.ts";
 import type { ControlPlane } from "./control-plane.ts";
 import { compactMessageOf, framesOf } from "./frames.ts";

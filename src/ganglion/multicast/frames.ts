@@ -1,6 +1,7 @@
 /** Encodes a message for multicast: as one compact frame, or with one frame for each part. */
+
+import { fieldsOf } from "../../impulse/metadata-fields.ts";
 import type { Impulse } from "../../impulse.ts";
-import { fieldsOf } from "../../impulse-fields.ts";
 import { Chunk } from "../../protocol/chunk.ts";
 import { CompactTopic } from "../../protocol/compact/topic.ts";
 import { impulseIdByteCount, writeImpulseId } from "../../protocol/impulse-id-frame.ts";

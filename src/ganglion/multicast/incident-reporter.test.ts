@@ -2,19 +2,19 @@ import { expect, test } from "vitest";
 import { TransportError } from "../../errors.ts";
 import type { Incident } from "../../incident.ts";
 import { Counters } from "../../stats.ts";
-import { IncidentRation } from "../incident-ration.ts";
+import { IncidentRateLimiter } from "../incident-rate-limiter.ts";
 import { IncidentReporter } from "./incident-reporter.ts";
 
 function makeTroubles(): {
   readonly troubles: IncidentReporter;
   readonly counters: Counters;
-  readonly ration: IncidentRation;
+  readonly ration: IncidentRateLimiter;
   readonly told: Incident[];
 } {
   const told: Incident[] = [];
   const counters = new Counters();
   const name = "multicast://239.255.0.0/16:5560";
-  const ration = new IncidentRation((incident) => told.push(incident));
+  const ration = new IncidentRateLimiter((incident) => told.push(incident));
   return { troubles: new IncidentReporter({ name }, counters, ration), counters, ration, told };
 }
 

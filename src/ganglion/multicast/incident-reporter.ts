@@ -7,8 +7,8 @@ import { failureIncident } from "../../incident.ts";
 import type { MulticastInterface } from "../../io/multicast-interface.ts";
 import type { IncidentOutput } from "../../protocol/consensus/output.ts";
 import type { Counters } from "../../stats.ts";
-import { because } from "../../text/cause.ts";
-import type { IncidentRation } from "../incident-ration.ts";
+import { because } from "../../text/failure-reason.ts";
+import type { IncidentRateLimiter } from "../incident-rate-limiter.ts";
 import type { MulticastSynapse } from "./synapse.ts";
 
 /** Error messages for datagrams whose encryption does not match this node's. */
@@ -26,12 +26,12 @@ export interface NamedGanglion {
 export class IncidentReporter {
   readonly #ganglion: NamedGanglion;
   readonly #counters: Counters;
-  readonly #rateLimiter: IncidentRation;
+  readonly #rateLimiter: IncidentRateLimiter;
   #isClosing = false;
   #otherGroupCount = 0;
 
   /** @param counters The counters for messages without a topic. */
-  constructor(ganglion: NamedGanglion, counters: Counters, rateLimiter: IncidentRation) {
+  constructor(ganglion: NamedGanglion, counters: Counters, rateLimiter: IncidentRateLimiter) {
     this.#ganglion = ganglion;
     this.#counters = counters;
     this.#rateLimiter = rateLimiter;
@@ -58,7 +58,7 @@ export class IncidentReporter {
   /** Reports an incident of the agreement on addresses. */
   disagreed({ message, typeName }: IncidentOutput): void {
     const incident = { kind: "disagreement", message, ganglion: this.#ganglion.name } as const;
-    this.#rateLimiter.take(typeName === undefined ? incident : { ...incident, topic: typeName });
+    this.#rateLimiter.report(typeName === undefined ? incident : { ...incident, topic: typeName });
   }
 
   /** Reports a datagram that is not valid EPGM for this network, or not encrypted with its key. */
@@ -78,7 +78,7 @@ export class IncidentReporter {
 
   malformed(cause: PeerError): void {
     this.#counters.countDropped("malformed", 1);
-    this.#rateLimiter.take({
+    this.#rateLimiter.report({
       kind: "dropped",
       reason: "malformed",
       message: because("a malformed multicast message was dropped", cause),
@@ -96,18 +96,18 @@ export class IncidentReporter {
     const what = "multicast does not work";
     const incident = failureIncident("connection-failed", what, cause);
     // Such a failure affects all datagrams, so only the first incident is reported individually.
-    this.#rateLimiter.take({ ganglion: this.#ganglion.name, ...incident }, undefined, 1);
+    this.#rateLimiter.report({ ganglion: this.#ganglion.name, ...incident }, undefined, 1);
   }
 
   /** A listener given to `watch` has thrown. */
   watcherFailed(cause: unknown): void {
     const incident = failureIncident("reactant-failed", "a listener given to watch failed", cause);
-    this.#rateLimiter.take({ ganglion: this.#ganglion.name, ...incident });
+    this.#rateLimiter.report({ ganglion: this.#ganglion.name, ...incident });
   }
 
   /** The network interface has changed, or is gone. */
   interfaceChanged(cause: TransportError): void {
-    this.#rateLimiter.take({
+    this.#rateLimiter.report({
       kind: "connection-lost",
       message: because("the network has changed", cause),
       ganglion: this.#ganglion.name,
@@ -120,7 +120,7 @@ export class IncidentReporter {
     const choices = others.map(({ name, address }) => {
       return /^[\w.-]+$/.test(name) ? `?interface=${name}` : `?interface=${address} (${name})`;
     });
-    this.#rateLimiter.take({
+    this.#rateLimiter.report({
       kind: "loopback-only",
       message:
         "multicast stays on this machine, because no route leads to its groups; to reach other " +

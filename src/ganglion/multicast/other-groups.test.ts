@@ -6,7 +6,7 @@ import { needs } from "../../../test/support/platform.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
-import { controlChannels } from "../../protocol/consensus/messages/channel.ts";
+import { agreementChannels } from "../../protocol/consensus/messages/channel.ts";
 import { until } from "../../testing/until.ts";
 
 const home = new Namespace("dev.plexo.test");
@@ -70,7 +70,7 @@ test("a malformed message with the topic of a control group is still reported", 
   other.on("incident", () => {});
   const incidents = incidentsAt(node);
   const [channel] = other.node.channels;
-  await channel.send([new TextEncoder().encode(controlChannels[0].topic), Uint8Array.of(1)]);
+  await channel.send([new TextEncoder().encode(agreementChannels[0].topic), Uint8Array.of(1)]);
   await until("it is reported", () => incidents.length > 0);
   expect(incidents).toMatchObject([{ kind: "dropped", reason: "malformed" }]);
 });

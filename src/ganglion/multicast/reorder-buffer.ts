@@ -3,7 +3,7 @@
  * address. Queues the messages if a reactant is slow.
  */
 import type { SourceId } from "../../epgm/listener.ts";
-import { StreamSuccession } from "../../protocol/consensus/succession.ts";
+import { Handover } from "../../protocol/consensus/handover.ts";
 import { Backlog, type BacklogOptions } from "../wire/backlog.ts";
 
 export interface ReorderBufferOptions<Message> extends BacklogOptions<Message> {
@@ -26,7 +26,7 @@ interface Stream {
 
 export class ReorderBuffer<Message> {
   readonly #options: ReorderBufferOptions<Message>;
-  readonly #handover: StreamSuccession<Message>;
+  readonly #handover: Handover<Message>;
   /** The sources that messages of the type have come from. */
   readonly #known = new Map<SourceId, Stream>();
   /** Sources that send another type, which temporarily shares the address. */
@@ -36,7 +36,7 @@ export class ReorderBuffer<Message> {
 
   constructor(options: ReorderBufferOptions<Message>) {
     this.#options = options;
-    this.#handover = new StreamSuccession({
+    this.#handover = new Handover({
       deliver: (_sender, message) => this.#backlog.take(message),
       gap: options.gap,
     });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { PeerError } from "../../errors.ts";
-import { RepeatWindowPool } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
+import { DuplicateWindowPool } from "../../impulse-id.ts";
 import type { Incident } from "../../incident.ts";
 import { impulseIdByteCount, writeImpulseId } from "../../protocol/impulse-id-frame.ts";
 import { completeQueueOptions } from "../../queue.ts";
@@ -17,7 +17,7 @@ const source = "706c00000001.10";
 function makeSynapse(incidents: Incident[] = []): MulticastSynapse {
   const home: MulticastSynapseOwner = {
     name: "home",
-    repeatWindows: new RepeatWindowPool(),
+    repeatWindows: new DuplicateWindowPool(),
     report: (incident) => incidents.push(incident),
     readinessChanged: () => {},
   };

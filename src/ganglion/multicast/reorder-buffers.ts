@@ -2,12 +2,12 @@
 import { canBindToGroup } from "../../epgm/channel.ts";
 import type { SourceId } from "../../epgm/listener.ts";
 import { PeerError } from "../../errors.ts";
-import { arrivedLabel, type Label } from "../../identity.ts";
-import type { ArrivalNotes } from "../../impulse.ts";
-import { notesOf } from "../../impulse-fields.ts";
+import { metadataOf } from "../../impulse/metadata-fields.ts";
+import type { ArrivalMetadata } from "../../impulse.ts";
+import { arrivedLabel, type Label } from "../../impulse-id.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { systemClock } from "../../io/clock.ts";
-import { WakingClock } from "../../io/waking-clock.ts";
+import { StallAwareClock } from "../../io/stall-aware-clock.ts";
 import { CompactReader } from "../../protocol/compact/reader.ts";
 import { noImpulseId, readImpulseId } from "../../protocol/impulse-id-frame.ts";
 import { Span } from "../../protocol/span.ts";
@@ -19,7 +19,7 @@ import type { MulticastSynapse } from "./synapse.ts";
 interface Message {
   readonly payload: Uint8Array;
   readonly label: Label | undefined;
-  readonly notes?: ArrivalNotes | undefined;
+  readonly notes?: ArrivalMetadata | undefined;
 }
 
 /** Delivers the next message in order. */
@@ -27,14 +27,14 @@ export type Deliver = (
   synapse: MulticastSynapse,
   payload: Uint8Array,
   label: Label | undefined,
-  notes?: ArrivalNotes,
+  notes?: ArrivalMetadata,
 ) => Wait;
 
 export class ReorderBuffers {
   readonly #queueBytesMax: number;
   readonly #deliver: Deliver;
   readonly #bySynapse = new Map<MulticastSynapse, ReorderBuffer<Message>>();
-  readonly #clock = new WakingClock(systemClock);
+  readonly #clock = new StallAwareClock(systemClock);
   readonly #alarm = new Alarm(this.#clock, () => this.#wake());
 
   /** @param queueBytesMax Limits the bytes of each type that wait for a reactant. */
@@ -150,7 +150,7 @@ function readCompact([frame = new Uint8Array()]: readonly Uint8Array[]): NamedMe
   message.read(Span.of(frame));
   const { topic, payload, fields } = message;
   const label = message.labelled ? arrivedLabel(message) : undefined;
-  return { topic: topic.bytes, payload, label, notes: fields && notesOf(fields) };
+  return { topic: topic.bytes, payload, label, notes: fields && metadataOf(fields) };
 }
 
 /** Reads the id and adds one hop. @throws {PeerError} */

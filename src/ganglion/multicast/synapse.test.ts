@@ -5,8 +5,8 @@ import type { EpgmChannel } from "../../epgm/channel.ts";
 import { EpgmNode } from "../../epgm/node.ts";
 import type { EpgmOptions } from "../../epgm/options.ts";
 import { ClosedError, TransportError } from "../../errors.ts";
-import { RepeatWindowPool } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
+import { DuplicateWindowPool } from "../../impulse-id.ts";
 import type { Incident } from "../../incident.ts";
 import { completeQueueOptions } from "../../queue.ts";
 import { until } from "../../testing/until.ts";
@@ -18,7 +18,7 @@ const groupOf = (address: number): string => `239.255.7.${address}`;
 /** A home with real sockets, whose groups can be kept from being joined. */
 class Home implements MulticastSynapseOwner, SynapseDataPlane {
   readonly name = "home";
-  readonly repeatWindows = new RepeatWindowPool();
+  readonly repeatWindows = new DuplicateWindowPool();
   readonly queue = completeQueueOptions();
   readonly queueBytesMax = 2 ** 20;
   readonly incidents: Incident[] = [];

@@ -161,7 +161,7 @@ export class MulticastSynapse extends WireSynapse {
    * @throws {ClosedError | TransportError} (rejects) if `close` or `rejoin` drops some of them.
    */
   async flushed(signal?: AbortSignal): Promise<void> {
-    await this.#waiting.passed(signal);
+    await this.#waiting.drained(signal);
     const channels = [...this.#outgoing.values(), ...this.#leaving];
     try {
       await Promise.all(channels.map((channel) => channel.flush()));

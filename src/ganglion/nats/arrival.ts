@@ -1,13 +1,14 @@
 /**
  * A message received from a NATS server. This file does not depend on the client library's types.
  */
-import type { Label } from "../../identity.ts";
-import type { ArrivalNotes } from "../../impulse.ts";
+
+import type { ArrivalMetadata } from "../../impulse.ts";
+import type { Label } from "../../impulse-id.ts";
 
 export interface NatsArrival {
   readonly bytes: Uint8Array;
   readonly label: Label | undefined;
-  readonly notes: ArrivalNotes | undefined;
+  readonly notes: ArrivalMetadata | undefined;
   /**
    * Settles when the server has the ack or NAK of this message. The next message of the topic waits
    * for it.

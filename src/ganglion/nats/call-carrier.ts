@@ -5,9 +5,9 @@
  */
 
 import { PeerError } from "../../errors.ts";
-import type { ArrivalNotes, Impulse } from "../../impulse.ts";
+import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
-import { callKinds, isOrderedFrame } from "../../protocol/questions/call-kinds.ts";
+import { callKinds, isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
 import {
   type CallTarget,
   callRoles,
@@ -15,7 +15,7 @@ import {
   frameOf,
   headsFor,
   signedHead,
-} from "../../protocol/questions/call-mark.ts";
+} from "../../protocol/requests/call-mark.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import {
@@ -23,7 +23,7 @@ import {
   type CarrierHost,
   checkFrameLength,
   type OutgoingFrame,
-  remarked,
+  withCallMark,
 } from "../call-carrier.ts";
 import type { Outbox } from "../wire/outbox.ts";
 import type { NatsControlCarrier } from "./control-carrier.ts";
@@ -96,7 +96,7 @@ export class NatsCallCarrier implements CallCarrier {
     // A request frame already is an ordinary message, which subscribers receive.
     if (role !== callRoles.reply && peers.length > 0) return;
     const targets = peers.map((peer) => ({ peer }));
-    this.#parts.host.offer(remarked(impulse, encodeCallMark(role, targets)));
+    this.#parts.host.offer(withCallMark(impulse, encodeCallMark(role, targets)));
   }
 
   received(impulse: Impulse): Wait {
@@ -135,7 +135,7 @@ export class NatsCallCarrier implements CallCarrier {
    * Extracts the frames addressed to this peer from a received message, and passes them on.
    * @throws {PeerError} if the call mark is malformed.
    */
-  receive(topic: string, payload: Uint8Array, { call }: ArrivalNotes): void {
+  receive(topic: string, payload: Uint8Array, { call }: ArrivalMetadata): void {
     if (call?.[0] !== callRoles.request) return;
     for (const head of headsFor(call, this.#parts.control.name)) {
       const [frame, sender] = frameOf(head, payload);

@@ -1,6 +1,6 @@
 /** Converts the options of a NATS ganglion into those of the NATS client library. */
 import type { ConnectionOptions } from "@nats-io/transport-node";
-import { wrongArgument } from "../../checks/given.ts";
+import { wrongArgument } from "../../checks/arguments.ts";
 import { checkCount, checkMilliseconds } from "../../checks/ranges.ts";
 import { UsageError } from "../../errors.ts";
 import { completeBackOff } from "../../io/back-off.ts";

@@ -1,8 +1,8 @@
 /** Builds the error for a failed NATS connection. It names a remedy and contains no credentials. */
 
 import { PlexoError, TransportError } from "../../errors.ts";
-import { judge } from "../../io/system-error.ts";
-import { reasonOf } from "../../text/cause.ts";
+import { explainSystemError } from "../../io/system-error.ts";
+import { reasonOf } from "../../text/failure-reason.ts";
 import type { NatsLibrary } from "./load-library.ts";
 import { isAuthRejection } from "./server-errors.ts";
 
@@ -25,7 +25,8 @@ export function connectError(
 /** A clearer reason than the library's message; undefined if the library's message is better. */
 function reasonIn(cause: unknown): string | undefined {
   const { code, message } = (cause ?? {}) as Readonly<Record<"code" | "message", unknown>>;
-  if (typeof code === "string" && /^E[A-Z]+$/.test(code)) return judge("connect", cause).text;
+  if (typeof code === "string" && /^E[A-Z]+$/.test(code))
+    return explainSystemError("connect", cause).text;
   // The socket closed without an error, for example because it connected to itself.
   const isSilentClose = typeof message === "string" && message.includes("undefined error");
   return isSilentClose ? "nobody listens there, or connections are closed at once" : undefined;

@@ -5,14 +5,14 @@
  */
 
 import { PeerError, UsageError } from "../../errors.ts";
-import { Origin } from "../../identity.ts";
 import type { Impulse } from "../../impulse.ts";
-import { callKinds } from "../../protocol/questions/call-kinds.ts";
+import { Origin } from "../../impulse-id.ts";
+import { callKinds } from "../../protocol/requests/call-kinds.ts";
 import { isPattern, type TopicPattern } from "../../topic.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { CallCarrier } from "../call-carrier.ts";
+import { BroadcastFrames } from "../control/broadcast-frames.ts";
 import type { Talk } from "../talk.ts";
-import { SharedTalk } from "../wire/shared-talk.ts";
 import type { ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import type { Subjects } from "./subjects.ts";
@@ -46,7 +46,7 @@ export class NatsControlCarrier implements Talk {
   readonly stored?: (topic: string) => Promise<Impulse | undefined>;
   readonly realm?: string;
   calls: CallCarrier | undefined;
-  readonly #frames = new SharedTalk(new Origin().text);
+  readonly #frames = new BroadcastFrames(new Origin().text);
   readonly #headByteCount = this.#frames.frame(new Uint8Array(0), undefined).length;
   readonly #link: NatsLink;
   readonly #subjects: Subjects;
@@ -158,7 +158,7 @@ export class NatsControlCarrier implements Talk {
     let topic = isPattern(target) ? this.#subjects.topicOfControl(subject) : target;
     try {
       const frame = this.#frames.read(data);
-      if (frame?.isForOne === true && isPattern(target)) topic = topic.replace(unicastSuffix, "");
+      if (frame?.isUnicast === true && isPattern(target)) topic = topic.replace(unicastSuffix, "");
       // The server sends a copy per subscription; use the one from the topic's own subscription.
       if (isPattern(target) && this.#subscriptions.has(topic)) return;
       // Ignore requests: they must use their type's subject, where the server checks permissions.

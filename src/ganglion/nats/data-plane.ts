@@ -1,6 +1,6 @@
 /** The interface of a NATS data plane, which moves messages over core NATS or through a stream. */
 import type { NatsConnection } from "@nats-io/transport-node";
-import type { ArrivalNotes, Impulse } from "../../impulse.ts";
+import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
 import type { DropReason } from "../../incident.ts";
 import type { TopicPattern } from "../../topic.ts";
 import type { Marks } from "./headers.ts";
@@ -62,7 +62,7 @@ export interface DataPlaneOwner {
   /** The synapse of a topic, or the reason why its message is dropped. Counts the drop. */
   synapseFor(topic: string): NatsSynapse | DropReason;
   /** A message with a call mark has arrived over core NATS. @throws {PeerError} */
-  called?(topic: string, payload: Uint8Array, notes: ArrivalNotes): void;
+  called?(topic: string, payload: Uint8Array, notes: ArrivalMetadata): void;
   /** There is room for messages again. */
   writable(): void;
   /** Reports a failure that no caller can catch. */

@@ -2,8 +2,8 @@
 import type { DeliveryInfo } from "@nats-io/jetstream";
 import type { Match, MsgHdrs, PublishOptions } from "@nats-io/transport-node";
 import type { Delivery } from "../../delivery.ts";
-import { arrivedLabel, type Label } from "../../identity.ts";
-import type { ArrivalNotes } from "../../impulse.ts";
+import type { ArrivalMetadata } from "../../impulse.ts";
+import { arrivedLabel, type Label } from "../../impulse-id.ts";
 import {
   type BoundId,
   bareIdBlockByteCount,
@@ -28,7 +28,7 @@ const messageIdLineByteCount = 13 + 32 + 1 + 2;
 const slabBytes = 256 * idBlockByteCount;
 
 /** Optional headers, which few messages have. */
-export type Marks = Pick<ArrivalNotes, "trace" | "sentAtMs" | "call">;
+export type Marks = Pick<ArrivalMetadata, "trace" | "sentAtMs" | "call">;
 
 /** Carries the call mark of a request or a reply, in hexadecimal. */
 const callHeaderName = "Plexo-Call";

@@ -12,7 +12,7 @@ import type {
   Subscription,
 } from "@nats-io/transport-node";
 import { ClosedError, TransportError } from "../../errors.ts";
-import type { Label } from "../../identity.ts";
+import type { Label } from "../../impulse-id.ts";
 import { BackOff } from "../../io/back-off.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { SocketGuard } from "../../io/socket-guard.ts";

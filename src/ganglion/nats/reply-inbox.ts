@@ -1,13 +1,13 @@
 /** The inbox for replies from NATS services and other non-plexo clients. */
 import { UsageError } from "../../errors.ts";
-import { type Label, Origin } from "../../identity.ts";
+import { type Label, Origin } from "../../impulse-id.ts";
 import {
   errorCodeHeaderName,
   errorHeaderName,
-  isStreamConfirmation,
+  isPubAck,
   refusalHeaderName,
 } from "../../protocol/nats-services.ts";
-import type { ReplyTaker } from "../requests.ts";
+import type { ReplyHandler } from "../native-requests.ts";
 import {
   HeaderWriter,
   headerIn,
@@ -27,7 +27,7 @@ export class ReplyInbox {
   #subscription: NatsSubscription | undefined;
   #count = 0;
   /** The reply handlers, by the last token of the reply subject. */
-  readonly #handlers = new Map<string, ReplyTaker>();
+  readonly #handlers = new Map<string, ReplyHandler>();
   /** The reply subjects of messages that are about to be sent. */
   readonly #expected = new Map<string, string>();
   /** Resolves when the server has processed the inbox subscription on the current connection. */
@@ -58,7 +58,7 @@ export class ReplyInbox {
     this.#confirmed = undefined;
   }
 
-  expect(topic: string, number: number, handler: ReplyTaker): () => void {
+  expect(topic: string, number: number, handler: ReplyHandler): () => void {
     const key = `${number} ${topic}`;
     const name = this.#add(handler);
     this.#expected.set(key, `${this.#inbox}.${name}`);
@@ -75,7 +75,7 @@ export class ReplyInbox {
   }
 
   /** See `Requests.request`. */
-  request(subject: string, payload: Uint8Array, marks: Marks, handler: ReplyTaker): () => void {
+  request(subject: string, payload: Uint8Array, marks: Marks, handler: ReplyHandler): () => void {
     const isMarked = marks.trace !== undefined || marks.sentAtMs !== undefined;
     const headers = new HeaderWriter().write({ marks: isMarked ? marks : undefined });
     const byteCount = headers.length + payload.length;
@@ -92,7 +92,7 @@ export class ReplyInbox {
     return () => void this.#handlers.delete(name);
   }
 
-  #add(handler: ReplyTaker): string {
+  #add(handler: ReplyHandler): string {
     this.#subscribe();
     const name = `${++this.#count}`;
     this.#handlers.set(name, handler);
@@ -116,7 +116,7 @@ export class ReplyInbox {
   }
 }
 
-function deliver({ data, headers }: ReceivedMessage, handler: ReplyTaker): void {
+function deliver({ data, headers }: ReceivedMessage, handler: ReplyHandler): void {
   const text = headerIn(headers, errorHeaderName);
   const code = headerIn(headers, errorCodeHeaderName);
   if (data.length === 0 && headers?.code === noRespondersCode) handler.foundNobody();
@@ -128,5 +128,5 @@ function deliver({ data, headers }: ReceivedMessage, handler: ReplyTaker): void 
       data,
       refusal: refusal === "busy" || refusal === "handed-back" ? refusal : undefined,
     });
-  } else if (!isStreamConfirmation(data)) handler.replied(data);
+  } else if (!isPubAck(data)) handler.replied(data);
 }

@@ -6,7 +6,7 @@
  * program, the stream or the server's configuration. The status alone does not show that.
  */
 import { UsageError } from "../../errors.ts";
-import { reasonOf } from "../../text/cause.ts";
+import { reasonOf } from "../../text/failure-reason.ts";
 import type { NatsLibrary } from "./load-library.ts";
 
 export interface ErrorClassification {

@@ -4,7 +4,7 @@
  */
 
 import { PeerError } from "../../errors.ts";
-import { Origin } from "../../identity.ts";
+import { Origin } from "../../impulse-id.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
 import {
   describeService,
@@ -14,9 +14,9 @@ import {
   serviceQueueGroup,
   serviceVerbs,
 } from "../../protocol/nats-services.ts";
-import { callRoles } from "../../protocol/questions/call-mark.ts";
+import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { version } from "../../version.ts";
-import type { Request, ServiceEndpoint } from "../requests.ts";
+import type { Request, ServiceEndpoint } from "../native-requests.ts";
 import { arrivalOf, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import type { Subjects } from "./subjects.ts";

@@ -7,11 +7,11 @@
 
 import type { JsMsg } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
-import { noPlaceError } from "../../delivery.ts";
+import { evictOldest } from "../../collections/evict-oldest.ts";
+import { noRoomError } from "../../delivery.ts";
 import { ClosedError, PeerError, type PlexoError, TransportError } from "../../errors.ts";
-import { forgetOldest } from "../../forget-oldest.ts";
-import { type Label, Origin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
+import { type Label, Origin } from "../../impulse-id.ts";
 import { BackOff } from "../../io/back-off.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
 import { matches, type TopicPattern } from "../../topic.ts";
@@ -233,7 +233,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
 
   #remember(id: string): void {
     this.#forwarded.add(id);
-    forgetOldest(this.#forwarded, forwardedMax);
+    evictOldest(this.#forwarded, forwardedMax);
   }
 
   refused(subject: string, cause: unknown): boolean {
@@ -378,7 +378,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       ? this.#owner.synapseFor(this.#subjects.topicOf(subject))
       : "unclaimed";
     if (synapse === "topic-limit") {
-      this.#nak(message, noPlaceError(synapse));
+      this.#nak(message, noRoomError(synapse));
       return;
     }
     if (typeof synapse === "string" || this.#prefersOtherConsumer(consumer, synapse, message)) {
@@ -423,7 +423,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     }
     const receipt = this.#inFlight.begin(message);
     if (receipt === undefined) {
-      synapse.backlog.holdUp(this.#flushed());
+      synapse.backlog.pauseUntil(this.#flushed());
       return;
     }
     // After a redelivery, the previous program may have crashed on this message or on the next one.

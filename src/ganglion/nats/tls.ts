@@ -1,7 +1,7 @@
 /** Converts a ganglion's TLS options into those that the NATS client library passes to Node. */
 import type { TlsOptions } from "@nats-io/transport-node";
 import { readCertificateFile } from "../../io/credentials-file.ts";
-import { identityOptions } from "../../io/server-identity.ts";
+import { identityOptions } from "../../io/tls-server-identity.ts";
 import type { NatsTlsOptions } from "./options.ts";
 
 /**

@@ -1,17 +1,17 @@
 /** Delays a pair's incoming messages briefly, until the application has begun to use the pair. */
 
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
-import { Turn } from "../../io/turn.ts";
-import { makeGate } from "../../waiting/gate.ts";
+import { CoalescedImmediate } from "../../io/immediate.ts";
+import { makeLatch } from "../../waiting/latch.ts";
 
 /** How long a program may take to add its first reactant after the first message has arrived. */
 const waitMsMax = 1_000;
 
 export class FirstUse {
   #hasBegun = false;
-  readonly #begun = makeGate();
+  readonly #begun = makeLatch();
   #timer: ClockTimer | undefined;
-  readonly #turn = new Turn(() => this.begin());
+  readonly #turn = new CoalescedImmediate(() => this.begin());
 
   get hasBegun(): boolean {
     return this.#hasBegun;
@@ -22,7 +22,7 @@ export class FirstUse {
    * `ready` subscribes to the next neuron only after that.
    */
   beginSoon(): void {
-    if (!this.#hasBegun) this.#turn.ask();
+    if (!this.#hasBegun) this.#turn.schedule();
   }
 
   begin(): void {

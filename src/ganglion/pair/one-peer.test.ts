@@ -1,6 +1,6 @@
 /** A pair has one peer: what the pairs at both ends see of it. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { makeGate, outcomeOf } from "../../../test/support/notebook.ts";
+import { makeLatch, outcomeOf } from "../../../test/support/notebook.ts";
 import { first, type IncidentLog, incidentsOf } from "../../../test/support/pairs.ts";
 import { WirePeer } from "../../../test/zmtp/endpoints.ts";
 import { goldenFrame, greeting31, readyPair } from "../../../test/zmtp/recorder.ts";
@@ -167,7 +167,7 @@ describe("a surplus connector", () => {
 
   test("does not take it from a peer that does not read because of its own slow reactant", async () => {
     const served = await peer();
-    const gate = makeGate();
+    const gate = makeLatch();
     served.react(Text, () => gate.opened, { queue: { limit: 1 } });
     for (let count = 0; count < 5; count++) await bound.transmit(Text, "slow");
     // One runs, one waits, the third has stopped the connection.
@@ -193,7 +193,7 @@ describe("a surplus connector", () => {
   });
 
   test("does not take it from a peer that is not heard because of a slow reactant here", async () => {
-    const gate = makeGate();
+    const gate = makeLatch();
     bound.react(Text, () => gate.opened, { queue: { limit: 1 } });
     const mute = await mutePeer();
     mute.send(goldenFrame("zmtp/PAIR/message-to-pyplexo").repeat(5));

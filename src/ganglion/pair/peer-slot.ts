@@ -20,7 +20,7 @@
 
 import { pairTakenReason } from "../../incident.ts";
 import { type Clock, systemClock } from "../../io/clock.ts";
-import { FairAlarm } from "../../io/fair-alarm.ts";
+import { DeferredAlarm } from "../../io/deferred-alarm.ts";
 import type { PairLink } from "./link.ts";
 
 /** How long a candidate may take to identify itself, and the holder to finish its handshake. */
@@ -43,7 +43,7 @@ export interface PeerSlotOwner {
 interface Candidate {
   readonly link: PairLink;
   readonly sinceMs: number;
-  readonly alarm: FairAlarm;
+  readonly alarm: DeferredAlarm;
 }
 
 /** A PING to the active peer. */
@@ -114,7 +114,7 @@ export class PeerSlot {
     const candidate: Candidate = {
       link,
       sinceMs: this.#clock.nowMs(),
-      alarm: new FairAlarm(this.#clock, () => this.#evaluate(candidate)),
+      alarm: new DeferredAlarm(this.#clock, () => this.#evaluate(candidate)),
     };
     // Only connections keep the process alive.
     candidate.alarm.unref();

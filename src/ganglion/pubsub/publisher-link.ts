@@ -1,6 +1,6 @@
 /** A subscriber's connection to one publisher. */
 import { PeerError } from "../../errors.ts";
-import type { Label } from "../../identity.ts";
+import type { Label } from "../../impulse-id.ts";
 import type { Connection } from "../../io/connection.ts";
 import type { SendBuffer } from "../../io/send-buffer.ts";
 import { CompactReader } from "../../protocol/compact/reader.ts";

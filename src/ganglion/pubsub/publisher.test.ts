@@ -1,7 +1,7 @@
 /** What a node does for its subscribers: seen by subscribers that are bare ends of a connection. */
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { BareSubscriber, plexo } from "../../../test/support/bare-subscriber.ts";
-import { makeGate, outcomeOf } from "../../../test/support/notebook.ts";
+import { makeLatch, outcomeOf } from "../../../test/support/notebook.ts";
 import { incidentsOf } from "../../../test/support/pairs.ts";
 import { addressOf, anyPort, collect, PubSubNodes } from "../../../test/support/pubsub-nodes.ts";
 import { Relay } from "../../../test/support/relay.ts";
@@ -9,7 +9,7 @@ import { WirePeer } from "../../../test/zmtp/endpoints.ts";
 import { Ends } from "../../../test/zmtp/ends.ts";
 import { greeting31 } from "../../../test/zmtp/recorder.ts";
 import { stringCodec } from "../../codec/string.ts";
-import { RepeatWindowPool } from "../../identity.ts";
+import { DuplicateWindowPool } from "../../impulse-id.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
@@ -169,7 +169,7 @@ describe("sums", () => {
     const listeners = [];
     for (let count = 0; count < 4; count++) listeners.push(await nodes.listener([publisher]));
     for (const node of [publisher, ...listeners]) incidentsOf(node);
-    const gate = makeGate();
+    const gate = makeLatch();
     const queue = { limit: 2, policy: "drop-oldest" } as const;
     for (const [index, listener] of listeners.entries()) {
       await listener.react(Text, () => (index === 0 ? gate.opened : undefined), { queue }).ready;
@@ -313,7 +313,7 @@ describe("recipientsOf", () => {
   test("an unused topic does not keep a subscriber that has gone in memory", async () => {
     const owner = {
       name: "the owner of its synapses",
-      repeatWindows: new RepeatWindowPool(),
+      repeatWindows: new DuplicateWindowPool(),
       report: () => {},
       subscribersChanged: () => {},
       linksChanged: () => {},

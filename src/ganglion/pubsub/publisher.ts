@@ -1,7 +1,9 @@
 /** The publishing side of a pub/sub ganglion: listens for subscribers and sends them messages. */
+
+import { isSameList } from "../../collections/same-list.ts";
 import { ClosedError, PeerError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
-import type { Place, StreamAddress } from "../../io/address.ts";
+import type { PeerAddress, StreamAddress } from "../../io/address.ts";
 import type { CloseReason, Connection } from "../../io/connection.ts";
 import { type Listener, type ListenerOptions, listen } from "../../io/listener.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
@@ -11,9 +13,8 @@ import {
   type SubscriptionLimits,
 } from "../../protocol/zmtp/subscription-index.ts";
 import type { CompleteQueueOptions, Patience } from "../../queue.ts";
-import { isSameList } from "../../same-list.ts";
 import { isTopic } from "../../topic.ts";
-import { both, type Wait } from "../../waiting/wait.ts";
+import { joinWaits, type Wait } from "../../waiting/wait.ts";
 import { withIdleTimeout } from "../wire/idle-timeout.ts";
 import type { WireLink } from "../wire/link.ts";
 import { Outbox } from "../wire/outbox.ts";
@@ -34,7 +35,7 @@ export interface PublisherOwner {
   nodeConnected(): void;
   malformed(cause: PeerError, link: WireLink): void;
   /** @param place The connection's remote address; undefined if no connection was established. */
-  failed(cause: NonNullable<CloseReason>, place?: Place): void;
+  failed(cause: NonNullable<CloseReason>, place?: PeerAddress): void;
   /** A subscriber has sent a control message. */
   controlReceived(message: Uint8Array, link: WireLink): Wait;
   /** A link has closed. Up to `link.unconfirmed` messages may be lost. */
@@ -154,7 +155,7 @@ export class Publisher {
         continue;
       }
       const each = outbox.offer(synapse, impulse, patience);
-      if (each !== undefined) wait = both(wait, each);
+      if (each !== undefined) wait = joinWaits(wait, each);
       if (!outbox.isEmpty) isQueued = true;
     }
     if (isShared) this.#shared.forget();

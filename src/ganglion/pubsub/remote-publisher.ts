@@ -1,11 +1,11 @@
 /** One publisher that a pub/sub ganglion subscribes to, across reconnects. */
 
 import { PeerError } from "../../errors.ts";
-import type { Place, StreamAddress } from "../../io/address.ts";
+import type { PeerAddress, StreamAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection } from "../../io/connection.ts";
 import { Connector, type ConnectorOptions } from "../../io/connector.ts";
-import { makeGate } from "../../waiting/gate.ts";
+import { makeLatch } from "../../waiting/latch.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { WireLink } from "../wire/link.ts";
 import { RepeatedFailureFilter } from "../wire/repeated-failure-filter.ts";
@@ -24,7 +24,7 @@ export interface RemotePublisherOwner {
    * A connection broke, or could not be established. Consecutive equal failures are reported once.
    * @param place The address of the publisher, if the cause does not name it.
    */
-  failed(cause: NonNullable<CloseReason>, place?: Place): void;
+  failed(cause: NonNullable<CloseReason>, place?: PeerAddress): void;
   /** The publisher has sent a control message. */
   controlReceived(message: Uint8Array, link: WireLink): Wait;
   /** The publisher has connected or disconnected, or could not be reached. */
@@ -60,7 +60,7 @@ export class RemotePublisher {
   #isRefused = false;
   #referenced = true;
   /** Opens when the current connection attempt has succeeded, failed or timed out. */
-  #attempt = makeGate();
+  #attempt = makeLatch();
   #waitMsMax = Number.POSITIVE_INFINITY;
 
   /**
@@ -147,7 +147,7 @@ export class RemotePublisher {
   #attemptEnded(): void {
     this.#waitMsMax = retryWaitMsMax;
     this.#attempt.open();
-    if (!this.#isClosing) this.#attempt = makeGate();
+    if (!this.#isClosing) this.#attempt = makeLatch();
     this.#owner.changed();
   }
 
@@ -207,7 +207,7 @@ export class RemotePublisher {
     this.#attemptEnded();
   }
 
-  #failed(cause: NonNullable<CloseReason>, place?: Place): void {
+  #failed(cause: NonNullable<CloseReason>, place?: PeerAddress): void {
     if (!this.#isClosing) this.#failures.report(cause, place);
     this.#attemptEnded();
   }

@@ -1,6 +1,6 @@
 /** What a node asks its publishers for, and takes from them: seen by a publisher that writes down. */
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { makeGate, outcomeOf } from "../../../test/support/notebook.ts";
+import { makeLatch, outcomeOf } from "../../../test/support/notebook.ts";
 import { incidentsOf } from "../../../test/support/pairs.ts";
 import { anyPort, PubSubNodes } from "../../../test/support/pubsub-nodes.ts";
 import { type Accepted, WireListener, type WirePeer } from "../../../test/zmtp/endpoints.ts";
@@ -285,7 +285,7 @@ describe("incoming messages", () => {
     const slow = await accepted();
     node.addPeer(await publisher());
     const other = await accepted();
-    const gate = makeGate();
+    const gate = makeLatch();
     const got: string[] = [];
     const queue = { limit: 1 };
     node.reactRaw("dev.slow", async () => gate.opened, { queue });

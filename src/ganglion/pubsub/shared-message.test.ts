@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import { someId } from "../../../test/envelope/ids.ts";
 import { bytesOf, hexOf } from "../../../test/zmtp/recorder.ts";
-import { RepeatWindowPool } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
+import { DuplicateWindowPool } from "../../impulse-id.ts";
 import { CompactTopic } from "../../protocol/compact/topic.ts";
 import { SharedMessage } from "./shared-message.ts";
 import { PubSubSynapse } from "./synapse.ts";
 
 const owner = {
   name: "the owner of its synapses",
-  repeatWindows: new RepeatWindowPool(),
+  repeatWindows: new DuplicateWindowPool(),
   report: () => {},
 };
 const synapse = new PubSubSynapse("a", undefined, owner);

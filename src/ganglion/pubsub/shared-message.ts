@@ -1,7 +1,8 @@
 /** Frames a message once, so that it can be copied to several subscribers. */
-import type { Label } from "../../identity.ts";
+
+import { fieldsOf } from "../../impulse/metadata-fields.ts";
 import type { Impulse } from "../../impulse.ts";
-import { fieldsOf } from "../../impulse-fields.ts";
+import type { Label } from "../../impulse-id.ts";
 import { Chunk, noChunk } from "../../protocol/chunk.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";

@@ -42,7 +42,7 @@ export class PubSubSynapse extends WireSynapse {
   }
 
   #report(): void {
-    this.tellDropped("unclaimed", this.#unclaimedCount - this.#reportedCount);
+    this.reportDropped("unclaimed", this.#unclaimedCount - this.#reportedCount);
     this.#reportedCount = this.#unclaimedCount;
   }
 }

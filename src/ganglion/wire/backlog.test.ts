@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { makeGate, microtasks } from "../../../test/support/notebook.ts";
+import { makeLatch, microtasks } from "../../../test/support/notebook.ts";
 import { Backlog } from "./backlog.ts";
 
 test("while a message is held, the following ones wait, and are then delivered in order", async () => {
-  const gate = makeGate();
+  const gate = makeLatch();
   const got: number[] = [];
   const backlog = new Backlog<number>({
     deliver: (message) => {
@@ -21,13 +21,13 @@ test("while a message is held, the following ones wait, and are then delivered i
 });
 
 test("it can also be held from outside", async () => {
-  const gate = makeGate();
+  const gate = makeLatch();
   const got: number[] = [];
   const backlog = new Backlog<number>({
     deliver: (message) => void got.push(message),
     overflowed: () => expect.fail("there is room"),
   });
-  backlog.holdUp(gate.opened);
+  backlog.pauseUntil(gate.opened);
   backlog.take(1);
   expect(got).toEqual([]);
   gate.open();
@@ -49,7 +49,7 @@ test("messages beyond the limits of number or bytes are reported", () => {
 });
 
 test("after the close it delivers nothing more, and returns the number of waiting messages", async () => {
-  const gate = makeGate();
+  const gate = makeLatch();
   const got: number[] = [];
   const backlog = new Backlog<number>({
     deliver: (message) => {

@@ -50,7 +50,7 @@ export class Backlog<Message> {
   }
 
   /** Pauses delivery until `until` settles. Does nothing if delivery is already blocked. */
-  holdUp(until: Promise<void>): void {
+  pauseUntil(until: Promise<void>): void {
     if (!this.#isBlocked) this.#block(until);
   }
 

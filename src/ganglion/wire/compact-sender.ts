@@ -1,13 +1,14 @@
 /** Sends messages in the compact form on one connection. */
+
+import { fieldsOf } from "../../impulse/metadata-fields.ts";
 import type { Impulse } from "../../impulse.ts";
-import { fieldsOf } from "../../impulse-fields.ts";
 import { byReferenceBytesMin, type SendBuffer } from "../../io/send-buffer.ts";
-import { ToldNumbers } from "../../protocol/compact/told-numbers.ts";
+import { AnnouncedTopics } from "../../protocol/compact/announced-topics.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";
 
 export class CompactSender {
-  readonly #announced = new ToldNumbers();
+  readonly #announced = new AnnouncedTopics();
 
   /** True if the peer knows the topic by its number. */
   knows({ number }: CompactTopic): boolean {

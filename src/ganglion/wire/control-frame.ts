@@ -1,6 +1,6 @@
 /** Writes a control message into a send buffer, as a ZMTP command named TALK. */
 import type { SendBuffer } from "../../io/send-buffer.ts";
-import { talkHead, talkHeadByteCount } from "../../protocol/zmtp/command.ts";
+import { talkCommandHead, talkCommandHeadByteCount } from "../../protocol/zmtp/command.ts";
 import { frameFlags, frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";
 import type { Wait } from "../../waiting/wait.ts";
 
@@ -14,10 +14,10 @@ export function writeControlFrame(
   payload?: Uint8Array,
 ): Wait {
   if (output.closed) return undefined;
-  const bodyByteCount = talkHeadByteCount + head.length + (payload?.length ?? 0);
-  const at = output.reserve(frameHeadByteCount(bodyByteCount) + talkHeadByteCount);
+  const bodyByteCount = talkCommandHeadByteCount + head.length + (payload?.length ?? 0);
+  const at = output.reserve(frameHeadByteCount(bodyByteCount) + talkCommandHeadByteCount);
   const { chunk } = output;
-  chunk.put(talkHead, writeFrameHead(chunk.bytes, at, frameFlags.command, bodyByteCount));
+  chunk.put(talkCommandHead, writeFrameHead(chunk.bytes, at, frameFlags.command, bodyByteCount));
   output.append(head);
   if (payload !== undefined) output.append(payload);
   return output.writable ? undefined : output.taken();

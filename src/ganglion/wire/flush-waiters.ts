@@ -1,5 +1,5 @@
 /** Uses PING and PONG to let callers wait until the peer has read everything sent so far. */
-import { Milestones } from "../../waiting/milestones.ts";
+import { CountWaiters } from "../../waiting/count-waiters.ts";
 
 /**
  * A peer answers PINGs in order (RFC 37, "Connection Heartbeating"). So a caller waits until the
@@ -13,7 +13,7 @@ export class FlushWaiters {
   #sentCount = 0;
   #answeredCount = 0;
   /** The callers, by the number of the probe that they share. */
-  readonly #callers = new Milestones();
+  readonly #callers = new CountWaiters();
   #probeCount = 0;
   /** Whether a probe is in flight, and the number of PINGs up to and including that probe. */
   #isProbing = false;
@@ -45,7 +45,7 @@ export class FlushWaiters {
     if (!this.#isProbing || this.#answeredCount < this.#awaitedCount) return;
     this.#isProbing = false;
     this.#callers.reached(this.#probeCount);
-    if (this.#callers.isAwaited) this.#sendProbe();
+    if (this.#callers.hasWaiters) this.#sendProbe();
   }
 
   /** Releases all callers, because the connection has ended. */

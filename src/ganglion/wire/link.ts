@@ -5,13 +5,13 @@ import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection, ConnectionSink } from "../../io/connection.ts";
 import type { SendBuffer } from "../../io/send-buffer.ts";
 import { callsVersion, compactHeadBytesMax } from "../../protocol/compact/form.ts";
-import { isCallFrame } from "../../protocol/questions/call-kinds.ts";
-import { mayOvertake } from "../../protocol/questions/overtaking.ts";
+import { isCallFrame } from "../../protocol/requests/call-kinds.ts";
+import { mayOvertake } from "../../protocol/requests/control-priority.ts";
 import { Span } from "../../protocol/span.ts";
-import { talkHeadByteCount } from "../../protocol/zmtp/command.ts";
+import { talkCommandHeadByteCount } from "../../protocol/zmtp/command.ts";
 import type { Peer } from "../../protocol/zmtp/handshake.ts";
 import type { Watching } from "../../protocol/zmtp/metadata.ts";
-import { makeGate } from "../../waiting/gate.ts";
+import { makeLatch } from "../../waiting/latch.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { CallLink } from "../control/connection-calls.ts";
 import type { ControlLink } from "../control/connection-control.ts";
@@ -70,7 +70,7 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
   #inMultipart = false;
   #malformedCount = 0;
   #discardedCount = 0;
-  readonly #gone = makeGate();
+  readonly #gone = makeLatch();
 
   constructor(connection: Connection, owner: WireLinkOwner) {
     this.#connection = connection;
@@ -223,7 +223,7 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
 
   /** Changes with any activity on the link; see `withIdleTimeout`. */
   get traffic(): string {
-    return `${this.#connection.receivedBytes} ${this.#count.received} ${this.#connection.roomCount}`;
+    return `${this.#connection.receivedBytes} ${this.#count.received} ${this.#connection.drainCount}`;
   }
 
   /** True if the peer supports control messages and neither side is closing. */
@@ -239,7 +239,7 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
 
   /** The size limit for a control message: that of the largest payload the peer accepts. */
   get controlBytesMax(): number {
-    return this.messageBytesMax + compactHeadBytesMax - talkHeadByteCount;
+    return this.messageBytesMax + compactHeadBytesMax - talkCommandHeadByteCount;
   }
 
   /** Sends a plexo peer the current identity, which the handshake may have missed. */
@@ -320,7 +320,7 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
   /** Like `refuse`, for an error that the peer caused. `closed` receives the cause. */
   giveUp(cause: PeerError): void {
     this.#isEnding = true;
-    this.#connection.giveUp(cause);
+    this.#connection.refuseWithError(cause);
   }
 
   destroy(): void {
@@ -417,7 +417,7 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
 
   // Called by the connection.
 
-  knocks(peer: Peer | undefined): void {
+  admissionRequested(peer: Peer | undefined): void {
     this.#setPeer(peer);
     if (!this.#isEnding) this.#owner.admissionRequested?.();
   }

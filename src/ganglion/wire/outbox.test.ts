@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { outcomeOf } from "../../../test/support/notebook.ts";
 import { ClosedError, TransportError, UsageError } from "../../errors.ts";
-import { RepeatWindowPool } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
+import { DuplicateWindowPool } from "../../impulse-id.ts";
 import type { Incident } from "../../incident.ts";
 import type { QueueOptions } from "../../queue.ts";
 import { WireSynapse } from "../transport.ts";
@@ -42,7 +42,7 @@ function made(
 } {
   const incidents: Incident[] = [];
   const report = (incident: Incident): void => void incidents.push(incident);
-  const owner = { name: "test", repeatWindows: new RepeatWindowPool(), report };
+  const owner = { name: "test", repeatWindows: new DuplicateWindowPool(), report };
   const outbox = new Outbox<WireSynapse>("send queue of a test", options, bytesMax);
   return { outbox, incidents, synapse: (topic) => new WireSynapse(topic, undefined, owner) };
 }

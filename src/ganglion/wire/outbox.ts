@@ -10,7 +10,7 @@ import {
   type QueueOptions,
 } from "../../queue.ts";
 import { countBy } from "../../stats.ts";
-import { type Gate, makeGate } from "../../waiting/gate.ts";
+import { type Latch, makeLatch } from "../../waiting/latch.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { WireSynapse } from "../transport.ts";
 
@@ -50,7 +50,7 @@ export class Outbox<S extends WireSynapse> {
   readonly #frames: WaitingFrame[] = [];
   #frameBytes = 0;
   /** Opens when no call frame is queued any more. */
-  #framesSent: Gate | undefined;
+  #framesSent: Latch | undefined;
 
   /**
    * @param what Names the queue in errors.
@@ -102,7 +102,7 @@ export class Outbox<S extends WireSynapse> {
     this.#frames.push({ send, byteCount, after: this.#messageCount });
     this.#frameBytes += byteCount;
     if (this.#frames.length < framesMax && this.#frameBytes < frameBytesMax) return undefined;
-    this.#framesSent ??= makeGate();
+    this.#framesSent ??= makeLatch();
     return this.#framesSent.opened;
   }
 
@@ -178,7 +178,7 @@ export class Outbox<S extends WireSynapse> {
    * given to `close` if that drops them, or when `signal` is aborted.
    */
   passed(signal?: AbortSignal): Promise<void> {
-    return this.#queue.passed(signal);
+    return this.#queue.drained(signal);
   }
 
   /** Resolves when the queue is empty, for whatever reason. */

@@ -1,8 +1,8 @@
 /** Reports consecutive equal connection failures for one address only once. */
-import type { Place } from "../../io/address.ts";
+import type { PeerAddress } from "../../io/address.ts";
 import type { CloseReason } from "../../io/connection.ts";
 
-type Report = (cause: NonNullable<CloseReason>, place?: Place) => void;
+type Report = (cause: NonNullable<CloseReason>, place?: PeerAddress) => void;
 
 export class RepeatedFailureFilter {
   readonly #report: Report;
@@ -16,7 +16,7 @@ export class RepeatedFailureFilter {
    * Reports that a connection broke or could not be established, unless the failure is a repeat.
    * @param place The address of the peer, if the cause does not name it.
    */
-  report(cause: NonNullable<CloseReason>, place?: Place): void {
+  report(cause: NonNullable<CloseReason>, place?: PeerAddress): void {
     const { address: _address, retryMs: _retryMs, ...facts } = cause.details;
     const failure = `${cause.code} ${JSON.stringify(facts)}`;
     if (failure === this.#reported) return;

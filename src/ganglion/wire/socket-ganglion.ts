@@ -3,27 +3,27 @@
 import { checkCount, checkMilliseconds } from "../../checks/ranges.ts";
 import { checkCurve } from "../../curve/option.ts";
 import { PeerError } from "../../errors.ts";
-import { arrivedLabel, type Label, Origin } from "../../identity.ts";
-import type { ArrivalNotes } from "../../impulse.ts";
-import { notesOf } from "../../impulse-fields.ts";
+import { metadataOf } from "../../impulse/metadata-fields.ts";
+import type { ArrivalMetadata } from "../../impulse.ts";
+import { arrivedLabel, type Label, Origin } from "../../impulse-id.ts";
 import { type DropReason, failureIncident, type Incident } from "../../incident.ts";
-import type { Place } from "../../io/address.ts";
+import type { PeerAddress } from "../../io/address.ts";
 import { completeBackOff } from "../../io/back-off.ts";
 import type { CloseReason } from "../../io/connection.ts";
 import type { ConnectorOptions } from "../../io/connector.ts";
 import { checkListenerOptions, type ListenerOptions } from "../../io/listener.ts";
 import { compactVersion } from "../../protocol/compact/form.ts";
 import type { CompactReader } from "../../protocol/compact/reader.ts";
+import { decodeTopic } from "../../protocol/decode-topic.ts";
 import type { Span } from "../../protocol/span.ts";
-import { decodeTopic } from "../../protocol/topic-text.ts";
 import type { PlexoIdentity } from "../../protocol/zmtp/metadata.ts";
 import type { SocketType } from "../../protocol/zmtp/socket-type.ts";
-import { because } from "../../text/cause.ts";
+import { because } from "../../text/failure-reason.ts";
 import { isTopic, topicBytesMax } from "../../topic.ts";
 import { version } from "../../version.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import { type ConnectionCallsOwner, SocketCalls } from "../control/connection-calls.ts";
-import { type ConnectionControlOwner, SocketTalk } from "../control/connection-control.ts";
+import { ConnectionCalls, type ConnectionCallsOwner } from "../control/connection-calls.ts";
+import { ConnectionControl, type ConnectionControlOwner } from "../control/connection-control.ts";
 import type { Talk } from "../talk.ts";
 import { TopicIndex } from "../topic-index.ts";
 import { TransportGanglion, type WireSynapse } from "../transport.ts";
@@ -42,8 +42,8 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   protected readonly silenceMsMax: number;
   /** The unique id by which plexo peers know this ganglion. */
   readonly #id: string = new Origin().text;
-  #talk: SocketTalk | undefined;
-  #calls: SocketCalls | undefined;
+  #control: ConnectionControl | undefined;
+  #calls: ConnectionCalls | undefined;
   #topics = this.#indexTopics();
 
   /** @throws {UsageError} if an option is invalid. */
@@ -130,11 +130,14 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   }
 
   protected override get plexusTalk(): Talk {
-    this.#calls ??= new SocketCalls(this.carrierHost, this.callsOwner());
-    this.#talk ??= new SocketTalk(this.#id, this.talkOwner(), this.#calls, (topic, cause) =>
-      this.droppedElsewhere("unsendable", topic, cause),
+    this.#calls ??= new ConnectionCalls(this.carrierHost, this.callsOwner());
+    this.#control ??= new ConnectionControl(
+      this.#id,
+      this.talkOwner(),
+      this.#calls,
+      (topic, cause) => this.droppedElsewhere("unsendable", topic, cause),
     );
-    return this.#talk;
+    return this.#control;
   }
 
   /** Passes a peer's control message to the plexus. */
@@ -151,7 +154,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   // Incidents.
 
   /** Like `connectionFailed`, for the listening side. */
-  protected listenerFailed(cause: NonNullable<CloseReason>, place?: Place): void {
+  protected listenerFailed(cause: NonNullable<CloseReason>, place?: PeerAddress): void {
     const { greetingBytes, timeoutMs } = cause.details;
     const isProbe = greetingBytes === 0 && timeoutMs === undefined;
     this.connectionFailed(cause, place, isProbe ? { code: "port-probe" } : {});
@@ -160,7 +163,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   /** @param place The address of the peer, if the cause does not name it. */
   protected connectionFailed(
     cause: NonNullable<CloseReason>,
-    place?: Place,
+    place?: PeerAddress,
     code: { readonly code?: "port-probe" } = {},
   ): void {
     if (this.isClosing) return;
@@ -171,7 +174,10 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
       const { remote, address } = place;
       const what = `a connection with ${remote} failed`;
       const incident = failureIncident("connection-failed", what, cause);
-      this.incidents.ration.take({ ganglion: this.name, remote, ...incident, ...code }, address);
+      this.incidents.rateLimiter.report(
+        { ganglion: this.name, remote, ...incident, ...code },
+        address,
+      );
     }
   }
 
@@ -207,7 +213,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
       ganglion: this.name,
       remote,
     };
-    this.incidents.ration.take(incident, address);
+    this.incidents.rateLimiter.report(incident, address);
   }
 
   /** Counts and reports a malformed message. */
@@ -222,7 +228,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
       remote,
       cause,
     };
-    this.incidents.ration.take(incident, address);
+    this.incidents.rateLimiter.report(incident, address);
   }
 
   #indexTopics(): TopicIndex<S> {
@@ -241,7 +247,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     topic: Span,
     payload: Uint8Array,
     id: Label | undefined,
-    notes?: ArrivalNotes,
+    notes?: ArrivalMetadata,
   ): Wait {
     checkTopicLength(topic.byteCount);
     const label = id === undefined ? undefined : arrivedLabel(id);
@@ -258,14 +264,17 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   protected arrivedNumbered(message: CompactReader, synapses: NumberedSynapses<S>): Wait {
     const { payload, fields } = message;
     const label = message.labelled ? arrivedLabel(message) : undefined;
-    const notes = fields && notesOf(fields);
-    const known = synapses.get(message.place, this.#topics);
+    const notes = fields && metadataOf(fields);
+    const known = synapses.get(message.slot, this.#topics);
     const synapse = known ?? this.#findNumbered(message, synapses);
     if (synapse !== undefined) return this.arrivedAt(synapse, payload, label, notes);
     return this.arrived(checkedTopic(decodeTopic(message.topic)), payload, label, notes);
   }
 
-  #findNumbered({ place, topic }: CompactReader, synapses: NumberedSynapses<S>): S | undefined {
+  #findNumbered(
+    { slot: place, topic }: CompactReader,
+    synapses: NumberedSynapses<S>,
+  ): S | undefined {
     checkTopicLength(topic.byteCount);
     // Look a numbered topic up by its text, because it needs no entry in the index.
     const synapse =

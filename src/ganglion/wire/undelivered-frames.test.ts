@@ -1,7 +1,7 @@
 /** Peers that end while a slow reactant keeps this end from taking all that they have sent. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { envelope, published, ready } from "../../../test/hostile/frames.ts";
-import { makeGate } from "../../../test/support/notebook.ts";
+import { makeLatch } from "../../../test/support/notebook.ts";
 import { incidentsOf } from "../../../test/support/pairs.ts";
 import { WireListener } from "../../../test/zmtp/endpoints.ts";
 import { greeting31 } from "../../../test/zmtp/recorder.ts";
@@ -60,7 +60,7 @@ describe.each(Object.entries<Kind>(kinds))("%s", (_, { peerReady, message, conne
 
   test("takes all messages of peers that have ended, in order, as soon as a slow reactant has room", async () => {
     node = connect(await wire.listen(), 0);
-    const gate = makeGate();
+    const gate = makeLatch();
     const got: string[] = [];
     const slow = async (text: string): Promise<void> => {
       got.push(text);
@@ -93,7 +93,7 @@ describe.each(Object.entries<Kind>(kinds))("%s", (_, { peerReady, message, conne
 });
 
 test("there is room for many messages, and the others are dropped completely and counted", async () => {
-  const gate = makeGate();
+  const gate = makeLatch();
   const taken: string[] = [];
   const dropped: unknown[] = [];
   const link = (name: string) => ({

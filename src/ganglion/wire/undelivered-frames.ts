@@ -52,7 +52,7 @@ export class UndeliveredFrames<Link extends ClosedLink> {
       this.#refuse(frame);
       return;
     }
-    this.#backlog.holdUp(pause);
+    this.#backlog.pauseUntil(pause);
     this.#backlog.take(frame);
   }
 

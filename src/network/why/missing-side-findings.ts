@@ -1,6 +1,7 @@
 /** Explains a type that has no sender, or no receiver. */
 import type { NetworkNode } from "../network.ts";
 import type { Finding, Side } from "./finding.ts";
+import { isAllKnown, transportsBetween } from "./paths.ts";
 import { nearPatterns } from "./pattern-findings.ts";
 import { connectionFindings, senderFinding } from "./sender-findings.ts";
 import {
@@ -10,7 +11,6 @@ import {
 } from "./similar-topic-findings.ts";
 import { arrivalFinding } from "./timing-findings.ts";
 import { countOf, isRecent, listed, type TopicSnapshot } from "./topic-snapshot.ts";
-import { isAllKnown, transportsBetween } from "./ways.ts";
 
 /** Until the longest pause is known, a sender counts as missing after this many intervals. */
 const lateIntervalCount = 20;

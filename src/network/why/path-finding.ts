@@ -3,9 +3,9 @@
  */
 import { type NetworkNode, placesOf } from "../network.ts";
 import type { Finding } from "./finding.ts";
+import { isAllKnown, type Path, pathBetween } from "./paths.ts";
 import { remedyOf } from "./sender-findings.ts";
 import { listed, type TopicSnapshot } from "./topic-snapshot.ts";
-import { isAllKnown, type Way, wayBetween } from "./ways.ts";
 
 /** Returns undefined if the path is open. */
 export function pathFinding(
@@ -16,7 +16,7 @@ export function pathFinding(
   const { topic, nodes } = snapshot;
   const [from, to] = [nodes.get(sender), nodes.get(listener)];
   if (from === undefined || to === undefined) return undefined;
-  const path = wayBetween(from, to, [...nodes.values()], {
+  const path = pathBetween(from, to, [...nodes.values()], {
     forwards: (node) => snapshot.forwards(node) !== false,
     withheldFrom: (node) => snapshot.traffic(node).latest.withheldFrom,
   });
@@ -39,7 +39,7 @@ export function pathFinding(
   }
 }
 
-function bridgeFinding(text: string, { bridge }: Way, snapshot: TopicSnapshot): Finding {
+function bridgeFinding(text: string, { bridge }: Path, snapshot: TopicSnapshot): Finding {
   const { topic } = snapshot;
   const patterns = snapshot.patternsOf(bridge?.id ?? "");
   const name = bridge?.name ?? "a program";

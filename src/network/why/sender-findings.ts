@@ -2,10 +2,10 @@
 
 import type { NetworkNode, Trouble } from "../network.ts";
 import type { Finding, Side } from "./finding.ts";
+import { transportsBetween } from "./paths.ts";
 import { ageOf, countOf, isRecent, type TopicSnapshot } from "./topic-snapshot.ts";
 import { durationText } from "./traffic.ts";
 import { troubleFinding } from "./trouble-finding.ts";
-import { transportsBetween } from "./ways.ts";
 
 /** @param listener The node that should get the messages, if there is one. */
 export function senderFinding(

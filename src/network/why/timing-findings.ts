@@ -1,8 +1,8 @@
 /** Explains from send and arrival times why no message arrives, when no other cause is known. */
 import type { Finding } from "./finding.ts";
+import { transportsBetween } from "./paths.ts";
 import { countOf, listed, type TopicSnapshot } from "./topic-snapshot.ts";
 import { ageText, durationText, reportMs, type Timing, timingText } from "./traffic.ts";
-import { transportsBetween } from "./ways.ts";
 
 /** A message, and the listener's report of it, take less time than this. */
 const transitMs = 1_500;

@@ -10,11 +10,11 @@ import {
 import type { Talk } from "../../ganglion/talk.ts";
 import type { Impulse } from "../../impulse.ts";
 import { encodeFields } from "../../protocol/compact/fields.ts";
-import type { CallFrame } from "../../protocol/questions/call-frame.ts";
-import type { FrameWriter, MessageHead } from "../../protocol/questions/frame-writer.ts";
-import { answersTopic } from "../../protocol/questions/overtaking.ts";
+import type { CallFrame } from "../../protocol/requests/call-frame.ts";
+import { answersTopic } from "../../protocol/requests/control-priority.ts";
+import type { FrameWriter, MessageHead } from "../../protocol/requests/frame-writer.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
-import type { PlexusLine } from "../kept/plexus-line.ts";
+import type { ControlChannel } from "../control/channel.ts";
 
 /** Where the frames of a session go: to a peer, or back into this plexus. */
 export interface Hop {
@@ -33,7 +33,7 @@ const queueBytesMax = 64 * 1024 * 1024;
 const frameByteCount = 256;
 
 export class NextHop implements Hop {
-  readonly channel: PlexusLine;
+  readonly channel: ControlChannel;
   /** The name of the peer, as a list for `CallCarrier.publish`. */
   readonly peers: readonly [string];
   readonly carrier: CallCarrier;
@@ -45,10 +45,10 @@ export class NextHop implements Hop {
   #allowedTopic: string | undefined;
 
   /** @param unblocked Called when all queued replies have been passed to the transport. */
-  constructor(channel: PlexusLine, peer: string, writer: FrameWriter, unblocked: () => void) {
+  constructor(channel: ControlChannel, peer: string, writer: FrameWriter, unblocked: () => void) {
     this.channel = channel;
     this.peers = [peer];
-    this.carrier = channel.talk.calls ?? carrierOver(channel.talk);
+    this.carrier = channel.control.calls ?? carrierOver(channel.control);
     this.#writer = writer;
     this.#requests = new FrameQueue(this.carrier, () => {});
     this.#replies = new FrameQueue(this.carrier, unblocked);
@@ -71,7 +71,7 @@ export class NextHop implements Hop {
     const { kind, address } = frame;
     const impulse = kind === "request" || kind === "reply" ? frame.message : undefined;
     if (impulse !== undefined && address.topic !== this.#allowedTopic) {
-      if (!this.channel.takes(address.topic)) return filteredError(address.topic, this.channel);
+      if (!this.channel.carries(address.topic)) return filteredError(address.topic, this.channel);
       this.#allowedTopic = address.topic;
     }
     const outgoing: OutgoingFrame = {
@@ -170,7 +170,7 @@ function carrierOver(control: Talk): CallCarrier {
   };
 }
 
-function filteredError(topic: string, { ganglion }: PlexusLine): UsageError {
+function filteredError(topic: string, { ganglion }: ControlChannel): UsageError {
   return new UsageError(`${ganglion?.name} does not carry ${topic}; see relevant and ignored`, {
     details: { topic },
   });

@@ -1,31 +1,35 @@
 /** Runs the protocol for kept values on a set of channels, with a real clock and timer. */
 import type { Clock } from "../../io/clock.ts";
-import { Drive } from "../../io/drive.ts";
-import type { PlexusId } from "../../protocol/kept/message.ts";
-import { type Heard, type KeptOutput, KeptTalk } from "../../protocol/kept/talk.ts";
-import type { PlexusLine } from "../kept/plexus-line.ts";
+import { Driver } from "../../io/protocol-driver.ts";
+import type { PlexusId } from "../../protocol/kept/control-messages.ts";
+import {
+  type KeptOutput,
+  KeptProtocol,
+  type ReceivedMessage,
+} from "../../protocol/kept/kept-protocol.ts";
+import type { ControlChannel } from "./channel.ts";
 
 export class ControlDriver {
-  channels: readonly PlexusLine[] = [];
-  readonly protocol: KeptTalk<unknown>;
-  readonly #driver: Drive<Heard, KeptOutput>;
+  channels: readonly ControlChannel[] = [];
+  readonly protocol: KeptProtocol<unknown>;
+  readonly #driver: Driver<ReceivedMessage, KeptOutput>;
   readonly #clock: Clock;
 
   constructor(id: PlexusId, clock: Clock, perform: (output: KeptOutput) => void) {
     this.#clock = clock;
-    this.protocol = new KeptTalk({ id, lines: () => this.channels });
-    this.#driver = new Drive(this.protocol, perform, clock);
+    this.protocol = new KeptProtocol({ id, channels: () => this.channels });
+    this.#driver = new Driver(this.protocol, perform, clock);
     // Only connections keep the process alive.
     this.#driver.unref();
   }
 
   /** Calls the protocol, and then carries out its outputs. */
-  act(action: (protocol: KeptTalk<unknown>, nowMs: number) => void): void {
+  act(action: (protocol: KeptProtocol<unknown>, nowMs: number) => void): void {
     action(this.protocol, this.#clock.nowMs());
-    this.#driver.settle();
+    this.#driver.performOutputs();
   }
 
-  receive(received: Heard): void {
+  receive(received: ReceivedMessage): void {
     this.#driver.receive(received);
   }
 

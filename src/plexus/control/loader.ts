@@ -113,12 +113,12 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   }
 
   get #carriers(): Talk[] {
-    const carriers = this.#host.joints().flatMap(({ talk: control }) => control ?? []);
+    const carriers = this.#host.ganglia().flatMap(({ control }) => control ?? []);
     return this.#parent ? [...carriers, this.#parent] : carriers;
   }
 
   gangliaChanged(): void {
-    this.services?.router.setGanglia(this.#host.joints(), this.#parent);
+    this.services?.router.setGanglia(this.#host.ganglia(), this.#parent);
   }
 
   parentChanged(): void {

@@ -6,12 +6,12 @@
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { Talk } from "../../ganglion/talk.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import { PlexusLine } from "../kept/plexus-line.ts";
+import { ControlChannel } from "./channel.ts";
 
 const noPeers: ReadonlySet<string> = new Set();
 
 /** A placeholder for the peers that may still connect while a ganglion is opening. */
-class OpeningChannel extends PlexusLine {
+class OpeningChannel extends ControlChannel {
   override get peers(): ReadonlySet<string> {
     return noPeers;
   }
@@ -19,7 +19,7 @@ class OpeningChannel extends PlexusLine {
   override say(): undefined {}
 }
 
-class PeerChannel extends PlexusLine {
+class PeerChannel extends ControlChannel {
   isConnected = true;
   readonly #name: string;
   readonly #peers: ReadonlySet<string>;
@@ -44,17 +44,17 @@ class PeerChannel extends PlexusLine {
 }
 
 class SplitChannel {
-  readonly #channel: PlexusLine;
+  readonly #channel: ControlChannel;
   readonly #opening: OpeningChannel;
   readonly #neighbours = new Map<string, PeerChannel>();
 
-  constructor(channel: PlexusLine) {
+  constructor(channel: ControlChannel) {
     this.#channel = channel;
-    this.#opening = new OpeningChannel(channel.ganglion, channel.talk);
+    this.#opening = new OpeningChannel(channel.ganglion, channel.control);
   }
 
-  channels(): readonly PlexusLine[] {
-    const { talk: control } = this.#channel;
+  channels(): readonly ControlChannel[] {
+    const { control } = this.#channel;
     const names = control.neighbours ?? control.peers ?? noPeers;
     for (const [name, neighbour] of this.#neighbours) {
       neighbour.isConnected = names.has(name);
@@ -63,20 +63,20 @@ class SplitChannel {
     return [this.#opening, ...Array.from(names, (name) => this.channelTo(name))];
   }
 
-  channelTo(name: string): PlexusLine {
+  channelTo(name: string): ControlChannel {
     const known = this.#neighbours.get(name);
     if (known !== undefined) return known;
-    const neighbour = new PeerChannel(this.#channel.ganglion, this.#channel.talk, name);
+    const neighbour = new PeerChannel(this.#channel.ganglion, this.#channel.control, name);
     this.#neighbours.set(name, neighbour);
     return neighbour;
   }
 }
 
 export class NeighbourChannels {
-  #splits = new Map<PlexusLine, SplitChannel>();
+  #splits = new Map<ControlChannel, SplitChannel>();
 
   /** Returns a channel for each neighbour. A shared channel, such as multicast, is not split. */
-  split(channels: readonly PlexusLine[]): readonly PlexusLine[] {
+  split(channels: readonly ControlChannel[]): readonly ControlChannel[] {
     const before = this.#splits;
     this.#splits = new Map();
     return channels.flatMap((channel) => {
@@ -88,7 +88,7 @@ export class NeighbourChannels {
   }
 
   /** The channel to one peer of a ganglion. */
-  channelTo(channel: PlexusLine, peer: string | undefined): PlexusLine {
+  channelTo(channel: ControlChannel, peer: string | undefined): ControlChannel {
     const split = this.#splits.get(channel);
     return peer === undefined || split === undefined ? channel : split.channelTo(peer);
   }

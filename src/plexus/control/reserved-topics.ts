@@ -2,7 +2,7 @@
  * The topics that plexo itself uses, and how their control messages are treated. The table does not
  * depend on which features are loaded: a bridge filters offers without loading the request code.
  */
-import { answersTopic } from "../../protocol/questions/overtaking.ts";
+import { answersTopic } from "../../protocol/requests/control-priority.ts";
 
 /** The topic under which plexuses describe themselves. */
 export const networkTopic = "$plexo.Network.json";

@@ -6,17 +6,17 @@ import { PeerError } from "../../errors.ts";
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { Talk } from "../../ganglion/talk.ts";
 import { systemClock } from "../../io/clock.ts";
-import { WakingClock } from "../../io/waking-clock.ts";
-import { decodeKeptMessage } from "../../protocol/kept/codec.ts";
-import type { Way } from "../../protocol/kept/line.ts";
-import type { KeptMessage, KeptValue, PlexusId } from "../../protocol/kept/message.ts";
-import type { Shelf } from "../../protocol/kept/shelf.ts";
-import type { KeptOutput, ReadyOutput } from "../../protocol/kept/talk.ts";
-import type { View } from "../../protocol/kept/view.ts";
-import { because } from "../../text/cause.ts";
+import { StallAwareClock } from "../../io/stall-aware-clock.ts";
+import type { Route } from "../../protocol/kept/channel.ts";
+import { decodeKeptMessage } from "../../protocol/kept/control-codec.ts";
+import type { KeptMessage, KeptValue, PlexusId } from "../../protocol/kept/control-messages.ts";
+import type { KeptOutput, ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
+import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
+import type { TopicCache } from "../../protocol/kept/topic-cache.ts";
+import { because } from "../../text/failure-reason.ts";
+import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
-import type { Joint } from "../joint.ts";
-import { PlexusLine } from "../kept/plexus-line.ts";
+import { ControlChannel } from "./channel.ts";
 import type { ClosingRouter } from "./close-notice.ts";
 import { ControlDriver } from "./driver.ts";
 import { NeighbourChannels } from "./neighbour-channels.ts";
@@ -48,9 +48,9 @@ export interface ControlHandler {
 export class ControlRouter implements ClosingRouter {
   readonly #host: PlexusHost;
   readonly #id: PlexusId;
-  readonly #clock = new WakingClock(systemClock);
+  readonly #clock = new StallAwareClock(systemClock);
   readonly #handlers: ControlHandler[] = [];
-  #channels: readonly PlexusLine[] = [];
+  #channels: readonly ControlChannel[] = [];
   #isClosed = false;
   /** Runs the protocol with one channel for each ganglion. Nearly all topics use this driver. */
   readonly #perGanglion: ControlDriver;
@@ -86,17 +86,15 @@ export class ControlRouter implements ClosingRouter {
   }
 
   /** Serves the snapshots of a topic from this cache. */
-  publish(topic: string, cache: Shelf): void {
+  publish(topic: string, cache: TopicCache): void {
     this.serve(topic);
     const hasMessages = !isReserved(topic);
-    this.driverOf(topic).act((protocol, nowMs) =>
-      protocol.keepOn(topic, cache, nowMs, hasMessages),
-    );
+    this.driverOf(topic).act((protocol, nowMs) => protocol.serve(topic, cache, nowMs, hasMessages));
   }
 
   /** Sends what has changed in a reserved topic's cache after the sequence number `after`. */
   publishChanges(topic: string, after: number): void {
-    this.driverOf(topic).act((protocol, nowMs) => protocol.tellNews(topic, after, nowMs));
+    this.driverOf(topic).act((protocol, nowMs) => protocol.pushChanges(topic, after, nowMs));
   }
 
   /** Notifies the subscribers that a value has been removed from the cache. */
@@ -106,25 +104,25 @@ export class ControlRouter implements ClosingRouter {
 
   /** Whether any plexus subscribes to a topic, including this one. */
   hasSubscribers(topic: string): boolean {
-    return this.driverOf(topic).protocol.isFollowed(topic, this.#clock.nowMs());
+    return this.driverOf(topic).protocol.hasSubscribers(topic, this.#clock.nowMs());
   }
 
   hasSubscriber(topic: string, id: PlexusId): boolean {
-    return this.driverOf(topic).protocol.isFollowedBy(topic, id, this.#clock.nowMs());
+    return this.driverOf(topic).protocol.hasSubscriber(topic, id, this.#clock.nowMs());
   }
 
   // Subscribing.
 
-  subscribe(topic: string, view: View<unknown>): void {
+  subscribe(topic: string, view: SubscriberView<unknown>): void {
     this.#subscribed.add(topic);
     this.#handleSubscription(topic, true, undefined);
     this.#setInterest(topic, true);
-    this.driverOf(topic).act((protocol, nowMs) => protocol.follow(topic, view, nowMs));
+    this.driverOf(topic).act((protocol, nowMs) => protocol.subscribe(topic, view, nowMs));
   }
 
   unsubscribe(topic: string): void {
     this.#subscribed.delete(topic);
-    this.driverOf(topic).act((protocol, nowMs) => protocol.unfollow(topic, nowMs));
+    this.driverOf(topic).act((protocol, nowMs) => protocol.unsubscribe(topic, nowMs));
     if (!this.#served.has(topic) && !this.#subscribed.has(topic)) this.#setInterest(topic, false);
   }
 
@@ -138,68 +136,68 @@ export class ControlRouter implements ClosingRouter {
    * are present or known to be joining.
    * @param from The channel on which it arrived; undefined for a subscription of this plexus.
    */
-  #handleSubscription(topic: string, isNew: boolean, from: PlexusLine | undefined): void {
+  #handleSubscription(topic: string, isNew: boolean, from: ControlChannel | undefined): void {
     for (const handler of this.#handlers) handler.subscriptionReceived?.(topic, isNew);
     if (!isNew || !reservedTopicOf(topic)?.invitesPeers) return;
-    for (const channel of this.#channels) if (channel !== from) channel.talk.call?.();
+    for (const channel of this.#channels) if (channel !== from) channel.control.call?.();
   }
 
   // Unicast.
 
   /** The route to a plexus that publishes or subscribes to a topic. */
-  routeTo(topic: string, id: PlexusId): Way | undefined {
-    return this.driverOf(topic).protocol.wayTo(topic, id);
+  routeTo(topic: string, id: PlexusId): Route | undefined {
+    return this.driverOf(topic).protocol.routeTo(topic, id);
   }
 
   /** Sends bytes to a plexus that publishes or subscribes to a topic. */
   unicast(topic: string, to: PlexusId, content: Uint8Array): void {
-    this.driverOf(topic).act((protocol) => protocol.write(topic, to, content));
+    this.driverOf(topic).act((protocol) => protocol.sendUnicast(topic, to, content));
   }
 
   // Channels.
 
   /** @param ganglion Undefined for the parent plexus. */
-  channelOf(ganglion: Ganglion | undefined): PlexusLine | undefined {
+  channelOf(ganglion: Ganglion | undefined): ControlChannel | undefined {
     return this.#isClosed ? undefined : this.#channels.find((each) => each.ganglion === ganglion);
   }
 
   /** The channels whose filters let a topic pass. */
-  channelsFor(topic: string): PlexusLine[] {
-    return this.#channels.filter((channel) => channel.takes(topic));
+  channelsFor(topic: string): ControlChannel[] {
+    return this.#channels.filter((channel) => channel.carries(topic));
   }
 
   /**
    * Updates the channels after the ganglia of the plexus, or their filters, have changed.
    * @param parent Carries control messages to the parent plexus, if there is one.
    */
-  setGanglia(ganglia: readonly Joint[], parent: Talk | undefined): void {
+  setGanglia(ganglia: readonly AttachedGanglion[], parent: Talk | undefined): void {
     const before = this.#channels;
     const channels = ganglia
-      .filter(({ ganglion, talk: control }) => control !== undefined || ganglion.external)
-      .map(({ ganglion, talk: control }) => this.#obtainChannel(ganglion, control ?? nullControl));
+      .filter(({ ganglion, control }) => control !== undefined || ganglion.external)
+      .map(({ ganglion, control }) => this.#obtainChannel(ganglion, control ?? nullControl));
     if (parent !== undefined) channels.push(this.#obtainChannel(undefined, parent));
     this.#channels = channels;
-    const isBridge = channels.filter(({ talk: control }) => control !== nullControl).length > 1;
+    const isBridge = channels.filter(({ control }) => control !== nullControl).length > 1;
     for (const channel of channels) {
-      channel.talk.attend(">", isBridge);
+      channel.control.attend(">", isBridge);
       if (before.includes(channel)) continue;
       for (const topic of new Set([...this.#served, ...this.#subscribed])) {
-        if (channel.takes(topic)) channel.talk.attend(topic, true);
+        if (channel.carries(topic)) channel.control.attend(topic, true);
       }
     }
     this.peersChanged();
   }
 
   /** A ganglion keeps its channel for as long as it is attached. */
-  #obtainChannel(ganglion: Ganglion | undefined, control: Talk): PlexusLine {
+  #obtainChannel(ganglion: Ganglion | undefined, control: Talk): ControlChannel {
     const known = this.#channels.find(
-      (each) => each.ganglion === ganglion && each.talk === control,
+      (each) => each.ganglion === ganglion && each.control === control,
     );
-    return known ?? new PlexusLine(ganglion, control);
+    return known ?? new ControlChannel(ganglion, control);
   }
 
   #setInterest(topic: string, isWanted: boolean): void {
-    for (const { talk: control } of this.channelsFor(topic)) control.attend(topic, isWanted);
+    for (const { control } of this.channelsFor(topic)) control.attend(topic, isWanted);
   }
 
   /** Remote plexuses have connected or disconnected. */
@@ -230,16 +228,16 @@ export class ControlRouter implements ClosingRouter {
     const message = this.#dropIfMalformed(() => decodeKeptMessage(bytes));
     if (message === undefined || (topic !== undefined && message.topic !== topic)) return;
     const isAllowed = (each: string): boolean =>
-      channel.takes(each) && this.#host.plexus.capable(each);
+      channel.carries(each) && this.#host.plexus.capable(each);
     if (!isReserved(message.topic) && !isAllowed(message.topic)) {
-      this.#decline(message, { line: channel, peer });
+      this.#decline(message, { channel, peer });
       return;
     }
     if (message.kind === "follow") this.#handleSubscription(message.topic, message.isNew, channel);
     const driver = this.driverOf(message.topic);
     const line =
       driver === this.#perConnection ? this.#neighbours.channelTo(channel, peer) : channel;
-    driver.receive({ message: onlyPermitted(message, isAllowed), way: { line, peer } });
+    driver.receive({ message: onlyPermitted(message, isAllowed), route: { channel: line, peer } });
     if (message.kind !== "told" || !message.to.includes(this.#id)) return;
     for (const handler of this.#handlers) handler.snapshotReceived?.(message.topic, message.from);
   }
@@ -253,7 +251,7 @@ export class ControlRouter implements ClosingRouter {
       from: this.#id,
       hops: 0,
       to: [message.from],
-      names: [route.line.name],
+      names: [route.channel.name],
       others: [],
       isSure: true,
       latest: -1,
@@ -265,10 +263,10 @@ export class ControlRouter implements ClosingRouter {
   #perform(output: KeptOutput): void {
     switch (output.kind) {
       case "say":
-        void sendControl(output.way as ChannelRoute, output.message);
+        void sendControl(output.route as ChannelRoute, output.message);
         break;
       case "tell":
-        void sendInOrder(output.way as ChannelRoute, output.messages);
+        void sendInOrder(output.route as ChannelRoute, output.messages);
         break;
       case "took":
         for (const handler of this.#handlers) {
@@ -312,7 +310,7 @@ export class ControlRouter implements ClosingRouter {
   }
 
   sendCloseNotice(): void {
-    this.#perGanglion.act((protocol, nowMs) => protocol.goodbye(nowMs));
+    this.#perGanglion.act((protocol, nowMs) => protocol.sendCloseNotice(nowMs));
   }
 
   /** Notifies the subscribers that the values of this plexus are stale, and closes the features. */

@@ -3,7 +3,7 @@
  * the messages of its topic may go.
  */
 
-import type { KeptMessage } from "../../protocol/kept/message.ts";
+import type { KeptMessage } from "../../protocol/kept/control-messages.ts";
 import { readObject } from "./json-object.ts";
 import { isReserved } from "./reserved-topics.ts";
 

@@ -1,13 +1,13 @@
 /** Splits a snapshot that exceeds the message size limit of a transport. */
-import { encodeKeptMessage } from "../../protocol/kept/codec.ts";
-import type { Told } from "../../protocol/kept/message.ts";
+import { encodeKeptMessage } from "../../protocol/kept/control-codec.ts";
+import type { Snapshot } from "../../protocol/kept/control-messages.ts";
 
 /**
  * Yields the encoded parts. A value that is too large by itself is followed by the same part
  * without it; otherwise the subscriber would request it forever. The transport reports the
  * oversized part.
  */
-export function* splitSnapshot(snapshot: Told, bytesMax: number): Generator<Uint8Array> {
+export function* splitSnapshot(snapshot: Snapshot, bytesMax: number): Generator<Uint8Array> {
   const bytes = encodeKeptMessage(snapshot);
   const { values } = snapshot;
   const middle = values.length >> 1;

@@ -7,8 +7,8 @@ import { openGanglion } from "../../ganglion/open.ts";
 import { PairGanglion } from "../../ganglion/pair.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
-import { decodeKeptMessage, encodeKeptMessage } from "../../protocol/kept/codec.ts";
-import { answersTopic } from "../../protocol/questions/overtaking.ts";
+import { decodeKeptMessage, encodeKeptMessage } from "../../protocol/kept/control-codec.ts";
+import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { Question } from "../../question.ts";
 
 const home = new Namespace("dev.home");

@@ -1,15 +1,15 @@
 /** Subscribes to kept topics, and maintains a replica of each from snapshots and live messages. */
 
 import { ClosedError, UsageError } from "../../errors.ts";
-import { type Label, originOfText, textOfOrigin } from "../../identity.ts";
+import { metadataOf } from "../../impulse/metadata-fields.ts";
 import { Impulse } from "../../impulse.ts";
-import { notesOf } from "../../impulse-fields.ts";
+import { type Label, originOfText, textOfOrigin } from "../../impulse-id.ts";
 import { failureIncident } from "../../incident.ts";
 import type { Neuron } from "../../neuron.ts";
 import { decodeFields } from "../../protocol/compact/fields.ts";
-import { type MessageId, sendersMax } from "../../protocol/kept/following.ts";
-import type { KeptValue, PlexusId } from "../../protocol/kept/message.ts";
-import type { ReadyOutput } from "../../protocol/kept/talk.ts";
+import type { KeptValue, PlexusId } from "../../protocol/kept/control-messages.ts";
+import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
+import { type MessageId, sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import { Receptor } from "../../receptor.ts";
 import type { StateSource } from "../../state.ts";
 import type { Subscription } from "../../subscription.ts";
@@ -101,7 +101,7 @@ export class KeptValues implements ControlHandler {
     const { name: topic } = replica.neuron;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
     this.#router.driverOf(topic).act((protocol, nowMs) => {
-      const isNew = !id || protocol.heardMessage(topic, id, nowMs);
+      const isNew = !id || protocol.handleMessage(topic, id, nowMs);
       if (isNew) this.#put(replica, value, id);
     });
   }
@@ -125,7 +125,7 @@ export class KeptValues implements ControlHandler {
     const impulse = Impulse.ofBytes(neuron, payload.slice(), undefined, label);
     let value: unknown;
     try {
-      if (fields.length > 0) impulse.mark(notesOf(decodeFields(fields)));
+      if (fields.length > 0) impulse.mark(metadataOf(decodeFields(fields)));
       value = impulse.valueBy(neuron);
     } catch (cause) {
       replica.recorder.unreadable(impulse, cause);
@@ -154,7 +154,7 @@ export class KeptValues implements ControlHandler {
     const { neuron } = replica;
     if (!replica.wantsStored || isReserved(neuron.name)) return;
     const channels = this.#router.channelsFor(neuron.name);
-    const fetches = channels.flatMap(({ talk: control }) => control.stored?.(neuron.name) ?? []);
+    const fetches = channels.flatMap(({ control }) => control.stored?.(neuron.name) ?? []);
     if (fetches.length === 0) return;
     for (const impulse of await Promise.all(fetches)) {
       if (impulse === undefined) continue;
@@ -179,8 +179,10 @@ export class KeptValues implements ControlHandler {
     try {
       const key = neuron.keyOf(value);
       const result =
-        this.#router.driverOf(neuron.name).protocol.following(neuron.name)?.put(key, value, id) ??
-        "old";
+        this.#router
+          .driverOf(neuron.name)
+          .protocol.subscriberOf(neuron.name)
+          ?.put(key, value, id) ?? "old";
       if (result === "full") replica.recorder.dropped("queue-full", 1, fullError(neuron));
       return result;
     } catch (cause) {

@@ -1,14 +1,15 @@
 /** Holds the last message of each key, for all neurons with `keep` that a plexus transmits. */
-import type { Origin } from "../../identity.ts";
+
+import { fieldsOf } from "../../impulse/metadata-fields.ts";
 import type { Impulse } from "../../impulse.ts";
-import { fieldsOf } from "../../impulse-fields.ts";
-import { type KeptLimits, Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
-import type { Crossing } from "../crossing.ts";
+import type { Origin } from "../../impulse-id.ts";
+import { CacheBudget, type KeptLimits, TopicCache } from "../../protocol/kept/topic-cache.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
 
 /** Notified of changes. */
 export interface CacheWatcher {
   /** The first message of a topic has been stored. */
-  topicAdded(topic: string, topicCache: Shelf): void;
+  topicAdded(topic: string, topicCache: TopicCache): void;
   /** A message has been withdrawn. */
   withdrawn(topic: string, sequence: number): void;
 }
@@ -19,16 +20,16 @@ export class LastValueCache {
   /** Undefined until the control code is loaded. */
   watcher: CacheWatcher | undefined;
   readonly #origin: Origin;
-  readonly #space: ShelfSpace;
-  readonly #topics = new Map<string, Shelf>();
+  readonly #space: CacheBudget;
+  readonly #topics = new Map<string, TopicCache>();
 
   constructor(origin: Origin, limits: KeptLimits) {
     this.#origin = origin;
-    this.#space = new ShelfSpace(limits);
+    this.#space = new CacheBudget(limits);
   }
 
   /** The cache of each topic that has ever had a value. */
-  get topics(): ReadonlyMap<string, Shelf> {
+  get topics(): ReadonlyMap<string, TopicCache> {
     return this.#topics;
   }
 
@@ -38,14 +39,14 @@ export class LastValueCache {
    * @throws {CodecError} if it cannot be encoded.
    * @throws {UsageError} if it has no key, or the cache is full.
    */
-  keep(synapse: Crossing, impulse: Impulse): boolean {
+  keep(synapse: PlexusSynapse, impulse: Impulse): boolean {
     const { topic, sequence, kept: neuron } = synapse;
     // A message with an id comes from a nested plexus, which keeps it.
     if (neuron === undefined || impulse.label !== undefined) return false;
     synapse.encode(impulse);
     const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
     const known = this.#topics.get(topic);
-    const topicCache = known ?? new Shelf(topic, this.#space);
+    const topicCache = known ?? new TopicCache(topic, this.#space);
     // A copy, because the bytes may be a part of a larger buffer.
     const payload = impulse.bytes.slice();
     topicCache.keep(key, { sequence, payload, fields: fieldsOf(impulse) ?? noFields });
@@ -60,7 +61,7 @@ export class LastValueCache {
   }
 
   /** Removes the value of a key. Returns false if there is none. */
-  withdraw(synapse: Crossing, key: string): boolean {
+  withdraw(synapse: PlexusSynapse, key: string): boolean {
     const topicCache = this.#topics.get(synapse.topic);
     if (topicCache?.has(key) !== true) return false;
     const withdrawn = topicCache.withdraw(key, synapse.sequence++);

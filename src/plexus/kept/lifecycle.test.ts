@@ -6,7 +6,7 @@ import { InprocGanglion } from "../../ganglion/inproc.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { Plexus } from "../../plexus.ts";
-import { makeGate } from "../../waiting/gate.ts";
+import { makeLatch } from "../../waiting/latch.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
@@ -31,7 +31,7 @@ test("a listener that throws at once is reported", async () => {
 test("a listener that transmits at once hears of each change once", async () => {
   const hall = await plexusWith(1);
   const log = [];
-  const over = makeGate();
+  const over = makeLatch();
   hall.state(Door).on("change", ({ key }) => {
     log.push(key);
     if (log.length < 4) void hall.transmit(Door, { name: `new ${log.length}` });
@@ -63,7 +63,7 @@ test("who goes through a closed state gets what it knows, and comes to an end", 
 test("a slow reactant with a short queue gets all that is kept", async () => {
   const hall = await plexusWith(3_000);
   const got = new Set();
-  const over = makeGate();
+  const over = makeLatch();
   const slow = async ({ name }) => {
     await Promise.resolve();
     if (got.add(name).size === 3_000) over.open();

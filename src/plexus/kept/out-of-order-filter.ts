@@ -1,7 +1,7 @@
 /** Prevents a reactant from getting a kept value twice, or an older value after a newer one. */
-import { forgetOldest } from "../../forget-oldest.ts";
-import { textOfOrigin } from "../../identity.ts";
+import { evictOldest } from "../../collections/evict-oldest.ts";
 import type { Impulse } from "../../impulse.ts";
+import { textOfOrigin } from "../../impulse-id.ts";
 import type { Neuron } from "../../neuron.ts";
 
 /** Beyond this many pairs of sender and key, the least recently updated are evicted. */
@@ -25,7 +25,7 @@ export class OutOfOrderFilter {
     if (before !== undefined && before >= label.sequence) return false;
     this.#last.delete(slot);
     this.#last.set(slot, label.sequence);
-    forgetOldest(this.#last, rememberedMax);
+    evictOldest(this.#last, rememberedMax);
     return true;
   }
 }

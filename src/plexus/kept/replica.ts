@@ -3,13 +3,13 @@
  * it.
  */
 
-import { originOfText, textOfOrigin } from "../../identity.ts";
 import { Impulse } from "../../impulse.ts";
+import { originOfText, textOfOrigin } from "../../impulse-id.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import type { Neuron } from "../../neuron.ts";
-import type { ReadyOutput } from "../../protocol/kept/talk.ts";
-import { View } from "../../protocol/kept/view.ts";
-import type { Ledger } from "../../receptor.ts";
+import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
+import { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
+import type { DeliveryRecorder } from "../../receptor.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
 import { Registration, type Subscription } from "../../subscription.ts";
 import { callSafely } from "../../waiting/call-safely.ts";
@@ -25,8 +25,8 @@ export type ValueListener = (value: unknown, impulse: Impulse) => void;
 export class Replica {
   readonly neuron: Neuron;
   /** Where failures are counted. */
-  readonly recorder: Ledger;
-  readonly view: View<unknown>;
+  readonly recorder: DeliveryRecorder;
+  readonly view: SubscriberView<unknown>;
   readonly ready: Promise<StateReadiness>;
   /** How many kept values have arrived. */
   keptCount = 0;
@@ -52,12 +52,12 @@ export class Replica {
    * @param ownId The id of this plexus.
    * @param onUnused Called when the last user has been removed.
    */
-  constructor(neuron: Neuron, ownId: string, recorder: Ledger, onUnused: () => void) {
+  constructor(neuron: Neuron, ownId: string, recorder: DeliveryRecorder, onUnused: () => void) {
     this.neuron = neuron;
     this.recorder = recorder;
     this.#stored = new ServerStoredValue(ownId);
     this.#onUnused = onUnused;
-    this.view = new View(replicaValuesMax, (key) => {
+    this.view = new SubscriberView(replicaValuesMax, (key) => {
       this.#stored.end();
       this.#change(key);
     });
@@ -160,7 +160,7 @@ export class Replica {
     this.add(user);
     const own = new Set<Subscription>();
     // "as": by contract, the values of the neuron's topic have the type T.
-    const view = this.view as View<T>;
+    const view = this.view as SubscriberView<T>;
     const stored = (): SourceEntry<T> | undefined =>
       this.#stored.entry as SourceEntry<T> | undefined;
     const storedFor = (key: string): SourceEntry<T> | undefined =>

@@ -2,8 +2,9 @@
  * The last message of a topic that a server has stored. It is a fallback until a live sender sends
  * a value, because its own sender may be gone.
  */
-import { textOfOrigin } from "../../identity.ts";
+
 import type { Impulse } from "../../impulse.ts";
+import { textOfOrigin } from "../../impulse-id.ts";
 import type { SourceEntry } from "../../state.ts";
 
 export class ServerStoredValue {

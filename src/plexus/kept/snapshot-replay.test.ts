@@ -3,8 +3,8 @@ import { openPair, openPlexus } from "../../../test/support/joined.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
-import { changed } from "../../testing/ganglion/changed.ts";
-import { makeGate } from "../../waiting/gate.ts";
+import { untilChanged } from "../../testing/ganglion/until-changed.ts";
+import { makeLatch } from "../../waiting/latch.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
@@ -16,8 +16,8 @@ test("a busy reactant gets what still holds when its turn comes", async () => {
   const panel = openPlexus({ ganglia: [far] });
   const state = panel.state(Door);
   await state.ready;
-  const busy = makeGate();
-  const [log, over] = [[], makeGate()];
+  const busy = makeLatch();
+  const [log, over] = [[], makeLatch()];
   panel.react(
     Door,
     async ({ name, isOpen }) => {
@@ -30,7 +30,7 @@ test("a busy reactant gets what still holds when its turn comes", async () => {
   await expect.poll(() => log).toEqual(["a false"]);
   hall.withdraw(Door, "b");
   await hall.transmit(Door, { name: "c", isOpen: true });
-  await changed(state, () => state.get("c").isOpen && state.get("b") === undefined);
+  await untilChanged(state, () => state.get("c").isOpen && state.get("b") === undefined);
   busy.open();
   await over.opened;
   expect(log).toEqual(["a false", "c true"]);

@@ -6,7 +6,7 @@
 import type { Impulse } from "../../impulse.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import type { Neuron } from "../../neuron.ts";
-import type { Ledger, Receptor } from "../../receptor.ts";
+import type { DeliveryRecorder, Receptor } from "../../receptor.ts";
 import { senderKeyOf } from "./out-of-order-filter.ts";
 
 export interface PendingValue {
@@ -17,7 +17,7 @@ export interface PendingValue {
 export class SnapshotReplay {
   readonly #neuron: Neuron;
   readonly #receptor: Receptor;
-  readonly #recorder: Ledger;
+  readonly #recorder: DeliveryRecorder;
   readonly #isKept: (waiting: PendingValue) => boolean;
   /** The newest value of each sender and key. */
   readonly #waiting = new Map<string, PendingValue & { readonly context: AsyncContext }>();
@@ -27,7 +27,7 @@ export class SnapshotReplay {
   constructor(
     neuron: Neuron,
     receptor: Receptor,
-    recorder: Ledger,
+    recorder: DeliveryRecorder,
     isKept: (waiting: PendingValue) => boolean,
   ) {
     this.#neuron = neuron;

@@ -3,7 +3,7 @@
  * opt-in (`echoGuardMs`), because a sensor that repeats a value looks like an echo. Each copy sent
  * earns one credit, and each equal arrival spends one.
  */
-import { forgetOldest } from "../../forget-oldest.ts";
+import { evictOldest } from "../../collections/evict-oldest.ts";
 
 // Batch eviction leaves at least 4,096. The oldest go first, and their echoes then pass as
 // messages.
@@ -29,7 +29,7 @@ export class EchoGuard {
     const copies = known !== undefined && known.untilMs > nowMs ? known.copies + 1 : 1;
     this.#credits.delete(key);
     this.#credits.set(key, { copies, untilMs: nowMs + validMs });
-    forgetOldest(this.#credits, payloadsMax);
+    evictOldest(this.#credits, payloadsMax);
   }
 
   /** True if the arrival is the echo of a sent copy. That spends the copy's credit. */

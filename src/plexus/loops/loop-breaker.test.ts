@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { Arrivals } from "./arrivals.ts";
+import { ArrivalSample } from "./arrival-sample.ts";
 import { alternationsMax, LoopBreaker, roundsMax } from "./loop-breaker.ts";
 
 interface Network {
@@ -11,11 +11,11 @@ const y: Network = { name: "y" };
 const z: Network = { name: "z" };
 const networks = [x, y, z];
 
-let arrivals: Arrivals<Network>;
+let arrivals: ArrivalSample<Network>;
 let breaker: LoopBreaker<Network>;
 
 beforeEach(() => {
-  arrivals = new Arrivals();
+  arrivals = new ArrivalSample();
   breaker = new LoopBreaker("dev.X.json", arrivals);
 });
 
@@ -139,7 +139,7 @@ describe("LoopBreaker", () => {
 
   test("it is also suspect if the first copy, or some, came from another network", () => {
     for (const apartMs of [Number.POSITIVE_INFINITY, 500]) {
-      const watched = new LoopBreaker<Network>("dev.X.json", new Arrivals());
+      const watched = new LoopBreaker<Network>("dev.X.json", new ArrivalSample());
       const payload = new TextEncoder().encode("20.0");
       const suspectAtMs: number[] = [];
       // A thousand copies a second.

@@ -12,7 +12,7 @@
  */
 
 import { fnv1a } from "../../protocol/hash.ts";
-import type { Arrivals, PayloadHistory } from "./arrivals.ts";
+import type { ArrivalSample, PayloadHistory } from "./arrival-sample.ts";
 import { OneWayLoopBreaker } from "./one-way-loop-breaker.ts";
 import { RateCounter } from "./rate-counter.ts";
 
@@ -56,13 +56,13 @@ interface SegmentPair {
 /** The loop breaker of one topic. Segments are compared by identity. */
 export class LoopBreaker<Segment extends object> {
   readonly #topicDigest: number;
-  readonly #arrivals: Arrivals<Segment>;
+  readonly #arrivals: ArrivalSample<Segment>;
   // Each pair is stored under both segments.
   readonly #pairs = new WeakMap<Segment, WeakMap<Segment, SegmentPair>>();
   readonly #oneWayBreaker = new OneWayLoopBreaker<Segment>();
 
   /** @param arrivals The sample shared by all topics of the plexus. */
-  constructor(topic: string, arrivals: Arrivals<Segment>) {
+  constructor(topic: string, arrivals: ArrivalSample<Segment>) {
     this.#topicDigest = fnv1a(utf8.encode(topic));
     this.#arrivals = arrivals;
   }

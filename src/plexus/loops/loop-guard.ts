@@ -4,15 +4,15 @@
  */
 import type { Impulse } from "../../impulse.ts";
 import type { Incident } from "../../incident.ts";
-import type { Crossing } from "../crossing.ts";
-import type { Network } from "./network.ts";
-import { Round } from "./round.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { LoopCheck } from "./loop-check.ts";
+import type { Segment } from "./segment.ts";
 
 export class LoopGuard {
-  readonly #report: (incident: Incident, synapse: Crossing) => void;
+  readonly #report: (incident: Incident, synapse: PlexusSynapse) => void;
 
   /** @param report Called for each loop that is detected. */
-  constructor(report: (incident: Incident, synapse: Crossing) => void) {
+  constructor(report: (incident: Incident, synapse: PlexusSynapse) => void) {
     this.#report = report;
   }
 
@@ -21,14 +21,14 @@ export class LoopGuard {
    * @returns The check that says where the message may go; undefined if it may go anywhere; "echo"
    *   if the segment has only returned a message that was sent to it.
    */
-  begin(synapse: Crossing, impulse: Impulse, from: Network): Round | "echo" | undefined {
+  check(synapse: PlexusSynapse, impulse: Impulse, from: Segment): LoopCheck | "echo" | undefined {
     if (impulse.cameWithoutId) {
       if (from.isEcho(impulse)) return "echo";
       if (synapse.routes.networks.every((segment) => segment === from)) return undefined;
     } else if (impulse.source === undefined) {
       return undefined;
     }
-    const check = new Round(synapse, impulse, from);
+    const check = new LoopCheck(synapse, impulse, from);
     for (const incident of check.incidents) this.#report(incident, synapse);
     return check;
   }
@@ -38,6 +38,6 @@ export class LoopGuard {
  * Whether a message may be part of a loop. That includes messages with an id, because a bridge to
  * networks without ids assigns a new id in each round.
  */
-export function mayCircle(synapse: Crossing, impulse: Impulse): boolean {
+export function mayLoop(synapse: PlexusSynapse, impulse: Impulse): boolean {
   return impulse.cameWithoutId || synapse.hasBreaker;
 }

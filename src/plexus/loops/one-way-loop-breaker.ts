@@ -6,7 +6,7 @@
  * forwarded, copies stop and real messages continue. A segment with a real sender is not paused
  * again after each gap. The drawback is that a storm that begins there meanwhile goes unnoticed.
  */
-import type { PayloadHistory } from "./arrivals.ts";
+import type { PayloadHistory } from "./arrival-sample.ts";
 import { RateCounter } from "./rate-counter.ts";
 
 /** Up to this many repeats per second from one segment are treated as real messages. */

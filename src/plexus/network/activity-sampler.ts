@@ -6,7 +6,7 @@
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Receptor } from "../../receptor.ts";
 import type { RequestStats } from "../../stats.ts";
-import type { Crossing } from "../crossing.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
 
 const sampleMsMin = 500;
 /** With more types, samples are taken less often. */
@@ -82,7 +82,7 @@ export class TypeActivity {
 
 /** The counters that are sampled. */
 export interface ActivitySource {
-  synapses(): Iterable<Crossing>;
+  synapses(): Iterable<PlexusSynapse>;
   requests(): Readonly<Record<string, RequestStats>> | undefined;
   hasHandler(topic: string): boolean;
   /** Called after each periodic sample. */
@@ -91,9 +91,9 @@ export interface ActivitySource {
 
 export class ActivitySampler {
   readonly #source: ActivitySource;
-  readonly #types = new WeakMap<Crossing, TypeActivity>();
+  readonly #types = new WeakMap<PlexusSynapse, TypeActivity>();
   /** Keyed by receptor, or by synapse for a request handler. */
-  readonly #stalls = new WeakMap<Receptor | Crossing, Stall>();
+  readonly #stalls = new WeakMap<Receptor | PlexusSynapse, Stall>();
   #timer: Pick<ClockTimer, "cancel"> | undefined;
 
   constructor(source: ActivitySource) {
@@ -101,7 +101,7 @@ export class ActivitySampler {
   }
 
   /** Undefined for a type without traffic. */
-  of(synapse: Crossing): TypeActivity | undefined {
+  of(synapse: PlexusSynapse): TypeActivity | undefined {
     return this.#types.get(synapse);
   }
 
@@ -140,7 +140,7 @@ export class ActivitySampler {
     return typeCount;
   }
 
-  #update(synapse: Crossing, requests: RequestStats | undefined, nowMs: number): void {
+  #update(synapse: PlexusSynapse, requests: RequestStats | undefined, nowMs: number): void {
     let type = this.#types.get(synapse);
     if (type === undefined) this.#types.set(synapse, (type = new TypeActivity()));
     const { sentCount, received, delivered, receptors } = synapse;
@@ -188,7 +188,7 @@ export class ActivitySampler {
 
   /** @returns Undefined if the reactant or handler is idle. */
   #stall(
-    owner: Receptor | Crossing,
+    owner: Receptor | PlexusSynapse,
     isBusy: boolean,
     finishedCount: number,
     nowMs: number,

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { isPermitted } from "../control/snapshot-filter.ts";
 import { Announcer } from "./announcer.ts";
 import { networkNeuron } from "./description.ts";
-import { TroubleLog } from "./troubles.ts";
+import { TroubleLog } from "./trouble-log.ts";
 
 const topic = "dev.brewery.Temperature.json";
 const atRest = {

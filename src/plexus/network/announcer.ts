@@ -3,12 +3,12 @@
  * cache. It polls while the plexus is observed, so that messages cost nothing extra.
  */
 import { systemClock } from "../../io/clock.ts";
-import { Shelf, ShelfSpace } from "../../protocol/kept/shelf.ts";
+import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { networkTopic } from "../control/reserved-topics.ts";
 import { announcedSchemaOf, lengthOf } from "./announced-schema.ts";
 import { type Description, keyOf, type NodeDescription, networkNeuron } from "./description.ts";
 import { SchemaBudget } from "./schema-budget.ts";
-import { isAboutValue, type Trouble, type TroubleLog } from "./troubles.ts";
+import { isAboutValue, type Trouble, type TroubleLog } from "./trouble-log.ts";
 import { type TypeSample, TypeStats } from "./type-stats.ts";
 
 /** The data about the plexus that is described. */
@@ -41,10 +41,10 @@ const schemasMsMax = 50;
 const noFields = new Uint8Array(0);
 
 export class Announcer {
-  readonly cache: Shelf = new Shelf(
+  readonly cache: TopicCache = new TopicCache(
     networkTopic,
     // A type has three keys, and few topics have only troubles.
-    new ShelfSpace({ keysMax: 4 * typesMax, bytesMax: Number.POSITIVE_INFINITY }),
+    new CacheBudget({ keysMax: 4 * typesMax, bytesMax: Number.POSITIVE_INFINITY }),
   );
   readonly #info: NodeInfo;
   readonly #types = new Map<string, TypeStats>();

@@ -1,6 +1,6 @@
 /** Finds the codec whose schema is announced for a topic that several neurons may share. */
 import type { Neuron } from "../../neuron.ts";
-import type { Crossing } from "../crossing.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
 
 type Codec = Neuron["codec"];
 
@@ -13,7 +13,7 @@ export class CommonCodecs {
   /** A cache, because serializing a schema can be slow. */
   readonly #texts = new WeakMap<Codec, string>();
 
-  of({ neuron, otherCodecs }: Pick<Crossing, "neuron" | "otherCodecs">): Codec | undefined {
+  of({ neuron, otherCodecs }: Pick<PlexusSynapse, "neuron" | "otherCodecs">): Codec | undefined {
     const codec = neuron?.codec;
     if (codec === undefined || otherCodecs === undefined || codec.isSecret === true) return codec;
     const text = this.#textOf(codec);

@@ -6,7 +6,7 @@ import { CodecError } from "../../errors.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { isObject, readObject } from "../control/json-object.ts";
-import type { Trouble } from "./troubles.ts";
+import type { Trouble } from "./trouble-log.ts";
 
 export type Description =
   | NodeDescription

@@ -1,14 +1,14 @@
 /** Collects the data with which a plexus describes itself: its process, transports and types. */
 import { version } from "../../version.ts";
-import type { Crossing } from "../crossing.ts";
-import type { Joint } from "../joint.ts";
+import type { AttachedGanglion } from "../attached-ganglion.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { perSecondOf } from "./activity-description.ts";
 import type { ActivitySampler } from "./activity-sampler.ts";
 import type { NodeInfo } from "./announcer.ts";
 import { CommonCodecs } from "./common-codec.ts";
 import type { LinkDescription } from "./description.ts";
 import { redactName } from "./redact-credentials.ts";
-import type { TroubleLog } from "./troubles.ts";
+import type { TroubleLog } from "./trouble-log.ts";
 import type { TypeSample } from "./type-stats.ts";
 
 /** A pending call of `ready`. */
@@ -28,8 +28,8 @@ export interface NodeSources {
   /** The `name` option, if the program gave one. */
   readonly name: string | undefined;
   readonly announcesSchemas: boolean;
-  readonly ganglia: () => readonly Joint[];
-  readonly synapses: () => Iterable<Crossing>;
+  readonly ganglia: () => readonly AttachedGanglion[];
+  readonly synapses: () => Iterable<PlexusSynapse>;
   readonly awaited: () => Iterable<PendingReady>;
   /** The number of a topic's receivers, without passive subscribers; undefined if it is unknown. */
   readonly receivers: (topic: string) => number | undefined;
@@ -67,7 +67,8 @@ export function nodeInfoOf(sources: NodeSources): NodeInfo {
   const host = hostName();
   const runtime = runtimeName();
   const codecs = new CommonCodecs();
-  const external = (): readonly Joint[] => ganglia().filter(({ ganglion }) => ganglion.external);
+  const external = (): readonly AttachedGanglion[] =>
+    ganglia().filter(({ ganglion }) => ganglion.external);
   return {
     announcesSchemas,
     troubles,
@@ -122,7 +123,7 @@ export function nodeInfoOf(sources: NodeSources): NodeInfo {
       }
     },
     mayBeMissed: () =>
-      external().some(({ talk: control }) => control !== undefined && control.peers === undefined),
+      external().some(({ control }) => control !== undefined && control.peers === undefined),
     withheldFrom: (topic) =>
       external().flatMap(({ ganglion }) =>
         ganglion.capable(topic) ? [] : redactName(ganglion.name),
@@ -130,7 +131,7 @@ export function nodeInfoOf(sources: NodeSources): NodeInfo {
   };
 }
 
-function linkOf({ talk: control, isFiltered, sends }: Joint): LinkDescription {
+function linkOf({ control, isFiltered, sends }: AttachedGanglion): LinkDescription {
   const hears = control?.isShared === false ? control.peers : undefined;
   const strangers = [...(control?.strangers ?? [])].slice(0, strangersMax);
   return {

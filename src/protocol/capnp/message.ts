@@ -4,7 +4,7 @@
  * Source: Cap'n Proto, "Encoding Spec" (capnproto.org/encoding.html).
  */
 import { type ErrorDetails, PeerError } from "../../errors.ts";
-import { uint32At, wordCountOf } from "./bytes.ts";
+import { uint32At, wordCountOf } from "./words.ts";
 
 export interface CapnpMessage {
   readonly bytes: Uint8Array;

@@ -9,7 +9,7 @@
  *
  * Source: Cap'n Proto, "Encoding Spec" (capnproto.org/encoding.html).
  */
-import { uint32At, wordCountOf } from "./bytes.ts";
+
 import {
   type CapnpMessage,
   followPointer,
@@ -20,6 +20,7 @@ import {
   pointerKind,
   type Segment,
 } from "./message.ts";
+import { uint32At, wordCountOf } from "./words.ts";
 
 /** The kinds of list elements. Sizes 1 and 3 to 5 are numbers of 1, 16, 32 and 64 bits. */
 const elementSize = { void: 0, byte: 2, eightBytes: 5, pointer: 6, composite: 7 } as const;

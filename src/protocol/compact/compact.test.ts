@@ -4,13 +4,13 @@ import { describe, expect, test } from "vitest";
 import { ids } from "../../../test/envelope/ids.ts";
 import { PeerError, UsageError } from "../../errors.ts";
 import { Chunk } from "../chunk.ts";
-import type { Label } from "../label.ts";
+import { decodeTopic } from "../decode-topic.ts";
+import type { Label } from "../message-id.ts";
 import { Span } from "../span.ts";
-import { decodeTopic } from "../topic-text.ts";
+import { AnnouncedTopics } from "./announced-topics.ts";
 import { encodeFields, type MessageFields } from "./fields.ts";
 import { compactHeadBytesMax, topicNumberMax } from "./form.ts";
 import { CompactReader } from "./reader.ts";
-import { ToldNumbers } from "./told-numbers.ts";
 import { CompactTopic, TopicNumbering } from "./topic.ts";
 import { varintByteCount, writeVarint } from "./varint.ts";
 
@@ -58,7 +58,7 @@ function spanOf(bytes: Uint8Array): Span {
 
 function read(reader: CompactReader, bytes: Uint8Array): Said {
   reader.read(spanOf(bytes));
-  const { place, labelled, originHigh, originLow, sequence, hops } = reader;
+  const { slot: place, labelled, originHigh, originLow, sequence, hops } = reader;
   return {
     place,
     topic: decodeTopic(reader.topic),
@@ -135,7 +135,7 @@ test("messages of many topics and origins come out as they went in", () => {
   fc.assert(
     fc.property(messages, (sent) => {
       const numbering = new TopicNumbering();
-      const told = new ToldNumbers();
+      const told = new AnnouncedTopics();
       const reader = new CompactReader();
       const topics = new Map<number, CompactTopic>();
       for (const { topic, id, payload } of sent) {

@@ -11,7 +11,7 @@ export interface MessageFields {
   readonly tracestate?: string | undefined;
   /** When the message was sent, in milliseconds since 1970. */
   readonly sentAtMs?: number | undefined;
-  /** Identifies a request or a reply; see `questions/call-mark.ts`. */
+  /** Identifies a request or a reply; see `requests/call-mark.ts`. */
   readonly call?: Uint8Array | undefined;
 }
 

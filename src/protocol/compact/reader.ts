@@ -1,6 +1,6 @@
 /** Reads the messages of one connection in the compact form. */
 import { PeerError } from "../../errors.ts";
-import type { Label } from "../label.ts";
+import type { Label } from "../message-id.ts";
 import { Span } from "../span.ts";
 import { decodeFields, type MessageFields } from "./fields.ts";
 import { compactFlags } from "./form.ts";
@@ -22,7 +22,7 @@ export class CompactReader implements Label {
    * arrival; 0 if the topic has no number. A slot stands for the same topic until the connection
    * ends.
    */
-  place = 0;
+  slot = 0;
   /** Whether the message has an id. If not, the four parts of the id are 0. */
   labelled = false;
   originHigh = 0;
@@ -63,7 +63,7 @@ export class CompactReader implements Label {
     } else {
       const slot = this.#known.slotOf(number);
       if (!slot) throw unknownError(number);
-      this.place = slot;
+      this.slot = slot;
       homeHigh = this.#known.homeHigh(slot);
       homeLow = this.#known.homeLow(slot);
     }
@@ -78,12 +78,12 @@ export class CompactReader implements Label {
     if (this.#at > end) throw truncatedError(end - start);
     this.#payload.move(chunk, this.#at, end);
     if (!this.#isNamed) return;
-    this.place = number === 0 ? 0 : this.#known.add(number, this.#topic, homeHigh, homeLow);
+    this.slot = number === 0 ? 0 : this.#known.add(number, this.#topic, homeHigh, homeLow);
   }
 
   /** The topic, which is not empty. The next call or `read` changes this object. */
   get topic(): Span {
-    if (!this.#isNamed) this.#known.locate(this.place, this.#topic);
+    if (!this.#isNamed) this.#known.locate(this.slot, this.#topic);
     return this.#topic;
   }
 

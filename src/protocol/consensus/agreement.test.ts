@@ -339,7 +339,7 @@ test("whenever another type cannot be heard, all such types are announced again"
   for (const name of types) node.use(name, { sends: false, listens: true });
   node.pass(1_000);
   for (const name of types) {
-    node.core.setHearing(name, false, node.nowMs);
+    node.core.setReceivable(name, false, node.nowMs);
     node.outputs.length = 0;
     node.pass(500);
     const told = new Set(node.sent("heartbeat").flatMap(({ listening }) => listening));

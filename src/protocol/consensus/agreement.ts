@@ -6,15 +6,15 @@
  * `AddressAgreement` dispatches each message to the component that handles it.
  * docs/protocols/consensus.md specifies the rules.
  */
-import type { Machine } from "../machine.ts";
+import type { Machine } from "../state-machine.ts";
 import { Acceptor } from "./acceptor.ts";
 import { type Ballot, isLegacyId } from "./ballot.ts";
 import { BallotResponder } from "./ballot-responder.ts";
 import { Decisions } from "./decisions.ts";
 import { HeartbeatSchedule } from "./heartbeat-schedule.ts";
 import { JoinPhase } from "./join-phase.ts";
-import { LegacyInterop, legacyHeartbeat } from "./legacy/legacy.ts";
 import { LegacyAddresses } from "./legacy/legacy-addresses.ts";
+import { LegacyInterop, legacyHeartbeat } from "./legacy/legacy-interop.ts";
 import { markUnreceivable, OwnListenedTypes } from "./listened-types.ts";
 import { Membership, type Node } from "./membership.ts";
 import type {
@@ -198,12 +198,12 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
    * Changes whenever a node joins or leaves the group for control messages between plexuses, or
    * starts or stops inviting peers to it.
    */
-  get talkersVersion(): number {
+  get controlGroupVersion(): number {
     return this.#membership.controlGroupVersion;
   }
 
   /** Whether this node has announced that it listens to a type or pattern. */
-  hasToldListened(typeName: string): boolean {
+  hasAnnounced(typeName: string): boolean {
     return this.#state !== "idle" && this.#listened.hasAnnounced(typeName);
   }
 
@@ -260,7 +260,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
    * cannot as a receiver.
    * @returns Whether the setting has changed.
    */
-  setHearing(typeName: string, isReceivable: boolean, nowMs: number): boolean {
+  setReceivable(typeName: string, isReceivable: boolean, nowMs: number): boolean {
     if (this.#state === "closed") return false;
     const isChanged = this.#announce(markUnreceivable(typeName), !isReceivable, nowMs);
     // The caller now drops its queued heartbeats, so the names in them must be announced again.
@@ -272,7 +272,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
    * Sets whether this node has joined the group for control messages between plexuses, and whether
    * it invites its peers to that group. Announces a change in an early heartbeat.
    */
-  setTalking(isMember: boolean, invitesPeers: boolean, nowMs: number): void {
+  setControlGroup(isMember: boolean, invitesPeers: boolean, nowMs: number): void {
     if (
       this.#state === "closed" ||
       (this.#isInControlGroup === isMember && this.#invitesPeers === invitesPeers)

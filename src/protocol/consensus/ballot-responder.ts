@@ -2,7 +2,7 @@
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { type Ballot, proposalIdMax } from "./ballot.ts";
-import type { LegacyInterop } from "./legacy/legacy.ts";
+import type { LegacyInterop } from "./legacy/legacy-interop.ts";
 import type { Membership } from "./membership.ts";
 import type { ControlMessage, Preparation, Proposal } from "./messages/message.ts";
 import type { RecordExchange } from "./record-exchange.ts";

@@ -5,7 +5,7 @@
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { proposalIdMax } from "./ballot.ts";
-import type { LegacyInterop } from "./legacy/legacy.ts";
+import type { LegacyInterop } from "./legacy/legacy-interop.ts";
 import type { Approval, PromiseMessage, Rejection } from "./messages/message.ts";
 import type { Proposer } from "./proposer.ts";
 import type { RefusalCounts } from "./refusal-counts.ts";

@@ -18,9 +18,9 @@
  *
  * Source: Cap'n Proto, "Encoding Spec", sections Structs, Lists and Serialization Over a Stream.
  */
-import { wordCountOf } from "../capnp/bytes.ts";
+import { wordCountOf } from "../capnp/words.ts";
 import type { Chunk } from "../chunk.ts";
-import { type Label, sequenceOf } from "../label.ts";
+import { type Label, sequenceOf } from "../message-id.ts";
 import type { Span } from "../span.ts";
 import { clearId, type EnvelopeFields } from "./fields.ts";
 

@@ -12,9 +12,9 @@
  *      56    64  list pointer to the fields
  * ```
  */
-import { wordCountOf } from "../capnp/bytes.ts";
+import { wordCountOf } from "../capnp/words.ts";
 import { Chunk } from "../chunk.ts";
-import type { Label } from "../label.ts";
+import type { Label } from "../message-id.ts";
 import { bytesOf, listAfter, writeId } from "./usual-layout.ts";
 
 const topicAt = 64;

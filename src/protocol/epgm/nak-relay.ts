@@ -18,7 +18,7 @@ export class NakRelay {
   #sinceMs = Number.NEGATIVE_INFINITY;
 
   /** Whether to send a NAK for another process's source to its group. */
-  passes({ tsi, sequences, group }: Nak, nowMs: number): boolean {
+  shouldForward({ tsi, sequences, group }: Nak, nowMs: number): boolean {
     // Otherwise a forged NAK could direct packets to any host.
     if (!isMulticastIp(group)) return false;
     if (nowMs >= this.#sinceMs + pauseMs) {

@@ -4,7 +4,7 @@
  *
  * Source: RFC 3208, section 6, with the choices of libzmq 4.3.4.
  */
-import type { Machine } from "../machine.ts";
+import type { Machine } from "../state-machine.ts";
 import type { IncomingDatagram, SendDatagram } from "./datagram.ts";
 import type { MalformedReason, PgmPacket } from "./packet.ts";
 import { readPacket } from "./packet-reader.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { sealCryptoOf } from "../../io/seal-crypto.ts";
+import { sealCryptoOf } from "../../io/epgm-crypto.ts";
 import { readPacket } from "./packet-reader.ts";
 import { dataPayloadAt, writeDataHead, writeNak, writeSpm, writeSpmr } from "./packet-writer.ts";
 import { PacketSeal, sealBytes } from "./sealed-packet.ts";

@@ -57,7 +57,7 @@ export interface SealCrypto {
  * - `unsealed`: the packet is not sealed; any host may have sent it.
  * - `forged`: the packet was not sealed with this key, or was modified.
  */
-export type OpenFault = "unsealed" | "forged";
+export type OpenFailure = "unsealed" | "forged";
 
 /** Whether a datagram looks like a sealed packet. Needs no key. */
 export function isSealed(datagram: Uint8Array): boolean {
@@ -103,7 +103,7 @@ export class PacketSeal {
    * Verifies and decrypts a datagram.
    * @returns The original packet, or the reason for the failure.
    */
-  open(sealed: Uint8Array): Uint8Array | OpenFault {
+  open(sealed: Uint8Array): Uint8Array | OpenFailure {
     const type = sealed[typeAt] ?? 0;
     if ((type & sealedFlag) === 0) return "unsealed";
     if (sealed.length < headerBytes + sealBytes) return "forged";

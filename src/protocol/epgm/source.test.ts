@@ -157,7 +157,7 @@ describe("data", () => {
     source.drain();
     expect(source.send([new Uint8Array(100_000)])).toBe(true);
     expect(source.send(message("a"))).toBe(false);
-    expect(source.takes()).toBe(false);
+    expect(source.hasRoom()).toBe(false);
     const lines = run(source, 100_000, 0);
     expect(lines.filter((line) => line.endsWith("room"))).toHaveLength(1);
     expect(source.send(message("a"))).toBe(true);

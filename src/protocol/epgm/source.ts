@@ -4,7 +4,7 @@
  *
  * Source: RFC 3208, section 5, with the choices of libzmq 4.3.4.
  */
-import type { Machine } from "../machine.ts";
+import type { Machine } from "../state-machine.ts";
 import type { IncomingDatagram, SendDatagram } from "./datagram.ts";
 import type { Nak, Spmr } from "./packet.ts";
 import { readPacket } from "./packet-reader.ts";
@@ -165,13 +165,13 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
    * @returns false if the queue is full. An output `room` follows when it has room again.
    */
   send(parts: readonly Uint8Array[]): boolean {
-    if (!this.takes()) return false;
+    if (!this.hasRoom()) return false;
     this.#writer.push(parts);
     return true;
   }
 
   /** Whether there is room for a message. If not, an output `room` follows. */
-  takes(): boolean {
+  hasRoom(): boolean {
     if (this.#state !== "open") return false;
     this.#isFull ||= this.#writer.byteCount >= this.#options.queueBytesMax;
     return !this.#isFull;

@@ -3,11 +3,11 @@
  * was.
  */
 
+import type { Channel, Route } from "./channel.ts";
+import type { Heartbeat } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
-import type { Line, Way } from "./line.ts";
-import type { Heartbeat } from "./message.ts";
 import { type PeerTable, renewalMs } from "./peer-table.ts";
-import type { Shelf } from "./shelf.ts";
+import type { TopicCache } from "./topic-cache.ts";
 
 export interface HeartbeatsOwner extends ControlSink {
   /** The heartbeat interval of each topic. */
@@ -17,7 +17,7 @@ export interface HeartbeatsOwner extends ControlSink {
 }
 
 export class Heartbeats {
-  #cache: Shelf | undefined;
+  #cache: TopicCache | undefined;
   /** Until this time, subscribers that are not known here yet may be receiving messages. */
   #newUntilMs: number = Number.NEGATIVE_INFINITY;
   readonly #topic: string;
@@ -32,12 +32,12 @@ export class Heartbeats {
   }
 
   /** The sender's values; undefined if it keeps none for this topic. */
-  get cache(): Shelf | undefined {
+  get cache(): TopicCache | undefined {
     return this.#cache;
   }
 
   /** @param hasMessages False if only known subscribers receive the values. */
-  begin(cache: Shelf, hasMessages: boolean, nowMs: number): void {
+  begin(cache: TopicCache, hasMessages: boolean, nowMs: number): void {
     this.#cache = cache;
     if (hasMessages) this.#newUntilMs = nowMs + renewalMs;
   }
@@ -68,14 +68,14 @@ export class Heartbeats {
    * The routes for a heartbeat, own or forwarded.
    * @param except The channel on which it arrived.
    */
-  routesFor({ isForAll }: Pick<Heartbeat, "isForAll">, nowMs: number, except?: Line): Way[] {
+  routesFor({ isForAll }: Pick<Heartbeat, "isForAll">, nowMs: number, except?: Channel): Route[] {
     if (!isForAll) return this.#peerTable.subscriberRoutes(nowMs, except);
     const channels = this.#owner.channels.filter(
-      (channel) => channel !== except && channel.takes(this.#topic),
+      (channel) => channel !== except && channel.carries(this.#topic),
     );
     return channels.flatMap((channel) => {
       const peers = channel.isShared ? [undefined] : (channel.neighbours ?? channel.peers ?? []);
-      return [...peers].map((peer): Way => ({ line: channel, peer }));
+      return [...peers].map((peer): Route => ({ channel, peer }));
     });
   }
 
@@ -101,16 +101,16 @@ export class Heartbeats {
   }
 
   /** @param withdrawn The sequence number of a message that was just withdrawn. */
-  send(routes: readonly Way[], withdrawn?: number): void {
+  send(routes: readonly Route[], withdrawn?: number): void {
     this.#sendAll(routes, { ...this.#message(), withdrawn });
   }
 
   /** Asks all peers on a channel to announce their subscribers. */
-  findSubscribers(channel: Line): void {
-    this.#sendAll([{ line: channel, peer: undefined }], { ...this.#message(), seeks: true });
+  findSubscribers(channel: Channel): void {
+    this.#sendAll([{ channel, peer: undefined }], { ...this.#message(), seeks: true });
   }
 
-  #sendAll(routes: readonly Way[], message: Heartbeat): void {
+  #sendAll(routes: readonly Route[], message: Heartbeat): void {
     for (const route of routes) this.#owner.send(route, message);
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { InitialSync } from "./initial-sync.ts";
 
-const lineOf = (peers, more = {}) => ({
+const channelOf = (peers, more = {}) => ({
   name: "me",
   peers: peers && new Set(peers),
   isOpening: false,
@@ -19,51 +19,51 @@ const here = (name, more = {}) => ({
 
 test("it is over when all have answered, those behind bridges included", () => {
   const call = new InitialSync(0);
-  const lines = [lineOf(["bridge"])];
+  const channels = [channelOf(["bridge"])];
   call.handleFollowAck(here("bridge", { others: ["far", "me"] }), -1, 1);
-  expect(call.result(() => lines, 1)).toMatchObject({ isOver: false });
+  expect(call.result(() => channels, 1)).toMatchObject({ isOver: false });
   call.handleFollowAck(here("far"), -1, 2);
-  expect(call.result(() => lines, 2)).toEqual({ isOver: true, isSure: true, missing: [] });
+  expect(call.result(() => channels, 2)).toEqual({ isOver: true, isSure: true, missing: [] });
 });
 
 test("it waits for a sender that has not told everything", () => {
   const call = new InitialSync(0);
-  const lines = [lineOf(["x"])];
+  const channels = [channelOf(["x"])];
   // What it had told an earlier follower of this plexus was less.
   call.handleFollowAck(here("x", { latest: 9 }), 5, 1);
   call.handleSnapshot("x", { upTo: 8, hadSnapshot: true }, 1);
-  expect(call.result(() => lines, 1).isOver).toBe(false);
+  expect(call.result(() => channels, 1).isOver).toBe(false);
   call.handleSnapshot("x", { upTo: 9, hadSnapshot: true }, 2);
-  expect(call.result(() => lines, 2).isOver).toBe(true);
+  expect(call.result(() => channels, 2).isOver).toBe(true);
 });
 
 test("where nobody can know who is there, it ends 250 ms after the last answer, and says so", () => {
   const call = new InitialSync(0);
   call.handleFollowAck(here("x"), -1, 100);
-  expect(call.result(() => [lineOf(undefined)], 349)).toEqual({ isOver: false, nextMs: 350 });
-  expect(call.result(() => [lineOf(undefined)], 350)).toMatchObject({
+  expect(call.result(() => [channelOf(undefined)], 349)).toEqual({ isOver: false, nextMs: 350 });
+  expect(call.result(() => [channelOf(undefined)], 350)).toMatchObject({
     isOver: true,
     isSure: false,
   });
 });
 
 test("who is silent for two seconds is named as missing", () => {
-  const result = new InitialSync(0).result(() => [lineOf(["x"])], 2_000);
+  const result = new InitialSync(0).result(() => [channelOf(["x"])], 2_000);
   expect(result).toEqual({ isOver: true, isSure: false, missing: ["x"] });
 });
 
 test("it waits for a line that is opening", () => {
-  const lines = [lineOf([], { isOpening: true })];
-  expect(new InitialSync(0).result(() => lines, 1).isOver).toBe(false);
+  const channels = [channelOf([], { isOpening: true })];
+  expect(new InitialSync(0).result(() => channels, 1).isOver).toBe(false);
 });
 
 test("while one is known to be missing, nobody else is looked for", () => {
   const call = new InitialSync(0);
-  const lines = [lineOf(["x"]), lineOf(["y"])];
+  const channels = [channelOf(["x"]), channelOf(["y"])];
   let lookCount = 0;
   const look = () => {
     lookCount += 1;
-    return lines;
+    return channels;
   };
   expect(call.result(look, 1).isOver).toBe(false);
   call.handleFollowAck(here("x"), -1, 2);
@@ -75,7 +75,7 @@ test("while one is known to be missing, nobody else is looked for", () => {
 
 test("it waits no longer for one whose line has gone", () => {
   const call = new InitialSync(0);
-  expect(call.result(() => [lineOf(["x"])], 1).isOver).toBe(false);
+  expect(call.result(() => [channelOf(["x"])], 1).isOver).toBe(false);
   call.channelClosed();
   expect(call.result(() => [], 2).isOver).toBe(true);
 });

@@ -3,8 +3,8 @@
  * replies lists those to which it forwarded the subscription, so the subscriber eventually knows
  * them all.
  */
-import type { Line } from "./line.ts";
-import type { FollowAck, PlexusId } from "./message.ts";
+import type { Channel } from "./channel.ts";
+import type { FollowAck, PlexusId } from "./control-messages.ts";
 
 /** If a transport cannot list its peers, the sync ends after this long without progress. */
 const quietMs = 250;
@@ -35,7 +35,7 @@ export class InitialSync {
    * A plexus that was missing at the last check, and its channel. While it is missing, no scan is
    * needed.
    */
-  #laggard: { readonly name: string; readonly channel: Line | undefined } | undefined;
+  #laggard: { readonly name: string; readonly channel: Channel | undefined } | undefined;
 
   constructor(nowMs: number) {
     this.#lastProgressMs = nowMs;
@@ -78,7 +78,7 @@ export class InitialSync {
   }
 
   /** The plexuses that have not replied or not completed their snapshot. Some may appear twice. */
-  *#missing(channels: readonly Line[]): Generator<string> {
+  *#missing(channels: readonly Channel[]): Generator<string> {
     // A bridge may have forwarded the subscription back to this plexus.
     const own = new Set(channels.map(({ name }) => name));
     const isExpected = (name: string): boolean => !this.#replied.has(name) && !own.has(name);
@@ -94,7 +94,7 @@ export class InitialSync {
   }
 
   /** Returns the outcome, or when to check again. This is called for every message. */
-  result(currentChannels: () => readonly Line[], nowMs: number): InitialSyncResult {
+  result(currentChannels: () => readonly Channel[], nowMs: number): InitialSyncResult {
     const endsMs = this.#lastProgressMs + syncTimeoutMs;
     if (nowMs < endsMs && this.#isLagging) return { isOver: false, nextMs: endsMs };
     const channels = currentChannels();

@@ -1,6 +1,6 @@
 /** The table of other plexuses that have sent control messages about one topic. */
-import type { Line, Way } from "./line.ts";
-import type { PlexusId } from "./message.ts";
+import type { Channel, Route } from "./channel.ts";
+import type { PlexusId } from "./control-messages.ts";
 import { Peer } from "./peer.ts";
 
 /** The duration of a subscription. A subscriber renews it three times per lease. */
@@ -15,7 +15,7 @@ export class PeerTable extends Map<PlexusId, Peer> {
   #forgetAtMs: number = Number.POSITIVE_INFINITY;
 
   /** @param route The route by which the plexus's message arrived. */
-  getOrAdd(id: PlexusId, route: Way, nowMs: number): Peer | undefined {
+  getOrAdd(id: PlexusId, route: Route, nowMs: number): Peer | undefined {
     const known = this.get(id);
     if (known !== undefined || this.size >= peersMax) return known;
     const remote = new Peer(route, nowMs);
@@ -47,16 +47,16 @@ export class PeerTable extends Map<PlexusId, Peer> {
    * The distinct routes to subscribers.
    * @param except A channel whose subscribers already have the message.
    */
-  subscriberRoutes(nowMs: number, except?: Line): Way[] {
-    const routes: Way[] = [];
+  subscriberRoutes(nowMs: number, except?: Channel): Route[] {
+    const routes: Route[] = [];
     for (const remote of this.values()) {
       if (!remote.isSubscribed(nowMs)) continue;
       const route = remote.routeToSubscriber;
-      const { line: channel } = route;
+      const { channel } = route;
       if (channel === except) continue;
       const peer = channel.isShared ? undefined : route.peer;
-      if (!routes.some((each) => each.line === channel && each.peer === peer))
-        routes.push({ line: channel, peer });
+      if (!routes.some((each) => each.channel === channel && each.peer === peer))
+        routes.push({ channel, peer });
     }
     return routes;
   }

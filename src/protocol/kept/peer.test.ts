@@ -3,10 +3,10 @@ import { Peer } from "./peer.ts";
 
 const follow = { kind: "follow", topic: "a.json", from: "x", leaseMs: 30_000, isNew: true };
 /** Nobody can know who is there, and so whether a bridge has gone. */
-const line = { name: "me", peers: undefined, isOpening: false, isShared: true, isHeld: false };
+const channel = { name: "me", peers: undefined, isOpening: false, isShared: true, isPaused: false };
 const [short, long] = [
-  { line, peer: "one bridge" },
-  { line, peer: "another bridge" },
+  { channel, peer: "one bridge" },
+  { channel, peer: "another bridge" },
 ];
 
 test("who follows is reached by the shorter way, also if a message was late there", () => {
@@ -36,8 +36,8 @@ test("who has left is not brought back by what others still say of it", () => {
 });
 
 test("a repeated message replaces a route whose bridge has gone", () => {
-  const known = { ...line, peers: new Set(), neighbours: new Set(["old bridge", "new bridge"]) };
-  const [before, after] = [...known.neighbours].map((peer) => ({ line: known, peer }));
+  const known = { ...channel, peers: new Set(), neighbours: new Set(["old bridge", "new bridge"]) };
+  const [before, after] = [...known.neighbours].map((peer) => ({ channel: known, peer }));
   const party = new Peer(before, 0);
   const message = { ...follow, number: 0, hops: 1 };
   party.recordFlooded(message, before, 0);

@@ -1,6 +1,6 @@
 /** Another plexus, as seen for one topic: whether it subscribes, and the best routes to it. */
-import type { Line, Way } from "./line.ts";
-import type { Follow, Heartbeat } from "./message.ts";
+import type { Channel, Route } from "./channel.ts";
+import type { Follow, Heartbeat } from "./control-messages.ts";
 
 /** The peer's last flooded message of one kind. */
 interface FloodRecord {
@@ -8,18 +8,18 @@ interface FloodRecord {
   /** How many plexuses had forwarded the message. */
   readonly hops: number;
   /** The shortest route by which the message arrived. */
-  readonly route: Way;
+  readonly route: Route;
   /** True if only earlier messages arrived by that route. */
   readonly isOlder: boolean;
 }
 
 /** False if the route's next hop is known to be gone. */
-function isOpen({ line: channel, peer }: Way): boolean {
+function isOpen({ channel, peer }: Route): boolean {
   return peer === undefined || channel.peers?.has(peer) !== false;
 }
 
 /** Unlike `isOpen`, also true for a pub/sub peer that only subscribes here. */
-function isConnected({ line: channel, peer }: Way): boolean {
+function isConnected({ channel, peer }: Route): boolean {
   return peer === undefined || (channel.neighbours ?? channel.peers)?.has(peer) !== false;
 }
 
@@ -32,7 +32,7 @@ export class Peer {
   resyncedMs: number = Number.NEGATIVE_INFINITY;
   /** How many snapshots were started for the peer. Only the latest is completed. */
   snapshotCount = 0;
-  readonly #firstRoute: Way;
+  readonly #firstRoute: Route;
   /**
    * Heartbeats use only routes that `follow` messages have established. If heartbeats established
    * routes themselves, a long route would never be replaced.
@@ -41,18 +41,18 @@ export class Peer {
   #beat: FloodRecord | undefined;
 
   /** @param firstRoute The route by which the peer's first message arrived. */
-  constructor(firstRoute: Way, nowMs: number) {
+  constructor(firstRoute: Route, nowMs: number) {
     this.#firstRoute = firstRoute;
     this.lastSeenMs = nowMs;
   }
 
   /** The route for heartbeats, snapshots and acknowledgements. */
-  get routeToSubscriber(): Way {
+  get routeToSubscriber(): Route {
     return (this.#follow ?? this.#beat)?.route ?? this.#firstRoute;
   }
 
   /** The route for requests about the values that the peer keeps. */
-  get routeToSender(): Way {
+  get routeToSender(): Route {
     return (this.#beat ?? this.#follow)?.route ?? this.#firstRoute;
   }
 
@@ -64,9 +64,9 @@ export class Peer {
   /**
    * Whether the peer's heartbeats came through a neighbour that has left. Another route may exist.
    */
-  isCutOff(channel: Line, gone: ReadonlySet<string>): boolean {
+  isCutOff(channel: Channel, gone: ReadonlySet<string>): boolean {
     const route = this.#beat?.route;
-    return route?.line === channel && route.peer !== undefined && gone.has(route.peer);
+    return route?.channel === channel && route.peer !== undefined && gone.has(route.peer);
   }
 
   isSubscribed(nowMs: number): boolean {
@@ -78,7 +78,11 @@ export class Peer {
    * @returns "again" for a duplicate that arrived by a shorter route. It must be forwarded again,
    *   because some plexuses may be reachable only that way. "old" if the message can be ignored.
    */
-  recordFlooded(message: Follow | Heartbeat, route: Way, nowMs: number): "news" | "again" | "old" {
+  recordFlooded(
+    message: Follow | Heartbeat,
+    route: Route,
+    nowMs: number,
+  ): "news" | "again" | "old" {
     const { kind, number, hops } = message;
     const before = kind === "follow" ? this.#follow : this.#beat;
     const isUnseen = before === undefined || number > before.number || this.#isBack(message, nowMs);

@@ -3,12 +3,12 @@
  * requests share one reply, because every subscriber would have to read all separate replies.
  */
 
+import type { Channel, Route } from "./channel.ts";
+import type { Follow, PlexusId, Snapshot } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
 import type { Heartbeats } from "./heartbeats.ts";
-import type { Line, Way } from "./line.ts";
-import type { Follow, PlexusId, Told } from "./message.ts";
 import type { PeerTable } from "./peer-table.ts";
-import type { SnapshotPart } from "./shelf.ts";
+import type { SnapshotPart } from "./topic-cache.ts";
 
 /**
  * After a broadcast reply, the next one waits this long per known plexus, to collect more requests.
@@ -25,12 +25,12 @@ export interface ReplySchedulerParts {
   readonly peerTable: PeerTable;
   readonly heartbeats: Heartbeats;
   /** The channels to which a `Follow` from this route was forwarded. */
-  forwardChannels(follow: Follow, from: Way): readonly Line[];
+  forwardChannels(follow: Follow, from: Route): readonly Channel[];
   /**
    * Announces the known subscribers.
    * @param unacknowledged The new subscribers that still wait for a `FollowAck`.
    */
-  announceSubscribers(route: Way, unacknowledged: ReadonlySet<PlexusId>, nowMs: number): void;
+  announceSubscribers(route: Route, unacknowledged: ReadonlySet<PlexusId>, nowMs: number): void;
 }
 
 /** What a subscriber is waiting for. */
@@ -58,9 +58,9 @@ export class ReplyScheduler {
   readonly #sink: ControlSink;
   readonly #parts: ReplySchedulerParts;
   readonly #pending = new Map<PlexusId, PendingReply>();
-  readonly #announcements = new Map<Line, Announcement>();
+  readonly #announcements = new Map<Channel, Announcement>();
   /** For each broadcast channel: the earliest time of the next reply. */
-  readonly #nextAtMs = new WeakMap<Line, number>();
+  readonly #nextAtMs = new WeakMap<Channel, number>();
 
   constructor(topic: string, sink: ControlSink, parts: ReplySchedulerParts) {
     this.#topic = topic;
@@ -80,7 +80,7 @@ export class ReplyScheduler {
   }
 
   /** Records that a new peer on a broadcast channel needs to learn the subscribers. */
-  scheduleAnnouncement({ line: channel, peer }: Way): void {
+  scheduleAnnouncement({ channel, peer }: Route): void {
     const before = this.#announcements.get(channel);
     const unacknowledged = new Set([...(before?.unacknowledged ?? []), ...this.unacknowledged]);
     this.#announcements.set(channel, {
@@ -101,15 +101,16 @@ export class ReplyScheduler {
   wake(nowMs: number): number {
     if (this.#pending.size === 0 && this.#announcements.size === 0) return Number.POSITIVE_INFINITY;
     let nextMs = Number.POSITIVE_INFINITY;
-    const together = new Map<Line, PlexusId[]>();
+    const together = new Map<Channel, PlexusId[]>();
     for (const id of [...this.#pending.keys()]) {
       const { routeToSubscriber: route, follow } = this.#parts.peerTable.get(id) ?? {};
       if (route === undefined) this.#pending.delete(id);
       // A reply to a subscriber behind a bridge must be forwarded, so it cannot be combined.
-      else if (!route.line.isOverheard || follow?.hops !== 0) this.#reply([id], route.line);
+      else if (!route.channel.isBroadcastOnly || follow?.hops !== 0)
+        this.#reply([id], route.channel);
       else {
-        const ids = together.get(route.line);
-        if (ids === undefined) together.set(route.line, [id]);
+        const ids = together.get(route.channel);
+        if (ids === undefined) together.set(route.channel, [id]);
         else ids.push(id);
       }
     }
@@ -120,7 +121,7 @@ export class ReplyScheduler {
   }
 
   /** @returns When to call again. */
-  #replyOn(channel: Line, ids: readonly PlexusId[], nowMs: number): number {
+  #replyOn(channel: Channel, ids: readonly PlexusId[], nowMs: number): number {
     const nextAtMs = this.#nextAtMs.get(channel) ?? nowMs;
     if (nowMs < nextAtMs) return nextAtMs;
     const { peerTable } = this.#parts;
@@ -130,7 +131,7 @@ export class ReplyScheduler {
     if (announcement !== undefined) {
       this.#announcements.delete(channel);
       this.#parts.announceSubscribers(
-        { line: channel, peer: announcement.peer },
+        { channel, peer: announcement.peer },
         announcement.unacknowledged,
         nowMs,
       );
@@ -140,14 +141,14 @@ export class ReplyScheduler {
   }
 
   /** Bridges forward a message with a single addressee, so such a message must not be broadcast. */
-  #routeTo(ids: Iterable<PlexusId>, channel: Line): Way {
+  #routeTo(ids: Iterable<PlexusId>, channel: Channel): Route {
     const [first, ...others] = ids;
     const remote = first === undefined ? undefined : this.#parts.peerTable.get(first);
     const isOne = remote !== undefined && others.length === 0;
-    return isOne ? remote.routeToSubscriber : { line: channel, peer: undefined };
+    return isOne ? remote.routeToSubscriber : { channel, peer: undefined };
   }
 
-  #reply(ids: readonly PlexusId[], channel: Line): void {
+  #reply(ids: readonly PlexusId[], channel: Channel): void {
     const follows = new Map<PlexusId, Follow>();
     const wanted = new Map<PlexusId, number>();
     let wantsBeat = false;
@@ -166,7 +167,7 @@ export class ReplyScheduler {
   }
 
   /** @returns False if it is not known yet to which peers the `Follow` is forwarded. */
-  #sendFollowAck(follows: ReadonlyMap<PlexusId, Follow>, route: Way): boolean {
+  #sendFollowAck(follows: ReadonlyMap<PlexusId, Follow>, route: Route): boolean {
     // All the requests arrived on the same channel, so the first represents them.
     const [first] = follows.values();
     const channels = first === undefined ? [] : this.#parts.forwardChannels(first, route);
@@ -184,7 +185,7 @@ export class ReplyScheduler {
   }
 
   /** @param wanted For each subscriber, the message after which its snapshot starts. */
-  #sendSnapshot(wanted: ReadonlyMap<PlexusId, number>, route: Way): void {
+  #sendSnapshot(wanted: ReadonlyMap<PlexusId, number>, route: Route): void {
     const { heartbeats, peerTable } = this.#parts;
     const { cache } = heartbeats;
     if (cache === undefined) return;
@@ -205,14 +206,14 @@ export class ReplyScheduler {
     parts: Iterable<SnapshotPart>,
     to: readonly PlexusId[],
     isWanted: () => boolean,
-  ): Generator<Told> {
+  ): Generator<Snapshot> {
     for (const part of parts) {
       if (!isWanted()) return;
       yield { kind: "told", ...this.#headerTo(to), ...part };
     }
   }
 
-  #headerTo(to: readonly PlexusId[]): Pick<Told, "topic" | "from" | "hops" | "to"> {
+  #headerTo(to: readonly PlexusId[]): Pick<Snapshot, "topic" | "from" | "hops" | "to"> {
     return { topic: this.#topic, from: this.#sink.id, hops: 0, to };
   }
 }

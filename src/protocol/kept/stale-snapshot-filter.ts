@@ -2,7 +2,7 @@
  * Filters a `Snapshot` that arrives after a later one from the same sender, because its values may
  * have been withdrawn since.
  */
-import type { Told } from "./message.ts";
+import type { Snapshot } from "./control-messages.ts";
 
 export class StaleSnapshotFilter {
   /** A `Snapshot` from before this change is out of order. */
@@ -14,7 +14,7 @@ export class StaleSnapshotFilter {
    * Returns the part of a `Snapshot` that is still valid, or undefined if that cannot be
    * determined.
    */
-  admit(snapshot: Told): Told | undefined {
+  admit(snapshot: Snapshot): Snapshot | undefined {
     if (snapshot.latest >= this.#upTo) {
       if (snapshot.alive !== undefined)
         [this.#upTo, this.#alive] = [snapshot.latest, snapshot.alive];

@@ -3,10 +3,7 @@
  * stores no values, only the route to each plexus.
  */
 
-import { TopicSubscriber, type TopicSubscriberOwner } from "./following.ts";
-import { Heartbeats, type HeartbeatsOwner } from "./heartbeats.ts";
-import { type InitialSyncResult, retryMs } from "./initial-sync.ts";
-import type { Line, Way } from "./line.ts";
+import type { Channel, Route } from "./channel.ts";
 import {
   type Follow,
   type FollowAck,
@@ -16,14 +13,17 @@ import {
   keptHopsMax,
   type PlexusId,
   type Resync,
-  type Told,
+  type Snapshot,
   type Unicast,
-} from "./message.ts";
+} from "./control-messages.ts";
+import { Heartbeats, type HeartbeatsOwner } from "./heartbeats.ts";
+import { type InitialSyncResult, retryMs } from "./initial-sync.ts";
 import type { Peer } from "./peer.ts";
 import { leaseMs, PeerTable, renewalMs } from "./peer-table.ts";
 import { ReplyScheduler } from "./reply-scheduler.ts";
-import type { Shelf } from "./shelf.ts";
-import type { View } from "./view.ts";
+import type { SubscriberView } from "./subscriber-view.ts";
+import type { TopicCache } from "./topic-cache.ts";
+import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.ts";
 
 /** What a `TopicProtocol` needs from its plexus. */
 export interface TopicProtocolOwner extends HeartbeatsOwner {
@@ -57,12 +57,12 @@ export class TopicProtocol<T> {
       peerTable: this.#peerTable,
       heartbeats: this.#heartbeats,
       forwardChannels: (follow, from) => this.#forwardChannels(follow, from),
-      announceSubscribers: ({ line: channel, peer }, unacknowledged, nowMs) =>
+      announceSubscribers: ({ channel, peer }, unacknowledged, nowMs) =>
         this.#announceSubscribers(channel, [peer], unacknowledged, nowMs),
     });
   }
 
-  get cache(): Shelf | undefined {
+  get cache(): TopicCache | undefined {
     return this.#heartbeats.cache;
   }
 
@@ -78,7 +78,7 @@ export class TopicProtocol<T> {
   // The sender.
 
   /** Starts serving the kept values of the topic. */
-  serve(cache: Shelf, hasMessages: boolean, nowMs: number): void {
+  serve(cache: TopicCache, hasMessages: boolean, nowMs: number): void {
     this.#heartbeats.begin(cache, hasMessages, nowMs);
     // Existing subscribers may not be known here.
     for (const channel of this.#channels)
@@ -138,20 +138,20 @@ export class TopicProtocol<T> {
 
   // The subscriber.
 
-  subscribe(view: View<T>, nowMs: number): void {
+  subscribe(view: SubscriberView<T>, nowMs: number): void {
     const { topic } = this;
     const owner = this.#owner;
     const subscriberOwner: TopicSubscriberOwner = {
       id: owner.id,
       get channels() {
-        return owner.channels.filter((channel) => channel.takes(topic));
+        return owner.channels.filter((channel) => channel.carries(topic));
       },
       requestResync: (sender, since) => this.#requestResync(sender, since),
       valueReceived: (sender, value) => owner.valueReceived(topic, sender, value),
       isPaused: (sender) => {
         // A new sender may have sent only ordinary messages so far, on any channel.
-        const channel = this.#peerTable.get(sender)?.routeToSender.line;
-        return channel?.isHeld ?? owner.channels.some(({ isHeld }) => isHeld);
+        const channel = this.#peerTable.get(sender)?.routeToSender.channel;
+        return channel?.isPaused ?? owner.channels.some(({ isPaused: isHeld }) => isHeld);
       },
       ready: (result) => owner.ready(topic, result),
     };
@@ -187,7 +187,7 @@ export class TopicProtocol<T> {
   }
 
   /** The route to a known plexus. */
-  routeTo(id: PlexusId): Way | undefined {
+  routeTo(id: PlexusId): Route | undefined {
     return this.#peerTable.get(id)?.routeToSender;
   }
 
@@ -198,11 +198,11 @@ export class TopicProtocol<T> {
    * @param peers `undefined` stands for all peers of a channel that has just opened and cannot list
    *   them.
    */
-  peersJoined(channel: Line, peers: readonly (string | undefined)[], nowMs: number): void {
-    if (!channel.takes(this.topic)) return;
+  peersJoined(channel: Channel, peers: readonly (string | undefined)[], nowMs: number): void {
+    if (!channel.carries(this.topic)) return;
     // A broadcast costs no more than a unicast here, and peers ignore what they already know.
     const recipients = channel.isShared ? [undefined] : peers;
-    if (channel.isOverheard) this.#replies.scheduleAnnouncement({ line: channel, peer: undefined });
+    if (channel.isBroadcastOnly) this.#replies.scheduleAnnouncement({ channel, peer: undefined });
     else this.#announceSubscribers(channel, recipients, this.#replies.unacknowledged, nowMs);
     this.#subscriber?.peersJoined(nowMs);
     if (this.#heartbeats.cache !== undefined && peers.includes(undefined))
@@ -211,18 +211,18 @@ export class TopicProtocol<T> {
 
   /** Announces the local subscriber, and those behind other channels. */
   #announceSubscribers(
-    channel: Line,
+    channel: Channel,
     recipients: readonly (string | undefined)[],
     unacknowledged: ReadonlySet<PlexusId>,
     nowMs: number,
   ): void {
     const send = (message: Follow): void => {
-      for (const peer of recipients) this.#owner.send({ line: channel, peer }, message);
+      for (const peer of recipients) this.#owner.send({ channel, peer }, message);
     };
     for (const [from, remote] of this.#peerTable) {
       const leftMs = Math.ceil(remote.subscribedUntilMs - nowMs);
       // A plexus that has only requested a resync so far will send its own `follow`.
-      if (leftMs <= 0 || remote.follow === undefined || remote.follow.route.line === channel)
+      if (leftMs <= 0 || remote.follow === undefined || remote.follow.route.channel === channel)
         continue;
       const { topic } = this;
       const { number } = remote.follow;
@@ -242,7 +242,7 @@ export class TopicProtocol<T> {
    * Handles plexuses leaving a channel. Senders behind them may still be alive, so a new `follow`
    * gives them another route to this subscriber.
    */
-  peersLeft(channel: Line, gone: ReadonlySet<string>): void {
+  peersLeft(channel: Channel, gone: ReadonlySet<string>): void {
     if (this.#subscriber === undefined) return;
     this.#subscriber.peersLeft();
     const peerTable = [...this.#peerTable.values()];
@@ -253,7 +253,7 @@ export class TopicProtocol<T> {
   peersChanged(nowMs: number): void {
     this.#subscriber?.peersChanged(nowMs);
     for (const [id, remote] of this.#peerTable) {
-      const { line: channel, peer } = remote.routeToSender;
+      const { channel, peer } = remote.routeToSender;
       const isLost = peer !== undefined && channel.peers?.has(peer) === false;
       if (isLost) this.#subscriber?.routeLost(id, nowMs);
     }
@@ -262,7 +262,7 @@ export class TopicProtocol<T> {
   /**
    * @returns False if the message needs no wake-up, like most duplicates from redundant bridges.
    */
-  receive(message: KeptMessage, route: Way, nowMs: number): boolean {
+  receive(message: KeptMessage, route: Route, nowMs: number): boolean {
     if (message.from === this.#owner.id) return false;
     const remote = this.#peerTable.getOrAdd(message.from, route, nowMs);
     if (remote === undefined) return false;
@@ -295,7 +295,13 @@ export class TopicProtocol<T> {
 
   // Incoming messages.
 
-  #handleFollow(message: Follow, remote: Peer, from: Way, isUnseen: boolean, nowMs: number): void {
+  #handleFollow(
+    message: Follow,
+    remote: Peer,
+    from: Route,
+    isUnseen: boolean,
+    nowMs: number,
+  ): void {
     const wasSubscriber = remote.isSubscribed(nowMs);
     const isKnown = remote.subscribedUntilMs !== Number.NEGATIVE_INFINITY;
     const isSubscriber = message.leaseMs > 0;
@@ -320,24 +326,27 @@ export class TopicProtocol<T> {
     this.#heartbeats.schedule(nowMs);
   }
 
-  #handleHeartbeat(message: Heartbeat, route: Way, nowMs: number): void {
+  #handleHeartbeat(message: Heartbeat, route: Route, nowMs: number): void {
     const hops = message.hops + 1;
     // Most plexuses have only one channel, and this is called for every heartbeat.
-    const isBridge = this.#owner.channels.some((channel) => channel !== route.line);
+    const isBridge = this.#owner.channels.some((channel) => channel !== route.channel);
     const routes =
-      isBridge && hops <= keptHopsMax ? this.#heartbeats.routesFor(message, nowMs, route.line) : [];
+      isBridge && hops <= keptHopsMax
+        ? this.#heartbeats.routesFor(message, nowMs, route.channel)
+        : [];
     if (routes.length > 0) {
       const forwarded = { ...message, hops };
       for (const each of routes) this.#owner.send(each, forwarded);
     }
     this.#subscriber?.handleHeartbeat(message, nowMs);
     if (!message.seeks) return;
-    if (route.line.isOverheard) this.#replies.scheduleAnnouncement(route);
-    else this.#announceSubscribers(route.line, [route.peer], this.#replies.unacknowledged, nowMs);
+    if (route.channel.isBroadcastOnly) this.#replies.scheduleAnnouncement(route);
+    else
+      this.#announceSubscribers(route.channel, [route.peer], this.#replies.unacknowledged, nowMs);
   }
 
   #handleAddressed(
-    message: FollowAck | Resync | Told | Unicast,
+    message: FollowAck | Resync | Snapshot | Unicast,
     remote: Peer,
     nowMs: number,
   ): void {
@@ -374,18 +383,18 @@ export class TopicProtocol<T> {
 
   // Forwarding.
 
-  #forwardFollow(message: Follow, from: Way): void {
+  #forwardFollow(message: Follow, from: Route): void {
     const hops = message.hops + 1;
     for (const channel of this.#forwardChannels(message, from)) {
-      this.#owner.send({ line: channel, peer: undefined }, { ...message, hops });
+      this.#owner.send({ channel, peer: undefined }, { ...message, hops });
     }
   }
 
-  #forwardChannels({ hops }: Follow, from: Way): Line[] {
-    return hops >= keptHopsMax ? [] : this.#channels.filter((channel) => channel !== from.line);
+  #forwardChannels({ hops }: Follow, from: Route): Channel[] {
+    return hops >= keptHopsMax ? [] : this.#channels.filter((channel) => channel !== from.channel);
   }
 
-  #forwardAddressed(message: FollowAck | Resync | Told | Unicast, from: Way): void {
+  #forwardAddressed(message: FollowAck | Resync | Snapshot | Unicast, from: Route): void {
     const [to, ...others] = message.to;
     if (to === undefined || others.length > 0) return;
     const remote = this.#peerTable.get(to);
@@ -395,7 +404,7 @@ export class TopicProtocol<T> {
     if (route === undefined || hops > keptHopsMax) return;
     // The message may return on the same channel to another peer, if it did not take the shortest
     // route.
-    if (route.line === from.line && route.peer === from.peer) return;
+    if (route.channel === from.channel && route.peer === from.peer) return;
     this.#owner.send(route, { ...message, hops });
   }
 
@@ -416,12 +425,11 @@ export class TopicProtocol<T> {
   }
 
   #broadcast(message: Follow): void {
-    for (const channel of this.#channels)
-      this.#owner.send({ line: channel, peer: undefined }, message);
+    for (const channel of this.#channels) this.#owner.send({ channel, peer: undefined }, message);
   }
 
-  get #channels(): Line[] {
-    return this.#owner.channels.filter((channel) => channel.takes(this.topic));
+  get #channels(): Channel[] {
+    return this.#owner.channels.filter((channel) => channel.carries(this.topic));
   }
 
   #header(): { topic: string; from: PlexusId; hops: number } {

@@ -66,21 +66,21 @@ export function encodeCommand(name: string, data: Uint8Array): Uint8Array {
 const talkCommandName = "TALK";
 
 /** The length of the command name, including its length prefix. */
-export const talkHeadByteCount: number = 1 + talkCommandName.length;
+export const talkCommandHeadByteCount: number = 1 + talkCommandName.length;
 
 /** The body of a TALK frame, up to its data. */
-export const talkHead: Uint8Array = Uint8Array.of(
+export const talkCommandHead: Uint8Array = Uint8Array.of(
   talkCommandName.length,
   ...asciiBytes(talkCommandName),
 );
 
 /** Returns the data of a TALK command; undefined for other commands. Faster than `parseCommand`. */
 export function parseTalkCommand({ chunk, start, end }: Span): Uint8Array | undefined {
-  if (end - start < talkHeadByteCount) return undefined;
-  for (let index = 0; index < talkHeadByteCount; index++) {
-    if (chunk.bytes[start + index] !== talkHead[index]) return undefined;
+  if (end - start < talkCommandHeadByteCount) return undefined;
+  for (let index = 0; index < talkCommandHeadByteCount; index++) {
+    if (chunk.bytes[start + index] !== talkCommandHead[index]) return undefined;
   }
-  return chunk.cut(start + talkHeadByteCount, end);
+  return chunk.cut(start + talkCommandHeadByteCount, end);
 }
 
 /**

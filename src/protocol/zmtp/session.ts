@@ -1,8 +1,8 @@
 /** The ZMTP 3.1 or 3.0 protocol on one connection, from greeting to close, without any I/O. */
 import { PeerError, TransportError } from "../../errors.ts";
-import { checkAbove0 } from "../check-above-0.ts";
+import { checkPositive } from "../check-positive.ts";
 import { callsVersion, compactHeadBytesMax } from "../compact/form.ts";
-import { mayOvertake } from "../questions/overtaking.ts";
+import { mayOvertake } from "../requests/control-priority.ts";
 import type { Span } from "../span.ts";
 import {
   encodeCommand,
@@ -64,7 +64,7 @@ export interface SessionSink extends HeartbeatSink, SubscriberSink {
    * session calls this again, and reads nothing more until `admit`.
    * @param peer Undefined until the peer has identified itself.
    */
-  knocks(peer: Peer | undefined): void;
+  admissionRequested(peer: Peer | undefined): void;
   /**
    * The handshake is over, and messages may be sent.
    * @param cipher Encrypts every frame sent from now on; undefined without encryption.
@@ -346,7 +346,7 @@ export class Session implements FrameHandler {
   #receiveGreeting(chunk: Uint8Array): number {
     const taken = this.#handshake.receiveGreeting(chunk);
     if (this.#handshake.greeted) this.#transition("greeted");
-    if (this.#handshake.isWithholding) this.#sink.knocks(undefined);
+    if (this.#handshake.isWithholding) this.#sink.admissionRequested(undefined);
     return taken;
   }
 
@@ -370,7 +370,7 @@ export class Session implements FrameHandler {
   #receiveHandshakeCommand(name: string, data: Uint8Array): void {
     const peer = this.#handshake.receive(name, data);
     if (peer === undefined) {
-      if (this.#handshake.isWithholding) this.#sink.knocks(undefined);
+      if (this.#handshake.isWithholding) this.#sink.admissionRequested(undefined);
       return;
     }
     this.#peer = peer;
@@ -380,7 +380,7 @@ export class Session implements FrameHandler {
     }
     this.#transition("knocked");
     this.#reader.pause();
-    this.#sink.knocks(peer);
+    this.#sink.admissionRequested(peer);
   }
 
   #beginTraffic(peer: Peer): void {
@@ -481,8 +481,8 @@ function isCompactPeer(peer: Peer | undefined): boolean {
  * @throws {UsageError} if an option is out of range.
  */
 export function checkSessionOptions(options: SessionOptions): void {
-  checkAbove0("bodyBytesMax", options.bodyBytesMax);
-  checkAbove0("handshakeTimeoutMs", options.handshakeTimeoutMs);
+  checkPositive("bodyBytesMax", options.bodyBytesMax);
+  checkPositive("handshakeTimeoutMs", options.handshakeTimeoutMs);
   if (options.heartbeat !== undefined) checkHeartbeatOptions(options.heartbeat);
   if (options.plexo !== undefined) checkPlexoIdentity(options.plexo);
 }

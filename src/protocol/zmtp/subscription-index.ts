@@ -1,6 +1,6 @@
 /** A publisher's index of subscriptions, which finds the subscribers of a topic. */
 import { PeerError } from "../../errors.ts";
-import { checkAbove0 } from "../check-above-0.ts";
+import { checkPositive } from "../check-positive.ts";
 import { asciiBytes } from "./ascii.ts";
 import { type PrefixNode, PrefixTree } from "./prefix-tree.ts";
 
@@ -61,8 +61,8 @@ export class SubscriptionIndex<S> {
     limits: SubscriptionLimits = {},
     evicted: (client: S, cause: PeerError) => void = () => {},
   ) {
-    checkAbove0("subscriptionsMax", limits.subscriptionsMax);
-    checkAbove0("prefixBytesMax", limits.prefixBytesMax);
+    checkPositive("subscriptionsMax", limits.subscriptionsMax);
+    checkPositive("prefixBytesMax", limits.prefixBytesMax);
     this.#subscriptionsMax = limits.subscriptionsMax ?? subscriptionsMaxDefault;
     this.#prefixBytesMax = limits.prefixBytesMax ?? prefixBytesMaxDefault;
     this.#subscriptionsTotalMax =

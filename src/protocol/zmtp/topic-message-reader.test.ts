@@ -11,7 +11,7 @@ import {
 import { PeerError } from "../../errors.ts";
 import { Chunk } from "../chunk.ts";
 import { impulseIdByteCount, writeImpulseId } from "../impulse-id-frame.ts";
-import type { Label } from "../label.ts";
+import type { Label } from "../message-id.ts";
 import { Span } from "../span.ts";
 import { FrameRules, frameFlags, frameHeadByteCount, writeFrameHead } from "./frame.ts";
 import { type FrameHandler, FrameReader } from "./frame-reader.ts";

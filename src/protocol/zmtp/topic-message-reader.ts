@@ -3,7 +3,7 @@
  */
 import { PeerError } from "../../errors.ts";
 import { type ImpulseIdFields, noImpulseId, readImpulseId } from "../impulse-id-frame.ts";
-import type { Label } from "../label.ts";
+import type { Label } from "../message-id.ts";
 import { Span } from "../span.ts";
 
 /** Receives the assembled messages. */

@@ -3,7 +3,7 @@ import { someId } from "../../../test/envelope/ids.ts";
 import { bytesOf, captured, golden, hexOf, textHex } from "../../../test/zmtp/recorder.ts";
 import { UsageError } from "../../errors.ts";
 import { Chunk } from "../chunk.ts";
-import type { Label } from "../label.ts";
+import type { Label } from "../message-id.ts";
 import {
   idFrameByteCount,
   topicHeadByteCount,

@@ -7,7 +7,7 @@
  */
 import type { Chunk } from "../chunk.ts";
 import { impulseIdByteCount, writeImpulseId } from "../impulse-id-frame.ts";
-import { checkId, type Label } from "../label.ts";
+import { checkId, type Label } from "../message-id.ts";
 import { frameFlags, frameHeadByteCount, writeFrameHead } from "./frame.ts";
 
 /** The number of bytes before a payload: the topic frame, and the header of the payload frame. */

@@ -3,7 +3,7 @@
  * gets.
  */
 import { readLayout } from "../../codec/capnp/layout-reader.ts";
-import { reasonOf } from "../../text/cause.ts";
+import { reasonOf } from "../../text/failure-reason.ts";
 import { declareAvro } from "./avro-types.ts";
 import { CapnpTypes } from "./capnp-types.ts";
 import { checkablePartOf } from "./checkable-schema.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Axon } from "../../axon.ts";
 import { jsonCodec } from "../../codec/json.ts";
-import type { ImpulseId } from "../../identity.ts";
+import type { ImpulseId } from "../../impulse-id.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { until } from "../until.ts";

@@ -6,8 +6,8 @@ import { Neuron } from "../../neuron.ts";
 import { Plexus } from "../../plexus.ts";
 import type { State } from "../../state.ts";
 import type { GanglionCase } from "./case.ts";
-import { changed } from "./changed.ts";
 import { countNeuron, namespace } from "./fixtures.ts";
+import { untilChanged } from "./until-changed.ts";
 
 /** The part before the colon is the key. */
 const Door: Neuron<string> = new Neuron("Door", namespace, stringCodec, {
@@ -26,9 +26,9 @@ export const keptCases: readonly GanglionCase[] = [
       assert.equal((await doors.ready).missingCount, 0);
       assert.deepEqual(valuesOf(doors), ["back:open", "front:shut"]);
       await hall.transmit(Door, "cellar:open");
-      await changed(doors, () => doors.get("cellar") === "cellar:open");
+      await untilChanged(doors, () => doors.get("cellar") === "cellar:open");
       assert.equal(hall.withdraw(Door, "back"), true);
-      await changed(doors, () => doors.get("back") === undefined);
+      await untilChanged(doors, () => doors.get("back") === undefined);
       assert.deepEqual(valuesOf(doors), ["cellar:open", "front:shut"]);
       doors.close();
     },
@@ -48,7 +48,7 @@ export const keptCases: readonly GanglionCase[] = [
       await doors.ready;
       await subscription.ready;
       await hall.transmit(Door, "front:shut");
-      await changed(doors, () => doors.get("front") === "front:shut");
+      await untilChanged(doors, () => doors.get("front") === "front:shut");
       await world.settle();
       assert.deepEqual(got, ["front:open", "front:shut"]);
       assert.deepEqual(log, ["front:open", "front:shut"]);
@@ -66,7 +66,7 @@ export const keptCases: readonly GanglionCase[] = [
       await doors.ready;
       assert.equal(doors.entry("front")?.isStale, false);
       await hall.close();
-      await changed(doors, () => doors.entry("front")?.isStale === true);
+      await untilChanged(doors, () => doors.entry("front")?.isStale === true);
       assert.equal(doors.get("front"), "front:open");
       doors.close();
     },
@@ -83,7 +83,7 @@ export const keptCases: readonly GanglionCase[] = [
       for (const text of ["back:open", "front:open"]) await script.transmit(Door, text);
       script.withdraw(Door, "back");
       await script.close();
-      await changed(doors, () => doors.entry("front")?.isStale === true);
+      await untilChanged(doors, () => doors.entry("front")?.isStale === true);
       assert.deepEqual(valuesOf(doors), ["front:open"]);
       doors.close();
     },
@@ -98,7 +98,7 @@ export const keptCases: readonly GanglionCase[] = [
       assert.equal((await doors.ready).isComplete, false);
       await world.settle();
       for (let count = 0; count < 20; count++) await hall.transmit(Door, "front:open");
-      await changed(doors, () => doors.get("front") === "front:open");
+      await untilChanged(doors, () => doors.get("front") === "front:open");
       doors.close();
     },
   },

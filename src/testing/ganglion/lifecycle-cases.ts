@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Axon } from "../../axon.ts";
 import { ClosedError } from "../../errors.ts";
-import { makeGate } from "../../waiting/gate.ts";
+import { makeLatch } from "../../waiting/latch.ts";
 import { turn, until } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import {
@@ -124,7 +124,7 @@ export const lifecycleCases: readonly GanglionCase[] = [
     needs: ["reliable"],
     async run(world) {
       const { sender, receiver } = await twoPeers(world);
-      const gate = makeGate();
+      const gate = makeLatch();
       const got: number[] = [];
       await receiver.react(countNeuron, async (count) => {
         await gate.opened;
@@ -150,7 +150,7 @@ export const lifecycleCases: readonly GanglionCase[] = [
     async run(world) {
       const { sender, receiver } = await twoPeers(world, { lingerMs: 10 });
       const incidents = incidentsOf(receiver);
-      const gate = makeGate();
+      const gate = makeLatch();
       await receiver.react(countNeuron, () => gate.opened).ready;
       await sendCounts(sender, 3);
       await world.settle();
@@ -168,7 +168,7 @@ export const lifecycleCases: readonly GanglionCase[] = [
     async run(world) {
       const { sender, receiver } = await twoPeers(world, { lingerMs: 600_000 });
       const incidents = incidentsOf(receiver);
-      const gate = makeGate();
+      const gate = makeLatch();
       await receiver.react(countNeuron, () => gate.opened).ready;
       await sendCounts(sender, 3);
       await world.settle();

@@ -2,8 +2,8 @@
 import { Network } from "../../network/network.ts";
 import { Plexus } from "../../plexus.ts";
 import type { GanglionCase } from "./case.ts";
-import { changed } from "./changed.ts";
 import { countNeuron, textNeuron } from "./fixtures.ts";
+import { untilChanged } from "./until-changed.ts";
 
 export const networkCases: readonly GanglionCase[] = [
   {
@@ -15,11 +15,11 @@ export const networkCases: readonly GanglionCase[] = [
       cellar.react(countNeuron, () => {});
       const network = new Network(office);
       const isSeen = (name: string): boolean => network.nodes.some((each) => each.name === name);
-      await changed(network, () => isSeen("cellar") && isSeen("office"));
-      await changed(network, () => network.type(countNeuron.name)?.listeners.length === 1);
+      await untilChanged(network, () => isSeen("cellar") && isSeen("office"));
+      await untilChanged(network, () => network.type(countNeuron.name)?.listeners.length === 1);
       office.react(textNeuron, () => {});
       cellar.react(textNeuron, () => {});
-      await changed(network, () => network.type(textNeuron.name)?.listeners.length === 2);
+      await untilChanged(network, () => network.type(textNeuron.name)?.listeners.length === 2);
       network.close();
     },
   },

@@ -5,7 +5,7 @@ import { AnswerError, NoAnswerError } from "../../errors.ts";
 import { systemClock } from "../../io/clock.ts";
 import { Neuron } from "../../neuron.ts";
 import { Question } from "../../question.ts";
-import { makeGate } from "../../waiting/gate.ts";
+import { makeLatch } from "../../waiting/latch.ts";
 import { turn, until } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import { namespace } from "./fixtures.ts";
@@ -76,7 +76,7 @@ export const requestCases: readonly GanglionCase[] = [
     needs: ["carriesTalk", "external"],
     async run(world) {
       const [bar, table] = [plexusOf(await world.peer()), plexusOf(await world.peer())];
-      const gate = makeGate();
+      const gate = makeLatch();
       let startedCount = 0;
       await bar.answer(Price, async (ale) => {
         if (ale === probe) return ale;

@@ -4,7 +4,7 @@ import { TransportError } from "../../errors.ts";
 import type { Ganglion, TransmitOptions } from "../../ganglion/ganglion.ts";
 import type { Incident } from "../../incident.ts";
 import type { QueueOptions } from "../../queue.ts";
-import { type Gate, makeGate } from "../../waiting/gate.ts";
+import { type Latch, makeLatch } from "../../waiting/latch.ts";
 import { turn, until } from "../until.ts";
 import type { GanglionCase, GanglionWorld } from "./case.ts";
 import {
@@ -35,7 +35,7 @@ export const slowReactantCases: readonly GanglionCase[] = [
     needs: ["reliable"],
     async run(world) {
       const { sender, receiver } = await twoPeers(world);
-      const gate = makeGate();
+      const gate = makeLatch();
       const got: string[] = [];
       await receiver.react(countNeuron, async (count) => {
         await gate.opened;
@@ -55,7 +55,7 @@ export const slowReactantCases: readonly GanglionCase[] = [
     needs: ["reliable"],
     async run(world) {
       const { sender, receiver } = await twoPeers(world);
-      const gate = makeGate();
+      const gate = makeLatch();
       const started = { one: 0, three: 0 };
       await receiver.react(countNeuron, () => {
         started.one += 1;
@@ -201,7 +201,7 @@ export const slowReactantCases: readonly GanglionCase[] = [
       // Messages that are still in flight when the case ends do not matter.
       const { sender, receiver } = await twoPeers(world, { lingerMs: 0 });
       incidentsOf(receiver);
-      const gate = makeGate();
+      const gate = makeLatch();
       const queue = { limit: 1, policy: "block" } as const;
       const subscription = receiver.reactRaw(blobNeuron, () => gate.opened, { queue });
       await subscription.ready;
@@ -248,7 +248,7 @@ interface SlowReactant {
   readonly sender: Ganglion;
   readonly receiver: Ganglion;
   readonly incidents: readonly Incident[];
-  readonly gate: Gate;
+  readonly gate: Latch;
   readonly got: number[];
 }
 
@@ -256,7 +256,7 @@ interface SlowReactant {
 async function slowReactant(world: GanglionWorld, queue: QueueOptions): Promise<SlowReactant> {
   const { sender, receiver } = await twoPeers(world);
   const incidents = incidentsOf(receiver);
-  const gate = makeGate();
+  const gate = makeLatch();
   const got: number[] = [];
   const take = async (count: number): Promise<void> => {
     await gate.opened;
@@ -278,11 +278,11 @@ function assertQueueFull({ receiver, incidents }: SlowReactant, count: number): 
 async function blockedReactant(world: GanglionWorld): Promise<{
   readonly sender: Ganglion;
   readonly receiver: Ganglion;
-  readonly gate: Gate;
+  readonly gate: Latch;
   readonly log: string[];
 }> {
   const { sender, receiver } = await twoPeers(world);
-  const gate = makeGate();
+  const gate = makeLatch();
   const log: string[] = [];
   const queue = { limit: 1, policy: "block" } as const;
   await receiver.react(countNeuron, () => gate.opened, { queue }).ready;

@@ -1,8 +1,8 @@
 import { encodeFields } from "../../../src/protocol/compact/fields.ts";
-import type { CallFrame } from "../../../src/protocol/questions/call-frame.ts";
-import { callKinds } from "../../../src/protocol/questions/call-kinds.ts";
-import { type FrameMessage, FrameReader } from "../../../src/protocol/questions/frame-reader.ts";
-import { FrameWriter } from "../../../src/protocol/questions/frame-writer.ts";
+import type { CallFrame } from "../../../src/protocol/requests/call-frame.ts";
+import { callKinds } from "../../../src/protocol/requests/call-kinds.ts";
+import { type FrameMessage, FrameReader } from "../../../src/protocol/requests/frame-reader.ts";
+import { FrameWriter } from "../../../src/protocol/requests/frame-writer.ts";
 import { joinBytes } from "../../../src/protocol/zmtp/join-bytes.ts";
 import { messageTarget } from "../message-target.ts";
 import { asciiTokens, type FuzzTarget, hexTokens } from "../target.ts";

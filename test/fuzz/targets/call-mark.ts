@@ -6,7 +6,7 @@ import {
   headsFor,
   timeoutIn,
   wholeMsOf,
-} from "../../../src/protocol/questions/call-mark.ts";
+} from "../../../src/protocol/requests/call-mark.ts";
 import { messageTarget } from "../message-target.ts";
 import { asciiTokens, type FuzzTarget, hexTokens } from "../target.ts";
 

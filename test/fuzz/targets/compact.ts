@@ -2,7 +2,7 @@ import { Chunk } from "../../../src/protocol/chunk.ts";
 import { encodeFields, type MessageFields } from "../../../src/protocol/compact/fields.ts";
 import { CompactReader } from "../../../src/protocol/compact/reader.ts";
 import { CompactTopic } from "../../../src/protocol/compact/topic.ts";
-import type { Label } from "../../../src/protocol/label.ts";
+import type { Label } from "../../../src/protocol/message-id.ts";
 import { Span } from "../../../src/protocol/span.ts";
 import { messageTarget } from "../message-target.ts";
 import { asciiTokens, type FuzzTarget, hexToken, hexTokens } from "../target.ts";
@@ -27,7 +27,7 @@ export const compact: FuzzTarget = messageTarget<Message>({
     const reader = new CompactReader();
     reader.read(introduction);
     reader.read(Span.of(bytes));
-    const { place, labelled, originHigh, originLow, sequence, hops } = reader;
+    const { slot: place, labelled, originHigh, originLow, sequence, hops } = reader;
     return {
       place,
       topic: reader.topic.bytes.slice(),

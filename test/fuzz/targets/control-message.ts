@@ -1,8 +1,8 @@
 import { AddressSpace } from "../../../src/protocol/consensus/address-space.ts";
 import {
-  type ControlChannel,
+  type AgreementChannel,
+  agreementChannels,
   channelOf,
-  controlChannels,
 } from "../../../src/protocol/consensus/messages/channel.ts";
 import type { ControlMessage } from "../../../src/protocol/consensus/messages/message.ts";
 import { ControlMessageCodec } from "../../../src/protocol/consensus/messages/message-codec.ts";
@@ -35,7 +35,7 @@ export const controlMessage: FuzzTarget = messageTarget<ControlMessage>({
   },
 });
 
-function channelAt(index: number): ControlChannel {
+function channelAt(index: number): AgreementChannel {
   // "as": the remainder is an index of the list.
-  return controlChannels[index % controlChannels.length] as ControlChannel;
+  return agreementChannels[index % agreementChannels.length] as AgreementChannel;
 }

@@ -1,13 +1,13 @@
 import { inspect, isDeepStrictEqual } from "node:util";
 import { PeerError } from "../../../src/errors.ts";
 import type { MessageFields } from "../../../src/protocol/compact/fields.ts";
+import { decodeTopic } from "../../../src/protocol/decode-topic.ts";
 import { readAnyLayout } from "../../../src/protocol/envelope/any-layout.ts";
 import { type EnvelopeFields, noFields } from "../../../src/protocol/envelope/fields.ts";
 import { readUsualLayout } from "../../../src/protocol/envelope/usual-layout.ts";
 import { EnvelopeReader } from "../../../src/protocol/envelope.ts";
-import type { Label } from "../../../src/protocol/label.ts";
+import type { Label } from "../../../src/protocol/message-id.ts";
 import { Span } from "../../../src/protocol/span.ts";
-import { decodeTopic } from "../../../src/protocol/topic-text.ts";
 import { encodeEnvelope } from "../../envelope/encode-envelope.ts";
 import { type ReferenceEnvelope, readByReference } from "../../envelope/reference-reader.ts";
 import { messageTarget } from "../message-target.ts";

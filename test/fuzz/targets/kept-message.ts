@@ -1,5 +1,5 @@
-import { decodeKeptMessage, encodeKeptMessage } from "../../../src/protocol/kept/codec.ts";
-import type { KeptMessage } from "../../../src/protocol/kept/message.ts";
+import { decodeKeptMessage, encodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
+import type { KeptMessage } from "../../../src/protocol/kept/control-messages.ts";
 import { messageTarget } from "../message-target.ts";
 import { asciiTokens, type FuzzTarget, hexTokens } from "../target.ts";
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Label } from "../../../src/protocol/label.ts";
+import type { Label } from "../../../src/protocol/message-id.ts";
 import {
   idBlockByteCount,
   idFromText,

@@ -51,7 +51,7 @@ class Owner {
       },
       {
         send: (bytes) => note(`sends ${hexOf(bytes)}`),
-        knocks: (peer) => this.#knocks(peer),
+        admissionRequested: (peer) => this.#knocks(peer),
         ready: (peer) => {
           const messages = conversation.socketType === "SUB" ? this.#messagesFrom(peer) : undefined;
           this.#tell(`ready ${describe(peer)}`);

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import type { NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { countNeuron, numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { turn } from "../../../src/testing/until.ts";
-import { makeGate } from "../../../src/waiting/gate.ts";
+import { makeLatch } from "../../../src/waiting/latch.ts";
 import { NatsCluster } from "../../support/nats-cluster.ts";
 import { join, manage, streamName as name } from "../brewery.ts";
 import { type Client, startServer } from "../server.ts";
@@ -178,7 +178,7 @@ test.each(orders)(
     const options = { keeps: "interest", whenFull: "block", bytesMax } as const;
     const sender = await join(server, { ...options, ...sending }, { sendTimeoutMs });
     const receiver = await join(server, { service: "billing", inFlightMax: 10 });
-    const gate = makeGate();
+    const gate = makeLatch();
     const record = new Map<number, number>();
     await receiver.ganglion.react(countNeuron, async (each, { delivery }) => {
       await gate.opened;

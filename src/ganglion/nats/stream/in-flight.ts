@@ -6,11 +6,11 @@
  * with the cause.
  */
 import type { JsMsg } from "@nats-io/jetstream";
-import { forgetOldest } from "../../../forget-oldest.ts";
+import { evictOldest } from "../../../collections/evict-oldest.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock, wallClockNs } from "../../../io/clock.ts";
-import { reasonOf } from "../../../text/cause.ts";
-import { makeGate } from "../../../waiting/gate.ts";
+import { reasonOf } from "../../../text/failure-reason.ts";
+import { makeLatch } from "../../../waiting/latch.ts";
 import type { Subjects } from "../subjects.ts";
 import { deadLetterHeaders } from "./dead-letter.ts";
 import type { CompleteStreamOptions } from "./options.ts";
@@ -69,7 +69,7 @@ export class InFlight {
   #isClosing = false;
   /** How many messages in flight only wait for `close` to NAK them. */
   #returnedCount = 0;
-  readonly #idle = makeGate();
+  readonly #idle = makeLatch();
 
   constructor(parts: InFlightParts) {
     this.#parts = parts;
@@ -122,7 +122,7 @@ export class InFlight {
     const count = (this.#attempts.get(key) ?? 0) + 1;
     this.#attempts.delete(key);
     this.#attempts.set(key, count);
-    forgetOldest(this.#attempts, rememberedMax);
+    evictOldest(this.#attempts, rememberedMax);
     // Only the server's count covers other programs, but it includes deliveries that never arrived.
     return this.#isShared ? Math.max(count, message.info.deliveryCount) : count;
   }
@@ -191,7 +191,7 @@ export class InFlight {
     this.#done(pending);
     this.#attempts.delete(keyOf(message));
     this.#processed.set(message.seq, message.info.timestampNanos);
-    forgetOldest(this.#processed, rememberedMax);
+    evictOldest(this.#processed, rememberedMax);
   }
 
   /** Publishes the dead letter of a message, and acks the message once the letter is stored. */

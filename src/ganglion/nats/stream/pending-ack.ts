@@ -2,7 +2,7 @@
 import type { JsMsg } from "@nats-io/jetstream";
 import type { Receipt } from "../../../delivery.ts";
 import { ClosedError } from "../../../errors.ts";
-import { type Gate, makeGate } from "../../../waiting/gate.ts";
+import { type Latch, makeLatch } from "../../../waiting/latch.ts";
 
 /**
  * The outcome: processed by all reactants, failed, or returned because this program is stopping.
@@ -23,7 +23,7 @@ export class PendingAck implements Receipt {
   #cause: unknown;
   #hasFailed = false;
   #wasReturned = false;
-  #end: Gate | undefined;
+  #end: Latch | undefined;
 
   constructor(
     message: JsMsg,
@@ -37,7 +37,7 @@ export class PendingAck implements Receipt {
 
   /** Resolves once the outcome is reported. Call it before the last `release`. */
   ended(): Promise<void> {
-    this.#end ??= makeGate();
+    this.#end ??= makeLatch();
     return this.#end.opened;
   }
 

@@ -8,8 +8,8 @@
 import { ClosedError, TransportError } from "../../../errors.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
-import { because } from "../../../text/cause.ts";
-import { Milestones } from "../../../waiting/milestones.ts";
+import { because } from "../../../text/failure-reason.ts";
+import { CountWaiters } from "../../../waiting/count-waiters.ts";
 import { publishOptionsOf, type ReceivedMessage } from "../headers.ts";
 import type { NatsLink } from "../link.ts";
 import { BlockedQueues } from "./blocked-queues.ts";
@@ -63,7 +63,7 @@ export class StreamPublisher {
   #isForcedStrict = false;
   readonly #ackCheck = new Alarm(systemClock, () => this.#checkLateAcks());
   /** Callers of `flushed`, by the number of the last message they wait for. */
-  readonly #flushing = new Milestones();
+  readonly #flushing = new CountWaiters();
 
   constructor(parts: PublisherParts) {
     this.#parts = parts;
@@ -158,7 +158,7 @@ export class StreamPublisher {
     const { size } = this.#unacked;
     this.#unacked.clear();
     this.#queues.clear();
-    this.#flushing.giveUp(
+    this.#flushing.rejectAll(
       new ClosedError("the ganglion was closed before the stream had confirmed all messages"),
     );
     return size;
@@ -242,7 +242,7 @@ export class StreamPublisher {
     if (queue.isEmpty) this.#queues.delete(queue.subject);
     this.#blocked.settled(queue);
     sent.settled(cause);
-    if (this.#flushing.isAwaited) this.#notifyFlushed();
+    if (this.#flushing.hasWaiters) this.#notifyFlushed();
   }
 
   /** Resends messages whose ack is late: either the message or its ack was lost. */

@@ -6,7 +6,7 @@
  */
 import type { ControlMessage } from "./message.ts";
 
-export interface ControlChannel {
+export interface AgreementChannel {
   readonly kind: ControlMessage["kind"];
   /** The offset of its address from the first one of the network. */
   readonly offset: number;
@@ -14,7 +14,7 @@ export interface ControlChannel {
 }
 
 /** In the order of their offsets, from 0 to 6. */
-export const controlChannels: readonly ControlChannel[] = (
+export const agreementChannels: readonly AgreementChannel[] = (
   [
     "heartbeat",
     "preparation",
@@ -26,17 +26,17 @@ export const controlChannels: readonly ControlChannel[] = (
   ] as const
 ).map((kind, offset) => ({ kind, offset, topic: `dev.plexo.${structNameOf(kind)}.capnp` }));
 
-const channelsByKind: ReadonlyMap<string, ControlChannel> = new Map(
-  controlChannels.map((channel) => [channel.kind, channel]),
+const channelsByKind: ReadonlyMap<string, AgreementChannel> = new Map(
+  agreementChannels.map((channel) => [channel.kind, channel]),
 );
 
 /** The offset of the group for control messages between plexuses; see `Talk`. */
-export const talkOffset = 7;
+export const controlGroupOffset = 7;
 
 /** The channel on which messages of this kind are sent. */
-export function channelOf(kind: ControlMessage["kind"]): ControlChannel {
+export function channelOf(kind: ControlMessage["kind"]): AgreementChannel {
   // "as": the list above contains every kind.
-  return channelsByKind.get(kind) as ControlChannel;
+  return channelsByKind.get(kind) as AgreementChannel;
 }
 
 /** The struct's name, which is the type name in the topic. */

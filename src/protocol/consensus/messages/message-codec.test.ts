@@ -14,7 +14,7 @@ import { readCapnpRoot } from "../../capnp/reader.ts";
 import { type CapnpStructWriter, CapnpWriter } from "../../capnp/writer.ts";
 import { encodeUtf8 } from "../../utf8.ts";
 import { AddressSpace } from "../address-space.ts";
-import { channelOf, controlChannels } from "./channel.ts";
+import { agreementChannels, channelOf } from "./channel.ts";
 import type { Assignment, ControlMessage, Heartbeat, PromiseMessage } from "./message.ts";
 import { ControlMessageCodec } from "./message-codec.ts";
 
@@ -194,7 +194,7 @@ describe("every message", () => {
         const index = at % bytes.length;
         if (!cut) bytes[index] = byte;
         const changed = cut ? bytes.subarray(0, index) : bytes;
-        for (const channel of controlChannels) expectMessageOrPeerError(channel.kind, changed);
+        for (const channel of agreementChannels) expectMessageOrPeerError(channel.kind, changed);
       }),
       { numRuns: tries(500) },
     );
@@ -214,7 +214,7 @@ function expectMessageOrPeerError(kind: ControlMessage["kind"], bytes: Uint8Arra
 }
 
 test.each(malformedVectors())("golden: $name is refused on every channel", ({ bytes }) => {
-  for (const { kind, topic } of controlChannels) {
+  for (const { kind, topic } of agreementChannels) {
     expect(() => decode(kind, bytes)).toThrow(PeerError);
     expect(() => decode(kind, bytes)).toThrow(topic);
   }

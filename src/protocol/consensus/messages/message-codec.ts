@@ -22,7 +22,7 @@ import {
   writeProposal,
   writeRejection,
 } from "./ballot-structs.ts";
-import { type ControlChannel, channelOf } from "./channel.ts";
+import { type AgreementChannel, channelOf } from "./channel.ts";
 import { readHeartbeat, writeHeartbeat } from "./heartbeat-struct.ts";
 import type { ControlMessage } from "./message.ts";
 import { checkMessage, controlLimits } from "./message-rules.ts";
@@ -58,7 +58,7 @@ export class ControlMessageCodec {
    * @throws {PeerError} that names the channel, if the message is malformed, too long, or breaks a
    *   rule.
    */
-  decode(channel: ControlChannel, bytes: Uint8Array): ControlMessage {
+  decode(channel: AgreementChannel, bytes: Uint8Array): ControlMessage {
     try {
       checkByteCount(bytes);
       const message = read(channel, bytes, this.#space);
@@ -79,7 +79,7 @@ function checkByteCount(bytes: Uint8Array): void {
   });
 }
 
-function read({ kind }: ControlChannel, bytes: Uint8Array, space: AddressSpace): ControlMessage {
+function read({ kind }: AgreementChannel, bytes: Uint8Array, space: AddressSpace): ControlMessage {
   const root = readCapnpRoot(bytes);
   switch (kind) {
     case "heartbeat":
@@ -130,7 +130,7 @@ function write(message: ControlMessage, space: AddressSpace): CapnpWriter {
 
 /** Returns the arguments for an error that names the channel. */
 function errorArguments(
-  { kind, topic }: ControlChannel,
+  { kind, topic }: AgreementChannel,
   error: PeerError,
 ): ConstructorParameters<typeof PeerError> {
   return [

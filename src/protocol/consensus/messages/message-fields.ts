@@ -2,8 +2,8 @@
 import { PeerError } from "../../../errors.ts";
 import type { ByteRange, CapnpStruct } from "../../capnp/reader.ts";
 import { type CapnpStructWriter, CapnpWriter } from "../../capnp/writer.ts";
+import { decodeTopic } from "../../decode-topic.ts";
 import { Span } from "../../span.ts";
-import { decodeTopic } from "../../topic-text.ts";
 import { encodeUtf8 } from "../../utf8.ts";
 import type { AddressSpace } from "../address-space.ts";
 import { checkTypeNameLength } from "./message-rules.ts";

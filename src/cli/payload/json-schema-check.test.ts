@@ -1,0 +1,103 @@
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { JsonCheck } from "./json-schema-check.ts";
+
+function check(schema: object, value: unknown): string[] {
+  const misfits = new JsonCheck(JSON.stringify(schema)).misfitsOf(value);
+  return misfits.map(({ pointer, reason }) => `${pointer} ${reason}`.trim());
+}
+
+const tree = z.object({
+  n: z.int(),
+  get parts() {
+    return z.array(tree).optional();
+  },
+});
+const shape = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("box"), side: z.number() }),
+  z.object({ kind: z.literal("ball"), radius: z.number(), unit: z.string() }),
+]);
+
+test.each([
+  [z.object({ "a/b": z.string() }), { "a/b": "", c: 1 }, {}, "/a~1b is required"],
+  [z.object({ valueOf: z.null() }), { valueOf: null }, {}, "/valueOf is required"],
+  [z.strictObject({}), {}, { constructor: 1 }, "/constructor is not allowed"],
+  [z.object({}), {}, [], "must be of type object"],
+  [
+    tree,
+    { n: 1, parts: [{ n: 2 }] },
+    { n: 1, parts: [{ n: 0.5 }] },
+    "/parts/0/n must be of type integer",
+  ],
+  [shape, { kind: "box", side: 1 }, { kind: "ball", side: 1, unit: "" }, "/radius is required"],
+  [z.string().nullable(), null, 1, /^must be of type string.* null$/],
+  [z.enum(["a", "b"]), "b", "c", 'must be "a" or "b"'],
+  [z.number().positive(), 0.1, 0, "must be greater than 0"],
+  [z.number().max(3), 3, 4, "must be at most 3"],
+  [z.number().multipleOf(0.01), 19.99, 0.001, "must be a multiple of 0.01"],
+  [z.string().min(2), "ab", "a", "must have at least 2 characters"],
+  [z.string().regex(/^a{$/), "a{", "b", "must match ^a{$"],
+  [z.array(z.null()).max(1), [null], [null, null], "must have at most 1 items"],
+  [z.tuple([z.string()], z.number()), ["", 1], ["", ""], "/1 must be of type number"],
+  [z.record(z.string().max(1), z.number()), { a: 1 }, { ab: 1 }, "/ab is not allowed"],
+])("the schemas of zod: %#", (type, good, bad, misfit) => {
+  const schema = z.toJSONSchema(type, { io: "input" });
+  expect([good, bad].map((each) => type.safeParse(each).success)).toEqual([true, false]);
+  expect(check(schema, good)).toEqual([]);
+  expect(check(schema, bad)).toEqual([
+    typeof misfit === "string" ? misfit : expect.stringMatching(misfit),
+  ]);
+});
+
+test.each([
+  [{ items: [true], additionalItems: false }, [1], [1, 2], "/1 is not allowed"],
+  [
+    { patternProperties: { "^x": true }, additionalProperties: false },
+    { x1: 1 },
+    { y: 1 },
+    "/y is not allowed",
+  ],
+  [
+    JSON.parse('{"if":{"required":["a"]},"then":{"required":["b"]}}'),
+    {},
+    { a: 1 },
+    "/b is required",
+  ],
+  [{ type: "string", nullable: true }, null, 1, "must be of type string"],
+  [{ not: { const: 1 } }, 2, 1, "has a value that the schema excludes"],
+  [{ uniqueItems: true }, [1, 2], [1, 1], "must not have equal items"],
+  [
+    { allOf: [{ $ref: "other.json" }, { minProperties: 1 }] },
+    { a: 1 },
+    {},
+    "must have at least 1 members",
+  ],
+])("other keywords: %j", (schema, good, bad, misfit) => {
+  expect(check(schema, good)).toEqual([]);
+  expect(check(schema, bad)).toEqual([misfit]);
+});
+
+test("a schema that refers to itself without end throws", () => {
+  expect(() => check({ $ref: "#" }, 1)).toThrow(RangeError);
+});
+
+test("a pattern that takes exponential time is stopped", () => {
+  expect(() => check({ pattern: "^(a+)+$" }, `${"a".repeat(60)}b`)).toThrow(/timed out/);
+});
+
+test("few steps that each take long are stopped", () => {
+  const $defs = { d0: { enum: Array.from({ length: 3_000 }, (_, index) => `v${index}`) } };
+  for (let level = 1; level <= 17; level++) {
+    const inner = { $ref: `#/$defs/d${level - 1}` };
+    $defs[`d${level}`] = { anyOf: [inner, inner] };
+  }
+  expect(() => check({ $defs, $ref: "#/$defs/d17" }, "x")).toThrow("too complex");
+});
+
+test.each([
+  [{ instanceOf: "Date" }, "2026-01-01", "must be a Date, which JSON lacks"],
+  [{ instanceOf: "Uint8Array" }, [1], "must be bytes, which JSON lacks"],
+  [{ format: "uuid", pattern: "^[0-9a-f-]+$" }, "x", "must have the format uuid"],
+])("%j names its rule briefly", (schema, value, reason) => {
+  expect(new JsonCheck(JSON.stringify(schema)).misfitsOf(value)).toEqual([{ pointer: "", reason }]);
+});

@@ -1,0 +1,30 @@
+/**
+ * Converts the metadata of an impulse (trace, timestamp, call mark) to and from optional wire
+ * fields.
+ */
+import type { ArrivalMetadata, Impulse } from "../impulse.ts";
+import { encodeFields, type MessageFields } from "../protocol/compact/fields.ts";
+import { traceContextOf } from "../trace-context.ts";
+
+/** The largest timestamp that a Date can hold. */
+const dateMsMax = 8.64e15;
+
+/** Returns undefined if there is no metadata, as for most messages. */
+export function fieldsOf({ trace, sentAtMs, call }: Impulse): Uint8Array | undefined {
+  if (trace === undefined && sentAtMs === undefined && call === undefined) return undefined;
+  return encodeFields({ ...trace, sentAtMs, call });
+}
+
+export function metadataOf({
+  traceparent,
+  tracestate,
+  sentAtMs,
+  call,
+}: MessageFields): ArrivalMetadata {
+  const isDate = sentAtMs !== undefined && sentAtMs <= dateMsMax;
+  return {
+    trace: traceContextOf(traceparent, tracestate),
+    sentAtMs: isDate ? sentAtMs : undefined,
+    call,
+  };
+}

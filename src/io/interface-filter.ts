@@ -1,0 +1,104 @@
+/**
+ * Filters out datagrams that arrived on another network interface, judging by the sender's address.
+ *
+ * On Linux, a socket bound to a group receives the group's datagrams from every interface on which
+ * any program on the host has joined it (IP_MULTICAST_ALL, which Node cannot turn off). A node
+ * would receive from peers that cannot receive from it.
+ */
+import { BlockList } from "node:net";
+import { TransportError } from "../errors.ts";
+import { systemClock } from "./clock.ts";
+import { deviceOf, hostInterfaces, scopeOf } from "./host-interfaces.ts";
+import type { MulticastInterface } from "./multicast-interface.ts";
+
+/**
+ * How long the cached networks and results are valid. Interfaces and their addresses may change.
+ */
+const cacheMs = 2_000;
+
+/** How many senders are cached. */
+const sendersMax = 1_024;
+
+export class InterfaceFilter {
+  readonly #via: MulticastInterface;
+  #own = new BlockList();
+  #others = new BlockList();
+  readonly #otherScopes = new Set<string>();
+  /** Cached results of `isElsewhere`, by sender address. */
+  readonly #cache = new Map<string, boolean>();
+  #ignoredCount = 0;
+  #readMs = systemClock.nowMs();
+
+  /** @throws {TransportError} if the system cannot list its interfaces. */
+  constructor(via: MulticastInterface) {
+    this.#via = via;
+    this.#read();
+  }
+
+  /** How many datagrams from other interfaces were ignored. */
+  get ignoredCount(): number {
+    return this.#ignoredCount;
+  }
+
+  /** Whether to ignore a datagram because it came from another interface. If so, counts it. */
+  ignores(from: string): boolean {
+    const isIgnored = this.isElsewhere(from);
+    if (isIgnored) this.#ignoredCount += 1;
+    return isIgnored;
+  }
+
+  /**
+   * Whether a sender's address belongs to the network of another interface. An address behind a router
+   * belongs to none.
+   */
+  isElsewhere(from: string): boolean {
+    this.#refresh();
+    const known = this.#cache.get(from);
+    if (known !== undefined) return known;
+    const isElsewhere = this.#find(from);
+    if (this.#cache.size >= sendersMax) this.#cache.clear();
+    this.#cache.set(from, isElsewhere);
+    return isElsewhere;
+  }
+
+  #find(from: string): boolean {
+    const [address = "", scope] = from.split("%");
+    if (scope !== undefined) return this.#otherScopes.has(scope);
+    const type = typeOf(this.#via.family);
+    return this.#others.check(address, type) && !this.#own.check(address, type);
+  }
+
+  #refresh(): void {
+    const nowMs = systemClock.nowMs();
+    if (nowMs < this.#readMs + cacheMs) return;
+    this.#readMs = nowMs;
+    try {
+      this.#read();
+    } catch (error) {
+      // Too many files are open: keep using the cached networks.
+      if (!(error instanceof TransportError)) throw error;
+    }
+  }
+
+  #read(): void {
+    const all = hostInterfaces();
+    const own = deviceOf(this.#via.name);
+    this.#own = new BlockList();
+    this.#others = new BlockList();
+    this.#otherScopes.clear();
+    this.#cache.clear();
+    for (const [name, addresses] of all) {
+      const isOwn = deviceOf(name) === own;
+      const networks = isOwn ? this.#own : this.#others;
+      if (!isOwn) this.#otherScopes.add(scopeOf(name, addresses));
+      for (const { cidr, family } of addresses) {
+        const [address = "", prefix = ""] = cidr?.split("/") ?? [];
+        if (address !== "") networks.addSubnet(address, Number(prefix), typeOf(family));
+      }
+    }
+  }
+}
+
+function typeOf(family: "IPv4" | "IPv6"): "ipv4" | "ipv6" {
+  return family === "IPv4" ? "ipv4" : "ipv6";
+}

@@ -1,0 +1,61 @@
+/**
+ * A clock that does not advance while the process is stalled.
+ *
+ * After a long computation or a system suspend, timers run before the data that arrived meanwhile
+ * is read. Code that detects dead peers by their silence would declare all of them dead. So if a
+ * timer is overdue, this clock skips the stall: it continues from just before the timer was due,
+ * which leaves time to read that data. The clock never goes backwards.
+ */
+import type { Clock, ClockTimer } from "./clock.ts";
+
+/** A timer may be this late without counting as a stall. */
+const latenessMs = 20;
+
+/** After a stall, the clock resumes this long before the overdue timer, to read pending data. */
+const readingMs = 10;
+
+export class StallAwareClock implements Clock {
+  readonly #clock: Clock;
+  /** When each running timer is due, by this clock. */
+  readonly #due = new Map<object, number>();
+  /** The total duration of all stalls. */
+  #stalledMs = 0;
+  #lastMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  nowMs(): number {
+    let nowMs = this.#clock.nowMs() - this.#stalledMs;
+    let dueMs = Number.POSITIVE_INFINITY;
+    for (const eachMs of this.#due.values()) dueMs = Math.min(dueMs, eachMs);
+    if (nowMs > dueMs + latenessMs) {
+      const thenMs = Math.max(this.#lastMs, dueMs - readingMs);
+      this.#stalledMs += nowMs - thenMs;
+      nowMs = thenMs;
+    }
+    this.#lastMs = nowMs;
+    return nowMs;
+  }
+
+  /** After a stall the timer fires early by this clock, so the callback must check the time. */
+  startTimer(delayMs: number, callback: () => void): ClockTimer {
+    const key = {};
+    this.#due.set(key, this.nowMs() + Math.max(0, delayMs));
+    const timer = this.#clock.startTimer(delayMs, () => {
+      // Update the clock while this timer is still registered, so that its lateness is detected.
+      this.nowMs();
+      this.#due.delete(key);
+      callback();
+    });
+    return {
+      cancel: () => {
+        this.#due.delete(key);
+        timer.cancel();
+      },
+      ref: () => timer.ref(),
+      unref: () => timer.unref(),
+    };
+  }
+}

@@ -1,0 +1,179 @@
+/** One ganglion that is attached to a plexus, with the plexus's subscriptions on it. */
+
+import { ClosedError } from "../errors.ts";
+import type { Attachment, Ganglion, Junction } from "../ganglion/ganglion.ts";
+import type { Requests } from "../ganglion/native-requests.ts";
+import type { Talk } from "../ganglion/talk.ts";
+import type { Impulse } from "../impulse.ts";
+import type { Patience } from "../queue.ts";
+import type { DeliveryRecorder } from "../receptor.ts";
+import type { TopicPattern } from "../topic.ts";
+import { TrackedRejection } from "../waiting/tracked-rejection.ts";
+import type { Wait } from "../waiting/wait.ts";
+import { Segment } from "./loops/segment.ts";
+
+export class AttachedGanglion {
+  readonly ganglion: Ganglion;
+  /** The network that it reaches; shared with the other ganglia of the same segment. */
+  network: Segment;
+  /** Its network while it shares a segment with no other ganglion. */
+  readonly ownNetwork: Segment;
+  #attachment: Attachment | undefined;
+  readonly #junction: Junction;
+  readonly #wanted = new Set<TopicPattern>();
+  // True from the failure of a waiting message until another message is queued.
+  #stalled = false;
+
+  constructor(ganglion: Ganglion, junction: Junction) {
+    this.ganglion = ganglion;
+    this.ownNetwork = new Segment(ganglion);
+    this.network = this.ownNetwork;
+    this.#junction = junction;
+  }
+
+  /** @throws what `attach` of the ganglion throws. */
+  attach(): void {
+    this.#attachment = this.ganglion.attach(this.#junction);
+  }
+
+  /** Detaches the ganglion, without closing it. */
+  detach(): void {
+    for (const target of this.#wanted) this.setSubscribed(target, false);
+    this.#attachment?.detach();
+  }
+
+  /** Subscribes to `target` on the ganglion, or unsubscribes, if that is a change. */
+  setSubscribed(target: TopicPattern, wanted: boolean): void {
+    // During `attach` there is no attachment yet; `AttachedGanglia.add` subscribes afterwards.
+    if (this.#attachment === undefined || wanted === this.#wanted.has(target)) return;
+    if (wanted) {
+      this.#wanted.add(target);
+      this.#attachment.want(target);
+    } else {
+      this.#wanted.delete(target);
+      this.#attachment.unwant(target);
+    }
+  }
+
+  /** Resolves when the subscription to `target` is in effect on the ganglion. */
+  async inEffect(target: TopicPattern): Promise<void> {
+    await this.#attachment?.inEffect(target);
+  }
+
+  /** See `Attachment`. */
+  get control(): Talk | undefined {
+    return this.#attachment?.talk;
+  }
+
+  /** See `Attachment`. */
+  get requests(): Requests | undefined {
+    return this.#attachment?.requests;
+  }
+
+  /** See `Attachment`. */
+  get isFiltered(): boolean {
+    return this.#attachment?.isFiltered ?? false;
+  }
+
+  /** See `Attachment`. */
+  wantedByPeers(): Iterable<TopicPattern> {
+    return this.#attachment?.wantedByPeers?.() ?? [];
+  }
+
+  /** See `Attachment`. */
+  forgetEntries(): void {
+    this.#attachment?.forgetEntries?.();
+  }
+
+  /** See `Attachment`. */
+  identityChanged(): void {
+    this.#attachment?.identityChanged?.();
+  }
+
+  /** False if the ganglion can only receive. */
+  get sends(): boolean {
+    return this.#attachment?.sends() ?? false;
+  }
+
+  /**
+   * True if other ganglia of its network may send the same message, because the single plexus
+   * behind them drops duplicates.
+   */
+  get leadsToOnePlexus(): boolean {
+    return this.#attachment?.leadsToOnePlexus() ?? false;
+  }
+
+  /** @throws as `isReady` of `Attachment`. */
+  isReady(topic: string, receivers?: number): boolean {
+    return this.#attachment?.isReady(topic, receivers) ?? false;
+  }
+
+  receivers(topic: string): number | undefined {
+    return this.#attachment?.receivers(topic);
+  }
+
+  /** See `Attachment`. */
+  watchers(topic: string): number {
+    return this.#attachment?.watchers?.(topic) ?? 0;
+  }
+
+  receiversMax(topic: string): number {
+    return this.#attachment?.receiversMax(topic) ?? 0;
+  }
+
+  /**
+   * Sends a message that was transmitted on this plexus. If that fails, the sender gets the error,
+   * and the other ganglia still send the message.
+   */
+  transmit(impulse: Impulse, patience: Patience | undefined, recorder: DeliveryRecorder): Wait {
+    try {
+      return this.#send(impulse, patience);
+    } catch (cause) {
+      // The ganglion was closed separately, which the sender cannot know.
+      if (!(cause instanceof ClosedError)) return new TrackedRejection(cause);
+      recorder.dropped("closed");
+      return undefined;
+    }
+  }
+
+  /**
+   * Forwards a message from another ganglion, with backpressure: the source waits, which slows its
+   * sender to the pace of this ganglion. The source does not wait if this ganglion has no receiver
+   * or has stalled, because one dead peer must not block the others. This ganglion drops and counts
+   * the messages that do not fit into its queue.
+   */
+  forward(impulse: Impulse, patience: Patience, recorder: DeliveryRecorder): Wait {
+    let wait: Wait;
+    try {
+      wait = this.#send(impulse, patience);
+    } catch (cause) {
+      recorder.dropped(cause instanceof ClosedError ? "closed" : "unsendable", 1, cause);
+      impulse.receipt?.failed(cause);
+      return undefined;
+    }
+    if (wait === undefined) {
+      this.#stalled = false;
+      return undefined;
+    }
+    impulse.receipt?.hold();
+    const settled = wait.then(
+      () => {
+        this.#stalled = false;
+      },
+      (cause: unknown) => {
+        // The ganglion has already counted and reported the dropped message.
+        this.#stalled = true;
+        impulse.receipt?.failed(cause);
+      },
+    );
+    void settled.then(() => impulse.receipt?.release());
+    return this.#stalled || this.receivers(impulse.topic) === 0 ? undefined : settled;
+  }
+
+  /** @throws also if the message cannot be encoded; the echo guard needs its bytes. */
+  #send(impulse: Impulse, patience: Patience | undefined): Wait {
+    const { external, echoGuardMs } = this.ganglion;
+    if (external && echoGuardMs !== undefined) this.network.sent(impulse, echoGuardMs);
+    return this.ganglion.transduce(impulse, patience);
+  }
+}

@@ -1,0 +1,20 @@
+/** What the call router needs from its plexus. */
+import type { Ganglion, Junction } from "../../ganglion/ganglion.ts";
+import type { Origin } from "../../impulse-id.ts";
+import type { Incident } from "../../incident.ts";
+import type { Patience } from "../../queue.ts";
+import type { AttachedGanglion } from "../attached-ganglion.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
+
+export interface CallHost {
+  readonly plexus: Ganglion;
+  readonly origin: Origin;
+  ganglia(): readonly AttachedGanglion[];
+  /** The link to the parent plexus, if there is one. */
+  junction(): Junction | undefined;
+  /** How long a copy for subscribers may wait for room in a queue. */
+  readonly patience: Patience;
+  /** The synapse of a topic that the plexus knows, or subscribes to by a pattern. */
+  findSynapse(topic: string): PlexusSynapse | undefined;
+  report(incident: Incident): void;
+}

@@ -1,0 +1,55 @@
+/** A ganglion, or the link to the parent plexus, as a channel for control messages. */
+import type { Ganglion } from "../../ganglion/ganglion.ts";
+import type { Talk } from "../../ganglion/talk.ts";
+import type { Channel } from "../../protocol/kept/channel.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import { isReserved } from "./reserved-topics.ts";
+
+export class ControlChannel implements Channel {
+  /** Undefined for the channel to the parent plexus. */
+  readonly ganglion: Ganglion | undefined;
+  readonly control: Talk;
+
+  constructor(ganglion: Ganglion | undefined, control: Talk) {
+    this.ganglion = ganglion;
+    this.control = control;
+  }
+
+  get name(): string {
+    return this.control.name;
+  }
+
+  get peers(): ReadonlySet<string> | undefined {
+    return this.control.peers;
+  }
+
+  get neighbours(): ReadonlySet<string> | undefined {
+    return this.control.neighbours;
+  }
+
+  get isOpening(): boolean {
+    return this.control.isOpening;
+  }
+
+  get isShared(): boolean {
+    return this.control.isShared;
+  }
+
+  get isBroadcastOnly(): boolean {
+    return this.control.isOverheard;
+  }
+
+  get isPaused(): boolean {
+    return this.control.isHeld;
+  }
+
+  /** See `Talk.say`. */
+  say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
+    return this.control.say(topic, message, peer);
+  }
+
+  carries(topic: string): boolean {
+    // For a reserved topic, the filters apply to each value instead; see `onlyPermitted`.
+    return (isReserved(topic) || this.ganglion?.capable(topic)) ?? true;
+  }
+}

@@ -1,0 +1,82 @@
+/** The state of one topic in a plexus: a synapse that also knows which ganglia carry the topic. */
+
+import type { Impulse } from "../impulse.ts";
+import type { Neuron } from "../neuron.ts";
+import type { Counts } from "../stats.ts";
+import { Synapse, type SynapseOwner } from "../synapse.ts";
+import type { ArrivalSample } from "./loops/arrival-sample.ts";
+import { LoopBreaker } from "./loops/loop-breaker.ts";
+import type { Segment } from "./loops/segment.ts";
+import { Routes } from "./routes.ts";
+
+const noRoutes = new Routes([]);
+
+export class PlexusSynapse extends Synapse {
+  /** Where its messages may go; see `AttachedGanglia.routesOf`. */
+  routes: Routes = noRoutes;
+  /** True while messages can only go to reactants of this plexus. */
+  isLocal = false;
+  /**
+   * The neuron that gives the keys of the messages transmitted here; undefined if they are not
+   * kept.
+   */
+  kept: Neuron | undefined;
+  /**
+   * How many sequence numbers below `sequence` belong to messages that were not transmitted here.
+   */
+  othersCount = 0;
+  #breaker: LoopBreaker<Segment> | undefined;
+  readonly #arrivals: ArrivalSample<Segment>;
+
+  constructor(
+    topic: string,
+    neuron: Neuron | undefined,
+    owner: SynapseOwner,
+    arrivals: ArrivalSample<Segment>,
+  ) {
+    super(topic, neuron, owner);
+    this.#arrivals = arrivals;
+  }
+
+  override startAt(sequence: number): void {
+    super.startAt(sequence);
+    this.othersCount = sequence;
+  }
+
+  /** How many messages were transmitted here for other processes. */
+  get sentCount(): number {
+    return this.sequence - this.othersCount;
+  }
+
+  /**
+   * Omits `received`, which the ganglia count. Here that counter only shows how busy the topic is.
+   */
+  override snapshot(): Counts {
+    return { ...super.snapshot(), received: 0 };
+  }
+
+  /**
+   * Encodes a message before any delivery, so that a value that its codec rejects reaches no
+   * receiver.
+   * @throws {CodecError}
+   */
+  encode(impulse: Impulse): void {
+    try {
+      impulse.encode();
+    } catch (cause) {
+      this.rare.encodeErrors += 1;
+      throw cause;
+    }
+  }
+
+  /** True once a message has arrived that has no id and could be forwarded. */
+  get hasBreaker(): boolean {
+    return this.#breaker !== undefined;
+  }
+
+  /** Created with the first such message. */
+  get breaker(): LoopBreaker<Segment> {
+    this.#breaker ??= new LoopBreaker(this.topic, this.#arrivals);
+    return this.#breaker;
+  }
+}

@@ -1,0 +1,165 @@
+/** One request type that this plexus handles, with its queue and its handler. */
+import type { EndpointStats, Request, ServiceEndpoint } from "../../ganglion/native-requests.ts";
+import { Impulse } from "../../impulse.ts";
+import { textOfOrigin } from "../../impulse-id.ts";
+import { captureContext } from "../../io/async-context.ts";
+import { systemClock } from "../../io/clock.ts";
+import { nextImmediate } from "../../io/immediate.ts";
+import type { Failure } from "../../protocol/requests/call-frame.ts";
+import { timeoutIn } from "../../protocol/requests/call-mark.ts";
+import { type Call, type CallLimits, CallQueue } from "../../protocol/requests/call-queue.ts";
+import type { Answerer, Question } from "../../question.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
+import type { RequestCounters } from "./counters.ts";
+import { type HandlerParts, HandlerRun } from "./handler.ts";
+import { PlainCall, ServiceCall } from "./published-calls.ts";
+import type { ServiceParts } from "./service-parts.ts";
+
+/** What an endpoint needs from its responder. */
+export interface EndpointOwner {
+  /** For how long the event loop has just been blocked; 0 if it has not. */
+  blockedMs(nowMs: number): number;
+  /** A call of a draining endpoint has ended. */
+  progressed(): void;
+}
+
+/** A non-plexo client does not send its timeout. */
+const foreignTimeoutMs = 30_000;
+/** How long the reply to a plain message waits for a subscriber, which may have just connected. */
+const subscriberMsMax = 2_000;
+const settled = Promise.resolve();
+
+export class Endpoint implements ServiceEndpoint, HandlerParts {
+  readonly host: ServiceParts["host"];
+  readonly router: ServiceParts["router"];
+  readonly question: Question;
+  readonly handler: Answerer<unknown, unknown>;
+  readonly synapse: PlexusSynapse;
+  readonly replySynapse: PlexusSynapse;
+  readonly replyTopic: string;
+  readonly queue: CallQueue<Impulse>;
+  readonly #owner: EndpointOwner;
+  readonly #counters: RequestCounters;
+  /** True from when a call may be able to start until the queue has been checked. */
+  #isDue = false;
+  #polledMs = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    question: Question,
+    handler: Answerer<unknown, unknown>,
+    limits: CallLimits,
+    { host, router, countersOf }: ServiceParts,
+    owner: EndpointOwner,
+  ) {
+    this.host = host;
+    this.router = router;
+    this.question = question;
+    this.handler = handler;
+    this.synapse = host.synapseOf(question.asked);
+    this.replySynapse = host.synapseOf(question.answered);
+    this.replyTopic = question.answered.name;
+    this.#owner = owner;
+    const counters = countersOf(question.asked.name);
+    this.#counters = counters;
+    this.queue = new CallQueue(limits, {
+      changed: () => this.#schedule(),
+      waiting: (call, change) => {
+        if (change > 0) call.context = captureContext();
+        counters.waiting += change;
+        this.synapse.queueDepth += change;
+      },
+      ended: (outcome) => void (counters.handled[outcome] += 1),
+    });
+  }
+
+  /** Handlers start only after all frames of a socket read, which may include a cancellation. */
+  #schedule(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    void settled.then(this.#startCalls);
+  }
+
+  readonly #startCalls = (): void => {
+    for (;;) {
+      const nowMs = systemClock.nowMs();
+      const call = this.queue.next(nowMs, this.#polledMs);
+      if (call === "poll") return void this.#poll();
+      if (call === undefined) break;
+      this.#counters.running += 1;
+      const run = new HandlerRun(this, call, nowMs);
+      call.context?.runInAsyncScope(() => run.start());
+    }
+    this.#isDue = false;
+    if (this.queue.isDraining) this.#owner.progressed();
+  };
+
+  async #poll(): Promise<void> {
+    // The event loop reads all sockets between two ticks.
+    await nextImmediate();
+    await nextImmediate();
+    this.#polledMs = systemClock.nowMs();
+    this.#startCalls();
+  }
+
+  finished(call: Call<Impulse>, startedMs: number, failure: Failure | undefined): void {
+    this.#counters.running -= 1;
+    this.#counters.handlerTime.add(systemClock.nowMs() - startedMs);
+    if (failure !== undefined)
+      this.#counters.lastError = `${failure.status ?? 500}:${failure.message}`;
+    this.queue.finish(call, failure === undefined ? "ok" : "error");
+  }
+
+  /** Sends a reply as an ordinary message. */
+  readonly publish = (reply: Impulse): Wait => this.host.transmit(this.replySynapse, reply);
+
+  /** Accepts an ordinary message as a request, from a program that does not use `ask`. */
+  takePlain(message: Impulse): void {
+    const publish = async (reply: Impulse): Promise<void> => {
+      await this.host.untilSubscribed(this.question.answered, 1, subscriberMsMax);
+      await this.publish(reply);
+    };
+    const dropped = (reason: "queue-full" | "closed"): void => this.synapse.dropped(reason);
+    this.queue.add(new PlainCall(message, systemClock.nowMs(), publish, dropped));
+  }
+
+  // As a NATS service.
+
+  get plexusName(): string | undefined {
+    return this.host.givenName;
+  }
+
+  take(request: Request): void {
+    const { payload, label, notes } = request;
+    const message = Impulse.ofBytes(this.question.asked, payload, undefined, label, notes);
+    const arrivedMs = systemClock.nowMs();
+    // The request may have waited in the socket for as long as the event loop was blocked.
+    const leftMs = timeoutOf(notes?.call) - this.#owner.blockedMs(arrivedMs);
+    const sender = label && textOfOrigin(label);
+    const publish = (reply: Impulse): Wait => {
+      try {
+        return this.publish(reply);
+      } catch (cause) {
+        this.replySynapse.dropped("unsendable", 1, cause);
+        return undefined;
+      }
+    };
+    this.queue.add(new ServiceCall(message, sender, { arrivedMs, leftMs }, request, publish));
+  }
+
+  stats(): EndpointStats {
+    const { handled, lastError, handlerTime } = this.#counters;
+    const requestCount = Object.values(handled).reduce((sum, count) => sum + count);
+    const errorCount = handled.error + handled.busy + handled.expired;
+    return { requestCount, errorCount, lastError, processingMs: handlerTime.sumMs };
+  }
+}
+
+function timeoutOf(mark: Uint8Array | undefined): number {
+  try {
+    return (mark && timeoutIn(mark)) ?? foreignTimeoutMs;
+  } catch {
+    // A malformed mark has no usable timeout.
+    return foreignTimeoutMs;
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * Receives the replies of programs that do not use `answer`: by a `match` function, or by a NATS
+ * inbox.
+ */
+import type { ReplyHandler, RequestFailure } from "../../ganglion/native-requests.ts";
+import { Impulse } from "../../impulse.ts";
+import { textOfOrigin } from "../../impulse-id.ts";
+import type { Leg, PendingRequest } from "./pending-request.ts";
+import { handlerError, noReplyError } from "./request-errors.ts";
+
+/** Recognises the reply among the ordinary messages of its type. */
+export class MatchLeg implements Leg {
+  readonly responder = undefined;
+  readonly isSent = true;
+  /** True if the request was sent to all, so that a responder replies with an ordinary message too. */
+  readonly isOpen: boolean;
+  readonly #request: PendingRequest;
+  readonly #all: Set<MatchLeg>;
+
+  /** @param all The legs that are offered each message. This one is among them until it ends. */
+  constructor(request: PendingRequest, all: Set<MatchLeg>, isOpen: boolean) {
+    this.isOpen = isOpen;
+    this.#request = request;
+    this.#all = all.add(this);
+    request.add(this);
+  }
+
+  /** One message may be the reply to several requests. */
+  offer(value: unknown, { label }: Impulse): void {
+    const request = this.#request;
+    if (!matches(request, value)) return;
+    request.part(label && textOfOrigin(label), value);
+    if (request.collector.isForAll) return;
+    this.cancel();
+    request.complete(this);
+  }
+
+  cancel(): void {
+    this.#all.delete(this);
+  }
+}
+
+/** Takes the replies of NATS services, and of other clients, on one or more servers. */
+export class InboxLeg implements Leg, ReplyHandler {
+  readonly responder = undefined;
+  readonly isSent = true;
+  readonly #request: PendingRequest;
+  readonly #unanswered: (isHandedBack: boolean) => void;
+  readonly #ends: (() => void)[] = [];
+  #noResponderCount = 0;
+
+  /** @param unanswered Called, after the leg was removed, if no handler has started. */
+  constructor(request: PendingRequest, unanswered: (isHandedBack: boolean) => void) {
+    this.#request = request;
+    this.#unanswered = unanswered;
+    request.add(this);
+  }
+
+  /** Replies are expected from one more server, until `end` is called. */
+  expectUntil(end: () => void): void {
+    this.#ends.push(end);
+  }
+
+  cancel(): void {
+    for (const end of this.#ends.splice(0)) end();
+  }
+
+  replied(payload: Uint8Array): void {
+    const request = this.#request;
+    const { answered } = request.question;
+    const reply = Impulse.ofBytes(answered, payload);
+    if (request.options.match !== undefined) {
+      try {
+        if (!matches(request, reply.valueBy(answered))) return;
+      } catch {
+        // A reply that cannot be read does not match.
+        return;
+      }
+    }
+    if (request.reply(this, reply)) this.#complete();
+  }
+
+  failed({ refusal, ...failure }: RequestFailure): void {
+    const request = this.#request;
+    const { question } = request;
+    if (refusal === "handed-back" && request.options.match === undefined) {
+      this.#giveBack(true);
+      return;
+    }
+    const error =
+      refusal === undefined
+        ? handlerError(question, { name: "ServiceError", ...failure }, undefined)
+        : noReplyError(question.asked.name, refusal);
+    request.error(undefined, error);
+    this.#complete();
+  }
+
+  foundNobody(): void {
+    // With `match`, the reply may still come as an ordinary message.
+    const { match, subject } = this.#request.options;
+    if (match !== undefined && subject === undefined) return;
+    if (++this.#noResponderCount >= this.#ends.length) this.#giveBack(false);
+  }
+
+  #giveBack(isHandedBack: boolean): void {
+    // Another server may have passed the request to a handler.
+    if (isHandedBack && this.#ends.length - this.#noResponderCount > 1) {
+      this.#noResponderCount += 1;
+      return;
+    }
+    this.cancel();
+    this.#request.remove(this);
+    this.#unanswered(isHandedBack);
+  }
+
+  #complete(): void {
+    const { collector, options } = this.#request;
+    if (collector.isForAll && options.match !== undefined) return;
+    this.cancel();
+    this.#request.complete(this);
+  }
+}
+
+/** A `match` function that throws ends its request. */
+function matches(request: PendingRequest, value: unknown): boolean {
+  try {
+    return request.options.match?.(value, request.value) === true;
+  } catch (cause) {
+    request.abort(cause, "cancelled");
+    return false;
+  }
+}

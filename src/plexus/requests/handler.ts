@@ -1,0 +1,262 @@
+/** Runs the function given to `answer` for one call, and sends its replies or its error. */
+import { AnswerError, CodecError } from "../../errors.ts";
+import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
+import { systemClock } from "../../io/clock.ts";
+import { nextImmediate } from "../../io/immediate.ts";
+import type { Failure } from "../../protocol/requests/call-frame.ts";
+import type { AbortReason, Call } from "../../protocol/requests/call-queue.ts";
+import { SessionCall } from "../../protocol/requests/session-call.ts";
+import type { Answerer, Question, QuestionCall } from "../../question.ts";
+import { because, reasonOf } from "../../text/failure-reason.ts";
+import type { TraceContext } from "../../trace-context.ts";
+import { isThenable } from "../../waiting/thenable.ts";
+import { replyMetadata } from "../calls/call-router.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { PublishedCall } from "./published-calls.ts";
+import type { ReturnChannel } from "./return-channel.ts";
+import type { ServiceParts } from "./service-parts.ts";
+
+/** What the calls of one handler share. */
+export interface HandlerParts extends Pick<ServiceParts, "host" | "router"> {
+  readonly question: Question;
+  readonly handler: Answerer<unknown, unknown>;
+  readonly synapse: PlexusSynapse;
+  readonly replySynapse: PlexusSynapse;
+  /** The handler of a call has ended. @param failure Undefined if it has succeeded. */
+  finished(call: Call<Impulse>, startedMs: number, failure: Failure | undefined): void;
+}
+
+const abortTexts: Readonly<Record<AbortReason, string>> = {
+  cancelled: "the requester no longer waits for the reply",
+  expired: "the request has timed out",
+  closing: "the plexus is closing",
+};
+const unreadableStatus = 400;
+/** A reply stream yields to the event loop after this time. */
+const sliceMs = 10;
+const noMarks: ArrivalMetadata = {};
+const noData = new Uint8Array(0);
+
+/** One run of a handler. The handler sees it as its second argument. */
+export class HandlerRun {
+  readonly #parts: HandlerParts;
+  readonly #call: Call<Impulse>;
+  readonly #startedMs: number;
+  /** Created lazily, because that takes longer than the rest of a call. */
+  #controller: AbortController | undefined;
+  /** Continues a stream that waits for credit, or for its next part. */
+  #wake: (() => void) | undefined;
+
+  constructor(parts: HandlerParts, call: Call<Impulse>, nowMs: number) {
+    this.#parts = parts;
+    this.#call = call;
+    this.#startedMs = nowMs;
+  }
+
+  start(): void {
+    const { question, handler, synapse } = this.#parts;
+    const { message } = this.#call;
+    let value: unknown;
+    try {
+      value = message.valueBy(question.asked);
+    } catch (cause) {
+      synapse.unreadableOnce(question.asked, message, cause);
+      const text = because("the request cannot be read here", cause);
+      this.#fail(new AnswerError(text, { status: unreadableStatus }));
+      return;
+    }
+    try {
+      const result = handler(value, new CallView(this, this.#call));
+      if (isAsyncIterable(result)) this.#settle(this.#stream(result));
+      else if (!isThenable(result)) this.#complete(result);
+      else {
+        Promise.resolve(result).then(
+          (reply) => this.#complete(reply),
+          (cause: unknown) => this.#fail(cause),
+        );
+      }
+    } catch (cause) {
+      this.#fail(cause);
+    }
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      this.#call.onChange = () => this.#changed();
+      if (this.#call.abortReason !== undefined) this.#changed();
+    }
+    return this.#controller.signal;
+  }
+
+  #changed(): void {
+    const { abortReason } = this.#call;
+    this.#wake?.();
+    if (abortReason === undefined || this.#controller === undefined) return;
+    const controller = this.#controller;
+    const abort = (): void => controller.abort(new Error(abortTexts[abortReason]));
+    this.#call.context?.runInAsyncScope(abort);
+  }
+
+  #complete(reply: unknown): void {
+    try {
+      const sending = this.#call.abortReason === undefined ? this.#send(reply, true) : undefined;
+      if (sending === undefined) this.#finish(undefined);
+      else this.#settle(sending);
+    } catch (cause) {
+      this.#fail(cause);
+    }
+  }
+
+  #settle(work: Promise<void>): void {
+    work.then(
+      () => this.#finish(undefined),
+      (cause: unknown) => this.#fail(cause),
+    );
+  }
+
+  /** @returns A promise while a reply without a session is being sent. @throws as `transmit` does. */
+  #send(value: unknown, isLast: boolean): Promise<void> | undefined {
+    const { host, router, question, replySynapse } = this.#parts;
+    const call = this.#call;
+    const marks = call instanceof SessionCall ? replyMetadata : noMarks;
+    const impulse = host.prepare(replySynapse, question.answered, value, marks);
+    host.identify(replySynapse, impulse);
+    const error = call.reply(impulse, isLast);
+    if (error !== undefined) throw error;
+    if (call instanceof PublishedCall) return call.sending;
+    // "as": the sessions of a plexus have no other channels.
+    const { hop } = (call as SessionCall<Impulse>).channel as ReturnChannel;
+    router.publish(replySynapse, impulse, [hop]);
+    return undefined;
+  }
+
+  async #stream(parts: AsyncIterable<unknown>): Promise<void> {
+    const call = this.#call;
+    call.onChange = () => this.#changed();
+    const iterator = parts[Symbol.asyncIterator]();
+    let sliceEndsMs = systemClock.nowMs() + sliceMs;
+    while (call.abortReason === undefined) {
+      if (!call.hasCredit) {
+        await new Promise<void>((resolve) => (this.#wake = resolve));
+        continue;
+      }
+      const next = await this.#nextOf(iterator);
+      if (next === "aborted") {
+        // A generator ends only after its pending step, which may never come. Its slot is free now.
+        Promise.resolve(iterator.return?.()).catch(() => {});
+        return;
+      }
+      if (next.done === true) {
+        if (call.abortReason === undefined) call.reply(undefined, true);
+        return;
+      }
+      try {
+        const sending = call.abortReason === undefined ? this.#send(next.value, false) : undefined;
+        if (sending !== undefined) await sending;
+      } catch (cause) {
+        await Promise.resolve(iterator.return?.()).catch(() => {});
+        throw cause;
+      }
+      if (systemClock.nowMs() < sliceEndsMs) continue;
+      await nextImmediate();
+      sliceEndsMs = systemClock.nowMs() + sliceMs;
+    }
+    await iterator.return?.();
+  }
+
+  /** Not a `Promise.race` with one promise for the abort: that would keep every part in memory. */
+  #nextOf(iterator: AsyncIterator<unknown>): Promise<IteratorResult<unknown> | "aborted"> {
+    return new Promise((resolve, reject) => {
+      this.#wake = () => {
+        if (this.#call.abortReason !== undefined) resolve("aborted");
+      };
+      Promise.resolve(iterator.next()).then(resolve, reject);
+    });
+  }
+
+  #fail(cause: unknown): void {
+    if (this.#call.abortReason !== undefined) {
+      this.#finish(undefined);
+      return;
+    }
+    const failure = failureOf(this.#parts, cause);
+    this.#call.fail(failure);
+    this.#finish(failure);
+  }
+
+  #finish(failure: Failure | undefined): void {
+    this.#call.onChange = undefined;
+    this.#call.context = undefined;
+    this.#parts.finished(this.#call, this.#startedMs, failure);
+  }
+}
+
+/** The second argument of a handler. */
+class CallView implements QuestionCall {
+  readonly sender: string | undefined;
+  readonly #run: HandlerRun;
+  readonly #request: Impulse;
+
+  constructor(run: HandlerRun, { sender, message }: Call<Impulse>) {
+    this.sender = sender;
+    this.#run = run;
+    this.#request = message;
+  }
+
+  get signal(): AbortSignal {
+    return this.#run.signal;
+  }
+
+  get trace(): TraceContext | undefined {
+    return this.#request.trace;
+  }
+
+  get sentAt(): Date | undefined {
+    return this.#request.sentAt;
+  }
+}
+
+/** Reports what was thrown unless it is an `AnswerError`, and returns what the requester learns. */
+function failureOf({ question, synapse }: HandlerParts, cause: unknown): Failure {
+  const isSecret =
+    question.asked.codec.isSecret === true || question.answered.codec.isSecret === true;
+  // Unlike the two types, errors are not encrypted.
+  const exposed = isSecret
+    ? new AnswerError("the handler failed; the reason is withheld because its type is encrypted")
+    : cause;
+  const message = reasonOf(exposed);
+  const name =
+    exposed instanceof Error && typeof exposed.name === "string" ? exposed.name : "Error";
+  if (!(cause instanceof AnswerError)) {
+    synapse.reactantFailed(cause);
+    return { name, message, data: noData };
+  }
+  // A subclass may have a `status` of its own kind.
+  const status =
+    Number.isSafeInteger(cause.status) && Number(cause.status) > 0 ? cause.status : undefined;
+  const failure = { name, message, status, data: noData };
+  if (cause.data === undefined || (isSecret && question.failure?.isSecret !== true)) return failure;
+  try {
+    return { ...failure, data: encodeData(question, cause.data) };
+  } catch (error) {
+    const what = `the data of the AnswerError "${cause.message}" does not fit the failure codec, and was not sent`;
+    const reported = new CodecError(because(what, error), { cause: error });
+    // Point the stack at the handler's `throw`, which is the line to fix.
+    reported.stack = `${String(reported)}\n${/^\s+at [^]*/m.exec(cause.stack ?? "")?.[0] ?? ""}`;
+    synapse.reactantFailed(reported);
+    return failure;
+  }
+}
+
+/** @throws {CodecError} if the data does not fit. */
+function encodeData({ failure }: Question, data: unknown): Uint8Array {
+  if (failure !== undefined) return failure.encode(data);
+  const text = JSON.stringify(data) as string | undefined;
+  if (text !== undefined) return new TextEncoder().encode(text);
+  throw new CodecError("it cannot be written as JSON");
+}
+
+function isAsyncIterable(value: unknown): value is AsyncIterable<unknown> {
+  return typeof value === "object" && value !== null && Symbol.asyncIterator in value;
+}

@@ -1,0 +1,92 @@
+/** The operations on a plexus that requesters and responders share. */
+import type { Requests } from "../../ganglion/native-requests.ts";
+import { type ArrivalMetadata, Impulse } from "../../impulse.ts";
+import { timerMsMax } from "../../io/clock.ts";
+import type { Neuron } from "../../neuron.ts";
+import type { Receptor } from "../../receptor.ts";
+import type { Subscription } from "../../subscription.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { AttachedGanglion } from "../attached-ganglion.ts";
+import type { PlexusHost } from "../host.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
+
+export class RequestHost {
+  /** The id of the plexus. */
+  readonly id: string;
+  /** The `name` option, if the program gave one. */
+  readonly givenName: string | undefined;
+  readonly #host: PlexusHost;
+
+  constructor(host: PlexusHost) {
+    this.id = host.origin.text;
+    this.givenName = host.givenName;
+    this.#host = host;
+  }
+
+  /** @throws {UsageError | ClosedError} as `transmit` does. */
+  synapseOf(neuron: Neuron): PlexusSynapse {
+    return this.#host.synapseOf(neuron);
+  }
+
+  addReceptor(neuron: Neuron, receptor: Receptor): Subscription {
+    return this.#host.addReceptor(neuron, receptor);
+  }
+
+  /**
+   * Encodes a value, and adds the trace context of the calling code.
+   * @throws {CodecError}
+   */
+  prepare(synapse: PlexusSynapse, neuron: Neuron, value: unknown, marks: ArrivalMetadata): Impulse {
+    const impulse = Impulse.ofValue(neuron, value);
+    synapse.encode(impulse);
+    this.#host.stampCall(impulse, marks);
+    return impulse;
+  }
+
+  /** Gives a message its id, and keeps it if its type is kept. @throws {UsageError} as `transmit`. */
+  identify(synapse: PlexusSynapse, impulse: Impulse): void {
+    if (synapse.kept !== undefined) this.#host.keep(synapse, impulse);
+    impulse.label ??= this.#host.origin.label(synapse.sequence++);
+  }
+
+  /** Sends a message with an id to all its subscribers. @throws as `transmit` does. */
+  transmit(synapse: PlexusSynapse, impulse: Impulse): Wait {
+    return this.#host.transmit(synapse, impulse);
+  }
+
+  /**
+   * Resolves when `receivers` peers subscribe to the neuron, as far as the transports can know that,
+   * or after `timeMs`.
+   */
+  async untilSubscribed(neuron: Neuron, receivers: number, timeMs: number): Promise<void> {
+    const signal = AbortSignal.timeout(Math.min(timerMsMax, Math.ceil(Math.max(0, timeMs))));
+    const { plexus } = this.#host.outermost();
+    // NATS cannot count receivers. After any other failure, the request ends by its timeout.
+    await plexus.ready(neuron, { receivers, signal }).catch(() => {});
+  }
+
+  /** True while a transport has no peers. */
+  isAlone(): boolean {
+    return this.#ganglia.some(
+      ({ ganglion, control }) => ganglion.external && control?.peers?.size === 0,
+    );
+  }
+
+  /** The name of a transport that has lost its server; undefined if there is none. */
+  disconnected(): string | undefined {
+    return this.#ganglia.find(
+      ({ control }) => control?.peers === undefined && control?.calls?.reaches("") === false,
+    )?.ganglion.name;
+  }
+
+  /** The native request/reply support of all ganglia that accept the topic. */
+  readonly requests = (topic: string): readonly Requests[] =>
+    this.#ganglia.flatMap(({ ganglion, requests }) =>
+      requests !== undefined && ganglion.capable(topic) ? requests : [],
+    );
+
+  /** A nested plexus reaches its peers through the ganglia of the outermost one. */
+  get #ganglia(): readonly AttachedGanglion[] {
+    return this.#host.outermost().ganglia();
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * One call of `ask` or `askAll`, from its start to its end. It has a leg for each source of
+ * replies: a responder, a `match` function, or a NATS inbox.
+ */
+import { AnswerError, NoAnswerError } from "../../errors.ts";
+import type { Impulse } from "../../impulse.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { AskOptions, Question } from "../../question.ts";
+import type { RequestStats } from "../../stats.ts";
+import { onAbort } from "../../waiting/abort.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
+import type { Collector } from "./collectors.ts";
+import type { RequestCounters } from "./counters.ts";
+import { noReplyError, unreadableReplyError } from "./request-errors.ts";
+
+export interface Leg {
+  /** The id of the responder, if it is known. */
+  readonly responder: string | undefined;
+  /** False while the request has not left this plexus. */
+  readonly isSent: boolean;
+  /** The caller no longer waits. */
+  cancel(): void;
+}
+
+/** What a request needs from the requester of its type. */
+export interface RequestOwner {
+  readonly synapse: PlexusSynapse;
+  readonly replySynapse: PlexusSynapse;
+  readonly counters: RequestCounters;
+  /** The error for a request that has timed out before it had a responder. */
+  absenceError(): NoAnswerError;
+  ended(request: PendingRequest): void;
+}
+
+const timeoutMsDefault = 10_000;
+const noLegs: readonly Leg[] = [];
+
+export class PendingRequest {
+  readonly question: Question;
+  readonly value: unknown;
+  readonly options: AskOptions;
+  readonly collector: Collector;
+  readonly startedMs: number;
+  readonly endsMs: number;
+  impulse: Impulse;
+  /** Its key among the open requests of the plexus. */
+  number = -1;
+  isOver = false;
+  /** True once subscribers have been sent their copy. */
+  isPublished = false;
+  /** How often a responder has reported that the request has not arrived. */
+  unseenCount = 0;
+  /** When a responder last handed the request back without starting it. */
+  handedBackMs: number = Number.NEGATIVE_INFINITY;
+  readonly #owner: RequestOwner;
+  #legs: readonly Leg[] = noLegs;
+  #hasResult = false;
+  #outcome: keyof RequestStats["asked"] = "ok";
+  readonly #forgetSignal: (() => void) | undefined;
+
+  constructor(
+    owner: RequestOwner,
+    question: Question,
+    impulse: Impulse,
+    options: AskOptions,
+    collector: Collector,
+  ) {
+    this.#owner = owner;
+    this.question = question;
+    this.value = impulse.sentValue;
+    this.impulse = impulse;
+    this.options = options;
+    this.collector = collector;
+    this.startedMs = systemClock.nowMs();
+    this.endsMs = this.startedMs + (options.timeoutMs ?? timeoutMsDefault);
+    const { signal } = options;
+    this.#forgetSignal = signal && onAbort(signal, () => this.abort(signal.reason, "cancelled"));
+    owner.counters.open += 1;
+  }
+
+  add(leg: Leg): void {
+    if (this.isOver) leg.cancel();
+    // A literal has no spare capacity, and nearly all requests have one leg.
+    else this.#legs = this.#legs.length === 0 ? [leg] : [...this.#legs, leg];
+  }
+
+  /** Removes a leg that another one will replace. */
+  remove(leg: Leg): void {
+    this.#legs = this.#legs.filter((each) => each !== leg);
+  }
+
+  /**
+   * Decodes a reply, and passes it on.
+   * @returns False if it cannot be read. The leg has failed then.
+   */
+  reply(leg: Leg, message: Impulse, consumed?: () => void): boolean {
+    let value: unknown;
+    try {
+      value = message.valueBy(this.question.answered);
+    } catch (cause) {
+      this.#owner.replySynapse.unreadableOnce(this.question.answered, message, cause);
+      leg.cancel();
+      this.fail(leg, unreadableReplyError(this.question.asked.name, cause, leg.responder));
+      return false;
+    }
+    this.part(leg.responder, value, consumed);
+    return true;
+  }
+
+  part(sender: string | undefined, value: unknown, consumed?: () => void): void {
+    if (this.isOver) return;
+    this.#hasResult = true;
+    this.collector.part(sender, value, consumed);
+  }
+
+  /** Passes on an error, without ending a leg. */
+  error(sender: string | undefined, error: AnswerError | NoAnswerError): void {
+    if (this.isOver) return;
+    this.#hasResult = true;
+    if (this.#outcome === "ok") this.#outcome = outcomeOf(error);
+    this.collector.failed(sender, error);
+  }
+
+  fail(leg: Leg, error: AnswerError | NoAnswerError): void {
+    this.error(leg.responder, error);
+    this.complete(leg);
+  }
+
+  /** No more replies will come on this leg. */
+  complete(leg: Leg): void {
+    if (this.isOver) return;
+    if (this.#legs.length === 1 && this.#legs[0] === leg) this.#legs = noLegs;
+    else this.remove(leg);
+    if (this.#legs.length > 0 && this.collector.isForAll) return;
+    this.#end();
+    this.collector.over();
+  }
+
+  timeOut(): void {
+    const { name: topic } = this.question.asked;
+    if (this.#legs.length === 0) {
+      this.abort(this.#owner.absenceError());
+      return;
+    }
+    const named = this.#legs.filter(({ responder }) => responder !== undefined);
+    for (const { responder, isSent } of named) {
+      this.error(responder, noReplyError(topic, isSent ? "timed-out" : "unheard", responder));
+    }
+    // With `match`, the timeout is the usual end of `askAll`.
+    if (!this.#hasResult) this.error(undefined, noReplyError(topic, "timed-out"));
+    this.#end();
+    this.collector.over();
+  }
+
+  /** Ends the request as a whole. */
+  abort(cause: unknown, outcome: keyof RequestStats["asked"] = outcomeOf(cause)): void {
+    if (this.isOver) return;
+    this.#outcome = outcome;
+    this.#end();
+    this.collector.abort(cause);
+  }
+
+  #end(): void {
+    this.isOver = true;
+    this.#forgetSignal?.();
+    for (const leg of this.#legs) leg.cancel();
+    const { counters } = this.#owner;
+    counters.open -= 1;
+    counters.asked[this.#outcome] += 1;
+    counters.latency.add(systemClock.nowMs() - this.startedMs);
+    this.#owner.ended(this);
+  }
+}
+
+function outcomeOf(error: unknown): keyof RequestStats["asked"] {
+  if (error instanceof NoAnswerError) return error.reason;
+  return error instanceof AnswerError ? "error" : "unsendable";
+}

@@ -1,0 +1,105 @@
+/** Calls without a session. Their replies are ordinary messages, and have no flow control. */
+import type { Request } from "../../ganglion/native-requests.ts";
+import type { Impulse } from "../../impulse.ts";
+import type { Failure, Refusal } from "../../protocol/requests/call-frame.ts";
+import { Call } from "../../protocol/requests/call-queue.ts";
+import type { Wait } from "../../waiting/wait.ts";
+
+/** Sends a reply to all subscribers of its type. */
+export type Publish = (reply: Impulse) => Wait;
+
+export interface CallTimes {
+  readonly arrivedMs: number;
+  /** How long the requester still waits. */
+  readonly leftMs: number;
+}
+
+export abstract class PublishedCall extends Call<Impulse> {
+  readonly sender: string | undefined;
+  readonly readUntilMs: number;
+  readonly canHandBack = false;
+  readonly isBlocked = false;
+  readonly hasCredit = true;
+  /** Settles when the last reply has been accepted by all queues. */
+  sending: Wait;
+
+  constructor(message: Impulse, sender: string | undefined, { arrivedMs, leftMs }: CallTimes) {
+    super(message, arrivedMs + leftMs, arrivedMs + leftMs);
+    this.sender = sender;
+    this.readUntilMs = arrivedMs;
+  }
+}
+
+/** A message of a program that does not use `ask`. Its sender recognises the reply by its content. */
+export class PlainCall extends PublishedCall {
+  readonly #publish: Publish;
+  readonly #dropped: (reason: "queue-full" | "closed") => void;
+
+  constructor(
+    message: Impulse,
+    arrivedMs: number,
+    publish: Publish,
+    dropped: (reason: "queue-full" | "closed") => void,
+  ) {
+    super(message, undefined, { arrivedMs, leftMs: Number.POSITIVE_INFINITY });
+    this.#publish = publish;
+    this.#dropped = dropped;
+  }
+
+  reply(message: Impulse | undefined): undefined {
+    this.sending = message && this.#publish(message);
+  }
+
+  /** The sender has no way to receive an error. */
+  fail(): void {}
+
+  refuse(reason: Refusal): void {
+    if (reason !== "aborted") this.#dropped(reason === "busy" ? "queue-full" : "closed");
+  }
+}
+
+const failedStatus = 500;
+const unavailableStatus = 503;
+const noData = new Uint8Array(0);
+
+/** A request that a transport has passed to this responder, as NATS does for a service. */
+export class ServiceCall extends PublishedCall {
+  readonly #request: Request;
+  readonly #publish: Publish;
+  /** The requester takes only one reply, so it gets the last part. */
+  #last: Uint8Array | undefined;
+
+  constructor(
+    message: Impulse,
+    sender: string | undefined,
+    times: CallTimes,
+    request: Request,
+    publish: Publish,
+  ) {
+    super(message, sender, times);
+    this.#request = request;
+    this.#publish = publish;
+  }
+
+  reply(message: Impulse | undefined, isLast: boolean): undefined {
+    this.#last = message?.bytes ?? this.#last;
+    if (isLast && this.#last !== undefined) this.#request.respond(this.#last);
+    else if (isLast) this.fail({ name: "Error", message: "there is no reply", data: noData });
+    // A copy for subscribers. If it is dropped, that is counted, and the requester has its reply.
+    if (message !== undefined) this.sending = this.#publish(message)?.catch(() => {});
+  }
+
+  fail({ status = failedStatus, message, data }: Failure): void {
+    this.#request.fail({ status, message, data });
+  }
+
+  refuse(reason: Refusal): void {
+    const [refusal, message] =
+      reason === "busy"
+        ? (["busy", "too many requests wait here"] as const)
+        : reason === "aborted"
+          ? ([undefined, "the responder closed before it had finished"] as const)
+          : (["handed-back", "this responder has not started the request"] as const);
+    this.#request.fail({ status: unavailableStatus, message, data: noData, refusal });
+  }
+}

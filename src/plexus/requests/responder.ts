@@ -1,0 +1,222 @@
+/** Passes incoming requests, including those of this plexus, to the endpoints that handle them. */
+
+import type { Impulse } from "../../impulse.ts";
+import { textOfOrigin } from "../../impulse-id.ts";
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { type RequesterFrame, tickMs } from "../../protocol/requests/call-frame.ts";
+import { callRoles, isPlainRequest } from "../../protocol/requests/call-mark.ts";
+import type { CallLimits } from "../../protocol/requests/call-queue.ts";
+import type { Note } from "../../protocol/requests/legacy/note-codec.ts";
+import { ResponderSessions } from "../../protocol/requests/responder-sessions.ts";
+import type { Answerer, Question } from "../../question.ts";
+import { Receptor } from "../../receptor.ts";
+import type { Subscription } from "../../subscription.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { Hop } from "../calls/next-hop.ts";
+import { LegacyResponder } from "../legacy-requests/legacy-responder.ts";
+import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
+import { Endpoint, type EndpointOwner } from "./endpoint.ts";
+import { ReturnChannel } from "./return-channel.ts";
+import type { ServiceParts } from "./service-parts.ts";
+import { TopicBindings } from "./topic-bindings.ts";
+
+export interface EndpointOptions extends CallLimits {
+  readonly silenceMsMax: number | undefined;
+}
+
+/** The registration of a handler. */
+export interface EndpointHandle {
+  /** Resolves when its offer has been announced. */
+  readonly ready: Promise<void>;
+  end(): void;
+}
+
+/**
+ * After the event loop was blocked, the requests that waited in sockets arrive within this time.
+ */
+const catchUpMs = 100;
+/** How long `drain` waits for a NATS server to confirm that it sends no more requests. */
+const unsubscribeMsMax = 500;
+
+export class Responder implements EndpointOwner {
+  readonly #parts: ServiceParts;
+  /** The endpoints that take requests, by topic. */
+  readonly #open = new Map<string, Endpoint>();
+  /** The open endpoints, and ended ones whose handlers still run. */
+  readonly #all = new Set<Endpoint>();
+  readonly #sessions = new ResponderSessions<Impulse>((topic) => this.#open.get(topic));
+  readonly #notes: LegacyResponder;
+  readonly #services: TopicBindings;
+  #timer: ClockTimer | undefined;
+  #tickedMs = 0;
+  #lateMs = 0;
+  /** The hop of the frame that is being received. */
+  #hop: Hop | undefined;
+  #isDraining = false;
+  #onProgress: (() => void) | undefined;
+
+  constructor(parts: ServiceParts) {
+    this.#parts = parts;
+    this.#notes = new LegacyResponder(parts, (topic) => this.#open.get(topic));
+    this.#services = new TopicBindings(parts.host.requests, (requests, topic) => {
+      // "as": only open topics are offered as services.
+      return requests.take(topic, this.#open.get(topic) as Endpoint);
+    });
+  }
+
+  answer(
+    question: Question,
+    handler: Answerer<unknown, unknown>,
+    options: EndpointOptions,
+  ): EndpointHandle {
+    const { host, directory } = this.#parts;
+    const { name: topic } = question.asked;
+    const endpoint = new Endpoint(question, handler, options, this.#parts, this);
+    this.#open.set(topic, endpoint);
+    this.#all.add(endpoint);
+    if (this.#timer === undefined) this.#startTimer();
+    // Before the subscription below, so that the service is in effect once the subscription is.
+    this.#services.bind(topic);
+    const take = (_: Uint8Array, message: Impulse): void => this.#published(endpoint, message);
+    // A value of this process need not be encodable to be handled.
+    const receptor = new Receptor(undefined, take, {}, (message) =>
+      this.#published(endpoint, message),
+    );
+    const subscription = host.addReceptor(question.asked, receptor);
+    const silenceMsMax = options.silenceMsMax && Math.min(options.silenceMsMax, Number.MAX_VALUE);
+    const offer = { topic, answer: endpoint.replyTopic, hasSessions: true, silenceMsMax };
+    directory.add(offer);
+    // Announced once requests can arrive; a transport that is down does not delay the others.
+    const ready = waitAtMost(inEffectMsMax, subscription.ready).then(() => {
+      this.#notes.peersChanged();
+      if (!endpoint.queue.isDraining) directory.announce(offer);
+    });
+    this.#notes.peersChanged();
+    return { ready, end: () => this.#end(endpoint, subscription) };
+  }
+
+  #end(endpoint: Endpoint, subscription: Subscription): void {
+    subscription.unsubscribe();
+    if (!endpoint.queue.isDraining) void this.#withdraw(endpoint);
+    this.#open.delete(endpoint.synapse.topic);
+    endpoint.queue.clear();
+  }
+
+  /** @returns Resolves when the last requests of NATS clients have arrived. */
+  #withdraw({ synapse: { topic }, queue }: Endpoint): Wait {
+    this.#parts.directory.withdraw(topic);
+    this.#sessions.drain(queue);
+    return this.#services.unbind(topic);
+  }
+
+  receive(frame: RequesterFrame<Impulse>, hop: Hop): void {
+    this.#hop = hop;
+    this.#sessions.receive(frame, systemClock.nowMs(), this.#connect);
+  }
+
+  readonly #connect = (known: unknown): ReturnChannel => {
+    // "as": `receive` has set it.
+    const hop = this.#hop as Hop;
+    if (!(known instanceof ReturnChannel)) return new ReturnChannel(hop);
+    known.hop = hop;
+    return known;
+  };
+
+  receiveNote(from: string, note: Note): void {
+    this.#notes.receive(from, note);
+  }
+
+  /** An ordinary message of a request type has arrived. */
+  #published(endpoint: Endpoint, message: Impulse): void {
+    const { call, label } = message;
+    // Skip NATS requests, which arrive again at one responder, and old messages replayed by a
+    // stream.
+    if (call?.[0] === callRoles.request || message.isRequest || message.isReplayed) return;
+    const sender = label && textOfOrigin(label);
+    if (sender !== undefined && sender !== this.#parts.host.id)
+      this.#notes.published(sender, message);
+    else if (isPlainRequest(call, false)) endpoint.takePlain(message);
+  }
+
+  unblocked(): void {
+    for (const session of this.#sessions.all) session.unblocked();
+    this.progressed();
+  }
+
+  gangliaChanged(): void {
+    this.#services.gangliaChanged();
+    this.peersChanged();
+  }
+
+  peersChanged(): void {
+    this.#notes.peersChanged();
+  }
+
+  blockedMs(nowMs: number): number {
+    const sinceMs = nowMs - this.#tickedMs;
+    return Math.max(sinceMs - tickMs, sinceMs < catchUpMs ? this.#lateMs : 0, 0);
+  }
+
+  progressed(): void {
+    this.#onProgress?.();
+  }
+
+  /**
+   * Withdraws all offers, and hands back the requests that have not started.
+   * @returns A promise that resolves when the others have been answered, or at `endsMs`.
+   */
+  drain(endsMs: number): Wait {
+    if (this.#isDraining) return undefined;
+    this.#isDraining = true;
+    this.#notes.release();
+    const unsubscribed = [...this.#open.values()].flatMap((each) => this.#withdraw(each) ?? []);
+    if (unsubscribed.length === 0 && !this.#hasWork) return undefined;
+    return new Promise((resolve) => {
+      const timer = systemClock.startTimer(endsMs - systemClock.nowMs(), resolve);
+      const confirmed = Promise.all(unsubscribed).then(() => {});
+      void waitAtMost(unsubscribeMsMax, confirmed).then(() => {
+        this.#onProgress = () => {
+          if (this.#hasWork) return;
+          timer.cancel();
+          resolve();
+        };
+        this.progressed();
+      });
+    });
+  }
+
+  get #hasWork(): boolean {
+    if ([...this.#all].some(({ queue }) => queue.hasWork)) return true;
+    return this.#sessions.all.some(({ channel }) => channel.isBlocked && channel.isReachable);
+  }
+
+  /** Aborts the handlers that still run, and notifies their requesters. */
+  close(): void {
+    void this.drain(0);
+    this.#timer?.cancel();
+    for (const { queue } of this.#all) queue.close();
+    this.#notes.close();
+    this.progressed();
+  }
+
+  #startTimer(): void {
+    this.#tickedMs = systemClock.nowMs();
+    this.#timer = systemClock.startTimer(tickMs, () => this.#tick());
+    // A registered handler does not keep the process alive.
+    this.#timer.unref();
+  }
+
+  #tick(): void {
+    const nowMs = systemClock.nowMs();
+    this.#lateMs = nowMs - this.#tickedMs - tickMs;
+    this.#startTimer();
+    this.#sessions.tick();
+    this.#notes.tick(nowMs);
+    for (const endpoint of this.#all) {
+      const { queue, synapse } = endpoint;
+      queue.tick(nowMs);
+      const isOver = this.#open.get(synapse.topic) !== endpoint && queue.runningCount === 0;
+      if (isOver && queue.waitingCount === 0) this.#all.delete(endpoint);
+    }
+  }
+}

@@ -1,0 +1,305 @@
+/** Sends the requests of one type, and retries them where that is safe. */
+import { NoAnswerError, UsageError } from "../../errors.ts";
+import { withCallMark } from "../../ganglion/call-carrier.ts";
+import type { Requests } from "../../ganglion/native-requests.ts";
+import type { Impulse } from "../../impulse.ts";
+import { textOfOrigin } from "../../impulse-id.ts";
+import { systemClock } from "../../io/clock.ts";
+import { callRoles, encodeOpenMark } from "../../protocol/requests/call-mark.ts";
+import type { Question } from "../../question.ts";
+import { Receptor } from "../../receptor.ts";
+import type { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
+import type { RequestCounters } from "./counters.ts";
+import { InboxLeg, MatchLeg } from "./foreign-legs.ts";
+import type { PendingRequest, RequestOwner } from "./pending-request.ts";
+import { noReplyError } from "./request-errors.ts";
+import { type Repeat, ResponderLeg } from "./responder-leg.ts";
+import type { ResponderLink } from "./responder-link.ts";
+import { Selection, type SelectionParts } from "./selection.ts";
+import type { TopicBindings } from "./topic-bindings.ts";
+
+export interface RequesterParts extends SelectionParts {
+  readonly notes: LegacyRequester;
+  /** Subscribes to all messages of a reply topic, even in a NATS queue group. */
+  readonly wholeTopics: TopicBindings;
+  countersOf(topic: string): RequestCounters;
+  ended(request: PendingRequest): void;
+}
+
+const notedMark = Uint8Array.of(callRoles.noted);
+
+export class TypeRequester implements RequestOwner {
+  readonly synapse: PlexusSynapse;
+  readonly replySynapse: PlexusSynapse;
+  readonly counters: RequestCounters;
+  readonly #question: Question;
+  readonly #parts: RequesterParts;
+  readonly #selection: Selection;
+  readonly #matchLegs = new Set<MatchLeg>();
+  /** The subscription to all replies, which only `match` and notes need. */
+  #subscribed: Promise<void> | undefined;
+  /** True once old responders are known to subscribe to the requests. */
+  #areNotesReady = false;
+  /** How many requests wait for a responder. Later ones must not overtake them. */
+  #searchCount = 0;
+
+  constructor(question: Question, parts: RequesterParts) {
+    this.#question = question;
+    this.#parts = parts;
+    this.synapse = parts.host.synapseOf(question.asked);
+    this.replySynapse = parts.host.synapseOf(question.answered);
+    this.counters = parts.countersOf(question.asked.name);
+    this.#selection = new Selection(question, parts);
+  }
+
+  dispatch(request: PendingRequest, nowMs: number): void {
+    const { collector, options } = request;
+    const isUsual =
+      !collector.isForAll && options.match === undefined && options.subject === undefined;
+    const link = isUsual && this.#searchCount === 0 ? this.#selection.next(nowMs) : undefined;
+    if (link === undefined || (link.usesNotes && !this.#areNotesReady)) {
+      this.#dispatchLater(request, isUsual).catch((cause: unknown) => request.abort(cause));
+      return;
+    }
+    try {
+      this.#send(request, [link], nowMs);
+    } catch (cause) {
+      request.abort(cause);
+    }
+  }
+
+  absenceError(): NoAnswerError {
+    return this.#selection.absenceError();
+  }
+
+  ended(request: PendingRequest): void {
+    this.#parts.ended(request);
+  }
+
+  async #dispatchLater(request: PendingRequest, isUsual: boolean): Promise<void> {
+    const { match, subject } = request.options;
+    if (subject !== undefined) return await this.#sendToSubject(request, subject);
+    if (match !== undefined) await this.#subscribe();
+    const isBehind = isUsual && this.#searchCount > 0;
+    if (isUsual) this.#searchCount += 1;
+    let links: readonly ResponderLink[];
+    try {
+      if (isBehind) await this.#parts.change();
+      links = await this.#selection.find(request);
+    } finally {
+      if (isUsual) this.#searchCount -= 1;
+    }
+    if (links.length === 0) return await this.#sendToUnknown(request);
+    if (!this.#areNotesReady && links.some(({ usesNotes }) => usesNotes)) {
+      await this.#prepareNotes(request, links);
+    }
+    if (request.isOver) return;
+    if (match !== undefined && !request.isPublished) {
+      this.#expectMatches(request, this.#inboxes(), false);
+    }
+    this.#send(request, links, systemClock.nowMs());
+  }
+
+  /** @throws {UsageError} if a kept type has no room for the request. */
+  #send(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
+    if (links.some(({ usesNotes }) => usesNotes)) return this.#sendWithNotes(request, links, nowMs);
+    const { impulse } = request;
+    this.#parts.host.identify(this.synapse, impulse);
+    this.#start(request, links, nowMs);
+    if (!links.every(({ isOpening }) => isOpening)) return this.#publishCopy(request, links);
+    // With notes the request is an ordinary message, which subscribers would get in addition to the copy.
+    const publish = (): void => {
+      try {
+        this.#publishCopy(request, links);
+      } catch (cause) {
+        request.abort(cause);
+      }
+    };
+    for (const link of links) link.afterSending(impulse, publish);
+  }
+
+  /** Sends the copy for subscribers, once. */
+  #publishCopy(request: PendingRequest, links: readonly ResponderLink[]): void {
+    if (request.isPublished || request.isOver) return;
+    request.isPublished = true;
+    const hops = links.map(({ hop }) => hop);
+    this.#parts.router.publish(this.synapse, request.impulse, hops);
+  }
+
+  #start(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
+    for (const link of links) {
+      if (request.isOver) return;
+      const leg = new ResponderLeg(request, link.listing.id, this.#repeat);
+      if (!link.usesNotes) leg.sendIn(link.session(nowMs), nowMs);
+      else this.#parts.notes.send(request, leg, link);
+    }
+  }
+
+  /** Responders with notes get the request as an ordinary message. */
+  #sendWithNotes(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
+    const impulse = withCallMark(request.impulse, notedMark);
+    // Use a new id: responders that have seen the copy would drop the message as a duplicate.
+    if (request.isPublished) impulse.label = undefined;
+    this.#parts.host.identify(this.synapse, impulse);
+    request.impulse = withCallMark(impulse, Uint8Array.of(callRoles.request));
+    request.isPublished = true;
+    this.#start(request, links, nowMs);
+    this.#transmit(request, impulse);
+  }
+
+  #transmit(request: PendingRequest, impulse: Impulse): void {
+    // The reply may arrive before all subscribers have room for the request.
+    this.#parts.host.transmit(this.synapse, impulse)?.catch((cause) => request.abort(cause));
+  }
+
+  readonly #repeat: Repeat = (request, leg, end) => {
+    const nowMs = systemClock.nowMs();
+    if (end === "handed-back") request.handedBackMs = nowMs;
+    if (!request.collector.isForAll) {
+      request.remove(leg);
+      this.dispatch(request, nowMs);
+      return;
+    }
+    const link = this.#selection.links.find(({ listing }) => listing.id === leg.responder);
+    if (link === undefined || end === "handed-back" || link.session(nowMs).state === "refused") {
+      request.fail(leg, noReplyError(this.synapse.topic, "handed-back", leg.responder));
+      return;
+    }
+    const again = async (): Promise<void> => {
+      if (link.usesNotes) await this.#prepareNotes(request, [link]);
+      request.remove(leg);
+      if (!request.isOver) this.#send(request, [link], systemClock.nowMs());
+    };
+    again().catch((cause: unknown) => request.abort(cause));
+  };
+
+  // Programs that do not use `answer`.
+
+  /**
+   * No plexus offers to handle the request. Tries NATS services, and replies that `match`
+   * recognises.
+   */
+  async #sendToUnknown(request: PendingRequest): Promise<void> {
+    const { host } = this.#parts;
+    const { asked } = this.#question;
+    const isMatched = request.options.match !== undefined;
+    if (request.isOver) return;
+    if (isMatched) {
+      const startedMs = systemClock.nowMs();
+      await host.untilSubscribed(asked, 1, request.endsMs - startedMs);
+      // A peer that has just connected may be about to send its offer.
+      if (systemClock.nowMs() > startedMs + 20) await this.#selection.offers(request);
+      else await this.#selection.offersOfNewPeers(request);
+    }
+    const inboxes = await this.#openInboxes(this.#inboxes());
+    if (request.isOver) return;
+    if (this.#selection.links.length > 0) return this.dispatch(request, systemClock.nowMs());
+    if (!isMatched && inboxes.length === 0) return await this.#handleNoResponders(request);
+    host.identify(this.synapse, request.impulse);
+    const mark = encodeOpenMark(request.endsMs - systemClock.nowMs());
+    if (isMatched) this.#expectMatches(request, inboxes, true);
+    else this.#expectReplies(request, inboxes);
+    request.isPublished ||= isMatched;
+    this.#transmit(request, withCallMark(request.impulse, mark));
+  }
+
+  async #handleNoResponders(request: PendingRequest): Promise<void> {
+    if (!(await this.#selection.awaitsPeers(request))) request.abort(this.absenceError());
+    if (!request.isOver) this.dispatch(request, systemClock.nowMs());
+  }
+
+  async #sendToSubject(request: PendingRequest, subject: string): Promise<void> {
+    const all = this.#parts.host.requests(this.synapse.topic);
+    if (all.length === 0) {
+      const text = `the option subject needs a NATS ganglion that carries ${this.synapse.topic}`;
+      throw new UsageError(text, { details: { subject } });
+    }
+    while (!request.isOver && this.#parts.host.disconnected() !== undefined)
+      await this.#parts.change();
+    const inboxes = await this.#openInboxes(all);
+    if (request.isOver) return;
+    if (inboxes.length === 0) throw this.absenceError();
+    const leg = new InboxLeg(request, (isHandedBack) => {
+      if (isHandedBack) return this.dispatch(request, systemClock.nowMs());
+      const text = `nobody answers ${subject}: the NATS server has no subscriber to this subject`;
+      request.abort(new NoAnswerError("nobody", text, { details: { subject } }));
+    });
+    const { bytes, trace, sentAtMs } = request.impulse;
+    for (const each of inboxes)
+      leg.expectUntil(each.request(subject, bytes, { trace, sentAtMs }, leg));
+  }
+
+  #inboxes(): readonly Requests[] {
+    const all = this.#parts.host.requests(this.synapse.topic);
+    return all.filter(({ repliesToMessages }) => repliesToMessages);
+  }
+
+  async #openInboxes(all: readonly Requests[]): Promise<readonly Requests[]> {
+    const obstacles = await Promise.all(all.map((each) => each.openInbox()));
+    this.#selection.isInboxDenied = obstacles.includes("denied");
+    return all.filter((_, index) => obstacles[index] === undefined);
+  }
+
+  #expectMatches(request: PendingRequest, inboxes: readonly Requests[], isOpen: boolean): void {
+    this.#parts.host.identify(this.synapse, request.impulse);
+    this.#matchLegs.add(new MatchLeg(request, this.#matchLegs, isOpen));
+    if (inboxes.length > 0) this.#expectReplies(request, inboxes);
+  }
+
+  #expectReplies(request: PendingRequest, inboxes: readonly Requests[]): void {
+    const leg = new InboxLeg(request, (isHandedBack) => {
+      if (isHandedBack) request.handedBackMs = systemClock.nowMs();
+      void this.#handleNoResponders(request);
+    });
+    const number = request.impulse.label?.sequence ?? 0;
+    for (const each of inboxes) leg.expectUntil(each.expect(this.synapse.topic, number, leg));
+  }
+
+  async #prepareNotes(request: PendingRequest, links: readonly ResponderLink[]): Promise<void> {
+    await this.#subscribe();
+    if (this.#areNotesReady) return;
+    // An offer may arrive before the responder's subscription. If that never comes, the responder
+    // reports it, and half of the time is left for that.
+    const count = new Set(links.map(({ hop }) => hop)).size;
+    const timeMs = (request.endsMs - systemClock.nowMs()) / 2;
+    await this.#parts.host.untilSubscribed(this.#question.asked, count, timeMs);
+    this.#areNotesReady = true;
+  }
+
+  /** Subscribes to all replies. Resolves when that is in effect. */
+  #subscribe(): Promise<void> {
+    if (this.#subscribed !== undefined) return this.#subscribed;
+    const { answered } = this.#question;
+    this.#parts.wholeTopics.bind(answered.name);
+    const receptor = new Receptor(undefined, (_, impulse) => this.#published(impulse), {});
+    this.#subscribed = waitAtMost(
+      inEffectMsMax,
+      this.#parts.host.addReceptor(answered, receptor).ready,
+    );
+    return this.#subscribed;
+  }
+
+  /** A message of the reply type has arrived. */
+  #published(impulse: Impulse): void {
+    // A session reply belongs to its call, and a message replayed by a stream belongs to no
+    // request.
+    if (impulse.call !== undefined || impulse.isReplayed) return;
+    const sender = impulse.label && textOfOrigin(impulse.label);
+    // The replies of a known responder are identified by its notes.
+    const isOfResponder = this.#selection.links.some(({ listing }) => listing.id === sender);
+    if (sender !== undefined) this.#parts.notes.published(sender, impulse);
+    const legs = [...this.#matchLegs].filter(({ isOpen }) => isOpen || !isOfResponder);
+    if (legs.length === 0) return;
+    const { answered } = this.#question;
+    let value: unknown;
+    try {
+      value = impulse.valueBy(answered);
+    } catch (cause) {
+      this.replySynapse.unreadableOnce(answered, impulse, cause);
+      return;
+    }
+    for (const leg of legs) leg.offer(value, impulse);
+  }
+}

@@ -1,0 +1,30 @@
+/** Channels and routes: how the kept-value protocol sees a ganglion and its peers. */
+
+export interface Channel {
+  /** The name by which peers on this channel know this plexus. */
+  readonly name: string;
+  /**
+   * The plexuses whose messages can arrive on the channel; undefined if the transport cannot list
+   * them.
+   */
+  readonly peers: ReadonlySet<string> | undefined;
+  /** The peers of all connections, including send-only ones; undefined if the same as `peers`. */
+  readonly neighbours?: ReadonlySet<string> | undefined;
+  /** True while the channel is opening, so `peers` may be incomplete. */
+  readonly isOpening: boolean;
+  /** True if a broadcast costs no more than a unicast. */
+  readonly isShared: boolean;
+  /** True if unicasts reach all peers, although only the addressee processes them. */
+  readonly isBroadcastOnly: boolean;
+  /** True while reading from the channel is paused, because a reactant is slow. */
+  readonly isPaused: boolean;
+  /** Whether the channel may carry messages of the topic. */
+  carries(topic: string): boolean;
+}
+
+/** Where a message came from, or where it goes. */
+export interface Route {
+  readonly channel: Channel;
+  /** One peer on the channel; undefined for all peers. */
+  readonly peer: string | undefined;
+}

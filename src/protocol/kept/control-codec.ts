@@ -1,0 +1,212 @@
+/**
+ * Encodes and decodes the control messages for kept values. The wire format:
+ *
+ * ```
+ * kind     1 byte, see `kinds`
+ * hops     1 byte
+ * from     8 bytes
+ * topic    varint: length; the topic in UTF-8
+ * to       varint: count; 8 bytes each (only in addressed messages)
+ * number   varint (only in flooded messages)
+ * ...      the fields of this kind
+ * ```
+ *
+ * Readers skip unknown kinds, and any bytes after the fields that they know.
+ */
+import { PeerError } from "../../errors.ts";
+import { ByteReader } from "../byte-reader.ts";
+import { ByteWriter } from "../byte-writer.ts";
+import type { KeptMessage, KeptValue, PlexusId, Snapshot } from "./control-messages.ts";
+
+// Kind 0 is reserved: on a connection it begins an introduction (see `src/ganglion/wire/`).
+const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6 } as const;
+
+const followFlags = { isNew: 1 } as const;
+const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4 } as const;
+const followAckFlags = { isSure: 1 } as const;
+const snapshotFlags = { isLast: 1, alive: 2 } as const;
+
+/** More names than a plexus can have. Further names are not sent. */
+const namesMax = 10_000;
+
+export function encodeKeptMessage(message: KeptMessage): Uint8Array {
+  const writer = new ByteWriter();
+  writer.byte(kinds[message.kind]);
+  writer.byte(message.hops);
+  writer.bytes(bytesOfId(message.from));
+  writer.text(message.topic);
+  if ("number" in message) writer.varint(message.number);
+  else {
+    writer.varint(message.to.length);
+    for (const id of message.to) writer.bytes(bytesOfId(id));
+  }
+  switch (message.kind) {
+    case "follow":
+      writer.byte(message.isNew ? followFlags.isNew : 0);
+      writer.varint(message.leaseMs);
+      break;
+    case "beat":
+      writer.byte(
+        (message.withdrawn === undefined ? 0 : beatFlags.withdrawn) |
+          (message.seeks ? beatFlags.seeks : 0) |
+          (message.isForAll ? beatFlags.isForAll : 0),
+      );
+      writer.varint(message.latest + 1);
+      writer.varint(message.intervalMs);
+      if (message.withdrawn !== undefined) writer.varint(message.withdrawn);
+      break;
+    case "here":
+      writer.byte(message.isSure ? followAckFlags.isSure : 0);
+      writer.varint(message.latest + 1);
+      writeNames(writer, message.names);
+      writeNames(writer, message.others);
+      for (const number of message.answers) writer.varint(number);
+      break;
+    case "ask":
+      writer.varint(message.since + 1);
+      break;
+    case "told":
+      writeSnapshot(writer, message);
+      break;
+    case "letter":
+      writer.block(message.content);
+      break;
+    default:
+      message satisfies never;
+  }
+  return writer.finish();
+}
+
+/**
+ * Returns undefined for an unknown kind. Payloads are views into `bytes`.
+ * @throws {PeerError} if the message is malformed.
+ */
+export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
+  const reader = new ByteReader(bytes);
+  const kind = reader.byte();
+  const head = { hops: reader.byte(), from: idOf(reader.bytes(8)), topic: reader.text() };
+  switch (kind) {
+    case kinds.follow: {
+      const number = reader.varint();
+      const flags = reader.byte();
+      const isNew = (flags & followFlags.isNew) !== 0;
+      return { kind: "follow", ...head, number, isNew, leaseMs: reader.varint() };
+    }
+    case kinds.beat: {
+      const number = reader.varint();
+      const flags = reader.byte();
+      const latest = reader.varint() - 1;
+      const intervalMs = reader.varint();
+      const withdrawn = (flags & beatFlags.withdrawn) === 0 ? undefined : reader.varint();
+      const seeks = (flags & beatFlags.seeks) !== 0;
+      const isForAll = (flags & beatFlags.isForAll) !== 0;
+      return { kind: "beat", ...head, number, latest, intervalMs, withdrawn, seeks, isForAll };
+    }
+    case kinds.here: {
+      const to = readIds(reader);
+      const flags = reader.byte();
+      const isSure = (flags & followAckFlags.isSure) !== 0;
+      const latest = reader.varint() - 1;
+      const names = readNames(reader);
+      const others = readNames(reader);
+      const answers = to.map(() => reader.varint());
+      return { kind: "here", ...head, to, isSure, latest, names, others, answers };
+    }
+    case kinds.ask:
+      return { kind: "ask", ...head, to: readIds(reader), since: reader.varint() - 1 };
+    case kinds.told:
+      return { kind: "told", ...head, to: readIds(reader), ...readSnapshot(reader) };
+    case kinds.letter:
+      return { kind: "letter", ...head, to: readIds(reader), content: reader.block() };
+    default:
+      return undefined;
+  }
+}
+
+function writeSnapshot(
+  writer: ByteWriter,
+  { values, after, upTo, latest, isLast, alive }: Snapshot,
+): void {
+  writer.byte((isLast ? snapshotFlags.isLast : 0) | (alive ? snapshotFlags.alive : 0));
+  writer.varint(after + 1);
+  writer.varint(upTo + 1);
+  writer.varint(latest + 1);
+  writer.varint(values.length);
+  for (const { sequence, payload, fields } of values) {
+    writer.varint(sequence);
+    writer.block(fields);
+    writer.block(payload);
+  }
+  if (alive === undefined) return;
+  writer.varint(alive.length);
+  let before = 0;
+  for (const sequence of alive) {
+    writer.varint(sequence - before);
+    before = sequence;
+  }
+}
+
+function readSnapshot(
+  reader: ByteReader,
+): Omit<Snapshot, "kind" | "from" | "topic" | "hops" | "to"> {
+  const flags = reader.byte();
+  const after = reader.varint() - 1;
+  const upTo = reader.varint() - 1;
+  const latest = reader.varint() - 1;
+  const values: KeptValue[] = [];
+  for (let left = reader.varint(); left > 0; left--) {
+    const sequence = reader.varint();
+    const fields = reader.block();
+    values.push({ sequence, fields, payload: reader.block() });
+  }
+  const alive = (flags & snapshotFlags.alive) === 0 ? undefined : readAscending(reader);
+  return { values, after, upTo, latest, isLast: (flags & snapshotFlags.isLast) !== 0, alive };
+}
+
+function readAscending(reader: ByteReader): number[] {
+  const numbers: number[] = [];
+  let before = 0;
+  for (let left = reader.varint(); left > 0; left--) {
+    before += reader.varint();
+    if (before > Number.MAX_SAFE_INTEGER)
+      throw new PeerError("a message with a number above 2^53-1");
+    numbers.push(before);
+  }
+  return numbers;
+}
+
+function writeNames(writer: ByteWriter, names: readonly string[]): void {
+  const sent = names.slice(0, namesMax);
+  writer.varint(sent.length);
+  for (const name of sent) writer.text(name);
+}
+
+function readNames(reader: ByteReader): string[] {
+  const names: string[] = [];
+  for (let left = reader.varint(); left > 0; left--) names.push(reader.text());
+  return names;
+}
+
+function readIds(reader: ByteReader): PlexusId[] {
+  const ids: PlexusId[] = [];
+  for (let left = reader.varint(); left > 0; left--) ids.push(idOf(reader.bytes(8)));
+  return ids;
+}
+
+export function bytesOfId(id: PlexusId): Uint8Array {
+  const [high, low] = [Number.parseInt(id.slice(0, 8), 16), Number.parseInt(id.slice(8), 16)];
+  const bytes = new Uint8Array(8);
+  for (let index = 0; index < 4; index++) {
+    bytes[index] = high >>> (24 - 8 * index);
+    bytes[index + 4] = low >>> (24 - 8 * index);
+  }
+  return bytes;
+}
+
+/** @throws {PeerError} if the id is 0, which means "no id". */
+export function idOf({ buffer, byteOffset }: Uint8Array): PlexusId {
+  const view = new DataView(buffer, byteOffset, 8);
+  const [high, low] = [view.getUint32(0), view.getUint32(4)];
+  if (high === 0 && low === 0) throw new PeerError("a message from or to the id 0");
+  return high.toString(16).padStart(8, "0") + low.toString(16).padStart(8, "0");
+}

@@ -1,0 +1,121 @@
+/**
+ * The control messages for kept values. Each concerns one topic, and travels only where messages of
+ * that topic may travel.
+ */
+
+/** A plexus: the 64 random bits of its origin in 16 hexadecimal digits, as in its messages' ids. */
+export type PlexusId = string;
+
+export type KeptMessage = Follow | Heartbeat | FollowAck | Resync | Snapshot | Unicast;
+
+interface Head {
+  readonly topic: string;
+  /** The plexus that originated the message. */
+  readonly from: PlexusId;
+  /** How many plexuses have forwarded the message. */
+  readonly hops: number;
+}
+
+/** A message for all plexuses. Each forwards it once, and detects duplicates by `number`. */
+interface Flooded extends Head {
+  /** Increases with each flooded message from the same plexus. */
+  readonly number: number;
+}
+
+/** Starts, renews or ends a subscription to the topic's kept values. */
+export interface Follow extends Flooded {
+  readonly kind: "follow";
+  /** How long the subscription lasts; 0 to unsubscribe. */
+  readonly leaseMs: number;
+  /** True during the initial sync: the subscriber wants a snapshot and a `FollowAck`. */
+  readonly isNew: boolean;
+}
+
+/** A heartbeat, with the number of the sender's last change. It goes only to subscribers. */
+export interface Heartbeat extends Flooded {
+  readonly kind: "beat";
+  /** The number of the sender's last message or withdrawal; -1 if there was none. */
+  readonly latest: number;
+  /** The time until the next heartbeat; 0 in a close notice. */
+  readonly intervalMs: number;
+  /** The number of the message just withdrawn. The withdrawal itself has the number `latest`. */
+  readonly withdrawn: number | undefined;
+  /**
+   * True if the sender may not know all subscribers. Subscribers, or plexuses that know them, reply
+   * with `follow`.
+   */
+  readonly seeks: boolean;
+  /**
+   * True for the close notice of a new sender, which is forwarded to all, not only to known
+   * subscribers.
+   */
+  readonly isForAll: boolean;
+}
+
+/**
+ * A message for specific plexuses. With one addressee, it follows the reverse of the route by which
+ * that plexus's messages arrived. Several addressees must share a channel, and the message is not
+ * forwarded.
+ */
+interface Addressed extends Head {
+  readonly to: readonly PlexusId[];
+}
+
+/** The reply to new subscribers. */
+export interface FollowAck extends Addressed {
+  readonly kind: "here";
+  /** The names by which its neighbours know this plexus. */
+  readonly names: readonly string[];
+  /** The plexuses to which this one has forwarded the `Follow`. */
+  readonly others: readonly string[];
+  /** False if `others` may be incomplete. */
+  readonly isSure: boolean;
+  /** The number of the plexus's last change, where its snapshot ends; -1 if it keeps no values. */
+  readonly latest: number;
+  /** For each entry of `to`, the number of the `Follow` that is acknowledged. */
+  readonly answers: readonly number[];
+}
+
+/** Requests all changes after the message `since`. */
+export interface Resync extends Addressed {
+  readonly kind: "ask";
+  /** -1 for everything. */
+  readonly since: number;
+}
+
+/** One part of a snapshot: the values still kept from a range of sequence numbers. */
+export interface Snapshot extends Addressed {
+  readonly kind: "told";
+  readonly values: readonly KeptValue[];
+  /** The start of the range, exclusive. */
+  readonly after: number;
+  /** The end of the range, inclusive. */
+  readonly upTo: number;
+  /** The number of the sender's last change when it sent this part. */
+  readonly latest: number;
+  /** True if this is the last part. */
+  readonly isLast: boolean;
+  /**
+   * The numbers of all messages that are still kept, ascending, so that the subscriber can remove
+   * the rest. Undefined if nothing was withdrawn after `after`.
+   */
+  readonly alive: readonly number[] | undefined;
+}
+
+/** Opaque content about the topic for one plexus, which a higher layer interprets. */
+export interface Unicast extends Addressed {
+  readonly kind: "letter";
+  readonly content: Uint8Array;
+}
+
+/** The last message of a key. */
+export interface KeptValue {
+  /** The sequence number in the message's id. */
+  readonly sequence: number;
+  readonly payload: Uint8Array;
+  /** The message's metadata, encoded by `encodeFields`; usually empty. */
+  readonly fields: Uint8Array;
+}
+
+/** A message that has been forwarded this many times is dropped. */
+export const keptHopsMax = 16;

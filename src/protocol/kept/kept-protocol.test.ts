@@ -1,0 +1,219 @@
+import { expect, test } from "vitest";
+import { KeptProtocol } from "./kept-protocol.ts";
+import { SubscriberView } from "./subscriber-view.ts";
+import { CacheBudget, TopicCache } from "./topic-cache.ts";
+
+const topic = "dev.home.Door.json";
+const channelTo = (...peers) => ({
+  name: "me",
+  peers: new Set(peers),
+  isOpening: false,
+  isShared: false,
+  isBroadcastOnly: false,
+  isPaused: false,
+  carries: () => true,
+});
+
+test("a follower says again that it follows when the way to a sender is lost", () => {
+  const channel = channelTo("bridge", "other bridge");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  protocol.peersChanged(0);
+  protocol.subscribe(topic, new SubscriberView(10, () => {}), 0);
+  const beat = { kind: "beat", topic, from: "sender", hops: 1, number: 0, latest: -1 };
+  protocol.receive(
+    { message: { ...beat, intervalMs: 1_000 }, route: { channel, peer: "bridge" } },
+    1,
+  );
+  protocol.drain();
+  channel.peers.delete("bridge");
+  protocol.peersChanged(2);
+  expect(protocol.drain().map(({ message }) => message?.kind)).toContain("follow");
+  channel.peers.delete("other bridge");
+  protocol.peersChanged(3);
+  expect(protocol.drain().map(({ message }) => message?.kind)).not.toContain("follow");
+});
+
+test("who asks without end is answered now and then, and told only one thing at a time", () => {
+  const channel = channelTo("follower");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  const cache = new TopicCache(topic, new CacheBudget({ keysMax: 10, bytesMax: 1_000_000 }));
+  const payload = new Uint8Array(30_000);
+  for (const sequence of [0, 1, 2]) {
+    cache.keep(`${sequence}`, { sequence, payload, fields: new Uint8Array(0) });
+  }
+  protocol.serve(topic, cache, 0);
+  const ask = { kind: "ask", topic, from: "follower", hops: 0, to: ["me"], since: -1 };
+  const askAt = (nowMs) => {
+    protocol.receive({ message: ask, route: { channel, peer: "follower" } }, nowMs);
+    return protocol.drain().filter(({ kind }) => kind === "tell");
+  };
+  const [first] = askAt(0);
+  expect(first.messages.next().value.upTo).toBe(0);
+  for (let nowMs = 1; nowMs < 100; nowMs++) expect(askAt(nowMs)).toEqual([]);
+  expect(first.messages.next().value.upTo).toBe(1);
+  const [second] = askAt(1_000);
+  expect(first.messages.next().done).toBe(true);
+  expect([...second.messages].map(({ upTo }) => upTo)).toEqual([0, 1, 2]);
+});
+
+test("an answer to an earlier question does not make a new follower ready", () => {
+  const channel = channelTo("sender");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  protocol.peersChanged(0);
+  const follow = (nowMs) => {
+    protocol.subscribe(topic, new SubscriberView(10, () => {}), nowMs);
+    return protocol.drain().findLast(({ message }) => message?.kind === "follow").message.number;
+  };
+  const here = { kind: "here", topic, from: "sender", hops: 0, to: ["me"], latest: -1 };
+  const isReadyAfter = (answers, nowMs) => {
+    const message = {
+      ...here,
+      answers: [answers],
+      names: ["sender"],
+      others: [],
+      isSure: true,
+    };
+    protocol.receive({ message, route: { channel, peer: "sender" } }, nowMs);
+    return protocol.drain().some(({ kind }) => kind === "ready");
+  };
+  const first = follow(0);
+  protocol.unsubscribe(topic, 1);
+  const second = follow(2);
+  // The sender stood still until now, and may have kept more before it heard the second question.
+  expect(isReadyAfter(first, 3)).toBe(false);
+  expect(isReadyAfter(second, 4)).toBe(true);
+});
+
+test("where all hear everything, many who follow at the same time get one answer", () => {
+  const channel = { ...channelTo(), isShared: true, isBroadcastOnly: true };
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  const cache = new TopicCache(topic, new CacheBudget({ keysMax: 10, bytesMax: 1_000 }));
+  cache.keep("front", { sequence: 0, payload: new Uint8Array(1), fields: new Uint8Array(0) });
+  protocol.serve(topic, cache, 0);
+  protocol.drain();
+  const follow = { kind: "follow", topic, hops: 0, number: 0, leaseMs: 30_000, isNew: true };
+  for (let index = 0; index < 10; index++) {
+    const from = `follower ${index}`;
+    protocol.receive({ message: { ...follow, from }, route: { channel, peer: from } }, 1);
+  }
+  const others = Array.from({ length: 9 }, (_, index) => `follower ${index + 1}`);
+  const answers = () =>
+    protocol.drain().map(({ kind, route, message, messages }) => {
+      const { to } = message ?? messages.next().value;
+      return [kind === "tell" ? "told" : message.kind, route.peer, to];
+    });
+  expect(answers()).toEqual([
+    ["here", "follower 0", ["follower 0"]],
+    ["told", "follower 0", ["follower 0"]],
+  ]);
+  protocol.wake(100);
+  expect(answers()).toEqual([
+    ["here", undefined, others],
+    ["told", undefined, others],
+  ]);
+});
+
+test("who comes back to many followers is greeted, and greets them, once", () => {
+  const channel = { ...channelTo(), isShared: true, isBroadcastOnly: true };
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  protocol.peersChanged(0);
+  protocol.subscribe(topic, new SubscriberView(10, () => {}), 0);
+  protocol.drain();
+  for (let index = 0; index < 10; index++) {
+    channel.peers.add(`peer ${index}`);
+    protocol.peersChanged(5_000);
+    protocol.wake(5_000);
+  }
+  protocol.wake(5_100);
+  const said = protocol.drain().filter(({ message }) => message?.kind === "follow");
+  expect(said.length).toBeGreaterThan(0);
+  expect(said.length).toBeLessThan(4);
+  expect(said.every(({ route }) => route.peer === undefined)).toBe(true);
+});
+
+test("a question that waited for a line to open goes on there as a question", () => {
+  const near = { ...channelTo("follower"), name: "near" };
+  const opening = {
+    ...channelTo(),
+    name: "far",
+    peers: undefined,
+    isShared: true,
+    isOpening: true,
+  };
+  const protocol = new KeptProtocol({ id: "me", channels: () => [near, opening] });
+  protocol.peersChanged(0);
+  const follow = { kind: "follow", topic, from: "follower", hops: 0, number: 0, leaseMs: 30_000 };
+  protocol.receive(
+    { message: { ...follow, isNew: true }, route: { channel: near, peer: "follower" } },
+    1,
+  );
+  protocol.drain();
+  opening.isOpening = false;
+  protocol.peersChanged(2);
+  protocol.wake(2);
+  const said = protocol
+    .drain()
+    .map(({ route, message }) => [route.channel.name, message.kind, message.isNew]);
+  expect(said).toContainEqual(["far", "follow", true]);
+  expect(said).toContainEqual(["near", "here", undefined]);
+});
+
+test("a follower that loses a peer before it has its answers asks again", () => {
+  const channel = channelTo("peer");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  protocol.peersChanged(0);
+  const beat = { kind: "beat", topic, from: "sender", hops: 1, number: 0, latest: 0 };
+  const route = { channel, peer: "peer" };
+  protocol.receive({ message: { ...beat, intervalMs: 1_000, seeks: false }, route }, 0);
+  protocol.subscribe(topic, new SubscriberView(10, () => {}), 1);
+  protocol.drain();
+  channel.peers.delete("peer");
+  protocol.peersChanged(2);
+  const said = protocol.drain().filter(({ message }) => message?.kind === "follow");
+  expect(said.map(({ message }) => message.isNew)).toEqual([true]);
+});
+
+test("nothing more is sent to a follower that has left", () => {
+  const channel = channelTo("follower");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  const cache = new TopicCache(topic, new CacheBudget({ keysMax: 10, bytesMax: 1_000_000 }));
+  for (const sequence of [0, 1, 2]) {
+    const value = { sequence, payload: new Uint8Array(30_000), fields: new Uint8Array(0) };
+    cache.keep(`${sequence}`, value);
+  }
+  protocol.serve(topic, cache, 0);
+  const follow = { kind: "follow", topic, from: "follower", hops: 0, isNew: true };
+  const say = (number, leaseMs) => {
+    protocol.receive(
+      { message: { ...follow, number, leaseMs }, route: { channel, peer: "follower" } },
+      1,
+    );
+    return protocol.drain().find(({ kind }) => kind === "tell");
+  };
+  const { messages } = say(0, 30_000);
+  expect(messages.next().value.upTo).toBe(0);
+  say(1, 0);
+  expect(messages.next().done).toBe(true);
+});
+
+test("what is for one of several that are answered together goes to that one only", () => {
+  const channel = { ...channelTo(), isShared: true, isBroadcastOnly: true };
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  const cache = new TopicCache(topic, new CacheBudget({ keysMax: 10, bytesMax: 1_000 }));
+  cache.keep("front", { sequence: 0, payload: new Uint8Array(1), fields: new Uint8Array(0) });
+  protocol.serve(topic, cache, 0);
+  const follow = { kind: "follow", topic, hops: 0, leaseMs: 30_000 };
+  const say = (from, number, isNew, nowMs) => {
+    const message = { ...follow, from, number, isNew };
+    protocol.receive({ message, route: { channel, peer: from } }, nowMs);
+  };
+  say("a", 0, true, 1);
+  protocol.drain();
+  // It asks again, and has been sent everything already.
+  say("a", 1, true, 2);
+  say("b", 0, true, 2);
+  protocol.wake(200);
+  const tell = protocol.drain().find(({ kind }) => kind === "tell");
+  expect(tell.route.peer).toBe("b");
+  expect(tell.messages.next().value.to).toEqual(["b"]);
+});

@@ -1,0 +1,73 @@
+import { expect, test } from "vitest";
+import { SubscriberView } from "./subscriber-view.ts";
+
+const arrival = (sender, sequence, more = {}) => ({
+  key: "a",
+  value: `${sender}${sequence}`,
+  sender,
+  sequence,
+  isStale: false,
+  ...more,
+});
+
+const viewOf = (valuesMax = 10) => new SubscriberView(valuesMax, () => {});
+const valuesOf = (view, key = "a") => view.all(key).map(({ value }) => value);
+
+test("an older value never replaces a newer one of its sender", () => {
+  const view = viewOf();
+  expect(view.put(arrival("x", 2))).toBe("taken");
+  expect(view.put(arrival("x", 1))).toBe("old");
+  expect(view.put(arrival("x", 2))).toBe("old");
+  expect(valuesOf(view)).toEqual(["x2"]);
+});
+
+test("the value of each sender is there, the last one last", () => {
+  const view = viewOf();
+  for (const sender of ["x", "y", "x"]) view.put(arrival(sender, view.all("a").length));
+  expect(valuesOf(view)).toEqual(["y1", "x2"]);
+  view.setStale("x", true);
+  expect(view.current("a").value).toBe("y1");
+});
+
+test("a living value replaces stale ones of its key, whose sender may come back", () => {
+  const view = viewOf();
+  view.put(arrival("x", 1));
+  view.setStale("x", true);
+  view.put(arrival("y", 1));
+  expect(valuesOf(view)).toEqual(["y1"]);
+  expect(view.wasEvicted("x")).toBe(true);
+  expect(view.put(arrival("x", 1))).toBe("taken");
+});
+
+test("a value that was withdrawn does not come back when it is told late", () => {
+  const view = viewOf();
+  view.put(arrival("x", 1));
+  view.withdraw("x", 1);
+  expect(view.put(arrival("x", 1))).toBe("old");
+  expect(view.keyCount).toBe(0);
+});
+
+test("nothing is kept in mind of a sender that is forgotten", () => {
+  const view = viewOf();
+  view.put(arrival("x", 1));
+  view.withdraw("x", 1);
+  view.forget("x");
+  expect(view.put(arrival("x", 1))).toBe("taken");
+});
+
+test("what a sender no longer keeps is removed, except what is newer than its list", () => {
+  const view = viewOf();
+  for (const sequence of [1, 2, 3]) view.put(arrival("x", sequence, { key: `${sequence}` }));
+  view.prune("x", [2], 2);
+  expect([...view.keys]).toEqual(["2", "3"]);
+});
+
+test("a full view gives up what has been stale for longest, and nothing else", () => {
+  const view = viewOf(2);
+  view.put(arrival("x", 1, { key: "1" }));
+  view.put(arrival("y", 1, { key: "2" }));
+  expect(view.put(arrival("z", 1, { key: "3" }))).toBe("full");
+  view.setStale("y", true);
+  expect(view.put(arrival("z", 1, { key: "3" }))).toBe("taken");
+  expect([...view.keys]).toEqual(["1", "3"]);
+});

@@ -1,0 +1,186 @@
+/** The sender's last-value cache for one topic: the last message of each key. */
+import { UsageError } from "../../errors.ts";
+import type { KeptValue, Snapshot } from "./control-messages.ts";
+
+/** The limits on what one plexus keeps, across all topics. */
+export interface KeptLimits {
+  readonly keysMax: number;
+  readonly bytesMax: number;
+}
+
+/** Enforces the limits across all topic caches of a plexus. */
+export class CacheBudget {
+  readonly #limits: KeptLimits;
+  #keyCount = 0;
+  #byteCount = 0;
+
+  constructor(limits: KeptLimits) {
+    this.#limits = limits;
+  }
+
+  /**
+   * Reserves space, or releases it if the counts are negative.
+   * @throws {UsageError} if a limit would be exceeded. Nothing changes in that case.
+   */
+  take(keyCount: number, byteCount: number, topic: string): void {
+    const { keysMax, bytesMax } = this.#limits;
+    const lacksKeys = this.#keyCount + keyCount > keysMax;
+    const isFull = lacksKeys || this.#byteCount + byteCount > bytesMax;
+    if (isFull && (keyCount > 0 || byteCount > 0)) {
+      const why = lacksKeys
+        ? `has a new key, but this plexus keeps at most ${keysMax} values`
+        : `needs ${byteCount} bytes more, but this plexus keeps ${this.#byteCount} of at most ${bytesMax}`;
+      throw new UsageError(
+        `a value of ${topic} ${why}; withdraw some, or raise kept.${lacksKeys ? "keysMax" : "bytesMax"}`,
+        {
+          details: { topic, keyCount: this.#keyCount, byteCount: this.#byteCount, ...this.#limits },
+        },
+      );
+    }
+    this.#keyCount += keyCount;
+    this.#byteCount += byteCount;
+  }
+}
+
+/**
+ * The size limit of a snapshot part, unless a single value is larger. Small parts let other
+ * messages be sent in between.
+ */
+const partBytesMax = 32 * 1024;
+
+/**
+ * How many withdrawals a sender remembers for subscribers it does not know yet. Also how many a
+ * subscriber remembers while it waits for the withdrawn messages.
+ */
+export const withdrawalsMax = 1_000;
+
+/** Records that a message is no longer kept. */
+export interface Withdrawal {
+  /** The number of the message. */
+  readonly withdrawn: number;
+  /** The number of this change. */
+  readonly change: number;
+}
+
+export class TopicCache {
+  readonly #topic: string;
+  readonly #budget: CacheBudget;
+  /** Ordered by sequence number. */
+  readonly #values = new Map<string, KeptValue>();
+  #byteCount = 0;
+  #latest = -1;
+  readonly #withdrawals: Withdrawal[] = [];
+
+  constructor(topic: string, budget: CacheBudget) {
+    this.#topic = topic;
+    this.#budget = budget;
+  }
+
+  /** The number of the last change; -1 if there was none. */
+  get latest(): number {
+    return this.#latest;
+  }
+
+  /** True if the whole snapshot fits into one message. */
+  get isSmall(): boolean {
+    return this.#byteCount <= partBytesMax;
+  }
+
+  get values(): Iterable<KeptValue> {
+    return this.#values.values();
+  }
+
+  /** The most recent withdrawals, oldest first. */
+  get withdrawals(): readonly Withdrawal[] {
+    return this.#withdrawals;
+  }
+
+  has(key: string): boolean {
+    return this.#values.has(key);
+  }
+
+  /**
+   * Stores a value, replacing the key's previous one.
+   * @throws {UsageError} if the plexus is full.
+   */
+  keep(key: string, value: KeptValue): void {
+    const before = this.#values.get(key);
+    const byteCount = byteCountOf(key, value) - (before ? byteCountOf(key, before) : 0);
+    this.#budget.take(before ? 0 : 1, byteCount, this.#topic);
+    this.#byteCount += byteCount;
+    this.#values.delete(key);
+    this.#values.set(key, value);
+    this.#latest = Math.max(this.#latest, value.sequence);
+  }
+
+  /**
+   * Removes the value of a key.
+   * @param sequence The number of this change.
+   * @returns The number of the removed message; undefined if there was none.
+   */
+  withdraw(key: string, sequence: number): number | undefined {
+    const value = this.#values.get(key);
+    if (value === undefined) return undefined;
+    this.#values.delete(key);
+    this.#budget.take(-1, -byteCountOf(key, value), this.#topic);
+    this.#byteCount -= byteCountOf(key, value);
+    this.#latest = sequence;
+    const withdrawal = { withdrawn: value.sequence, change: sequence };
+    if (this.#withdrawals.push(withdrawal) > withdrawalsMax) this.#withdrawals.shift();
+    return value.sequence;
+  }
+
+  /** Removes all values and releases their space. */
+  clear(): void {
+    for (const [key, value] of this.#values) {
+      this.#budget.take(-1, -byteCountOf(key, value), this.#topic);
+    }
+    this.#values.clear();
+    this.#byteCount = 0;
+  }
+
+  /**
+   * Yields a snapshot of the changes after a message, in parts; -1 for a full snapshot. Each part
+   * is created on demand, from the values kept at that time.
+   */
+  *since(sequence: number): Generator<SnapshotPart> {
+    const latest = this.#latest;
+    const atStart = [...this.#values];
+    const sequences = atStart.map(([, { sequence: each }]) => each);
+    const lastWithdrawal = this.#withdrawals.at(-1)?.change ?? -1;
+    // Include the list in every part that covers a withdrawal, because other parts may be lost.
+    const aliveFor = (after: number): readonly number[] | undefined =>
+      lastWithdrawal > after ? sequences : undefined;
+    let after = sequence;
+    let values: KeptValue[] = [];
+    let byteCount = 0;
+    let sentUpTo = sequence;
+    for (const [key, { sequence: upTo }] of atStart) {
+      // A newer value may have replaced it meanwhile.
+      const value = this.#values.get(key);
+      if (value === undefined || upTo <= sequence) continue;
+      const valueBytes = value.payload.length + value.fields.length;
+      if (byteCount > 0 && byteCount + valueBytes > partBytesMax) {
+        yield { values, after, upTo: sentUpTo, latest, isLast: false, alive: aliveFor(after) };
+        after = sentUpTo;
+        values = [];
+        byteCount = 0;
+      }
+      values.push(value);
+      byteCount += valueBytes;
+      sentUpTo = upTo;
+    }
+    yield { values, after, upTo: latest, latest, isLast: true, alive: aliveFor(after) };
+  }
+}
+
+/** The fields of a `Snapshot` that the cache provides. */
+export type SnapshotPart = Pick<
+  Snapshot,
+  "values" | "after" | "upTo" | "latest" | "isLast" | "alive"
+>;
+
+/** A character of a key may take two bytes. */
+function byteCountOf(key: string, { payload, fields }: KeptValue): number {
+  return 2 * key.length + payload.length + fields.length;
+}

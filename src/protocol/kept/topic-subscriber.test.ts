@@ -1,0 +1,269 @@
+import { expect, test } from "vitest";
+import { SubscriberView } from "./subscriber-view.ts";
+import { CacheBudget, TopicCache, withdrawalsMax } from "./topic-cache.ts";
+import { sendersMax, TopicSubscriber } from "./topic-subscriber.ts";
+
+const owner = {
+  id: "me",
+  channels: [],
+  requestResync: () => {},
+  valueReceived: () => {},
+  isPaused: () => false,
+  ready: () => {},
+};
+
+test("a late message is no news after its sender was away and has lost a value here", () => {
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  const send = (sender, sequence, key, nowMs) => {
+    if (!following.handleMessage({ sender, sequence }, nowMs)) return "old";
+    return following.put(key, sequence, { sender, sequence });
+  };
+  const beat = { kind: "beat", from: "x", number: 1, latest: 2, intervalMs: 1_000 };
+  send("x", 0, "a", 0);
+  send("x", 1, "b", 0);
+  following.handleHeartbeat({ ...beat, withdrawn: 0 }, 0);
+  following.handleHeartbeat(beat, 1_000);
+  for (const nowMs of [4_900, 5_000]) following.wake(nowMs);
+  // The value of a living sender replaces the stale one.
+  expect(send("y", 0, "b", 5_000)).toBe("taken");
+  following.handleHeartbeat(beat, 6_000);
+  expect(send("x", 0, "a", 6_000)).toBe("old");
+  expect([...following.view.keys]).toEqual(["b"]);
+});
+
+test("what a sender told long ago is passed over after it was away and has lost a value here", () => {
+  const received = [];
+  const asked = [];
+  const reader = {
+    ...owner,
+    requestResync: (sender, since) => asked.push(since),
+    valueReceived: (sender, { sequence }) => received.push(sequence),
+  };
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), reader, 0);
+  const beat = { kind: "beat", from: "x", number: 1, latest: 2, intervalMs: 1_000 };
+  const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
+  const told = { kind: "told", from: "x", to: ["me"], after: -1, isLast: true, alive: undefined };
+  for (const sequence of [0, 1, 2]) {
+    following.handleMessage({ sender: "x", sequence }, 0);
+    following.put(sequence === 1 ? "b" : "a", sequence, { sender: "x", sequence });
+  }
+  following.handleHeartbeat(beat, 0);
+  for (const nowMs of [4_900, 5_000]) following.wake(nowMs);
+  following.handleMessage({ sender: "y", sequence: 0 }, 5_000);
+  following.put("b", 0, { sender: "y", sequence: 0 });
+  following.handleHeartbeat(beat, 6_000);
+  expect(asked).toEqual([-1]);
+  following.handleSnapshot({ ...told, values: [value(0)], upTo: 0, latest: 0 }, 6_000);
+  expect(received).toEqual([]);
+  following.handleSnapshot({ ...told, values: [value(1), value(2)], upTo: 2, latest: 2 }, 6_000);
+  expect(received).toEqual([1, 2]);
+});
+
+test("what was told earlier fills a gap in what was told later, unless it was withdrawn", () => {
+  const received = [];
+  const reader = { ...owner, valueReceived: (_, { sequence }) => received.push(sequence) };
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), reader, 0);
+  const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
+  const told = { kind: "told", from: "x", to: ["me"], isLast: false };
+  // Message 1 was withdrawn, which was change 3. The part with message 2 is lost.
+  const later = { ...told, latest: 3, alive: [0, 2] };
+  following.handleSnapshot({ ...later, values: [value(0)], after: -1, upTo: 0 }, 0);
+  const earlier = { ...told, latest: 2, alive: undefined };
+  following.handleSnapshot({ ...earlier, values: [value(1), value(2)], after: 0, upTo: 2 }, 10);
+  expect(received).toEqual([0, 2]);
+  following.handleSnapshot({ ...later, values: [value(2)], after: 0, upTo: 3 }, 20);
+  expect(received).toEqual([0, 2]);
+});
+
+test("a message that comes after its sender has told what holds is no news", () => {
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  const told = { kind: "told", from: "x", to: ["me"], values: [], isLast: true, alive: [] };
+  // Message 1 was withdrawn, which was change 2. Change 0 has not come.
+  following.handleSnapshot({ ...told, after: 0, upTo: 2, latest: 2 }, 0);
+  expect(following.handleMessage({ sender: "x", sequence: 1 }, 10)).toBe(false);
+  expect(following.handleMessage({ sender: "x", sequence: 3 }, 10)).toBe(true);
+});
+
+test("a message that was withdrawn before it came takes the value before it along", () => {
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  const send = (sequence) => {
+    following.handleMessage({ sender: "x", sequence }, 0);
+    following.put("a", sequence, { sender: "x", sequence });
+  };
+  const beat = { kind: "beat", from: "x", number: 1, intervalMs: 1_000 };
+  send(0);
+  following.handleHeartbeat({ ...beat, latest: 2, withdrawn: 1 }, 0);
+  expect([...following.view.keys]).toEqual(["a"]);
+  send(1);
+  expect([...following.view.keys]).toEqual([]);
+  send(3);
+  expect(following.view.current("a").value).toBe(3);
+});
+
+test("beyond its limit of senders, it takes others only in place of those that are gone", () => {
+  const following = new TopicSubscriber(new SubscriberView(100_000, () => {}), owner, 0);
+  const send = (sender, nowMs) => {
+    following.handleMessage({ sender, sequence: 0 }, nowMs);
+    return following.put(sender, 0, { sender, sequence: 0 });
+  };
+  for (let index = 1; index < sendersMax; index++) expect(send(`${index}`, 0)).toBe("taken");
+  expect(send("one more", 1)).toBe("full");
+  send("alive", 3_000);
+  for (const nowMs of [3_900, 4_000]) following.wake(nowMs);
+  expect(send("one more", 4_000)).toBe("taken");
+  expect(following.view.keyCount).toBe(sendersMax - sendersMax / 16);
+});
+
+test("when a follower reads again, nobody is gone before all that has waited is read", () => {
+  let isPaused = false;
+  const reader = { ...owner, isPaused: () => isPaused };
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), reader, 0);
+  const hear = (sender, sequence, nowMs) => {
+    following.handleMessage({ sender, sequence }, nowMs);
+    following.put(sender, sequence, { sender, sequence });
+    following.wake(nowMs);
+  };
+  const isStale = (sender) => following.view.current(sender).isStale;
+  hear("x", 0, 0);
+  hear("y", 0, 0);
+  isPaused = true;
+  following.wake(3_500);
+  isPaused = false;
+  // What both have said meanwhile is read one after the other.
+  hear("x", 1, 4_500);
+  expect(isStale("y")).toBe(false);
+  hear("y", 1, 4_500);
+  following.wake(7_999);
+  expect(isStale("y")).toBe(false);
+  for (let nowMs = 8_000; nowMs < 8_200; nowMs += 50) following.wake(nowMs);
+  expect(isStale("y")).toBe(true);
+});
+
+test("a sender that was late before the follower stood still gets its time again", () => {
+  let isPaused = false;
+  const following = new TopicSubscriber(
+    new SubscriberView(10, () => {}),
+    { ...owner, isPaused: () => isPaused },
+    0,
+  );
+  following.handleMessage({ sender: "x", sequence: 0 }, 0);
+  following.put("x", 0, { sender: "x", sequence: 0 });
+  const isStale = () => following.view.current("x").isStale;
+  const silentMs = wakeUntil(following, 0, isStale);
+  const other = new TopicSubscriber(
+    new SubscriberView(10, () => {}),
+    { ...owner, isPaused: () => isPaused },
+    0,
+  );
+  other.handleMessage({ sender: "x", sequence: 0 }, 0);
+  other.put("x", 0, { sender: "x", sequence: 0 });
+  const isOtherStale = () => other.view.current("x").isStale;
+  for (let nowMs = 0; nowMs < silentMs; nowMs += 10) other.wake(nowMs);
+  isPaused = true;
+  other.wake(silentMs);
+  isPaused = false;
+  const releasedMs = silentMs + 3_000;
+  other.wake(releasedMs);
+  expect(isOtherStale()).toBe(false);
+  expect(wakeUntil(other, releasedMs, isOtherStale)).toBeGreaterThan(releasedMs + 50);
+});
+
+function wakeUntil(following, fromMs, isOver) {
+  for (let nowMs = fromMs; nowMs < fromMs + 60_000; nowMs += 10) {
+    following.wake(nowMs);
+    if (isOver()) return nowMs;
+  }
+  throw new Error("it is never over");
+}
+
+/** A sender "x" that keeps three long values, one for each part of an answer, and a new follower of it. */
+function newcomerOf(peers = ["x"]) {
+  const cache = new TopicCache("t", new CacheBudget({ keysMax: 10, bytesMax: 1e6 }));
+  const keep = (key, length) => {
+    const [payload, fields] = [new Uint8Array(length), new Uint8Array()];
+    cache.keep(key, { sequence: cache.latest + 1, payload, fields });
+  };
+  for (const key of "abc") keep(key, 30_000);
+  const [received, asked, results] = [[], [], []];
+  const reader = {
+    ...owner,
+    channels: [{ name: "me", peers: new Set(peers) }],
+    requestResync: (_, since) => asked.push(since),
+    valueReceived: (_, { sequence }) => received.push(sequence),
+    ready: (result) => results.push(result),
+  };
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), reader, 0);
+  following.handleFollowAck({ from: "x", names: ["x"], others: [], isSure: true, latest: 2 }, 0);
+  const tell = (parts, nowMs = 0) => {
+    for (const part of parts) following.handleSnapshot({ from: "x", ...part }, nowMs);
+  };
+  /** Ten changes and one beat a second. */
+  const beBusy = (untilMs) => {
+    for (let nowMs = 100; nowMs <= untilMs; nowMs += 100) {
+      keep("count", 1);
+      tell(cache.since(cache.latest - 1), nowMs);
+      const beat = { from: "x", latest: cache.latest, intervalMs: 1_000 };
+      if (nowMs % 1_000 === 0) following.handleHeartbeat(beat, nowMs);
+      following.wake(nowMs);
+    }
+  };
+  return { cache, answer: [...cache.since(-1)], tell, beBusy, received, asked, results };
+}
+
+test("of an answer that a withdrawal has overtaken, the other values are taken", () => {
+  const { cache, answer, tell, received, results } = newcomerOf();
+  tell(answer.slice(0, 1));
+  cache.withdraw("b", 3);
+  tell(cache.since(2));
+  tell(answer.slice(1));
+  expect(received).toEqual([0, 2]);
+  expect(results).toEqual([{ isOver: true, isSure: true, missing: [] }]);
+});
+
+test("who has missed a part asks for it, though its sender never stops telling news", () => {
+  const { answer, tell, beBusy, asked } = newcomerOf();
+  tell([answer[0], answer[2]]);
+  beBusy(1_000);
+  expect(asked).toEqual([0]);
+});
+
+test("the news of a busy sender do not prolong the wait for one that is silent", () => {
+  const { answer, tell, beBusy, results } = newcomerOf(["x", "silent"]);
+  tell(answer);
+  beBusy(2_000);
+  expect(results).toEqual([{ isOver: true, isSure: false, missing: ["silent"] }]);
+});
+
+test("an earlier answer stays late when its sender was away and has lost a value here", () => {
+  const received = [];
+  const reader = { ...owner, valueReceived: (_, { sequence }) => received.push(sequence) };
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), reader, 0);
+  const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
+  const told = { kind: "told", from: "x", to: ["me"], after: -1, isLast: true };
+  const beat = { kind: "beat", from: "x", number: 1, intervalMs: 1_000 };
+  following.handleHeartbeat({ ...beat, latest: 1 }, 0);
+  // Message 0 was withdrawn after the last beat.
+  following.handleSnapshot({ ...told, values: [value(1)], upTo: 2, latest: 2, alive: [1] }, 0);
+  following.put("b", 1, { sender: "x", sequence: 1 });
+  for (const nowMs of [4_900, 5_000]) following.wake(nowMs);
+  following.handleMessage({ sender: "y", sequence: 0 }, 5_000);
+  following.put("b", 0, { sender: "y", sequence: 0 });
+  following.handleHeartbeat({ ...beat, latest: 2 }, 6_000);
+  following.handleSnapshot({ ...told, values: [value(0), value(1)], upTo: 1, latest: 1 }, 6_000);
+  expect(received).toEqual([1]);
+});
+
+test("all that a sender can repeat of its withdrawals may overtake the messages", () => {
+  const following = new TopicSubscriber(new SubscriberView(10_000, () => {}), owner, 0);
+  const beat = { kind: "beat", from: "x", intervalMs: 1_000 };
+  const sequences = Array.from({ length: withdrawalsMax }, (_, index) => index);
+  for (const withdrawn of sequences) {
+    following.handleHeartbeat({ ...beat, withdrawn, latest: withdrawalsMax + withdrawn }, 0);
+  }
+  following.handleHeartbeat({ ...beat, latest: 2 * withdrawalsMax - 1, intervalMs: 0 }, 0);
+  for (const sequence of sequences) {
+    expect(following.handleMessage({ sender: "x", sequence }, 1)).toBe(true);
+    following.put(`${sequence}`, sequence, { sender: "x", sequence });
+  }
+  expect(following.view.keyCount).toBe(0);
+});

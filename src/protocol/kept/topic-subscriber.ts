@@ -1,0 +1,364 @@
+/**
+ * The subscriber's side of one kept topic: tracks each sender's liveness and gaps, and requests
+ * resyncs.
+ */
+
+import type { Channel } from "./channel.ts";
+import type { FollowAck, Heartbeat, KeptValue, PlexusId, Snapshot } from "./control-messages.ts";
+import { InitialSync, type InitialSyncResult } from "./initial-sync.ts";
+import { SequenceTracker } from "./sequence-tracker.ts";
+import { StaleSnapshotFilter } from "./stale-snapshot-filter.ts";
+import type { PutResult, SubscriberView } from "./subscriber-view.ts";
+import { withdrawalsMax } from "./topic-cache.ts";
+
+/** The heartbeat interval while few topics have subscribers. */
+export const beatMsMin = 1_000;
+/** The upper bound on the heartbeat interval that a sender may announce. */
+const beatMsMax = 90_000;
+/** A sender that misses this many heartbeats is considered stale. */
+const beatsMissedMax = 3.5;
+/** How long a sender may be silent if it has not announced its interval. */
+export const silenceMsMax: number = beatsMissedMax * beatMsMin;
+/**
+ * Beyond this many senders, some stale ones are evicted with their values. If none is stale, new
+ * senders are rejected.
+ */
+export const sendersMax = 16_384;
+/** A sender whose connection has closed is considered stale after this many heartbeat intervals. */
+const lostBeats = 1.5;
+/** How long messages from a departed sender may still be in flight. */
+const rememberedMs = 300_000;
+/** The time allowed for reading the backlog after reading resumes. */
+const graceMs = 100;
+/** A sender sends a new subscriber a snapshot unrequested. It has this long to begin. */
+const headStartMs = 500;
+
+/** The parts of a message id that this protocol uses. */
+export interface MessageId {
+  readonly sender: PlexusId;
+  readonly sequence: number;
+}
+
+/** What a `TopicSubscriber` needs from its plexus. */
+export interface TopicSubscriberOwner {
+  /** The plexus's own id. It is also a sender if it keeps values itself. */
+  readonly id: PlexusId;
+  readonly channels: readonly Channel[];
+  requestResync(sender: PlexusId, since: number): void;
+  /** A kept value has arrived, and must be passed to `put`. */
+  valueReceived(sender: PlexusId, value: KeptValue): void;
+  /** True while messages from the sender may be waiting here unread. */
+  isPaused(sender: PlexusId): boolean;
+  /** The initial sync has finished. */
+  ready(result: Extract<InitialSyncResult, { isOver: true }>): void;
+}
+
+class Sender {
+  received = new SequenceTracker();
+  /**
+   * Messages up to this number are late and ignored, because their values may have been withdrawn
+   * since. A value that is still valid arrives in a `Snapshot`.
+   */
+  lateUpTo = -1;
+  readonly snapshotFilter = new StaleSnapshotFilter();
+  /** The sequence number at which the sender's snapshot is complete; infinite until known. */
+  snapshotUpTo: number = Number.POSITIVE_INFINITY;
+  isStale = false;
+  /**
+   * True if the sender has reappeared after a silence. Its values stay stale until they are
+   * confirmed unchanged.
+   */
+  isBack = false;
+  /** True once the sender has sent a heartbeat, which shows that it supports resync requests. */
+  sendsHeartbeats = false;
+  /** True once the sender has closed. Values that still arrive from it are immediately stale. */
+  isGone = false;
+  /** When the sender times out. */
+  timeoutAtMs: number = Number.POSITIVE_INFINITY;
+  /** True during the grace period after the timeout, in which the local backlog is read. */
+  isInGracePeriod = false;
+  /** The sender's longest heartbeat interval; the default until it announces one. */
+  intervalMs: number = beatMsMin;
+  /** The sender's last change, according to its previous heartbeat. */
+  latestBefore = -1;
+  /** Messages that were withdrawn before they arrived, each with the number of the withdrawal. */
+  withdrawn: Map<number, number> | undefined;
+  /** When the last resync was requested, or a snapshot last filled a gap. */
+  resyncedAtMs: number = Number.NEGATIVE_INFINITY;
+
+  /** True once the sender's whole snapshot has arrived. */
+  get hasSnapshot(): boolean {
+    return this.received.upTo >= this.snapshotUpTo;
+  }
+}
+
+export class TopicSubscriber<T> {
+  readonly view: SubscriberView<T>;
+  readonly #owner: TopicSubscriberOwner;
+  readonly #senders = new Map<PlexusId, Sender>();
+  readonly #startedMs: number;
+  #initialSync: InitialSync | undefined;
+  /** When to check for senders that have timed out or can be forgotten. */
+  #checkAtMs: number;
+
+  constructor(view: SubscriberView<T>, owner: TopicSubscriberOwner, nowMs: number) {
+    this.view = view;
+    this.#owner = owner;
+    this.#startedMs = nowMs;
+    this.#checkAtMs = nowMs + rememberedMs;
+    this.#initialSync = new InitialSync(nowMs);
+    this.#senderOf(owner.id);
+  }
+
+  /** True until the initial sync has finished or timed out. */
+  get isNew(): boolean {
+    return this.#initialSync !== undefined;
+  }
+
+  /** Stores a value from a `Snapshot`, or from a message that has just arrived. */
+  put(key: string, value: T, id: MessageId | undefined): PutResult {
+    if (id === undefined) {
+      return this.view.put({ key, value, sender: undefined, sequence: undefined, isStale: false });
+    }
+    const sender = this.#senders.get(id.sender);
+    if (sender === undefined) return "full";
+    const { sequence } = id;
+    const arrival = { key, value, sender: id.sender, sequence, isStale: sender.isStale };
+    const result = this.view.put(arrival);
+    const withdrawal = sender.withdrawn?.get(sequence);
+    if (withdrawal !== undefined) this.#withdraw(id.sender, sender, sequence, withdrawal);
+    return result;
+  }
+
+  /** @param change The number of the withdrawal. */
+  #withdraw(id: PlexusId, sender: Sender, sequence: number, change: number): void {
+    if (this.view.withdraw(id, sequence)) {
+      sender.received.add(change);
+      sender.withdrawn?.delete(sequence);
+      return;
+    }
+    // The message may be on a longer route. If it never arrives, the gap remains and triggers a
+    // resync.
+    sender.withdrawn ??= new Map();
+    if (sender.withdrawn.size < withdrawalsMax) sender.withdrawn.set(sequence, change);
+  }
+
+  /**
+   * Records the arrival of an ordinary message.
+   * @returns True if the message is new, and must be passed to `put`.
+   */
+  handleMessage({ sender: id, sequence }: MessageId, nowMs: number): boolean {
+    const sender = this.#senderOf(id);
+    // `put` will return "full".
+    if (sender === undefined) return true;
+    if (!sender.isGone) this.#markAlive(id, sender, nowMs);
+    const isUnseen = sequence > sender.lateUpTo && sender.received.add(sequence);
+    if (this.#initialSync?.reached(id, sender.received.upTo) === true)
+      this.#checkInitialSync(nowMs);
+    return isUnseen;
+  }
+
+  handleFollowAck(message: FollowAck, nowMs: number): void {
+    const upTo = this.#senders.get(message.from)?.received.upTo ?? -1;
+    this.#initialSync?.handleFollowAck(message, upTo, nowMs);
+    this.#checkInitialSync(nowMs);
+  }
+
+  handleHeartbeat({ from, latest, intervalMs, withdrawn }: Heartbeat, nowMs: number): void {
+    const sender = this.#senderOf(from);
+    if (sender === undefined) return;
+    if (intervalMs === 0) {
+      sender.isGone = true;
+      sender.timeoutAtMs = nowMs;
+      this.#markStale(from, sender);
+      return;
+    }
+    sender.intervalMs = Math.min(intervalMs, beatMsMax);
+    sender.sendsHeartbeats = true;
+    this.#markAlive(from, sender, nowMs);
+    this.#resetIfEvicted(from, sender);
+    if (withdrawn !== undefined) this.#withdraw(from, sender, withdrawn, latest);
+    if (sender.received.upTo >= latest) sender.withdrawn = undefined;
+    this.view.settled(from, sender.received.upTo);
+    sender.snapshotFilter.reached(sender.received.upTo);
+    // All of the sender's messages have arrived, from the first one on, so no snapshot is needed.
+    if (!sender.hasSnapshot && latest >= 0 && sender.received.upTo >= latest) {
+      sender.snapshotUpTo = latest;
+    }
+    if (this.#initialSync?.reached(from, sender.received.upTo) === true)
+      this.#checkInitialSync(nowMs);
+    if (sender.hasSnapshot && sender.received.upTo >= latest) this.#confirm(from, sender);
+    this.#resyncIfNeeded(from, sender, latest, nowMs);
+    sender.latestBefore = latest;
+  }
+
+  handleSnapshot(message: Snapshot, nowMs: number): void {
+    const sender = this.#senderOf(message.from);
+    // Updates may have overtaken the snapshot, or it may have waited in a paused bridge.
+    const admitted = sender?.snapshotFilter.admit(message);
+    if (sender === undefined || admitted === undefined) return;
+    const { from, values, after, upTo, latest, isLast, alive } = admitted;
+    if (!sender.isGone) this.#markAlive(from, sender, nowMs);
+    const hadSnapshot = sender.hasSnapshot;
+    const knownUpTo = sender.received.upTo;
+    // Skip values that earlier messages cover, because they may have been withdrawn since.
+    const unseen = values.filter(({ sequence }) => sequence > knownUpTo);
+    for (const value of unseen) this.#owner.valueReceived(from, value);
+    sender.received.addRange(after, upTo);
+    sender.snapshotFilter.reached(sender.received.upTo);
+    sender.lateUpTo = Math.max(sender.lateUpTo, latest);
+    if (isLast) sender.snapshotUpTo = Math.min(sender.snapshotUpTo, upTo);
+    // After progress, more parts may follow. Updates beyond a gap may never end, so they must not
+    // delay the resync.
+    if (sender.received.upTo > knownUpTo) sender.resyncedAtMs = nowMs;
+    if (alive !== undefined) this.view.prune(from, alive, latest);
+    if (sender.hasSnapshot && !sender.isGone) this.#confirm(from, sender);
+    this.#initialSync?.handleSnapshot(from, { upTo: sender.received.upTo, hadSnapshot }, nowMs);
+    this.#checkInitialSync(nowMs);
+  }
+
+  /** New neighbours are about to receive the subscription. */
+  peersJoined(nowMs: number): void {
+    this.#initialSync?.restartTimeout(nowMs);
+  }
+
+  /** Neighbours have left. */
+  peersLeft(): void {
+    this.#initialSync?.channelClosed();
+  }
+
+  /** Neighbours have joined or left. */
+  peersChanged(nowMs: number): void {
+    this.#checkInitialSync(nowMs);
+  }
+
+  /**
+   * The connection to a sender has closed. A sender that is alive soon reappears on another route.
+   */
+  routeLost(id: PlexusId, nowMs: number): void {
+    const sender = this.#senders.get(id);
+    if (sender === undefined) return;
+    sender.timeoutAtMs = Math.min(sender.timeoutAtMs, nowMs + lostBeats * sender.intervalMs);
+    this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
+  }
+
+  /** @returns When to call again. */
+  wake(nowMs: number): number {
+    const nextMs = this.#checkInitialSync(nowMs);
+    // This is called for every message, and there may be many senders.
+    if (nowMs >= this.#checkAtMs) this.#checkAtMs = this.#checkTimeouts(nowMs);
+    return Math.min(nextMs, this.#checkAtMs);
+  }
+
+  /** @returns When to check again. */
+  #checkTimeouts(nowMs: number): number {
+    let nextMs = nowMs + rememberedMs;
+    for (const [id, sender] of this.#senders) {
+      if (sender.isStale) {
+        const isForgotten =
+          nowMs >= sender.timeoutAtMs + rememberedMs && !this.view.hasValuesOf(id);
+        if (isForgotten) this.#forget(id);
+        continue;
+      }
+      if (nowMs >= sender.timeoutAtMs) {
+        // The sender's messages may still be unread, even if reading has just resumed.
+        if (this.#owner.isPaused(id)) {
+          sender.isInGracePeriod = false;
+          sender.timeoutAtMs = nowMs + sender.intervalMs;
+        } else if (sender.isInGracePeriod) this.#markStale(id, sender);
+        else {
+          sender.isInGracePeriod = true;
+          sender.timeoutAtMs = nowMs + graceMs;
+        }
+      }
+      if (!sender.isStale) nextMs = Math.min(nextMs, sender.timeoutAtMs);
+    }
+    return nextMs;
+  }
+
+  /** Returns undefined for a new sender if there are too many. */
+  #senderOf(id: PlexusId): Sender | undefined {
+    const known = this.#senders.get(id);
+    if (known !== undefined || !this.#makeRoom()) return known;
+    const sender = new Sender();
+    this.#senders.set(id, sender);
+    return sender;
+  }
+
+  #makeRoom(): boolean {
+    if (this.#senders.size < sendersMax) return true;
+    // Evict in batches, because each eviction scans all senders.
+    const gone = [...this.#senders].filter(([, { isStale }]) => isStale).slice(0, sendersMax / 16);
+    for (const [id] of gone) this.#forget(id);
+    return gone.length > 0;
+  }
+
+  /** If the sender does come back, it is asked for a full snapshot. */
+  #forget(id: PlexusId): void {
+    this.#senders.delete(id);
+    this.view.forget(id);
+  }
+
+  /** Records that the sender is alive, and restarts its timeout. */
+  #markAlive(id: PlexusId, sender: Sender, nowMs: number): void {
+    if (id !== this.#owner.id) {
+      sender.timeoutAtMs = nowMs + beatsMissedMax * sender.intervalMs;
+      sender.isInGracePeriod = false;
+      this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
+    }
+    if (!sender.isStale) return;
+    sender.isStale = false;
+    sender.isBack = true;
+    // plexo 0.1 senders do not support resync requests.
+    if (!sender.sendsHeartbeats) this.#confirm(id, sender);
+  }
+
+  /**
+   * A sender still keeps the values that were evicted here in favour of others, so request a full
+   * snapshot from it.
+   */
+  #resetIfEvicted(id: PlexusId, sender: Sender): void {
+    if (!this.view.wasEvicted(id)) return;
+    sender.snapshotUpTo = Number.POSITIVE_INFINITY;
+    sender.lateUpTo = Math.max(sender.lateUpTo, sender.received.upTo);
+    sender.snapshotFilter.refuse(sender.latestBefore);
+    sender.received = new SequenceTracker();
+  }
+
+  /** Marks the values of a sender that has come back as fresh. */
+  #confirm(id: PlexusId, sender: Sender): void {
+    if (!sender.isBack) return;
+    sender.isBack = false;
+    this.view.setStale(id, false);
+  }
+
+  #markStale(id: PlexusId, sender: Sender): void {
+    sender.isStale = true;
+    sender.isBack = false;
+    sender.snapshotFilter.refuse();
+    this.view.setStale(id, true);
+  }
+
+  /**
+   * Requests what was already missing at the previous heartbeat. Later changes may still be in
+   * flight.
+   */
+  #resyncIfNeeded(id: PlexusId, sender: Sender, latest: number, nowMs: number): void {
+    const isMissing = sender.hasSnapshot
+      ? sender.received.upTo < (sender.isBack ? latest : Math.min(latest, sender.latestBefore))
+      : latest >= 0 && nowMs >= this.#startedMs + headStartMs;
+    if (!isMissing || nowMs < sender.resyncedAtMs + sender.intervalMs) return;
+    sender.resyncedAtMs = nowMs;
+    this.#owner.requestResync(id, sender.received.upTo);
+  }
+
+  /** @returns When to check again whether the initial sync has finished. */
+  #checkInitialSync(nowMs: number): number {
+    if (this.#initialSync === undefined) return Number.POSITIVE_INFINITY;
+    const result = this.#initialSync.result(() => this.#owner.channels, nowMs);
+    if (!result.isOver) return result.nextMs;
+    this.#initialSync = undefined;
+    this.#owner.ready(result);
+    return Number.POSITIVE_INFINITY;
+  }
+}
