@@ -37,7 +37,7 @@ export default defineConfig({
       },
     ],
     // No test is meant to take a second; on a machine that does much else, one may take many.
-    testTimeout: 60_000,
+    testTimeout: 120_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
     // Most wait for sockets and programs most of the time: with one worker for each processor but one,

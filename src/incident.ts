@@ -207,7 +207,7 @@ export function nobodyListensIncident(
   const similar = similarTopic(topic, topics);
   const other = similar?.topic ?? nearestTopic(topic, topics)?.topic;
   const hint = similar === undefined ? "" : `, ${hints[similar.difference]}`;
-  const but = other === undefined ? "" : `, but somebody reacts to ${other}${hint}`;
+  const but = other === undefined ? "" : `, but a subscriber reacts to ${other}${hint}`;
   const others =
     watcherCount === 0 ? "" : "; programs that only watch, such as plexo echo, do not count";
   const message = `nobody reacts to ${topic} so far${but}${others}; npx plexo why looks for the reason`;

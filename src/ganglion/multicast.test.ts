@@ -269,7 +269,7 @@ test("who sends what nobody listens to is told, once, and what others listen to"
   for (const count of [1, 2]) await sender.transmit(Cuont, count);
   await until("it is told", () => incidents.length > 0);
   expect(incidents).toMatchObject([{ kind: "nobody-listens", topic: Cuont.name }]);
-  expect(incidents[0]?.message).toContain(`but somebody reacts to ${Count.name}`);
+  expect(incidents[0]?.message).toContain(`but a subscriber reacts to ${Count.name}`);
 });
 
 test("a subscription is ready with nobody else there, however soon its group is joined", async () => {

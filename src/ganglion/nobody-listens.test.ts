@@ -27,11 +27,11 @@ test.each([
   [["dev.>", "org.Other.json"], "nobody reacts to dev.brewery.Text.text so far"],
   [
     ["dev.>", "dev.brewery.Text.json"],
-    "nobody reacts to dev.brewery.Text.text so far, but somebody reacts to dev.brewery.Text.json, with another codec",
+    "nobody reacts to dev.brewery.Text.text so far, but a subscriber reacts to dev.brewery.Text.json, with another codec",
   ],
   [
     ["dev.brewrey.Text.text"],
-    "nobody reacts to dev.brewery.Text.text so far, but somebody reacts to dev.brewrey.Text.text",
+    "nobody reacts to dev.brewery.Text.text so far, but a subscriber reacts to dev.brewrey.Text.text",
   ],
 ])("who waits for a receiver is told once what others react to: %j", async (wanted, message) => {
   const ganglion = new Informed("wire");

@@ -24,6 +24,8 @@ test.each([
 test.each([
   ["pair://hall:5580?curve=bind", ["hall:5580"]],
   ["pair://hall:5580?bind", []],
+  ["pair://hall", ["hall:5580"]],
+  ["pubsub://?peers=b,%5B::1%5D,c%3A7", ["b:5570", "[::1]:5570", "c:7"]],
   ["pair+ipc:///run/a.sock", []],
   ["pubsub://hall:1?curve=a&peers=b:2,[::1]:3", ["b:2", "[::1]:3"]],
   ["pubsub+ipc://?peers=/run/a.sock", []],

@@ -14,7 +14,7 @@ type OpeningGanglion = Ganglion & { readonly opened: Promise<void> };
 export interface UrlTraits {
   /** Where a program with this URL accepts connections; undefined if it only connects. */
   readonly listenerOf?: (url: string) => UrlListener | undefined;
-  /** The TCP addresses that this URL connects to, as the URL spells them: `HOST:PORT`. */
+  /** The TCP addresses that this URL connects to, each as `HOST:PORT`. */
   readonly tcpPeersOf?: (url: string) => readonly string[];
   /** The multicast interface that this URL names; undefined if it names none. */
   readonly multicastOf?: (url: string) => UrlMulticast | undefined;
@@ -267,6 +267,10 @@ export function listenAddressOf(
     return { address, isPath: true, isWildcard: false };
   }
   const host = connectable(place);
-  const address = /:\d+$/.test(host) ? host : `${host}:${portDefault}`;
-  return { address, isPath: false, isWildcard: host !== place };
+  return { address: withPort(host, portDefault), isPath: false, isWildcard: host !== place };
+}
+
+/** Adds the default port to `HOST` or `HOST:PORT`. */
+export function withPort(place: string, portDefault: number): string {
+  return /:\d+$/.test(place) ? place : `${place}:${portDefault}`;
 }

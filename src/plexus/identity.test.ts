@@ -301,7 +301,7 @@ describe("messages without ids", () => {
       topic: text.name,
       ganglion: "middle",
     });
-    expect(paused?.message).toContain("come from a.0 ");
+    expect(paused?.message).toContain("arrive from a.0 ");
     expect(dropped).toMatchObject({ kind: "dropped", reason: "loop" });
     log.length = 0;
     for (let times = 0; times < 5; times++) await a.far.transmit(text, "20.0");

@@ -5,9 +5,9 @@ const stacked = (...lines: readonly string[]): unknown => ({
   stack: ["TypeError: no tank", ...lines.map((line) => `    at ${line}`)].join("\n"),
 });
 
-describe("placeOf", () => {
+describe("userFramesOf", () => {
   test("is where an error was made", () => {
-    expect(userFramesOf(new Error("any"))[0]).toMatch(/place\.test\.ts:\d+:\d+/);
+    expect(userFramesOf(new Error("any"))[0]).toMatch(/stack-frames\.test\.ts:\d+:\d+/);
   });
 
   test("leaves out the lines of Node, of the engine and of packages", () => {

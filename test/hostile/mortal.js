@@ -16,7 +16,7 @@ import { writeSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
-import { pathToFileURL } from "node:url";
+import { createRequire } from "node:module";
 
 const [, , act, ...args] = process.argv;
 
@@ -25,9 +25,13 @@ function tell(line) {
   writeSync(1, `${line}\n`);
 }
 
-/** @param {string} file @returns {Promise<unknown>} */
+/**
+ * `import` would open many modules at once, and could exceed a test's limit of open files.
+ * @param {string} file
+ * @returns {Promise<unknown>}
+ */
 function load(file) {
-  return import(pathToFileURL(join(process.env["PLEXO"] ?? "", file)).href);
+  return Promise.resolve(createRequire(import.meta.url)(join(process.env["PLEXO"] ?? "", file)));
 }
 
 /** @param {string | undefined} port */

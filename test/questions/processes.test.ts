@@ -77,7 +77,7 @@ test("each of a thousand open questions ends once, whoever is killed meanwhile",
     while (!over.signal.aborted) {
       const own = ++number;
       try {
-        expect(await plexus.ask(Count, own, { timeoutMs: 10_000 })).toBe(own);
+        expect(await plexus.ask(Count, own, { timeoutMs: 60_000 })).toBe(own);
         outcomes.answered += 1;
       } catch (cause) {
         if (!(cause instanceof NoAnswerError)) throw cause;

@@ -161,10 +161,11 @@ describe("after messages have arrived", options, () => {
 
 describe("before any message has arrived", options, () => {
   test("without a fault both hosts see the sender", async (context) => {
+    const { expect } = context;
     const site = await openSite(context);
     site.startSender();
     for (const host of [site.cellar, site.office]) {
-      await context.expect
+      await expect
         .poll(async () => (await site.findingsAt(host))[0]?.evidence, patiently)
         .toMatch(/^plexo send sends it/);
     }

@@ -1,9 +1,13 @@
-/** Programs that cannot talk to each other, and what `plexo why` says of that. */
+/** Starts programs in this process, and runs `plexo why` on them. */
+/* oxlint-disable import/no-unassigned-import */
 import { Namespace, Neuron, openGanglion, type Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import type { Finding } from "plexo/network";
 import { PubSubGanglion, type PubSubOptions } from "plexo/pubsub";
 import { onTestFinished } from "vitest";
+// Loaded on demand, these could take vitest longer than `why` waits for a reply.
+import "../../src/cli/commands/why/why.ts";
+import "../../src/plexus/control-services.ts";
 import { linesOf, TestShell } from "../cli/shell.ts";
 import { openPlexus } from "../support/joined.ts";
 

@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { Neuron, openGanglion } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { msgpackCodec } from "plexo/msgpack";
+import { protobufCodec } from "plexo/protobuf";
+import { DurationSchema } from "@bufbuild/protobuf/wkt";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { TestShell } from "../cli/shell.ts";
@@ -103,6 +105,18 @@ test("their schemas do not fit", async () => {
     cause: "schema",
     text: "office cannot read what cellar sends: their schemas differ at /celsius",
   });
+});
+
+test("schemas in different notations are not compared", async () => {
+  const { plexus: cellar, url } = await openPublisher("cellar");
+  const Wanted = new Neuron("Temperature", brewery, jsonCodec(z.number()));
+  const schema = protobufCodec(DurationSchema).schema;
+  const Sent = new Neuron("Temperature", brewery, { ...jsonCodec(), schema });
+  (await openMember("office", url)).react(Wanted, () => {});
+  await cellar.ready(topic);
+  await cellar.transmit(Sent, 11);
+  const causes = async () => (await findingsOf(topic, url)).map(({ cause }) => cause);
+  await expect.poll(causes).toContain("idle");
 });
 
 test("what arrives cannot be decoded", async () => {

@@ -16,6 +16,7 @@ import {
   type UrlListener,
   urlError,
   withoutParameter,
+  withPort,
 } from "../url.ts";
 import { pairLimitTable } from "./options.ts";
 
@@ -86,5 +87,5 @@ function listenerOf(url: string): UrlListener | undefined {
 
 function tcpPeersOf(url: string): readonly string[] {
   const [, place] = /^pair:\/\/([^?]*)/i.exec(url) ?? [];
-  return place === undefined || listenerOf(url) !== undefined ? [] : [place];
+  return place === undefined || listenerOf(url) !== undefined ? [] : [withPort(place, portDefault)];
 }

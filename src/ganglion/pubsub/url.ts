@@ -18,6 +18,7 @@ import {
   segmentOf,
   type UrlListener,
   urlError,
+  withPort,
 } from "../url.ts";
 import { pubSubLimitTable } from "./options.ts";
 
@@ -103,7 +104,8 @@ function listenerOf(url: string): UrlListener | undefined {
 }
 
 function tcpPeersOf(url: string): readonly string[] {
-  return isIpc(url) ? [] : (/[?&]peers=([^&]*)/.exec(url)?.[1]?.split(",") ?? []);
+  const peers = isIpc(url) ? null : new URLSearchParams(url.split("?")[1]).get("peers");
+  return peers?.split(",").map((each) => withPort(each, portDefault)) ?? [];
 }
 
 /** A node without peers receives nothing. The user probably meant its address as that of a publisher. */

@@ -16,7 +16,7 @@ export type { Finding, FindingCause, Obstacles };
 export interface ExplainOptions {
   /**
    * Compares the schemas of a listener and a sender, so that findings can name the mismatch.
-   * `loadSchema` of `plexo/schemas` helps to write one.
+   * The function must be synchronous: load the schemas first, with `loadSchema` of `plexo/schemas`.
    */
   readonly obstacles?: Obstacles | undefined;
 }

@@ -8,7 +8,7 @@ const spanMsMin = 900;
 const seriesMsMin = 2_250;
 /** The number of gaps needed to predict the next message, if the gaps are about equal. */
 const regularCountMin = 2;
-/** The same for unequal gaps. Of random gaps, 1 in 300 is then three times the longest so far. */
+/** The same for unequal gaps. After ten random gaps, about 1 in 300 is wrongly reported as overdue. */
 const irregularCountMin = 10;
 /** Sampling makes equal gaps differ by this much. */
 const jitterMs = 1_000;

@@ -28,7 +28,7 @@ export class StaleSnapshotFilter {
     return { ...snapshot, values, alive: undefined };
   }
 
-  /** Everything has arrived up to this change. */
+  /** All updates through the sequence number `upTo` have arrived. */
   reached(upTo: number): void {
     if (upTo >= this.#upTo) this.#alive = undefined;
   }

@@ -102,7 +102,7 @@ export class RequesterSession<M extends CallMessage> {
   #oldBelow = 0;
   /** True if the next `welcome` is to be followed by a `check`. */
   #isCheckDue = false;
-  /** Counted in ticks, while calls are open. */
+  /** The time since the last frame, advanced by each timer tick while calls are open. */
   #silentMs = 0;
   #usedMs: number;
 

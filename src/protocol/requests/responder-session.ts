@@ -56,7 +56,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   readonly requestTopic: string;
   beat = 0;
   readUntilMs: number = Number.NEGATIVE_INFINITY;
-  /** Counted in ticks. */
+  /** The time since the last frame, advanced by each timer tick. */
   silentMs = 0;
   readonly #budget: SessionBudget;
   /** Calls that wait or run, and finished ones whose outcome may have to be sent again. */

@@ -19,6 +19,7 @@ export async function obstaclesAmong(
   }
   return (reader, writer) => {
     const [one, other] = [schemas.get(keyOfSchema(reader)), schemas.get(keyOfSchema(writer))];
-    return one === undefined || other === undefined ? [] : one.obstaclesFrom(other);
+    // Schemas in different notations cannot be compared.
+    return one !== undefined && one.notation === other?.notation ? one.obstaclesFrom(other) : [];
   };
 }

@@ -71,7 +71,7 @@ interface Address {
 /** The addresses to which a URL connects over TCP. */
 function addressesOf(url: string): readonly Address[] {
   return (traitsOf(url).tcpPeersOf?.(url) ?? []).flatMap((each) => {
-    const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(decodeURIComponent(each)) ?? [];
+    const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(each) ?? [];
     return host === undefined ? [] : { host, port: Number(port) };
   });
 }
