@@ -13,10 +13,10 @@
  * the folder of the built package.
  */
 import { writeSync } from "node:fs";
+import { createRequire } from "node:module";
 import { connect } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
-import { createRequire } from "node:module";
 
 const [, , act, ...args] = process.argv;
 

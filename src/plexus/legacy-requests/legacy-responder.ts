@@ -13,8 +13,8 @@ import {
   LegacyRequestMatcher,
 } from "../../protocol/requests/legacy/request-matcher.ts";
 import type { Endpoint } from "../requests/endpoint.ts";
-import { type CallTimes, PublishedCall } from "../requests/published-calls.ts";
 import type { ServiceParts } from "../requests/service-parts.ts";
+import { type CallTimes, PublishedCall } from "../requests/sessionless-calls.ts";
 
 /** Requesters announce themselves within this time after a connection opens. */
 const settlingMs = 300;

@@ -2,10 +2,10 @@
 import { version } from "../../version.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
-import { perSecondOf } from "./activity-description.ts";
 import type { ActivitySampler } from "./activity-sampler.ts";
+import { CommonCodecs } from "./announced-codec.ts";
 import type { NodeInfo } from "./announcer.ts";
-import { CommonCodecs } from "./common-codec.ts";
+import { perSecondOf } from "./describe-activity.ts";
 import type { LinkDescription } from "./description.ts";
 import { redactName } from "./redact-credentials.ts";
 import type { TroubleLog } from "./trouble-log.ts";

@@ -1,7 +1,7 @@
 /** Computes the rate and busy time of one type, and decides when its description is sent again. */
 import type { Neuron } from "../../neuron.ts";
-import { describeActivity } from "./activity-description.ts";
 import type { TypeActivity } from "./activity-sampler.ts";
+import { describeActivity } from "./describe-activity.ts";
 import type { TypeDescription } from "./description.ts";
 
 /** The counters of a type at one moment. */

@@ -13,8 +13,8 @@ import type { Wait } from "../../waiting/wait.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { RequestCounters } from "./counters.ts";
 import { type HandlerParts, HandlerRun } from "./handler.ts";
-import { PlainCall, ServiceCall } from "./published-calls.ts";
 import type { ServiceParts } from "./service-parts.ts";
+import { PlainCall, ServiceCall } from "./sessionless-calls.ts";
 
 /** What an endpoint needs from its responder. */
 export interface EndpointOwner {

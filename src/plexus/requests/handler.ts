@@ -12,9 +12,9 @@ import type { TraceContext } from "../../trace-context.ts";
 import { isThenable } from "../../waiting/thenable.ts";
 import { replyMetadata } from "../calls/call-router.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
-import { PublishedCall } from "./published-calls.ts";
 import type { ReturnChannel } from "./return-channel.ts";
 import type { ServiceParts } from "./service-parts.ts";
+import { PublishedCall } from "./sessionless-calls.ts";
 
 /** What the calls of one handler share. */
 export interface HandlerParts extends Pick<ServiceParts, "host" | "router"> {
