@@ -8,6 +8,8 @@ import { rolldown } from "rolldown";
 import { shortLines } from "./short-lines.js";
 
 const keepNames = { function: true, class: true };
+/** Modules that nothing imports: the `browser` field of package.json puts them in the place of others. */
+const browserReplacements = ["schemas/browser-codecs"];
 
 /** @typedef {{ exports: Record<string, string | { default: string }>, bin: Record<string, string> }} Manifest */
 
@@ -17,8 +19,9 @@ const keepNames = { function: true, class: true };
  *   package.json gives it in dist.
  */
 export async function bundle(folder) {
+  const names = [...entryPoints(), ...browserReplacements];
   const build = await rolldown({
-    input: Object.fromEntries(entryPoints().map((name) => [name, `src/${name}.ts`])),
+    input: Object.fromEntries(names.map((name) => [name, `src/${name}.ts`])),
     platform: "node",
     // Other packages are not bundled: a user may have another version of them, or none. This pattern
     // must not match the paths of plexo's own modules, which begin with a drive on Windows.

@@ -12,20 +12,11 @@
  */
 
 import { checkOptions } from "../checks/options.ts";
-import { type CodecError, PlexoError, UsageError } from "../errors.ts";
-import { looksPacked } from "../protocol/capnp/detect-packed.ts";
-import { reasonOf } from "../text/failure-reason.ts";
 import { inferLayout } from "./capnp/infer-layout.ts";
-import type { StructLayout } from "./capnp/layout.ts";
-import { readLayout } from "./capnp/layout-reader.ts";
-import { CapnpSchema } from "./capnp/schema.ts";
-import { ValueReader } from "./capnp/value-reader.ts";
+import { depthMaxDefault, layoutCodec, layoutIn } from "./capnp/layout-codec.ts";
 import type { CapnpValue, GeneratedClass, GeneratedStruct } from "./capnp/value-types.ts";
-import { ValueWriter } from "./capnp/value-writer.ts";
 import type { Codec } from "./codec.ts";
 import { depthMaxOf } from "./data/depth.ts";
-import { validationError } from "./data/validation-error.ts";
-import { ValuePath } from "./data/value-path.ts";
 
 export type { CapnpValue, GeneratedClass, GeneratedStruct };
 
@@ -38,7 +29,6 @@ export interface CapnpOptions {
   readonly depthMax?: number | undefined;
 }
 
-const depthMaxDefault = 64;
 const depthMaxLimit = 500;
 
 /**
@@ -69,42 +59,5 @@ export function capnpCodec(
   checkOptions("capnpCodec", options, { depthMax: "a number" });
   const depthMax = depthMaxOf({ depthMax: options.depthMax ?? depthMaxDefault }, depthMaxLimit);
   const layout = typeof type === "string" ? layoutIn(type) : inferLayout(type);
-  return {
-    name: "capnp",
-    schema: new CapnpSchema(layout),
-
-    encode(value) {
-      const place = new ValuePath(depthMax);
-      try {
-        return new ValueWriter(place).root(layout, value);
-      } catch (cause) {
-        // The cause may also come from a getter in the user's value.
-        throw place.error("value", cause);
-      }
-    },
-
-    decode(bytes) {
-      const place = new ValuePath(depthMax);
-      try {
-        return new ValueReader(bytes, place).root(layout);
-      } catch (cause) {
-        // Any other error is a bug in plexo.
-        if (!(cause instanceof PlexoError)) throw cause;
-        throw looksPacked(bytes) ? packedError(cause) : place.error("payload", cause);
-      }
-    },
-  };
-}
-
-function layoutIn(definition: string): StructLayout {
-  try {
-    return readLayout(definition);
-  } catch (cause) {
-    throw new UsageError(`capnpCodec cannot read this definition: ${reasonOf(cause)}`, { cause });
-  }
-}
-
-function packedError(cause: PlexoError): CodecError {
-  const reason = "it is a packed Cap'n Proto message; have its sender write it unpacked";
-  return validationError({ subject: "payload", pointer: "", reason, cause });
+  return layoutCodec(layout, depthMax);
 }

@@ -19,9 +19,7 @@ import {
   type PackableSchema,
 } from "./binary/codec-factory.ts";
 import type { Packable } from "./binary/packable.ts";
-import { cborByteLayout } from "./cbor/byte-layout.ts";
-import { CborReader } from "./cbor/reader.ts";
-import { bignumBytesMax } from "./cbor/tags.ts";
+import { type CborX, cborLibrary } from "./cbor/library.ts";
 import { loadOptional } from "./optional-package.ts";
 
 export type {
@@ -33,15 +31,6 @@ export type {
   PackableSchema,
 };
 
-/** The part of cbor-x that is used. Its own types would force every user of plexo to install it. */
-interface CborX {
-  readonly Encoder: new (
-    options: object,
-  ) => {
-    encode(value: unknown): Uint8Array;
-  };
-}
-
 /**
  * Creates a codec: `cborCodec<Reading>()` trusts your type argument; `cborCodec(schema)` validates,
  * and its type is the schema's output.
@@ -50,23 +39,9 @@ export const cborCodec: BinaryCodecMaker = codecMaker("cborCodec", openLibrary);
 
 function openLibrary(): BinaryLibrary {
   // This build has no native code, and a separate tag table; see msgpack.ts.
-  const { Encoder } = loadOptional(
+  const library = loadOptional(
     { name: "cbor-x", version: "1", neededBy: "cborCodec" },
     "cbor-x/index-no-eval",
   ) as CborX;
-  const encoder = new Encoder({
-    useRecords: false,
-    variableMapSize: true,
-    tagUint8Array: false,
-  });
-  const integerMax = 2n ** BigInt(8 * bignumBytesMax) - 1n;
-  return {
-    name: "cbor",
-    format: "CBOR",
-    integerMin: -1n - integerMax,
-    integerMax,
-    write: (value) => encoder.encode(value),
-    byteLayout: cborByteLayout,
-    makeReader: (depthMax, int64) => new CborReader(depthMax, int64),
-  };
+  return cborLibrary(library);
 }

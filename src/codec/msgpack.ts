@@ -20,8 +20,7 @@ import {
   type PackableSchema,
 } from "./binary/codec-factory.ts";
 import type { Packable } from "./binary/packable.ts";
-import { messagePackByteLayout } from "./msgpack/byte-layout.ts";
-import { MessagePackReader } from "./msgpack/reader.ts";
+import { type Msgpackr, messagePackLibrary } from "./msgpack/library.ts";
 import { loadOptional } from "./optional-package.ts";
 
 export type {
@@ -34,17 +33,6 @@ export type {
 };
 
 /**
- * The part of msgpackr that is used. Its own types would force every user of plexo to install it.
- */
-interface Msgpackr {
-  readonly Packr: new (
-    options: object,
-  ) => {
-    pack(value: unknown): Uint8Array;
-  };
-}
-
-/**
  * Creates a codec: `msgpackCodec<Reading>()` trusts your type argument; `msgpackCodec(schema)`
  * validates, and its type is the schema's output.
  */
@@ -53,18 +41,9 @@ export const msgpackCodec: BinaryCodecMaker = codecMaker("msgpackCodec", openLib
 function openLibrary(): BinaryLibrary {
   // This build never loads native code. Its extension table is separate from the one that the
   // application may add to.
-  const { Packr } = loadOptional(
+  const library = loadOptional(
     { name: "msgpackr", version: "2", neededBy: "msgpackCodec" },
     "msgpackr/index-no-eval",
   ) as Msgpackr;
-  const packr = new Packr({ useRecords: false, variableMapSize: true });
-  return {
-    name: "msgpack",
-    format: "MessagePack",
-    integerMin: -(2n ** 63n),
-    integerMax: 2n ** 64n - 1n,
-    write: (value) => packr.pack(value),
-    byteLayout: messagePackByteLayout,
-    makeReader: (depthMax, int64) => new MessagePackReader(depthMax, int64),
-  };
+  return messagePackLibrary(library);
 }

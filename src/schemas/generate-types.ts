@@ -2,7 +2,7 @@
 import { wrongArgument } from "../checks/arguments.ts";
 import { checkOptions } from "../checks/options.ts";
 import type { SchemaText } from "../plexus/network/description.ts";
-import { loadBinaryCodecs } from "./load-binary-codecs.ts";
+import { loadLibraryCodecs } from "./load-binary-codecs.ts";
 import { checkSchemaText } from "./schema-text.ts";
 import type { KnownType, TypesFileOptions } from "./types-file/types-file.ts";
 
@@ -29,8 +29,8 @@ export interface GenerateTypesOptions {
  * const source = await generateTypes(network.matching("dev.brewery.>"));
  * ```
  *
- * Only schemas of Protocol Buffers need a library, `@bufbuild/protobuf`. Without it, and in browsers,
- * they count as unreadable.
+ * Only schemas of Protocol Buffers need a library, `@bufbuild/protobuf`. Without it, they count as
+ * unreadable.
  *
  * @throws {UsageError} (rejects) if an argument has the wrong shape.
  */
@@ -64,10 +64,10 @@ function knownTypesOf(type: AnnouncedType): readonly KnownType[] {
   });
 }
 
-/** In a browser, the result throws when it is called, so that only protobuf types are unreadable. */
+/** Without the library, the result throws when called, so that only protobuf types are unreadable. */
 async function loadMessageSchema(): Promise<TypesFileOptions["messageSchema"]> {
   try {
-    return await (await loadBinaryCodecs("protobuf")).messageSchema();
+    return (await (await loadLibraryCodecs()).protobuf()).messageSchema;
   } catch (cause) {
     return () => {
       throw cause;

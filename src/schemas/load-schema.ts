@@ -3,7 +3,7 @@ import { jsonCodec } from "../codec/json.ts";
 import { UsageError } from "../errors.ts";
 import type { SchemaText } from "../plexus/network/description.ts";
 import type { Schema } from "../schema.ts";
-import { isBinaryNotation, loadBinaryCodecs } from "./load-binary-codecs.ts";
+import { isBinaryNotation, loadAnnouncedCodec } from "./load-binary-codecs.ts";
 import { checkSchemaText, parseSchemaText } from "./schema-text.ts";
 
 /**
@@ -14,8 +14,8 @@ import { checkSchemaText, parseSchemaText } from "./schema-text.ts";
  * const obstacles = reader.obstaclesFrom(await loadSchema(sender.schema));
  * ```
  *
- * `json-schema` works everywhere. `avro`, `capnp` and `protobuf` do not work in browsers, and load
- * the library of their codec.
+ * `json-schema` and `capnp` need no library. `protobuf` and `avro` load the library of their codec,
+ * and `avro` does not work in browsers.
  *
  * @throws {UsageError} (rejects) for any other notation, if the text cannot be parsed, or if the codec
  *   or its library is not available.
@@ -26,7 +26,7 @@ export async function loadSchema(schema: SchemaText): Promise<Schema> {
   let loaded: Schema | undefined;
   if (notation === "json-schema") loaded = jsonSchemaOf(schema);
   else if (isBinaryNotation(notation)) {
-    loaded = await (await loadBinaryCodecs(notation)).schema(notation, schema);
+    loaded = (await loadAnnouncedCodec(notation, schema)).codec.schema;
   }
   if (loaded !== undefined) return loaded;
   throw new UsageError(

@@ -3,8 +3,9 @@ import { wrongArgument } from "../checks/arguments.ts";
 import { stringCodec } from "../codec/string.ts";
 import { UsageError } from "../errors.ts";
 import type { SchemaText } from "../plexus/network/description.ts";
-import { parseJson } from "./exact-json.ts";
-import { isBinaryNotation, loadBinaryCodecs } from "./load-binary-codecs.ts";
+import { transcoderOf } from "./codec-transcoder.ts";
+import { parseExactJson, parseJson } from "./exact-json.ts";
+import { isBinaryNotation, loadAnnouncedCodec, loadLibraryCodecs } from "./load-binary-codecs.ts";
 import { checkSchemaText } from "./schema-text.ts";
 import { type Transcoder, withChecks } from "./transcoder.ts";
 
@@ -17,8 +18,8 @@ import { type Transcoder, withChecks } from "./transcoder.ts";
  * console.log(toJson(payload));
  * ```
  *
- * `json` and `string_UTF-8` work everywhere. `msgpack`, `cbor`, `avro`, `capnp` and `protobuf` do not
- * work in browsers, and load the library of their codec.
+ * `json`, `string_UTF-8` and `capnp` need no library. `msgpack`, `cbor`, `protobuf` and `avro` load
+ * the library of their codec, and `avro` does not work in browsers.
  *
  * @param schema Required for `avro`, `capnp` and `protobuf`; other codecs ignore it, and validate
  *   nothing. To decode, pass the schema of the payload's sender: another version of the schema may
@@ -30,16 +31,17 @@ export async function loadTranscoder(topic: string, schema?: SchemaText): Promis
   if (typeof topic !== "string") {
     throw wrongArgument("the topic given to loadTranscoder", topic, "a string");
   }
-  return withChecks(await transcoderOf(topic, schema));
+  return withChecks(await transcoderFor(topic, schema));
 }
 
-async function transcoderOf(topic: string, schema: SchemaText | undefined): Promise<Transcoder> {
+async function transcoderFor(topic: string, schema: SchemaText | undefined): Promise<Transcoder> {
   const codecName = topic.slice(topic.lastIndexOf(".") + 1);
   const details = { topic, codecName };
   if (codecName === "json") return jsonTranscoder;
   if (codecName === stringCodec.name) return stringTranscoder;
   if (codecName === "msgpack" || codecName === "cbor") {
-    return await (await loadBinaryCodecs(codecName)).schemalessTranscoder(codecName);
+    const codecs = await loadLibraryCodecs();
+    return transcoderOf(await codecs[codecName](), (json) => parseExactJson(json));
   }
   if (!isBinaryNotation(codecName)) {
     const known = `json, ${stringCodec.name}, msgpack, cbor, avro, capnp, protobuf`;
@@ -55,7 +57,7 @@ async function transcoderOf(topic: string, schema: SchemaText | undefined): Prom
     const message = `the schema for ${topic} has the notation ${schema.notation}, not ${codecName}`;
     throw new UsageError(message, { details });
   }
-  return await (await loadBinaryCodecs(codecName)).transcoder(codecName, schema);
+  return (await loadAnnouncedCodec(codecName, schema)).transcoder;
 }
 
 /** Passes the text on unchanged, so that no number is rounded. */

@@ -1,22 +1,30 @@
 /** Converts between protobuf payloads and ProtoJSON, which has enums by name and times as text. */
-import type { DescFile, Registry } from "@bufbuild/protobuf";
+import type { DescFile, DescMessage, Message, Registry } from "@bufbuild/protobuf";
 import type { Any } from "@bufbuild/protobuf/wkt";
+import type { Codec } from "../codec/codec.ts";
 import { protobuf } from "../codec/protobuf/library.ts";
-import { messageSchema, protobufCodec } from "../codec/protobuf.ts";
 import { CodecError } from "../errors.ts";
 import type { SchemaText } from "../plexus/network/description.ts";
 import { reasonOf } from "../text/failure-reason.ts";
 import { parseExactJson } from "./exact-json.ts";
+import type { ProtobufFunctions } from "./load-binary-codecs.ts";
 import { protobufDefinitionOf } from "./schema-text.ts";
-import type { Transcoder } from "./transcoder.ts";
+import type { AnnouncedCodec, Transcoder } from "./transcoder.ts";
 
 /** Added to the URL of an `Any` of an unknown type, so that the library prints its bytes. */
 const asBytes = "/google.protobuf.BytesValue";
 
 /** @throws {UsageError} if the library is not installed, or the schema is invalid. */
-export function protobufTranscoder(schema: SchemaText): Transcoder {
+export function announcedProtobuf(
+  { messageSchema, protobufCodec }: ProtobufFunctions,
+  schema: SchemaText,
+): AnnouncedCodec {
   const type = messageSchema(protobufDefinitionOf(schema));
   const codec = protobufCodec(type);
+  return { codec, transcoder: protoJsonTranscoder(type, codec) };
+}
+
+function protoJsonTranscoder(type: DescMessage, codec: Codec<Message>): Transcoder {
   const library = protobuf();
   const { BytesValueSchema, create, createRegistry, fromJson, toBinary, toJson } = library;
   const files = new Set<DescFile>([type.file]);

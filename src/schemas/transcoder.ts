@@ -1,5 +1,6 @@
 /** The interface that converts payloads to JSON and back, and the checks of its arguments. */
 import { wrongArgument } from "../checks/arguments.ts";
+import type { Codec } from "../codec/codec.ts";
 import { CodecError } from "../errors.ts";
 
 /**
@@ -25,6 +26,12 @@ export interface Transcoder {
    *   rounded.
    */
   readonly fromJson: (json: string) => Uint8Array;
+}
+
+/** The codec and the transcoder for an announced schema. */
+export interface AnnouncedCodec {
+  readonly codec: Codec<unknown>;
+  readonly transcoder: Transcoder;
 }
 
 /** Adds argument checks, and turns the stack overflow on a deeply nested value into a `CodecError`. */

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { rolldown } from "rolldown";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { tsc } from "../../scripts/compiler.js";
+import { loadPage } from "../runtimes/load-page.ts";
 import { has } from "../support/platform.ts";
 import { EmptyProject, manifest } from "./empty-project.ts";
 
@@ -129,6 +130,25 @@ test.each([
     expect(refusal).toContain("capnpCodec needs the package capnp-es");
   },
 );
+
+test("a page with plexo/schemas is bundled without the optional packages, and says what to install", async () => {
+  await project.write("page.js", 'export * from "plexo/schemas";');
+  const { page } = await loadPage(project.path("page.js"), vi.fn());
+  const { generateTypes, loadTranscoder } = page as typeof import("plexo/schemas");
+  await expect(loadTranscoder("dev.N.msgpack")).rejects.toThrow("npm install msgpackr@2");
+  await expect(loadTranscoder("dev.N.cbor")).rejects.toThrow("npm install cbor-x@1");
+
+  const [topic, schema] = ["dev.N.protobuf", { notation: "protobuf", text: "" }];
+  const advice = "npm install @bufbuild/protobuf@2";
+  await expect(loadTranscoder(topic, schema)).rejects.toThrow(advice);
+  const onUnreadable = vi.fn();
+  await generateTypes([{ topic, schema }], { onUnreadable });
+  expect(onUnreadable.mock.calls).toEqual([[topic, expect.stringContaining(advice)]]);
+
+  const text = "struct N {  # 1 words, 0 pointers\n  count :Int32;  # from bit 0\n}";
+  const { toJson, fromJson } = await loadTranscoder("dev.N.capnp", { notation: "capnp", text });
+  expect(toJson(fromJson('{"count":5}'))).toBe('{"count":5}');
+});
 
 test("a ganglion without its client library says what to install, and affects nothing else", async () => {
   // An unhandled rejection would end the program with a different exit code than 0.

@@ -14,6 +14,8 @@ export async function loadPage(
     platform: "browser",
     // Otherwise `plexo` would be found in the sources.
     tsconfig: false,
+    // An optional package that is not installed is only a warning.
+    logLevel: "silent",
   });
   const { output } = await build.generate({ format: "iife", name: "page", codeSplitting: false });
   await build.close();
@@ -29,7 +31,7 @@ function browserGlobals(warn: (text: string) => void): object {
     ...{ Uint8Array, ArrayBuffer, Error, TypeError },
     ...{ AbortController, AbortSignal, DOMException, Event, EventTarget, MessageChannel },
     ...{ TextDecoder, TextEncoder, URL, URLSearchParams },
-    ...{ clearTimeout, performance, queueMicrotask, structuredClone },
+    ...{ atob, btoa, clearTimeout, performance, queueMicrotask, structuredClone },
     crypto: webcrypto,
     console: { warn },
     // A timer is a number, which has no `unref`.

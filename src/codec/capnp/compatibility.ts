@@ -2,11 +2,11 @@
  * Checks whether a Cap'n Proto struct can read everything that another version of its schema
  * writes.
  */
-import { isDeepStrictEqual } from "node:util";
 import { PlexoError } from "../../errors.ts";
 import type { Obstacle } from "../../schema.ts";
 import { pointerOf } from "../data/validation-error.ts";
 import { ValuePath } from "../data/value-path.ts";
+import { isSameData } from "../json-schema/deep-equal.ts";
 import { defaultOf } from "./field-default.ts";
 import type { ElementType, PointerType, StructLayout } from "./layout.ts";
 import { collide, type Leaf, leavesOf } from "./leaf-fields.ts";
@@ -66,7 +66,7 @@ export class Comparison {
         `the reader takes ${takes} where the writer has ${comes} (${other.path.join(".")})`,
       );
     }
-    if (!isDeepStrictEqual(decodedDefault(field, field), decodedDefault(written, field))) {
+    if (!isSameData(decodedDefault(field, field), decodedDefault(written, field))) {
       return at("the writer has another default, which it does not send");
     }
     if (field.kind !== "pointer" || written.kind !== "pointer") return [];
@@ -84,7 +84,7 @@ export class Comparison {
 }
 
 function hasNameOf(one: Leaf, other: Leaf): boolean {
-  return isDeepStrictEqual(one.path, other.path);
+  return isSameData(one.path, other.path);
 }
 
 /**
@@ -120,7 +120,7 @@ function decodedDefault(field: Leaf["field"], reader: Leaf["field"]): unknown {
     return new ValueReader(defaults, new ValuePath(depthMax)).rootPointer(to, index);
   } catch (error) {
     // The reader cannot decode this value, so it differs from the reader's default.
-    if (error instanceof PlexoError) return error;
+    if (error instanceof PlexoError) return { error: error.message };
     throw error;
   }
 }

@@ -4,8 +4,9 @@
  * Source: RFC 8949, section 3.4; the IANA registry for 37 (UUID), RFC 8746 for 64, and RFC 8943 for
  * 100 and 1004.
  */
+
+import { isDay } from "../data/day.ts";
 import { uuidFrom } from "../pickle/uuid.ts";
-import { scalarFault } from "../shape/scalar.ts";
 
 /** Returns undefined if the content does not fit the tag. */
 type TagDecoder = (content: unknown) => unknown;
@@ -62,7 +63,7 @@ export const tagDecoders: ReadonlyMap<number, TagDecoder> = new Map<number, TagD
   ],
   [64, bytes],
   [100, (content) => (isNumeric(content) ? dayAfter1970(Number(content)) : undefined)],
-  [1_004, (content) => (scalarFault("day", content) === undefined ? content : undefined)],
+  [1_004, (content) => (isDay(content) ? content : undefined)],
   // Marks the data as CBOR.
   [55_799, identity],
 ]);
@@ -118,5 +119,5 @@ function isInteger(content: unknown): content is number | bigint {
 function dayAfter1970(days: number): string | undefined {
   const date = new Date(days * msPerDay);
   const day = Number.isNaN(date.getTime()) ? "" : date.toISOString().slice(0, 10);
-  return scalarFault("day", day) === undefined ? day : undefined;
+  return isDay(day) ? day : undefined;
 }

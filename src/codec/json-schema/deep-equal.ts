@@ -1,6 +1,6 @@
 /**
- * Deep equality of JSON values, ignoring property order. `isDeepStrictEqual` would import
- * `node:util`, which loads socket modules (Node 22).
+ * Deep equality of JSON values, bigints and bytes, ignoring property order. `isDeepStrictEqual` would
+ * import `node:util`, which browsers lack and which loads socket modules (Node 22).
  */
 export function isSameData(one: unknown, other: unknown): boolean {
   if (!isContainer(one) || !isContainer(other)) return Object.is(one, other);

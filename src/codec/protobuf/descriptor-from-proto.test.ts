@@ -5,7 +5,11 @@ import { everything } from "../../../test/protobuf/specimens.ts";
 import { UsageError } from "../../errors.ts";
 import { protobufCodec } from "../protobuf.ts";
 import { messageDescriptor } from "./descriptor-from-proto.ts";
+import { setProtobufLoader } from "./library.ts";
 import { definitionOf } from "./proto-printer.ts";
+import { requireProtobuf } from "./require-library.ts";
+
+setProtobufLoader(requireProtobuf);
 
 test("the message of a definition has this definition, and the same bytes", () => {
   const text = definitionOf(SpecimenSchema);

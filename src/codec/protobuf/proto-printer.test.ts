@@ -13,8 +13,12 @@ import {
 } from "@bufbuild/protobuf/wkt";
 import { expect, test } from "vitest";
 import { definitionSchema } from "./definition-schema.ts";
+import { setProtobufLoader } from "./library.ts";
 import { readDefinition } from "./proto-parser.ts";
 import { definitionOf } from "./proto-printer.ts";
+import { requireProtobuf } from "./require-library.ts";
+
+setProtobufLoader(requireProtobuf);
 
 type FileContents = MessageInitShape<typeof FileDescriptorProtoSchema>;
 

@@ -1,6 +1,7 @@
 /** The scalar shapes, and the values that each accepts. */
 import { types } from "node:util";
 import { describe } from "../../text/describe-value.ts";
+import { isDay } from "../data/day.ts";
 
 /** The TypeScript type of each scalar. docs/classes.md lists the Python types. */
 export interface Scalars {
@@ -35,7 +36,6 @@ interface Kind {
 }
 
 const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
-const day = /^\d{4}-\d\d-\d\d$/;
 const isNumber = (value: unknown): boolean => typeof value === "number";
 
 const kinds: Readonly<Record<ScalarName, Kind>> = {
@@ -65,11 +65,4 @@ export const scalarNames = Object.keys(kinds) as readonly ScalarName[];
 export function scalarFault(name: ScalarName, value: unknown): string | undefined {
   const { takes, words } = kinds[name];
   return takes(value) ? undefined : `${describe(value)} is not ${words}`;
-}
-
-function isDay(value: unknown): boolean {
-  if (typeof value !== "string" || !day.test(value)) return false;
-  const date = new Date(`${value}T00:00:00Z`);
-  // The 30th of February is read as a day in March.
-  return !Number.isNaN(date.getTime()) && date.toISOString().startsWith(value);
 }

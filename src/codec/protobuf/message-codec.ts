@@ -1,0 +1,92 @@
+/**
+ * Implements the functions of "plexo/protobuf" without a module of Node. Call `setProtobufLoader`
+ * first.
+ */
+import type { DescMessage, Message, MessageShape } from "@bufbuild/protobuf";
+import type { GenMessage } from "@bufbuild/protobuf/codegenv2";
+import { wrongArgument } from "../../checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../../checks/options.ts";
+import { reasonOf } from "../../text/failure-reason.ts";
+import type { Codec } from "../codec.ts";
+import { depthMaxOf } from "../data/depth.ts";
+import { validationError } from "../data/validation-error.ts";
+import { ValuePath } from "../data/value-path.ts";
+import { schemaOfMessage } from "./definition-schema.ts";
+import { messageDescriptor } from "./descriptor-from-proto.ts";
+import { protobuf } from "./library.ts";
+import { type MessageDescriptors, messageInSet } from "./linking.ts";
+import { ValueCheck } from "./value-check.ts";
+
+/** Options of `protobufCodec`. */
+export interface ProtobufOptions {
+  /**
+   * How deep messages may be nested, on encode and decode. Default: 100, as in other
+   * implementations; at most 500. A `Struct` uses two levels for each of its own.
+   */
+  readonly depthMax?: number | undefined;
+  /**
+   * Keeps fields that only a newer schema knows in `$unknown`, and writes them when the message is
+   * sent on. Default: true.
+   */
+  readonly keepUnknown?: boolean | undefined;
+}
+
+const optionTable: OptionTable<ProtobufOptions> = {
+  depthMax: "a number",
+  keepUnknown: "a boolean",
+};
+const depthMaxDefault = 100;
+const depthMaxLimit = 500;
+
+export function messageCodec<const Type extends DescMessage>(
+  type: Type,
+  options: ProtobufOptions = {},
+): Codec<MessageShape<Type>> {
+  checkOptions("protobufCodec", options, optionTable);
+  const { keepUnknown = true } = options;
+  const depthMax = depthMaxOf({ depthMax: options.depthMax ?? depthMaxDefault }, depthMaxLimit);
+  const { fromBinary, toBinary } = protobuf();
+  // The type promises `kind`, but the caller may have passed another library's schema.
+  if ((type as DescMessage | undefined)?.kind !== "message") {
+    throw wrongArgument("the type given to protobufCodec", type, "the schema of a message");
+  }
+  return {
+    name: "protobuf",
+
+    encode(value) {
+      const place = new ValuePath(depthMax);
+      try {
+        new ValueCheck(place).message(type, value);
+        return toBinary(type, value, { writeUnknownFields: keepUnknown });
+      } catch (cause) {
+        throw place.error("value", cause);
+      }
+    },
+
+    decode(bytes) {
+      try {
+        // A copy, because fields of bytes are views into the buffer that is read.
+        return fromBinary(type, Uint8Array.from(bytes), {
+          readUnknownFields: keepUnknown,
+          recursionLimit: depthMax,
+        });
+      } catch (cause) {
+        throw validationError({ subject: "payload", pointer: "", reason: reasonOf(cause), cause });
+      }
+    },
+
+    get schema() {
+      return schemaOfMessage(type);
+    },
+  };
+}
+
+export function messageSchemaOf<T extends Message = Message>(
+  definition: string | MessageDescriptors,
+): GenMessage<T> {
+  const isSet = typeof definition === "object" && (definition as unknown) !== null;
+  // "as": the definition determines the message, and the caller its TypeScript type.
+  return (
+    isSet ? messageInSet(definition) : messageDescriptor(definition as string)
+  ) as GenMessage<T>;
+}
