@@ -2,7 +2,7 @@
 import { jsonCodec } from "../codec/json.ts";
 import { UsageError } from "../errors.ts";
 import type { SchemaText } from "../plexus/network/description.ts";
-import type { Schema } from "../schema.ts";
+import type { Obstacle, Schema } from "../schema.ts";
 import { isBinaryNotation, loadAnnouncedCodec } from "./load-binary-codecs.ts";
 import { checkSchemaText, parseSchemaText } from "./schema-text.ts";
 
@@ -28,12 +28,24 @@ export async function loadSchema(schema: SchemaText): Promise<Schema> {
   else if (isBinaryNotation(notation)) {
     loaded = (await loadAnnouncedCodec(notation, schema)).codec.schema;
   }
-  if (loaded !== undefined) return loaded;
+  if (loaded !== undefined) return withNotationCheck(loaded);
   throw new UsageError(
     `cannot read this schema of the notation ${notation}; ` +
       "plexo reads json-schema, avro, capnp and protobuf",
     { details: { notation } },
   );
+}
+
+/** Peers can announce any notation, and comparing two different ones would give a wrong result. */
+function withNotationCheck(schema: Schema): Schema {
+  const { notation, text } = schema;
+  const obstaclesFrom = (writer: Schema): readonly Obstacle[] => {
+    if (writer.notation === notation) return schema.obstaclesFrom(writer);
+    const reason = `one schema is in ${writer.notation}, the other in ${notation}`;
+    return [{ path: "", reason, isDoubt: true }];
+  };
+  const { typeName, descriptorSet } = schema;
+  return { notation, text, ...(descriptorSet && { typeName, descriptorSet }), obstaclesFrom };
 }
 
 /** Wraps the document as a Standard Schema, so that no validator has to be installed. */

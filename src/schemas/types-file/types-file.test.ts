@@ -97,7 +97,7 @@ test("a file says what the schemas leave open", () => {
     /**
      * \`dev.hall.Size.json\`
      *
-     * Its programs have 2 different schemas. This is the first by their text.
+     * Its programs have 2 different schemas. This is the one whose text sorts first.
      */
     export type Size = number;
 

@@ -98,7 +98,7 @@ class TypesFile {
     const [schema] = schemas;
     if (schemas.length > 1) {
       notes.push(
-        `Its programs have ${schemas.length} different schemas. This is the first by their text.`,
+        `Its programs have ${schemas.length} different schemas. This is the one whose text sorts first.`,
       );
     }
     const plan = planOf(topic.codec, schema ?? { topic: topic.name }, {

@@ -19,7 +19,6 @@ export async function obstaclesAmong(
   }
   return (reader, writer) => {
     const [one, other] = [schemas.get(keyOfSchema(reader)), schemas.get(keyOfSchema(writer))];
-    // Schemas in different notations cannot be compared.
-    return one !== undefined && one.notation === other?.notation ? one.obstaclesFrom(other) : [];
+    return one === undefined || other === undefined ? [] : one.obstaclesFrom(other);
   };
 }
