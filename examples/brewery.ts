@@ -1,9 +1,9 @@
-/** Two programs of a brewery, here in one process: the cellar measures, the office prints. */
+/** A publisher (the cellar) and a subscriber (the office) in one process. */
 import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-// The two share only this: a type, its namespace and its codec. Together they are the address.
+// Both sides share only the neuron: its namespace, type name and codec make up the topic.
 const brewery = new Namespace("dev.brewery");
 const reading = z.object({ tank: z.string(), celsius: z.number() });
 const Temperature = new Neuron("Temperature", brewery, jsonCodec(reading));
@@ -15,6 +15,6 @@ await using office = new Plexus({ ganglia: [await openGanglion(url)] });
 office.react(Temperature, ({ tank, celsius }) => console.log(`tank ${tank} has ${celsius} °C`));
 
 await using cellar = new Plexus({ ganglia: [await openGanglion(url)] });
-await cellar.ready(Temperature); // A message sent before anyone listens is lost.
+await cellar.ready(Temperature); // Waits for a subscriber: an earlier message would be lost.
 await cellar.transmit(Temperature, { tank: "A", celsius: 11.4 });
 await cellar.transmit(Temperature, { tank: "B", celsius: 19.8 });

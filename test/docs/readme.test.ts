@@ -1,16 +1,19 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { openable } from "../../src/ganglion/openable.ts";
+import { TestShell } from "../cli/shell.ts";
 
 function textOf(path: string): string {
   return readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 }
 
-test("the README's first program is the example that the tests run", () => {
-  const example = textOf("examples/brewery.ts");
-  const program = example.slice(example.indexOf("import"));
-  expect(textOf("README.md")).toContain(`\`\`\`ts\n${program}\`\`\``);
-});
+test.each(["shared", "subscriber", "publisher"])(
+  "the README shows the %s.mjs that the tests run",
+  (name) => {
+    const program = textOf(`examples/quickstart/${name}.mjs`);
+    expect(textOf("README.md")).toContain(`\`\`\`js\n${program}\`\`\``);
+  },
+);
 
 test.each([
   ["simulation", "simulated-network"],
@@ -35,16 +38,33 @@ test("the page on classes shows the example that the tests run", () => {
   expect(textOf("docs/classes.md")).toContain(`\`\`\`ts\n${program}\`\`\``);
 });
 
-test("the README has a row for every entry point of the package", () => {
+test("the reference has a row for every entry point of the package", () => {
   const manifest = JSON.parse(textOf("package.json")) as { readonly exports: object };
   const entryPoints = Object.keys(manifest.exports).filter((key) => key !== "./package.json");
-  const readme = textOf("README.md");
-  for (const key of entryPoints) expect(readme).toContain(`\n| \`plexo${key.slice(1)}\` |`);
+  const page = textOf("docs/entry-points.md");
+  for (const key of entryPoints) expect(page).toContain(`\n| \`plexo${key.slice(1)}\` |`);
 });
 
-test("the README has a row for every scheme of a URL", () => {
-  const readme = textOf("README.md");
+test("the reference has a row for every scheme of a URL", () => {
+  const page = textOf("docs/urls.md");
   for (const { schemes } of openable) {
-    for (const scheme of schemes) expect(readme).toContain(`\n| \`${scheme}://`);
+    for (const scheme of schemes) expect(page).toContain(`\n| \`${scheme}://`);
   }
+});
+
+test("the reference has a row for every command", async () => {
+  const { stdout } = await new TestShell().run("help");
+  const names = /^Commands:\n(.*?)\n\n/ms.exec(stdout)?.[1]?.match(/(?<=^ {2})\w+/gm) ?? [];
+  expect(names).toContain("echo");
+  const page = textOf("docs/cli.md");
+  expect(names.filter((name) => !page.includes(`\n| \`${name} `))).toEqual([]);
+});
+
+test("the index links to every page in docs/", () => {
+  const pages = readdirSync("docs", { encoding: "utf8", recursive: true })
+    .map((path) => path.replaceAll("\\", "/"))
+    .filter((path) => path.endsWith(".md") && path !== "README.md");
+  expect(pages).toContain("protocols/zmtp.md");
+  const index = textOf("docs/README.md");
+  expect(pages.filter((path) => !index.includes(`](${path})`))).toEqual([]);
 });
