@@ -71,7 +71,10 @@ test("every snippet of the README and the docs compiles in a strict project", {
   // The compiler reads all sources, while other tests run.
   timeout: 300_000,
 }, () => {
-  const pages = readdirSync("docs").filter((name) => name.endsWith(".md"));
+  // The files of the tutorial import each other; tutorial.test.ts compiles them.
+  const pages = readdirSync("docs").filter(
+    (name) => name.endsWith(".md") && name !== "tutorial.md",
+  );
   const snippets = ["README.md", ...pages.map((name) => `docs/${name}`)].flatMap(snippetsOf);
   expect(snippets.length).toBeGreaterThan(20);
   const files = new Map(
