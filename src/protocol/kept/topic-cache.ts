@@ -95,6 +95,10 @@ export class TopicCache {
     return this.#withdrawals;
   }
 
+  get byKey(): ReadonlyMap<string, KeptValue> {
+    return this.#values;
+  }
+
   has(key: string): boolean {
     return this.#values.has(key);
   }
