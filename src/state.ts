@@ -60,6 +60,8 @@ export type SourceEntry<T> = Omit<StateEntry<T>, "isStored"> & { readonly isStor
 /** @internal The interface through which a state reads from its plexus. */
 export interface StateSource<T> {
   readonly ready: Promise<StateReadiness>;
+  /** True while the code is loading. `watch` then reports the existing keys once it is loaded. */
+  readonly isPending?: boolean;
   readonly keys: Iterable<string>;
   readonly keyCount: number;
   current(key: string): SourceEntry<T> | undefined;
@@ -75,6 +77,8 @@ export interface StateSource<T> {
 /**
  * A live last-value cache for a neuron with `keep`. It holds the last value of each key from all
  * senders, including values sent before it was created, and stays up to date until you close it.
+ * Values of its own plexus need no `ready`: after `await transmit`, the state has the value and has
+ * reported the change.
  *
  * ```ts
  * const doors = plexus.state(Door);
@@ -160,7 +164,7 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
   }
 
   async *#changes(stop: AbortSignal): AsyncGenerator<StateChange<T>, void, undefined> {
-    const changed = new Set(this.#source.keys);
+    const changed = new Set(this.#source.isPending ? [] : this.#source.keys);
     let wake = (): void => {};
     const subscription = this.#source.watch((key) => {
       // A key that changes again moves to the end.

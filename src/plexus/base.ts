@@ -64,6 +64,8 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   readonly #pendingReady = new Set<PendingReady>();
   /** Created with the first kept message, or when the control code is loaded. */
   #cache: LastValueCache | undefined;
+  /** Resolves when all states have their sources. Undefined while none is waiting for its code. */
+  #statesLoading: Wait;
   readonly #host: PlexusHost;
   readonly #control: ControlLoader<typeof controlCode, controlCode.ControlServices>;
   readonly #requests: RequestLoader;
@@ -128,8 +130,10 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
     this.conduct = (synapse, impulse, patience) => {
       // Requests and replies were already stamped, before they waited for a responder.
       if (impulse.label === undefined) this.#stamper?.stamp(impulse);
-      if (synapse.kept !== undefined) this.keepImpulse(synapse, impulse);
-      return conduct(synapse, impulse, patience);
+      if (synapse.kept === undefined) return conduct(synapse, impulse, patience);
+      this.keepImpulse(synapse, impulse);
+      // The message leaves now. Only the caller waits, until the states have reported the change.
+      return joinWaits(conduct(synapse, impulse, patience), this.#statesLoading);
     };
   }
 
@@ -157,7 +161,17 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
       .load()
       .then(({ kept }) => kept.sourceOf(neuron, early))
       .finally(() => buffering?.unsubscribe());
-    return new State<T>(neuron, new PendingSource(pending));
+    if (buffering !== undefined) this.#holdTransmitsUntil(pending);
+    return new State<T>(neuron, new PendingSource(pending, this.#obtainCache().viewOf(neuron)));
+  }
+
+  /** States get their sources in the order of their creation, so the newest one stands for all. */
+  #holdTransmitsUntil(pending: Promise<unknown>): void {
+    const release = (): void => {
+      if (this.#statesLoading === loading) this.#statesLoading = undefined;
+    };
+    const loading = pending.then(release, release);
+    this.#statesLoading = loading;
   }
 
   /**
@@ -286,6 +300,11 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   /** @internal Undefined until the plexus sends or handles requests. */
   protected get requestStats(): Record<string, RequestStats> | undefined {
     return this.#requests.service?.stats();
+  }
+
+  /** @internal Loads the code for kept values and request/reply before its first use. */
+  protected async preload(): Promise<void> {
+    await this.#requests.load();
   }
 
   // Closing.

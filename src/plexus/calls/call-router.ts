@@ -21,6 +21,7 @@ import { because } from "../../text/failure-reason.ts";
 import { isTopic } from "../../topic.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { ControlChannel } from "../control/channel.ts";
+import { defer } from "../defer.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { CallHost } from "./call-host.ts";
 import { type Hop, NextHop, permissionTopicOf } from "./next-hop.ts";
@@ -73,7 +74,7 @@ export class CallRouter {
   /** For requests to this plexus itself. Each frame keeps the async context of its sender. */
   readonly #localHop: Hop = {
     send: (frame): undefined => {
-      queueMicrotask(() => this.endpoint?.receive(frame, this.#localHop));
+      defer(() => this.endpoint?.receive(frame, this.#localHop));
     },
     isBlocked: false,
     hasWaitingRequests: false,

@@ -1,5 +1,7 @@
 /** Carries control messages between a nested plexus and its parent. */
+
 import type { Talk } from "../../ganglion/talk.ts";
+import { defer } from "../defer.ts";
 
 export class NestedControl implements Talk {
   readonly name: string;
@@ -29,6 +31,6 @@ export class NestedControl implements Talk {
 
   say(_topic: string, message: Uint8Array): undefined {
     // Deferred, because the other side may reply synchronously, while this side is still sending.
-    queueMicrotask(() => this.#deliver(message, this.name));
+    defer(() => this.#deliver(message, this.name));
   }
 }

@@ -1,10 +1,12 @@
 /** Holds the last message of each key, for all neurons with `keep` that a plexus transmits. */
 
 import { fieldsOf } from "../../impulse/metadata-fields.ts";
-import type { Impulse } from "../../impulse.ts";
+import { Impulse } from "../../impulse.ts";
 import type { Origin } from "../../impulse-id.ts";
+import type { Neuron } from "../../neuron.ts";
 import { CacheBudget, type KeptLimits, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
+import type { OwnValues } from "./pending-source.ts";
 
 /** Notified of changes. */
 export interface CacheWatcher {
@@ -58,6 +60,31 @@ export class LastValueCache {
     this.#topics.set(topic, topicCache);
     this.watcher?.topicAdded(topic, topicCache);
     return true;
+  }
+
+  /** A live view of the values of one neuron. It decodes a value each time that it is read. */
+  viewOf<T>(neuron: Neuron<T>): OwnValues<T> {
+    const values = (): TopicCache["byKey"] | undefined => this.#topics.get(neuron.name)?.byKey;
+    return {
+      get keys() {
+        return values()?.keys() ?? [];
+      },
+      get keyCount() {
+        return values()?.size ?? 0;
+      },
+      current: (key) => {
+        const kept = values()?.get(key);
+        if (kept === undefined) return undefined;
+        try {
+          // A copy, because the value may share its bytes.
+          const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
+          return { key, value, sender: this.#origin.text, isStale: false };
+        } catch {
+          // The replica reports this failure, once its code is loaded.
+          return undefined;
+        }
+      },
+    };
   }
 
   /** Removes the value of a key. Returns false if there is none. */

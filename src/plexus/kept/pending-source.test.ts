@@ -6,8 +6,9 @@ test("whoever waits for `ready` keeps the process alive until then", async () =>
     return process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length;
   };
   const before = countTimers();
+  const own = { keys: [], keyCount: 0, current: () => undefined };
   let come;
-  const source = new PendingSource(new Promise((resolve) => (come = resolve)));
+  const source = new PendingSource(new Promise((resolve) => (come = resolve)), own);
   expect(countTimers()).toBe(before);
   const { ready } = source;
   expect(countTimers()).toBe(before + 1);

@@ -1,16 +1,24 @@
-/** Stands in for the source of a state while its code is loading. */
+/**
+ * Stands in for the source of a state while its code is loading. Until then it has only the values
+ * that its own plexus keeps.
+ */
 import { systemClock } from "../../io/clock.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
 import { Registration, type Subscription } from "../../subscription.ts";
 
+/** The values of a topic that a plexus itself keeps. */
+export type OwnValues<T> = Pick<StateSource<T>, "keys" | "keyCount" | "current">;
+
 export class PendingSource<T> implements StateSource<T> {
+  readonly #own: OwnValues<T>;
   readonly #ready: Promise<StateReadiness>;
   #isAwaited = false;
   readonly #pending: Promise<StateSource<T>>;
   #source: StateSource<T> | undefined;
   #isClosed = false;
 
-  constructor(pending: Promise<StateSource<T>>) {
+  constructor(pending: Promise<StateSource<T>>, own: OwnValues<T>) {
+    this.#own = own;
     this.#pending = pending;
     this.#ready = pending.then((source) => {
       this.#source = source;
@@ -32,20 +40,26 @@ export class PendingSource<T> implements StateSource<T> {
     return this.#ready;
   }
 
+  get isPending(): boolean {
+    return this.#source === undefined;
+  }
+
   get keys(): Iterable<string> {
-    return this.#source?.keys ?? [];
+    return (this.#source ?? this.#own).keys;
   }
 
   get keyCount(): number {
-    return this.#source?.keyCount ?? 0;
+    return (this.#source ?? this.#own).keyCount;
   }
 
   current(key: string): SourceEntry<T> | undefined {
-    return this.#source?.current(key);
+    return (this.#source ?? this.#own).current(key);
   }
 
   all(key: string): readonly SourceEntry<T>[] {
-    return this.#source?.all(key) ?? [];
+    if (this.#source !== undefined) return this.#source.all(key);
+    const entry = this.#own.current(key);
+    return entry === undefined ? [] : [entry];
   }
 
   watch(changed: (key: string) => unknown): Subscription {

@@ -13,6 +13,7 @@ import type { DeliveryRecorder } from "../../receptor.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
 import { Registration, type Subscription } from "../../subscription.ts";
 import { callSafely } from "../../waiting/call-safely.ts";
+import { defer } from "../defer.ts";
 import { ServerStoredValue } from "./server-stored-value.ts";
 import type { PendingValue } from "./snapshot-replay.ts";
 
@@ -199,7 +200,7 @@ export class Replica {
 
   /** Calls the listeners in a microtask, not while the protocol runs, because they may transmit. */
   #change(key: string): void {
-    if (this.#changed.size === 0) queueMicrotask(() => this.#notifyChanges());
+    if (this.#changed.size === 0) defer(() => this.#notifyChanges());
     this.#changed.set(key, captureContext());
   }
 

@@ -2,11 +2,13 @@
  * Service discovery: announces the request types that this plexus handles, and finds other
  * responders.
  */
+
 import { systemClock } from "../../io/clock.ts";
 import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import type { StateSource } from "../../state.ts";
 import type { ControlRouter } from "../control/router.ts";
+import { defer } from "../defer.ts";
 import type { KeptValues } from "../kept/kept-values.ts";
 import { type Offer, offersNeuron } from "./offer.ts";
 
@@ -152,7 +154,7 @@ export class Directory {
       const isSilent = this.stateOf(listing.id, topic) === "stale";
       this.#losses.set(topic, { ...listing, atMs: systemClock.nowMs(), isSilent });
       // Deferred, because the replica is still reporting this change.
-      if (isSilent) queueMicrotask(() => this.renew());
+      if (isSilent) defer(() => this.renew());
     }
     this.#change();
   }

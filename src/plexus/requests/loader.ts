@@ -89,7 +89,7 @@ export class RequestLoader {
       handle = responder.answer(question, handler, limits);
       await handle.ready;
     };
-    const begun = this.service ? begin(this.service) : this.#load().then(begin);
+    const begun = this.service ? begin(this.service) : this.load().then(begin);
     begun.catch(() => {});
     if (signal !== undefined) registration.endBy(signal);
     return registration;
@@ -115,7 +115,7 @@ export class RequestLoader {
     try {
       checkAsk("ask", question, options);
       if (this.service === undefined) {
-        return this.#load().then(() => this.ask(question, value, options));
+        return this.load().then(() => this.ask(question, value, options));
       }
       this.#host.checkOpen();
       return this.service.ask(question, value, options);
@@ -131,13 +131,14 @@ export class RequestLoader {
     stop: AbortSignal,
   ): AsyncGenerator<Answer<unknown>, void, undefined> {
     checkAsk("askAll", question, options);
-    const service = this.service ?? (await this.#load());
+    const service = this.service ?? (await this.load());
     options.signal?.throwIfAborted();
     this.#host.checkOpen();
     if (!stop.aborted) yield* service.askAll(question, value, options, stop);
   }
 
-  #load(): Promise<RequestService> {
+  /** Also loads the code for control messages. @throws {ClosedError} (rejects) */
+  load(): Promise<RequestService> {
     this.#loading ??= Promise.all([import("./request-service.ts"), this.#loadControl()]).then(
       ([loaded, control]) => {
         this.#host.checkOpen();

@@ -1,0 +1,60 @@
+import { expect, test } from "vitest";
+import { openPlexus } from "../../../test/support/joined.ts";
+import { jsonCodec } from "../../codec/json.ts";
+import { Namespace } from "../../namespace.ts";
+import { Neuron } from "../../neuron.ts";
+
+const home = new Namespace("dev.home");
+const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
+const front = { name: "front", isOpen: true };
+
+test("after await transmit, each new state has the value and has reported it once", async () => {
+  const hall = openPlexus();
+  // The first state loads the code; the second finds it loaded.
+  for (const name of ["front", "back"]) {
+    const doors = hall.state(Door);
+    const changes = [];
+    doors.on("change", ({ key, value }) => key === name && changes.push(value.isOpen));
+    await hall.transmit(Door, { name, isOpen: true });
+    expect([changes, doors.get(name).isOpen]).toEqual([[true], true]);
+    await hall.transmit(Door, { name, isOpen: false });
+    expect([changes, doors.get(name).isOpen]).toEqual([[true, false], false]);
+    await doors.ready;
+    expect(changes).toEqual([true, false]);
+  }
+});
+
+test("a state has the earlier values of its plexus at once", async () => {
+  const hall = openPlexus();
+  await hall.transmit(Door, front);
+  await hall.transmit(Door, { name: "back", isOpen: true });
+  const doors = hall.state(Door);
+  expect(doors.size).toBe(2);
+  hall.withdraw(Door, "back");
+  const read = () => [[...doors.entries()], doors.all("front"), doors.all("back"), doors.size];
+  const early = read();
+  expect(doors.get("front")).toEqual(front);
+  await doors.ready;
+  expect(early).toEqual(read());
+});
+
+test("a loop over a new state gets an earlier value once", async () => {
+  const hall = openPlexus();
+  await hall.transmit(Door, front);
+  const doors = hall.state(Door);
+  void doors.ready.then(() => hall.transmit(Door, { name: "back", isOpen: true }));
+  const keys = [];
+  for await (const { key } of doors) if (keys.push(key) === 2) break;
+  expect(keys).toEqual(["front", "back"]);
+});
+
+test("a message does not wait for a new state, and closing releases its sender", async () => {
+  const hall = openPlexus();
+  const received = [];
+  hall.react(Door, (door) => void received.push(door));
+  hall.state(Door);
+  const sent = hall.transmit(Door, front);
+  expect(received).toEqual([front]);
+  await hall.close();
+  await expect(sent).resolves.toBeUndefined();
+});
