@@ -1,0 +1,128 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import {
+  Cooling,
+  SetTarget,
+  startThermostat,
+  Temperature,
+} from "../../test/unit-testing/brewery.ts";
+import { ClosedError, CodecError } from "../errors.ts";
+import { TestNetwork } from "./test-network.ts";
+
+const warm = { tank: "A", celsius: 14 };
+const invalid = { tank: "A", celsius: -300 };
+const failure = new Error("failed on purpose");
+const fail = () => {
+  throw failure;
+};
+
+const timers = {
+  "real timers": () => {},
+  "fake timers": () => vi.useFakeTimers(),
+  "fake timers and microtasks": () => {
+    const timeouts = ["setTimeout", "clearTimeout", "setImmediate", "clearImmediate"] as const;
+    vi.useFakeTimers({ toFake: [...timeouts, "performance", "queueMicrotask"] });
+  },
+};
+
+describe.each(Object.keys(timers))("with %s", (kind) => {
+  let network;
+  let cellar;
+  let office;
+  beforeEach(async () => {
+    timers[kind]();
+    network = new TestNetwork();
+    [cellar, office] = [await network.join(), await network.join()];
+  });
+  afterEach(() => network.close().finally(() => vi.useRealTimers()));
+
+  test("messages, states and requests cross programs", async () => {
+    startThermostat(cellar);
+    const cooling = office.state(Cooling);
+    const changes = [];
+    cooling.on("change", ({ value, isStale }) => changes.push([value.isOn, isStale]));
+    await office.ready(Temperature);
+    await office.transmit(Temperature, warm);
+    await network.settle();
+    expect(await cooling.ready).toEqual({ isComplete: true, missingCount: 0 });
+    expect(await office.ask(SetTarget, { tank: "A", celsius: 18 })).toEqual({ previous: 12 });
+    await office.transmit(Temperature, warm);
+    await network.settle();
+    await cellar.close();
+    await network.settle();
+    expect(changes).toEqual([
+      [true, false],
+      [false, false],
+      [false, true],
+    ]);
+  });
+
+  test("a request without a responder fails", async () => {
+    await expect(office.ask(SetTarget, warm)).rejects.toMatchObject({ reason: "nobody" });
+  });
+
+  test("a streamed reply arrives whole", async () => {
+    cellar.answer(SetTarget, async function* () {
+      for (let previous = 0; previous < 5; previous++) yield { previous };
+    });
+    expect(await office.ask(SetTarget, warm)).toEqual({ previous: 4 });
+  });
+
+  test("settle throws the first failure, once", async () => {
+    office.react(Temperature, fail);
+    office.react(Temperature, () => Promise.reject(new Error("a later one")));
+    await cellar.transmit(Temperature, warm);
+    await expect(network.settle()).rejects.toBe(failure);
+    await network.settle();
+  });
+
+  test("close throws the failure of a listener of a state", async () => {
+    office.state(Cooling).on("change", ({ isStale }) => isStale || fail());
+    await cellar.transmit(Cooling, { tank: "A", isOn: true });
+    await expect(network.close()).rejects.toBe(failure);
+    await expect(office.transmit(Temperature, warm)).rejects.toThrow(ClosedError);
+    await expect(network.join()).rejects.toThrow(ClosedError);
+  });
+
+  test("an invalid value is refused, also without await", async () => {
+    startThermostat(office);
+    await expect(cellar.transmit(Temperature, invalid)).rejects.toThrow(CodecError);
+    await expect(cellar.ask(SetTarget, invalid)).rejects.toThrow(CodecError);
+    await network.settle();
+    void cellar.transmit(Temperature, invalid);
+    const outcome = kind === "real timers" ? network.settle() : network.close();
+    await expect(outcome).rejects.toThrow(CodecError);
+  });
+
+  test("close ends although a reactant and a handler hang", async () => {
+    const hasty = await network.join(kind === "real timers" ? { lingerMs: 1 } : {});
+    hasty.react(Temperature, () => new Promise(() => {}));
+    hasty.answer(SetTarget, () => new Promise(() => {}));
+    await cellar.transmit(Temperature, warm);
+    const outcome = cellar.ask(SetTarget, warm).catch((error) => error);
+    await network.close();
+    expect(await outcome).toBeInstanceOf(Error);
+  });
+});
+
+test("close waits for a slow reactant, and throws its failure", async () => {
+  const network = new TestNetwork();
+  const plexus = await network.join({ lingerMs: 60_000 });
+  plexus.react(Temperature, () => sleep(20).then(fail));
+  await plexus.transmit(Temperature, warm);
+  await expect(network.close()).rejects.toBe(failure);
+});
+
+test("states stay fresh and requests work after the fake time has advanced", async () => {
+  vi.useFakeTimers();
+  const network = new TestNetwork();
+  onTestFinished(() => network.close().finally(() => vi.useRealTimers()));
+  const [cellar, office] = [await network.join(), await network.join()];
+  startThermostat(cellar);
+  const cooling = office.state(Cooling);
+  await office.transmit(Temperature, warm);
+  await office.ask(SetTarget, warm);
+  await vi.advanceTimersByTimeAsync(15_000);
+  expect(cooling.entry("A")).toMatchObject({ isStale: false });
+  expect(await office.ask(SetTarget, warm)).toEqual({ previous: 14 });
+});

@@ -1,0 +1,116 @@
+/** An in-process network for unit tests of programs that use plexo. It needs no test runner. */
+import { ClosedError } from "../errors.ts";
+import type { Impulse } from "../impulse.ts";
+import { afterMicrotasks, areTimersFake, nextTask } from "../io/fake-timers.ts";
+import type { PlexusSynapse } from "../plexus/plexus-synapse.ts";
+import { Plexus, type PlexusOptions } from "../plexus.ts";
+import type { AskOptions, Question } from "../question.ts";
+import type { Patience } from "../queue.ts";
+import type { Wait } from "../waiting/wait.ts";
+
+/**
+ * Connects the programs of one test, without sockets. It works with real and with fake timers.
+ * plexo isolates callbacks that throw; this network rethrows their errors from `settle` and
+ * `close`, so that a failed assertion in a reactant (subscriber callback) fails the test.
+ *
+ * ```ts
+ * await using network = new TestNetwork();
+ * const [cellar, office] = [await network.join(), await network.join()];
+ * office.react(Temperature, ({ celsius }) => assert.ok(celsius < 20));
+ * await cellar.transmit(Temperature, { tank: "A", celsius: 11.4 });
+ * ```
+ */
+export class TestNetwork implements AsyncDisposable {
+  readonly #hub = new TestPlexus({ name: "test network" });
+  readonly #members: Plexus[] = [];
+  /** The first failure since the last one was thrown. Later ones are often its consequences. */
+  #failure: { readonly cause: unknown } | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor() {
+    this.#hub.on("incident", (incident) => {
+      const { kind } = incident;
+      if (kind === "reactant-failed" || kind === "transmit-failed") this.#failure ??= incident;
+    });
+  }
+
+  /**
+   * Creates the plexus of one program, connected to all others of this network. Close it to
+   * simulate that the program exits.
+   * @throws {ClosedError} (rejects) if the network is closed.
+   * @throws {UsageError} (rejects) if an option is invalid.
+   */
+  async join(options: PlexusOptions = {}): Promise<Plexus> {
+    if (this.#closing !== undefined) throw new ClosedError("the test network was closed");
+    const plexus = new TestPlexus(options);
+    this.#hub.infuse(plexus);
+    this.#members.push(plexus);
+    // An import takes real time, which a test with fake timers could not wait for.
+    await Promise.all([this.#hub.preload(), plexus.preload()]);
+    await nextTask();
+    return plexus;
+  }
+
+  /**
+   * Resolves when the programs have done all work that needs neither a timer nor I/O. It does not
+   * advance fake timers.
+   * @throws (rejects) the first error that a reactant, a listener of a state or a `transmit`
+   *   without `await` has produced since the last call.
+   */
+  async settle(): Promise<void> {
+    // Two tasks enclose a round of immediates, in which an ignored `transmit` reports its failure.
+    await nextTask();
+    await nextTask();
+    const failure = this.#failure;
+    this.#failure = undefined;
+    if (failure !== undefined) throw failure.cause;
+  }
+
+  /**
+   * Closes all plexuses. With real timers, running callbacks get `lingerMs` to finish.
+   * @throws (rejects) as `settle` does.
+   */
+  async close(): Promise<void> {
+    this.#closing ??= this.#close();
+    await this.#closing;
+    await this.settle();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    await nextTask();
+    await Promise.all(this.#members.map(closePlexus));
+    await closePlexus(this.#hub);
+  }
+}
+
+function closePlexus(plexus: Plexus): Promise<void> {
+  if (!areTimersFake()) return plexus.close();
+  // A plexus with a running callback waits for a timer, which would never fire.
+  return Promise.race([plexus.close({ lingerMs: 0 }), nextTask()]);
+}
+
+class TestPlexus extends Plexus {
+  override preload(): Promise<void> {
+    return super.preload();
+  }
+
+  /** Lets a handler that another program has just registered announce itself first. */
+  override async ask<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    value: NoInfer<Asked>,
+    options?: AskOptions<NoInfer<Asked>, NoInfer<Answered>>,
+  ): Promise<Answered> {
+    await afterMicrotasks();
+    return await super.ask(question, value, options);
+  }
+
+  /** Encodes each message, so that an invalid value fails as it does on a real transport. */
+  protected override conduct(synapse: PlexusSynapse, impulse: Impulse, patience: Patience): Wait {
+    synapse.encode(impulse);
+    return super.conduct(synapse, impulse, patience);
+  }
+}
