@@ -54,6 +54,7 @@ const assumed: Readonly<Record<string, string>> = {
 const folders: Readonly<Record<string, string>> = {
   "docs/capnp.md": "examples/podping",
   "docs/own-transports.md": "test/support",
+  "docs/testing.md": "test/unit-testing",
 };
 
 /** The snippets of a page as modules, whose names contain their position. */
