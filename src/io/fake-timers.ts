@@ -1,5 +1,4 @@
 /** Waits that also end while a user's test has installed fake timers. */
-import process from "node:process";
 
 const { setTimeout: realSetTimeout } = globalThis;
 
