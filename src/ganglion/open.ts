@@ -50,6 +50,7 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  *   same `group=NAME` form a queue group and share the messages. `credentials=FILE` and `nkey=FILE`
  *   authenticate. `ca=FILE` names the certificate authority of the server, and `tls` requires TLS.
  *   `stream=NAME&service=NAME&from=all` sends and receives through a stream, which stores messages.
+ *   With `waitForServer`, the promise stays pending until a server is reachable, instead of rejecting.
  *
  * `curve=FILE` encrypts pairs and pub/sub nodes with the keys in that file. `npx plexo keygen`
  * creates the file, which must be readable only by its owner; see `plexo/curve`.

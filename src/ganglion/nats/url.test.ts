@@ -19,11 +19,19 @@ describe("the URL of a NATS ganglion", () => {
       { stream: { name: "S", domain: "hub" }, inboxPrefix: "_IN" },
     ],
     ["nats://h?nkey=a.nk&ca=ca.pem", { nkeyFile: "a.nk", tls: { caFile: "ca.pem" } }],
+    ["nats://h?waitForServer", { waitForServer: true }],
+    ["nats://h?waitForServer=true", { waitForServer: true }],
+    ["nats://h?waitForServer=false", { waitForServer: false }],
   ])("%j names servers and options", (url, options) => {
     expect(readNatsUrl(url)).toMatchObject({ options });
   });
 
+  test("without waitForServer leaves that option to the caller", () => {
+    expect(readNatsUrl("nats://h").options).not.toHaveProperty("waitForServer");
+  });
+
   test.each([
+    ["nats://h?waitForServer=30", /its waitForServer is 30; write it without a value/],
     ["nats://h/path", /a NATS URL is nats:\/\/HOST:PORT,HOST:PORT and parameters$/],
     ["nats://h?group=", /its group is empty$/],
     ["nats://h?stream=", /its stream is empty$/],

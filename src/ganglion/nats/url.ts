@@ -19,7 +19,8 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
   nats://HOST:PORT             a NATS server (default port 4222); needs the
                                package @nats-io/transport-node
     ?credentials=FILE            logs in
-    ?stream=NAME                 stores messages, and delivers stored ones`,
+    ?stream=NAME                 stores messages, and delivers stored ones
+    ?waitForServer               waits for a server that is not running yet`,
   async make(url, options) {
     const { options: ofUrl } = readNatsUrl(url);
     checkOptions<OpenNatsOptions>("openGanglion", options, natsLimitTable);
@@ -42,6 +43,7 @@ interface NatsUrl {
     readonly nkeyFile?: string;
     readonly tls?: { readonly caFile?: string };
     readonly inboxPrefix?: string;
+    readonly waitForServer?: boolean;
     readonly stream?: {
       readonly name: string;
       readonly service?: string;
@@ -74,7 +76,8 @@ export function readNatsUrl(url: string): NatsUrl {
     );
   }
   const parameters = new URLSearchParams(query);
-  const known = [...Object.keys(natsParameters), "tls", ...streamParameters, "segment"];
+  const flags = ["tls", "waitForServer"];
+  const known = [...Object.keys(natsParameters), ...flags, ...streamParameters, "segment"];
   checkParameters(url, parameters, known);
   const given = Object.entries(natsParameters).map(([name, optionOf]) => {
     const value = parameters.get(name);
@@ -85,10 +88,22 @@ export function readNatsUrl(url: string): NatsUrl {
     { servers: place === "" ? ["127.0.0.1"] : place.split(",") },
     parameters.has("tls") ? { tls: {} } : {},
     ...given,
+    waitForServerOf(url, parameters),
     streamOf(url, parameters),
     segmentOf(url, parameters),
   ) as NatsUrl["options"]; // what the table above gives
   return { options };
+}
+
+function waitForServerOf(
+  url: string,
+  parameters: URLSearchParams,
+): Pick<NatsUrl["options"], "waitForServer"> {
+  const value = parameters.get("waitForServer");
+  if (value === null) return {};
+  if (value === "" || value === "true") return { waitForServer: true };
+  if (value === "false") return { waitForServer: false };
+  throw urlError(url, `its waitForServer is ${value}; write it without a value, or true or false`);
 }
 
 const streamParameters = ["stream", "service", "from", "domain"];
