@@ -25,6 +25,7 @@ import type { Peer } from "./peer.ts";
 import { placeCases } from "./places/cases.ts";
 import { type Played, playAll } from "./play-all.ts";
 import { podpingCasesOf } from "./podping/cases.ts";
+import { pythonCasesOf } from "./python/cases.ts";
 import { type Result, writeReport } from "./report.ts";
 import { requestCasesOf } from "./requests/cases.ts";
 import { type InteropScene, nameOf as nameOfScene } from "./scenes/scene.ts";
@@ -77,6 +78,7 @@ const scenes = scenesOf(peers).filter((each) => isWanted(nameOfScene(each)));
 const exampleCases = [
   ...conversationCasesOf(peers),
   ...podpingCasesOf(peers),
+  ...pythonCasesOf(peers),
   ...keptCasesOf(peers),
   ...keptVersionCasesOf(natsServer),
   ...requestCasesOf(natsServer),
