@@ -14,8 +14,13 @@ from plexo.plexus import Plexus
 
 
 def neuron(name, **fields):
-    properties = {field: {"type": kind} for field, kind in fields.items()}
-    schema = {"title": name, "type": "object", "properties": properties}
+    schema = {
+        "$schema": "http://json-schema.org/draft-04/schema",
+        "id": name.lower(),
+        "title": name,
+        "type": "object",
+        "properties": {field: {"type": kind} for field, kind in fields.items()},
+    }
     codec = JsonCodec.load_from_schema(schema, name)
     # Without the last argument, the topic would contain the name in lower case.
     return Neuron(codec.schema_class, Namespace(["dev", "brewery"]), codec, name)

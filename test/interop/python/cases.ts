@@ -35,7 +35,7 @@ async function runRecipe(peer: Peer, url: string, script: readonly string[]): Pr
   const office = new RunningProgram("examples/python/office", [url]);
   try {
     await office.prints("the office is open");
-    const { stdout } = await promisify(execFile)(python, ["-B", ...script], {
+    const { stdout, stderr } = await promisify(execFile)(python, ["-B", ...script], {
       timeout: scriptMsMax,
     });
     checkSame("lines of the script", stdout.trimEnd().split("\n"), [
@@ -43,6 +43,7 @@ async function runRecipe(peer: Peer, url: string, script: readonly string[]): Pr
       "tank A: 12 bottles",
       "tank Z: no such tank",
     ]);
+    checkSame("warnings of the script", stderr.split("\n").filter(Boolean), []);
     office.kill("SIGTERM");
     checkSame("lines of the office", await office.ended, [
       "the office is open",
