@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import { rolldown } from "rolldown";
-import { shortLines } from "./short-lines.js";
+import { disguisePrivateMethods, revealPrivateMethods, shortLines } from "./short-lines.js";
 
 const keepNames = { function: true, class: true };
 /** Modules that nothing imports: the `browser` field of package.json puts them in the place of others. */
@@ -27,12 +27,16 @@ export async function bundle(folder) {
     // must not match the paths of plexo's own modules, which begin with a drive on Windows.
     external: /^[^./\\](?!:[\\/])/,
     transform: { target: "node20" },
+    // Parsing the code twice is a large part of this build, which rolldown would warn about.
+    checks: { bundlerTimings: false },
     plugins: [
       {
-        name: "short lines",
+        name: "readable stack traces",
+        // The minifier runs between these two hooks.
+        renderChunk: (code) => disguisePrivateMethods(code),
         generateBundle: (_, files) => {
           for (const file of Object.values(files)) {
-            if (file.type === "chunk") file.code = shortLines(file.code);
+            if (file.type === "chunk") file.code = shortLines(revealPrivateMethods(file.code));
           }
         },
       },
@@ -44,7 +48,7 @@ export async function bundle(folder) {
     chunkFileNames: "shared/[name].js",
     // Editors show the comments of the declaration files.
     comments: false,
-    // Half as long. Stack traces, `console.log` and errors need the names.
+    // Unminified, the import takes about a tenth longer. Stack traces, `console.log` and errors need the names.
     minify: {
       compress: { keepNames },
       mangle: { keepNames },
