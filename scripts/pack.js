@@ -4,19 +4,24 @@
  *
  * The packed package.json lacks the fields that only this checkout needs. Among them are the scripts:
  * npm would warn users of a `prepare` script, which is not even in the package.
+ *
+ * The package contains the manual. Links from it to files that are not packed, such as sources and tests,
+ * become text that names the file: there is no public URL to which they could lead.
  */
 import { spawnSync } from "node:child_process";
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 
 /** @typedef {{ version: string, files: string[], [field: string]: unknown }} Manifest */
@@ -47,10 +52,34 @@ function stage(place) {
   for (const file of [...manifest.files, "README.md", "LICENSE"]) {
     cpSync(file, join(place, file), { recursive: true });
   }
+  for (const file of readdirSync(place, { encoding: "utf8", recursive: true })) {
+    if (file.endsWith(".md")) unlinkUnpacked(place, file);
+  }
   const published = Object.fromEntries(
     Object.entries(manifest).filter(([field]) => !unpublished.includes(field)),
   );
   writeFileSync(join(place, "package.json"), `${JSON.stringify(published, undefined, 2)}\n`);
+}
+
+/**
+ * Replaces each link from a staged page to a file that only the repository has.
+ * @param {string} place The folder of the staged package.
+ * @param {string} page The path of the page, there and in the repository.
+ */
+function unlinkUnpacked(place, page) {
+  const text = readFileSync(join(place, page), "utf8").replaceAll(
+    /\[([^[\]]*)\]\(([^)#:]+)(?:#[^)]*)?\)/g,
+    (link, /** @type {string} */ label, /** @type {string} */ target) => {
+      const path = join(dirname(page), target).replaceAll("\\", "/");
+      // A link that is broken in the repository too stays, so that the tests report it.
+      if (existsSync(join(place, path)) || !existsSync(path)) return link;
+      const isPath = label.replaceAll("`", "") === path;
+      return isPath
+        ? `\`${path}\` (in the repository)`
+        : `${label} (\`${path}\` in the repository)`;
+    },
+  );
+  writeFileSync(join(place, page), text);
 }
 
 /**

@@ -1,5 +1,6 @@
+import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, stat, symlink } from "node:fs/promises";
-import { resolve } from "node:path";
+import { posix, resolve } from "node:path";
 import { rolldown } from "rolldown";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { tsc } from "../../scripts/compiler.js";
@@ -11,7 +12,11 @@ const entryPoints = Object.keys(manifest.exports)
   .filter((key) => key !== "./package.json")
   .map((key) => key.replace(".", manifest.name));
 /** Catches a dependency or a file that is shipped by mistake. */
-const installedBytesMax = 1_700_000;
+const codeBytesMax = 1_720_000;
+/** The manual has a limit of its own, so that shorter pages leave no room for such a mistake. */
+const manualBytesMax = 570_000;
+/** The paths of the manual within the package: pages and examples. */
+const manualPattern = /^(?:docs\/|examples\/|bench\/RESULTS\.md$|[A-Z]+\.md$)/;
 
 // Each test starts Node, npm or the compiler, while other tests run.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -22,13 +27,53 @@ beforeAll(async () => {
 });
 afterAll(() => project[Symbol.asyncDispose]());
 
-test("the package contains the build and the licence, but no test", async () => {
-  const folder = project.path("node_modules/plexo");
-  const files = await readdir(folder, { recursive: true });
-  expect(files).toEqual(expect.arrayContaining(["LICENSE", "dist/index.js", "dist/index.d.ts"]));
-  expect(files.filter((file) => file.includes(".test."))).toEqual([]);
-  const folders = files.filter((file) => !/[/.]/.test(file) && file !== "LICENSE");
-  expect(folders).toEqual(["dist"]);
+/** Returns the size of each file below a folder of the project, by its path from there. */
+async function filesIn(folder: string): Promise<ReadonlyMap<string, number>> {
+  const sizes = new Map<string, number>();
+  for (const path of await readdir(project.path(folder), { recursive: true })) {
+    const stats = await stat(project.path(folder, path));
+    if (stats.isFile()) sizes.set(path.replaceAll("\\", "/"), stats.size);
+  }
+  return sizes;
+}
+
+/** Returns the paths that the relative links of a page lead to, from the top of its package. */
+async function linksOf(top: string, page: string): Promise<readonly string[]> {
+  const text = await readFile(resolve(top, page), "utf8");
+  return [...text.matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)].map(([, target = ""]) =>
+    posix.join(posix.dirname(page), target),
+  );
+}
+
+test("the package contains the build, the licence and the manual, but no source or test", async () => {
+  const files = [...(await filesIn("node_modules/plexo")).keys()];
+  expect(files).toEqual(
+    expect.arrayContaining(["dist/index.js", "dist/index.d.ts", "README.md", "docs/guide.md"]),
+  );
+  const others = files.filter((file) => !manualPattern.test(file));
+  expect(others.filter((file) => file.includes(".test."))).toEqual([]);
+  expect(others.filter((file) => !file.startsWith("dist/")).toSorted()).toEqual([
+    "LICENSE",
+    "package.json",
+  ]);
+});
+
+test("every relative link of its pages works, and only those that leave the manual became text", async () => {
+  const top = project.path("node_modules/plexo");
+  const files = [...(await filesIn("node_modules/plexo")).keys()];
+  expect(await linksOf(top, "README.md")).not.toEqual([]);
+  for (const page of files.filter((file) => file.endsWith(".md"))) {
+    const links = await linksOf(top, page);
+    const broken = links.filter((path) => !existsSync(resolve(top, path)));
+    expect.soft(broken, `broken links of ${page}`).toEqual([]);
+
+    const removed = (await linksOf(".", page)).filter((path) => !links.includes(path));
+    const text = await readFile(resolve(top, page), "utf8");
+    const lost = removed.filter(
+      (path) => manualPattern.test(path) || !text.includes(`\`${path}\``),
+    );
+    expect.soft(lost, `lost links of ${page}`).toEqual([]);
+  }
 });
 
 test("its package.json has nothing that only the development needs", async () => {
@@ -42,13 +87,50 @@ test("its package.json has nothing that only the development needs", async () =>
   expect(packed).toMatchObject({ name, version, exports, dependencies, peerDependencies });
 });
 
-test(`with all required packages it takes less than ${installedBytesMax} bytes`, async () => {
-  const folder = project.path("node_modules");
-  const stats = await Promise.all(
-    (await readdir(folder, { recursive: true })).map((file) => stat(`${folder}/${file}`)),
-  );
-  const bytes = stats.filter((file) => file.isFile()).reduce((sum, { size }) => sum + size, 0);
-  expect(bytes).toBeLessThan(installedBytesMax);
+test("the code with all required packages, and the manual, each stay below their size", async () => {
+  let [codeBytes, manualBytes] = [0, 0];
+  for (const [path, bytes] of await filesIn("node_modules")) {
+    const isManual = path.startsWith("plexo/") && manualPattern.test(path.slice("plexo/".length));
+    if (isManual) manualBytes += bytes;
+    else codeBytes += bytes;
+  }
+  expect(codeBytes).toBeLessThan(codeBytesMax);
+  expect(manualBytes).toBeLessThan(manualBytesMax);
+});
+
+describe("stack traces", () => {
+  test("an uncaught error shows one statement, and the names of functions", async () => {
+    await project.write(
+      "uncaught.js",
+      `import { Namespace, Neuron, Plexus, stringCodec } from "plexo";
+      const plexus = new Plexus();
+      await plexus.close();
+      await plexus.transmit(new Neuron("Text", new Namespace("dev"), stringCodec), "late");`,
+    );
+    const printed = await project.node("uncaught.js").catch(String);
+    expect(printed).toMatch(/^(?:return|throw) new ClosedError\(.{0,120}\r?\n *\^/m);
+    expect(printed).toContain("at Plexus.transmit (");
+  });
+
+  test("private methods keep their names", async () => {
+    const program = `
+      import { pickleCodec } from "plexo/pickle";
+      try { pickleCodec().encode([() => 1]); } catch (error) { console.log(error.stack); }`;
+    const stack = await project.node("--input-type=module", "--eval", program);
+    expect(stack).toMatch(/at .*#\w{4,} \(/);
+  });
+
+  test("no line of the code fills a screen", async () => {
+    const folder = "node_modules/plexo/dist";
+    const files = [...(await filesIn(folder)).keys()].filter((file) => file.endsWith(".js"));
+    const texts = await Promise.all(
+      files.map((file) => readFile(project.path(folder, file), "utf8")),
+    );
+    const lines = texts.flatMap((text) => text.split("\n"));
+    expect(lines.length).toBeGreaterThan(1_000);
+    // The longest lines are single string literals.
+    expect(lines.filter(({ length }) => length > 1_000)).toEqual([]);
+  });
 });
 
 test("the command runs, and prints the package's version", async () => {
