@@ -9,6 +9,7 @@ export type PlexoErrorCode =
   | "PLEXO_PEER"
   | "PLEXO_TRANSPORT"
   | "PLEXO_CONSENSUS"
+  | "PLEXO_STORE"
   | "PLEXO_CLOSED"
   | "PLEXO_ANSWER"
   | "PLEXO_NO_ANSWER";
@@ -70,6 +71,15 @@ export class TransportError extends PlexoError {
 export class ConsensusError extends PlexoError {
   override readonly name: string = "ConsensusError";
   readonly code = "PLEXO_CONSENSUS";
+}
+
+/**
+ * A store for durable values cannot be opened or written. The message names the file or bucket, and
+ * the cause.
+ */
+export class StoreError extends PlexoError {
+  override readonly name: string = "StoreError";
+  readonly code = "PLEXO_STORE";
 }
 
 /** The ganglion is closed. */

@@ -20,6 +20,10 @@ interface SenderMetadata {
   readonly sentAtMs?: number | undefined;
   /** Identifies a request or a reply; see `protocol/requests/call-mark.ts`. */
   readonly call?: Uint8Array | undefined;
+  /** The key of a kept value. */
+  readonly key?: string | undefined;
+  /** The age at which a kept value becomes stale. */
+  readonly staleAfterMs?: number | undefined;
 }
 
 /** What a transport knows about an incoming message besides its payload and id. */
@@ -141,6 +145,19 @@ export class Impulse<T = unknown> {
   /** @internal The call mark of a request or a reply. */
   get call(): Uint8Array | undefined {
     return this.marks?.call;
+  }
+
+  /**
+   * The key of a kept value, as its sender has computed it. Undefined if the type has no keys or is
+   * encrypted, if the key is longer than 256 characters, or if the transport carries no metadata.
+   */
+  get key(): string | undefined {
+    return this.marks?.key;
+  }
+
+  /** @internal The `staleAfterMs` of the sender's neuron. */
+  get staleAfterMs(): number | undefined {
+    return this.marks?.staleAfterMs;
   }
 
   /** @internal Attaches metadata to a message that is sent locally. */
@@ -325,6 +342,14 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
 
   override get call(): Uint8Array | undefined {
     return this.#metadata.call;
+  }
+
+  override get key(): string | undefined {
+    return this.#metadata.key;
+  }
+
+  override get staleAfterMs(): number | undefined {
+    return this.#metadata.staleAfterMs;
   }
 
   override get isReplayed(): boolean {

@@ -120,9 +120,9 @@ export interface DropIncident extends IncidentBase {
   readonly reason: DropReason;
 }
 
-/** A handler (reactant), a connection, or a `transmit` that was not awaited has failed. */
+/** A handler (reactant), a connection, a store, or a `transmit` that was not awaited has failed. */
 export interface FailureIncident extends IncidentBase {
-  readonly kind: "reactant-failed" | "transmit-failed" | "connection-failed";
+  readonly kind: "reactant-failed" | "transmit-failed" | "connection-failed" | "store-failed";
   readonly reason?: undefined;
   /** What was thrown. */
   readonly cause: unknown;

@@ -17,6 +17,7 @@ export {
   PlexoError,
   type PlexoErrorCode,
   type PlexoErrorOptions,
+  StoreError,
   TransportError,
   UsageError,
 } from "./errors.ts";

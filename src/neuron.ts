@@ -2,6 +2,7 @@
 
 import { checkNotFromOtherCopy, hasFunctions, wrongArgument } from "./checks/arguments.ts";
 import { checkOptions, type OptionTable } from "./checks/options.ts";
+import { checkRange } from "./checks/ranges.ts";
 import type { Codec } from "./codec/codec.ts";
 import { UsageError } from "./errors.ts";
 import { reportUnhandled } from "./incident.ts";
@@ -25,9 +26,26 @@ export interface NeuronOptions<T> {
    * one per device.
    */
   readonly keep?: boolean | ((value: T) => string) | undefined;
+  /**
+   * Makes the kept values survive a restart of their sender. The sending plexus needs a `store`, or
+   * a NATS stream. `transmit` resolves when the value is stored.
+   */
+  readonly durable?: boolean | undefined;
+  /** A kept value becomes stale when its key has not been updated for this long. Default: never. */
+  readonly staleAfterMs?: number | undefined;
+  /**
+   * For tools that do not know the type: a state takes the key of each value from its sender (see
+   * `Impulse.key`), and calls `keep` only for values that arrive without one.
+   */
+  readonly usesSentKeys?: boolean | undefined;
 }
 
-const neuronOptionTable: OptionTable<NeuronOptions<never>> = { keep: "a function" };
+const neuronOptionTable: OptionTable<NeuronOptions<never>> = {
+  keep: "a function",
+  durable: "a boolean",
+  staleAfterMs: "a number",
+  usesSentKeys: "a boolean",
+};
 
 // Minifiers leave one or two letters; people rarely choose so few.
 const shortenedNameLengthMax = 2;
@@ -56,6 +74,11 @@ export class Neuron<T = unknown> {
   readonly type: ValueClass<T> | undefined;
   /** True if the last value, or the last value of each key, is kept for late subscribers. */
   readonly isKept: boolean;
+  /** True if the kept values survive a restart of their sender. */
+  readonly isDurable: boolean;
+  /** The age at which a kept value becomes stale; undefined if it never does. */
+  readonly staleAfterMs: number | undefined;
+  readonly #usesSentKeys: boolean;
   // Not typed as a function of T, so that a `Neuron<Reading>` is assignable to `Neuron`.
   readonly #keyOf: ((value: never) => unknown) | undefined;
   /** The neuron's synapses as a linked list, newest first. */
@@ -84,7 +107,10 @@ export class Neuron<T = unknown> {
     this.name = `${namespace.path}.${this.typeName}.${codec.name}`;
     checkTopic(this.name);
     checkNeuronOptions(options);
-    const { keep } = options;
+    const { keep, durable = false, staleAfterMs, usesSentKeys = false } = options;
+    this.isDurable = durable;
+    this.staleAfterMs = staleAfterMs;
+    this.#usesSentKeys = usesSentKeys;
     this.isKept = keep !== undefined && keep !== false;
     this.#keyOf = typeof keep === "function" ? keep : undefined;
   }
@@ -103,6 +129,12 @@ export class Neuron<T = unknown> {
     const key = this.#keyOf(value as never);
     if (typeof key === "string") return key;
     throw wrongArgument(`the key that keep returns for a value of ${this.name}`, key, "a string");
+  }
+
+  /** @internal The key of a received value. @throws as `keyOf` does. */
+  keyOfReceived(value: T, sentKey: string | undefined): string {
+    const isSent = sentKey !== undefined && this.#usesSentKeys && this.hasKeys;
+    return isSent ? sentKey : this.keyOf(value);
   }
 
   toString(): string {
@@ -186,6 +218,16 @@ function checkNeuronOptions(options: NeuronOptions<never>): void {
   // a boolean.
   const isBoolean = typeof (options as typeof options | null)?.keep === "boolean";
   checkOptions("Neuron", isBoolean ? { ...options, keep: undefined } : options, neuronOptionTable);
+  const { keep, durable, staleAfterMs, usesSentKeys } = options;
+  if (staleAfterMs !== undefined) {
+    checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);
+  }
+  const [option] = Object.entries({ durable, staleAfterMs, usesSentKeys }).find(([, is]) => is) ?? [];
+  if (option === undefined || keep) return;
+  throw new UsageError(
+    `the option ${option} of Neuron applies to kept values; add keep: true, or a function that returns the key`,
+    { details: { option } },
+  );
 }
 
 function checkCodec(codec: Codec<unknown>): void {

@@ -7,6 +7,7 @@ import type { Impulse } from "../impulse.ts";
 import type { TopicPattern } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { CallCarrier } from "./call-carrier.ts";
+import type { ServerStore } from "./server-store.ts";
 
 /**
  * The part of a ganglion that carries control messages to remote plexuses: snapshots of kept
@@ -70,6 +71,10 @@ export interface Talk {
    * has no such server.
    */
   stored?(topic: string): Promise<Impulse | undefined>;
+  /** @internal Stores the last value of each key. Absent if the transport has no such server. */
+  readonly store?: ServerStore | undefined;
+  /** @internal True while a transport that cannot list its peers has no connection to its server. */
+  readonly isDisconnected?: boolean;
   /** @internal Carries requests and replies. Without it they are sent with `say`. */
   readonly calls?: CallCarrier | undefined;
 }

@@ -1,5 +1,5 @@
 /**
- * Converts the metadata of an impulse (trace, timestamp, call mark) to and from optional wire
+ * Converts the metadata of an impulse (trace, timestamp, call mark, key) to and from optional wire
  * fields.
  */
 import type { ArrivalMetadata, Impulse } from "../impulse.ts";
@@ -10,9 +10,10 @@ import { traceContextOf } from "../trace-context.ts";
 const dateMsMax = 8.64e15;
 
 /** Returns undefined if there is no metadata, as for most messages. */
-export function fieldsOf({ trace, sentAtMs, call }: Impulse): Uint8Array | undefined {
-  if (trace === undefined && sentAtMs === undefined && call === undefined) return undefined;
-  return encodeFields({ ...trace, sentAtMs, call });
+export function fieldsOf(impulse: Impulse): Uint8Array | undefined {
+  const { trace, sentAtMs, call, key, staleAfterMs } = impulse;
+  if ((trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined) return undefined;
+  return encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs });
 }
 
 export function metadataOf({
@@ -20,11 +21,15 @@ export function metadataOf({
   tracestate,
   sentAtMs,
   call,
+  key,
+  staleAfterMs,
 }: MessageFields): ArrivalMetadata {
   const isDate = sentAtMs !== undefined && sentAtMs <= dateMsMax;
   return {
     trace: traceContextOf(traceparent, tracestate),
     sentAtMs: isDate ? sentAtMs : undefined,
     call,
+    key,
+    staleAfterMs,
   };
 }

@@ -57,12 +57,7 @@ export class ByteReader {
   }
 
   text(): string {
-    try {
-      return decodeUtf8(this.block());
-    } catch (cause) {
-      if (!(cause instanceof TypeError)) throw cause;
-      throw new PeerError("a message with text that is not UTF-8", { cause });
-    }
+    return textOf(this.block());
   }
 
   /** @returns The position before the skipped bytes. */
@@ -75,5 +70,15 @@ export class ByteReader {
     }
     this.#at = start + byteCount;
     return start;
+  }
+}
+
+/** @throws {PeerError} if the bytes are not UTF-8. */
+export function textOf(bytes: Uint8Array): string {
+  try {
+    return decodeUtf8(bytes);
+  } catch (cause) {
+    if (!(cause instanceof TypeError)) throw cause;
+    throw new PeerError("a message with text that is not UTF-8", { cause });
   }
 }

@@ -1,6 +1,7 @@
 /** Encodes and decodes the optional fields of a message, in the compact form and in envelopes. */
 import { PeerError } from "../../errors.ts";
-import { ByteReader } from "../byte-reader.ts";
+import { ByteReader, textOf } from "../byte-reader.ts";
+import { encodeUtf8 } from "../utf8.ts";
 import { asciiBytes, asciiText } from "../zmtp/ascii.ts";
 import { joinBytes } from "../zmtp/join-bytes.ts";
 import { varintByteCount, writeVarint } from "./varint.ts";
@@ -13,6 +14,12 @@ export interface MessageFields {
   readonly sentAtMs?: number | undefined;
   /** Identifies a request or a reply; see `requests/call-mark.ts`. */
   readonly call?: Uint8Array | undefined;
+  /** The key of a kept value. */
+  readonly key?: string | undefined;
+  /** The age at which a kept value becomes stale. */
+  readonly staleAfterMs?: number | undefined;
+  /** Identifies a durable value across restarts of its sender, in ASCII. Only snapshots have it. */
+  readonly durableId?: string | undefined;
 }
 
 const fieldKeys = {
@@ -20,6 +27,9 @@ const fieldKeys = {
   tracestate: 2,
   sentAt: 3,
   call: 4,
+  key: 5,
+  staleAfter: 6,
+  durableId: 7,
 } as const;
 
 /** The version, both ids and the flags of a traceparent, without the dashes between them. */
@@ -28,15 +38,18 @@ const traceLengthMin = 55;
 
 /** Encodes the fields with a length prefix, as they appear in a message. */
 export function encodeFields(given: MessageFields): Uint8Array {
-  const { traceparent, tracestate, sentAtMs, call } = given;
+  const { traceparent, tracestate, sentAtMs, call, key, staleAfterMs, durableId } = given;
   const fields: Uint8Array[] = [];
-  const add = (key: number, value: Uint8Array): void => {
-    fields.push(varintOf(key), varintOf(value.length), value);
+  const add = (fieldKey: number, value: Uint8Array): void => {
+    fields.push(varintOf(fieldKey), varintOf(value.length), value);
   };
   if (traceparent !== undefined) add(fieldKeys.traceparent, traceBytesOf(traceparent));
   if (tracestate !== undefined) add(fieldKeys.tracestate, asciiBytes(tracestate));
   if (sentAtMs !== undefined) add(fieldKeys.sentAt, varintOf(sentAtMs));
   if (call !== undefined) add(fieldKeys.call, call);
+  if (key !== undefined) add(fieldKeys.key, encodeUtf8(key));
+  if (staleAfterMs !== undefined) add(fieldKeys.staleAfter, varintOf(staleAfterMs));
+  if (durableId !== undefined) add(fieldKeys.durableId, asciiBytes(durableId));
   const all = joinBytes(...fields);
   return joinBytes(varintOf(all.length), all);
 }
@@ -66,6 +79,9 @@ export function readFields(bytes: Uint8Array): MessageFields {
     const value = reader.block();
     if (key === fieldKeys.sentAt) fields.sentAtMs = new ByteReader(value).varint();
     else if (key === fieldKeys.call && value.length > 0) fields.call = value;
+    else if (key === fieldKeys.key) fields.key = textOf(value);
+    else if (key === fieldKeys.staleAfter) fields.staleAfterMs = new ByteReader(value).varint();
+    else if (key === fieldKeys.durableId) fields.durableId = asciiText(value);
     else if (key === fieldKeys.tracestate) fields.tracestate = asciiText(value);
     else if (key === fieldKeys.traceparent && value.length >= traceBytesMin) {
       fields.traceparent = traceparentOf(value);
