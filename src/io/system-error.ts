@@ -42,6 +42,12 @@ const commonMeanings: Meanings = {
   ENOTFOUND: { text: "this name is unknown", blame: "network" },
 };
 
+const notFolder: Meaning = {
+  text: "a part of the path is not a folder",
+  blame: "here",
+  isFinal: true,
+};
+
 const toConnect: Meanings = {
   ...commonMeanings,
   EACCES: {
@@ -58,7 +64,7 @@ const toConnect: Meanings = {
   ENETDOWN: { text: "the network is down", blame: "network" },
   ENETUNREACH: { text: "no route leads there", blame: "network" },
   ENOENT: { text: "nobody listens there", blame: "peer" },
-  ENOTDIR: { text: "a part of the path is not a folder", blame: "here", isFinal: true },
+  ENOTDIR: notFolder,
   EPERM: { text: "a firewall of this machine forbids it", blame: "here", isFinal: true },
   ETIMEDOUT: { text: "no answer", blame: "network" },
 };
@@ -125,6 +131,16 @@ const toWrite: Meanings = {
   EROFS: { text: "the file system is read-only", blame: "here", isFinal: true },
 };
 
+const toStore: Meanings = {
+  ...toWrite,
+  EEXIST: notFolder,
+  EFBIG: { text: "the file has reached the system's size limit", blame: "here" },
+  EIO: { text: "the disk reports an I/O error", blame: "here" },
+  EISDIR: { text: "it is a folder", blame: "here", isFinal: true },
+  ENOENT: { text: "the file or its folder does not exist", blame: "here", isFinal: true },
+  ENOTDIR: notFolder,
+};
+
 const toRead: Meanings = {
   ...commonMeanings,
   EACCES: { text: "this user may not read it", blame: "here", isFinal: true },
@@ -134,9 +150,9 @@ const toRead: Meanings = {
 
 /**
  * The operation that failed. `join` and `send` refer to a multicast group, `write` and `read` to a
- * file.
+ * file, and `store` to the folder of durable values.
  */
-export type Operation = "connect" | "listen" | "join" | "send" | "write" | "read";
+export type Operation = "connect" | "listen" | "join" | "send" | "write" | "read" | "store";
 
 const meaningsByOperation: Readonly<Record<Operation, Meanings>> = {
   connect: toConnect,
@@ -145,6 +161,7 @@ const meaningsByOperation: Readonly<Record<Operation, Meanings>> = {
   send: toSend,
   write: toWrite,
   read: toRead,
+  store: toStore,
 };
 
 const localNetwork =
