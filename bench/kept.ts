@@ -1,8 +1,8 @@
 /**
  * `npm run bench:kept`: kept values. Measures how soon a newcomer has them, how soon those of a sender that
- * has gone are stale, and what the talk about them costs. Replaces the tables of this benchmark in
- * bench/RESULTS.md; with `-- --quick` it only prints them. `-- newcomer`, `-- stale` or `-- traffic` runs
- * only that part.
+ * has gone are stale, what their control messages cost, and how fast durable ones are written and restored.
+ * Replaces the tables of this benchmark in bench/RESULTS.md; with `-- --quick` it only prints them.
+ * `-- newcomer`, `-- stale`, `-- durable` or `-- traffic` runs only that part.
  */
 import process from "node:process";
 import { NatsServer } from "../test/support/nats-server.ts";
@@ -12,6 +12,7 @@ import { Broker } from "./kept/broker.ts";
 import { newcomerSections } from "./kept/newcomer.ts";
 import { silencedSections } from "./kept/silenced.ts";
 import { trafficSections } from "./kept-crowd/traffic.ts";
+import { durableSections } from "./kept-durable/sections.ts";
 import { machine } from "./machine.ts";
 import type { Section } from "./report.ts";
 import { tell } from "./results-file.ts";
@@ -28,6 +29,14 @@ const made = `Made by \`npm run bench:kept\` on ${machine}, with nats-server ${n
 const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
   newcomer: () => newcomerSections(made, rounds, ports),
   stale: () => silencedSections(made, isQuick ? 1 : 3, ports),
+  durable: () =>
+    durableSections(
+      made,
+      isQuick ? 1 : 3,
+      isQuick ? 10_000 : 100_000,
+      natsProgram.file,
+      mqttProgram,
+    ),
   traffic: () => {
     // Followers say that they still are some every 10 s.
     const times = isQuick

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { endWithUs } from "../../test/support/end-with-us.ts";
@@ -14,7 +14,7 @@ export class Broker implements AsyncDisposable {
   readonly #folder: string = mkdtempSync(join(tmpdir(), "plexo-mosquitto-"));
   readonly #child: ChildProcess;
 
-  private constructor({ file, env }: MosquittoProgram) {
+  private constructor({ file, env }: MosquittoProgram, dataFolder: string | undefined) {
     const configuration = join(this.#folder, "mosquitto.conf");
     const lines = [
       `listener ${this.port} 127.0.0.1`,
@@ -23,14 +23,23 @@ export class Broker implements AsyncDisposable {
       // No limit.
       "max_queued_messages 0",
     ];
+    if (dataFolder !== undefined) {
+      // Started by root, mosquitto would change to a user who cannot write the folder.
+      const user = `user ${userInfo().username}`;
+      lines.push("persistence true", `persistence_location ${dataFolder}/`, user);
+    }
     writeFileSync(configuration, lines.join("\n"));
     this.#child = spawn(file, ["-c", configuration], { env, stdio: ["ignore", "ignore", "pipe"] });
     endWithUs(this.#child);
   }
 
-  /** Resolves when the broker accepts connections. */
-  static async start(program: MosquittoProgram): Promise<Broker> {
-    const broker = new Broker(program);
+  /**
+   * Resolves when the broker accepts connections.
+   * @param dataFolder Enables persistence: the broker loads its messages from there, and saves them
+   *   when it is disposed of.
+   */
+  static async start(program: MosquittoProgram, dataFolder?: string): Promise<Broker> {
+    const broker = new Broker(program, dataFolder);
     const log: string[] = [];
     const { stderr } = broker.#child;
     for await (const line of stderr === null ? [] : createInterface({ input: stderr })) {

@@ -31,7 +31,7 @@ export function plexoOver(link: Link): KeptRival {
   };
 }
 
-export function readingNeuron(name: string): Neuron<Reading> {
+export function readingNeuron(name: string, durable = false): Neuron<Reading> {
   const namespace = new Namespace("dev.plexo.bench");
-  return new Neuron(name, namespace, jsonCodec<Reading>(), { keep: ({ tank }) => tank });
+  return new Neuron(name, namespace, jsonCodec<Reading>(), { keep: ({ tank }) => tank, durable });
 }

@@ -6,7 +6,7 @@ export interface Reading {
   readonly note: string;
 }
 
-const jsonBytes = 100;
+export const jsonBytes = 100;
 
 /** Returns values with different keys, each of 100 bytes as JSON. */
 export function readingsOf(count: number): readonly Reading[] {

@@ -9,6 +9,8 @@ import { keepAliveS } from "./mqtt.ts";
 
 type Fate = "killed" | "halted";
 const bound = "the bound";
+const connectionBound = "the bound for a closed connection";
+const connected = ["plexo, pair", "plexo, pub/sub"];
 
 export async function silencedSections(
   made: string,
@@ -31,6 +33,9 @@ export async function silencedSections(
   }
   return fates.map((fate, row) => {
     const figures = new Map<string, Figure>([[bound, summary(bound, [4_000])]]);
+    if (fate === "killed") figures.set(connectionBound, summary(connectionBound, [100]));
+    const boundOf = (name: string) =>
+      fate === "killed" && connected.includes(name) ? connectionBound : bound;
     for (const [column, { name }] of entrants.entries()) {
       figures.set(name, summary(name, times[row]?.[column] ?? []));
     }
@@ -40,7 +45,11 @@ export async function silencedSections(
       unit: "ms",
       higherIsBetter: false,
       figures,
-      targets: plexoEntrants(ports).map(({ name }) => ({ ours: name, rival: bound, ratio: 1 })),
+      targets: plexoEntrants(ports).map(({ name }) => ({
+        ours: name,
+        rival: boundOf(name),
+        ratio: 1,
+      })),
     };
   });
 }
