@@ -70,10 +70,11 @@ export {
   type QuestionCall,
   type QuestionOptions,
 } from "./question.ts";
+export type { Store } from "./plexus/kept/store.ts";
 export type { Patience, QueueOptions, QueuePolicy } from "./queue.ts";
 export type { RawReactant, Reactant, ReactOptions } from "./reactant.ts";
 export type { Obstacle, Schema } from "./schema.ts";
-export { State, type StateChange, type StateEntry, type StateReadiness } from "./state.ts";
+export { type Staleness, type StaleReason, State, type StateChange, type StateEntry, type StateReadiness } from "./state.ts";
 export type { Counts, Histogram, RequestStats, Stats } from "./stats.ts";
 export type { Subscription } from "./subscription.ts";
 export type { TopicPattern } from "./topic.ts";

@@ -96,13 +96,15 @@ export class Plexus extends PlexusBase {
     this.#forwardPatience = { timeoutMs: this.sendTimeoutMs };
     this.#lingerMsOfAll = options.lingerMs;
     try {
+      if (options.store !== undefined) this.openStore(options.store);
       for (const ganglion of options.ganglia ?? []) {
         checkGanglion(ganglion, "Plexus");
         this.infuse(ganglion);
       }
     } catch (cause) {
-      // The caller gets no plexus that it could close, so detach the ganglia.
+      // The caller gets no plexus that it could close, so release the ganglia and the store.
       this.#ganglia.release();
+      this.localStore?.close().catch(() => {});
       throw cause;
     }
   }
@@ -204,10 +206,12 @@ export class Plexus extends PlexusBase {
     const needsCheck = impulse.label !== undefined || mayLoop(synapse, impulse);
     const loopCheck = needsCheck ? this.#deduplicator.admit(synapse, impulse, from) : undefined;
     if (loopCheck === "refused") return undefined;
+    if (synapse.kept === undefined || impulse.source !== undefined) {
+      return this.conductOut(synapse, impulse, from, patience, loopCheck);
+    }
     // A message from an in-process ganglion counts as transmitted on this plexus.
-    if (synapse.kept !== undefined && impulse.source === undefined)
-      this.keepImpulse(synapse, impulse);
-    return this.conductOut(synapse, impulse, from, patience, loopCheck);
+    const stored = this.keepImpulse(synapse, impulse);
+    return joinWaits(this.conductOut(synapse, impulse, from, patience, loopCheck), stored);
   }
 
   /** @internal */
@@ -438,7 +442,8 @@ export class Plexus extends PlexusBase {
   }
 
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
-    await settleAll(this.#ganglia.all.map(({ ganglion }) => ganglion.flush({ signal })));
+    const flushes = this.#ganglia.all.map(({ ganglion }) => ganglion.flush({ signal }));
+    await settleAll([this.localStore?.flush(), ...flushes]);
   }
 
   protected override async shut(endsMs: number, options: CloseOptions): Promise<void> {
@@ -450,7 +455,8 @@ export class Plexus extends PlexusBase {
     if (closeNotice !== undefined || this.requestStats !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
-    await settleAll(this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs })));
+    const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));
+    await settleAll([this.localStore?.close(), ...closes]);
   }
 
   override ref(): void {
@@ -470,7 +476,7 @@ export class Plexus extends PlexusBase {
 }
 
 /** Waits until all promises have settled. Rejects with the first failure in array order, if any. */
-async function settleAll(promises: readonly Promise<void>[]): Promise<void> {
+async function settleAll(promises: readonly Wait[]): Promise<void> {
   for (const outcome of await Promise.allSettled(promises)) {
     if (outcome.status === "rejected") throw outcome.reason;
   }

@@ -6,22 +6,50 @@ import type { Neuron } from "./neuron.ts";
 import type { Subscription } from "./subscription.ts";
 import { stoppable } from "./waiting/stoppable-generator.ts";
 
+/** Why a value is stale. */
+export type StaleReason =
+  /** Its sender has closed. */
+  | "closed"
+  /** The only connection towards its sender has closed, for example because the sender crashed. */
+  | "connection-lost"
+  /** Its sender has sent no heartbeat for several seconds. */
+  | "silent"
+  /** Its key has not been updated within `staleAfterMs`. */
+  | "expired"
+  /** Its sender has called `markStale`. */
+  | "marked"
+  /** It comes from a NATS server, and its sender has not been seen. */
+  | "restored";
+
+/** Why a value is stale, and since when. */
+export interface Staleness {
+  readonly reason: StaleReason;
+  /** By the local clock. For `restored`, the time at which the server stored the value. */
+  readonly since: Date;
+}
+
 /** A kept value of one sender. */
 export interface StateEntry<T> {
   readonly key: string;
   readonly value: T;
-  /**
-   * True if the value may be out of date, because its sender has closed or has been silent for
-   * several seconds.
-   */
+  /** True if the value may be out of date; `stale` says why. */
   readonly isStale: boolean;
+  /** Present if the value is stale. */
+  readonly stale?: Staleness | undefined;
+  /** When the value was sent, by its sender's clock. Present if it is durable, or has a timestamp. */
+  readonly sentAt?: Date | undefined;
+  /**
+   * The `name` of the sending plexus, or else its program's file name and process id. Known from the
+   * sender's first snapshot or heartbeat, and still present after the sender has gone.
+   */
+  readonly senderName?: string | undefined;
   /**
    * The id of the sending plexus (`impulse.id.origin` in hexadecimal). Undefined if the message had
    * no id, as with non-plexo clients.
    */
   readonly sender: string | undefined;
   /**
-   * True if the value comes from a NATS stream and its sender has not been seen, so the sender may
+   * True if the value comes from a NATS server and its sender has not been seen, so the sender may
    * be gone. Such a value is always stale.
    */
   readonly isStored: boolean;
@@ -34,6 +62,9 @@ export type StateChange<T> =
       readonly key: string;
       readonly value: undefined;
       readonly isStale: false;
+      readonly stale?: undefined;
+      readonly sentAt?: undefined;
+      readonly senderName?: undefined;
       readonly sender: undefined;
       readonly isStored: false;
       /** No sender keeps a value for this key any more. */
@@ -55,7 +86,10 @@ export interface StateReadiness {
 export type KeyedNeuron = Pick<Neuron, "name" | "hasKeys">;
 
 /** @internal An entry as a plexus stores it. */
-export type SourceEntry<T> = Omit<StateEntry<T>, "isStored"> & { readonly isStored?: true };
+export interface SourceEntry<T> extends Pick<StateEntry<T>, "key" | "value" | "isStale" | "sender"> {
+  readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
+  readonly details?: { readonly sentAtMs?: number | undefined } | undefined;
+}
 
 /** @internal The interface through which a state reads from its plexus. */
 export interface StateSource<T> {
@@ -66,6 +100,7 @@ export interface StateSource<T> {
   readonly keyCount: number;
   current(key: string): SourceEntry<T> | undefined;
   all(key: string): readonly SourceEntry<T>[];
+  nameOf(sender: string | undefined): string | undefined;
   /**
    * Calls `changed` with each key whose values change.
    * @param includesExisting Whether to report the existing keys first.
@@ -115,7 +150,7 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
   }
 
   /**
-   * Returns the newest value of a key, preferring senders that are alive.
+   * Returns the newest value of a key, preferring fresh ones.
    * @param key Omit it for a neuron with `keep: true`, which has a single value.
    * @throws {UsageError} if the key is missing, or given for a neuron without keys.
    */
@@ -123,15 +158,15 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
     return this.#source.current(checkedKey("get", this.#neuron, key))?.value;
   }
 
-  /** Like `get`, but also returns the sender and whether the value is stale. */
+  /** Like `get`, but also returns the sender and whether and why the value is stale. */
   entry(key?: string): StateEntry<T> | undefined {
     const entry = this.#source.current(checkedKey("entry", this.#neuron, key));
-    return entry && copyOf(entry);
+    return entry && this.#copyOf(entry);
   }
 
   /** The values of a key from all senders, newest last. */
   all(key?: string): readonly StateEntry<T>[] {
-    return this.#source.all(checkedKey("all", this.#neuron, key)).map(copyOf);
+    return this.#source.all(checkedKey("all", this.#neuron, key)).map((entry) => this.#copyOf(entry));
   }
 
   /** Iterates over the `entry` of each key. */
@@ -206,7 +241,7 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
 
   #changeOf(key: string): StateChange<T> {
     const entry = this.#source.current(key);
-    if (entry !== undefined) return { ...copyOf(entry), isWithdrawn: false };
+    if (entry !== undefined) return { ...this.#copyOf(entry), isWithdrawn: false };
     const nothing = {
       value: undefined,
       isStale: false,
@@ -214,6 +249,22 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
       isStored: false,
     } as const;
     return { key, ...nothing, isWithdrawn: true };
+  }
+
+  /** Returns a copy, because the stored entry is modified when it becomes stale. */
+  #copyOf({ key, value, isStale, sender, stale, details }: SourceEntry<T>): StateEntry<T> {
+    const senderName = this.#source.nameOf(sender);
+    const sentAtMs = details?.sentAtMs;
+    return {
+      key,
+      value,
+      isStale,
+      sender,
+      isStored: stale?.reason === "restored",
+      ...(stale && { stale: { reason: stale.reason, since: new Date(stale.sinceMs) } }),
+      ...(sentAtMs !== undefined && { sentAt: new Date(sentAtMs) }),
+      ...(senderName !== undefined && { senderName }),
+    };
   }
 }
 
@@ -235,9 +286,4 @@ export function checkedKey(
     ? `${call} needs a key: ${topic} has one value per key; pass the string that keep returns`
     : `${call} was given the key ${JSON.stringify(key)}, but ${topic} has one value and no keys; leave it out`;
   throw new UsageError(text, { details: { topic, key } });
-}
-
-/** Returns a copy, because the stored entry is modified when it becomes stale. */
-function copyOf<T>({ key, value, isStale, sender, isStored }: SourceEntry<T>): StateEntry<T> {
-  return { key, value, isStale, sender, isStored: isStored === true };
 }

@@ -5,14 +5,13 @@
 
 import { checkChoice } from "../checks/choice.ts";
 import { evictOldest } from "../collections/evict-oldest.ts";
-import { UsageError } from "../errors.ts";
 import { GanglionBase } from "../ganglion/base.ts";
 import type { Ganglion, ReadyOptions } from "../ganglion/ganglion.ts";
 import type { Talk } from "../ganglion/talk.ts";
 import type { Impulse } from "../impulse.ts";
 import { Origin } from "../impulse-id.ts";
 import { failureIncident } from "../incident.ts";
-import { checkNeuron, type Neuron, topicOf } from "../neuron.ts";
+import { type Neuron, topicOf } from "../neuron.ts";
 import type { KeptLimits } from "../protocol/kept/topic-cache.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../question.ts";
@@ -29,10 +28,12 @@ import { isReserved, networkTopic } from "./control/reserved-topics.ts";
 import type * as controlCode from "./control-services.ts";
 import type { PlexusHost } from "./host.ts";
 import type { EarlyMessage } from "./kept/kept-values.ts";
+import { checkKept, checkStore, differentKeepError } from "./kept/checks.ts";
 import { LastValueCache } from "./kept/last-value-cache.ts";
 import { completeKeptOptions } from "./kept/options.ts";
 import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
 import { PendingSource } from "./kept/pending-source.ts";
+import type { OpenStore, Store } from "./kept/store.ts";
 import { ActivitySampler } from "./network/activity-sampler.ts";
 import type { NodeSources, PendingReady, WantedPattern } from "./network/node-info.ts";
 import { TroubleLog } from "./network/trouble-log.ts";
@@ -131,9 +132,9 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
       // Requests and replies were already stamped, before they waited for a responder.
       if (impulse.label === undefined) this.#stamper?.stamp(impulse);
       if (synapse.kept === undefined) return conduct(synapse, impulse, patience);
-      this.keepImpulse(synapse, impulse);
-      // The message leaves now. Only the caller waits, until the states have reported the change.
-      return joinWaits(conduct(synapse, impulse, patience), this.#statesLoading);
+      const stored = this.keepImpulse(synapse, impulse);
+      // The message leaves now. Only the caller waits, for the store and the local states.
+      return joinWaits(joinWaits(conduct(synapse, impulse, patience), stored), this.#statesLoading);
     };
   }
 
@@ -176,15 +177,37 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
 
   /**
    * Removes a kept value (retained message) that this plexus has sent, and notifies all subscribers
-   * to the state.
+   * to the state. It is also deleted from the stores; `flush` and `close` wait for that.
    * @param key Omit it for a neuron with `keep: true`, which has only one value.
-   * @returns False if there was no such value.
+   * @returns False if this plexus kept no such value.
    * @throws {UsageError} if the neuron has no `keep`, or if the key is missing. @throws {ClosedError}
    */
   withdraw(neuron: Neuron, key?: string): boolean {
     const synapse = this.#keptSynapse("withdraw", neuron);
     const given = checkedKey("withdraw", neuron, key);
-    return this.#cache?.withdraw(synapse, given) ?? false;
+    return this.#obtainCache().withdraw(synapse, neuron, given);
+  }
+
+  /**
+   * Marks a kept value that this plexus has sent as stale, until it sends the key again. A gateway
+   * calls this when one of its devices goes offline.
+   * @param key Omit it for a neuron with `keep: true`, which has only one value.
+   * @returns False if this plexus keeps no such value.
+   * @throws {UsageError} if the neuron has no `keep`, or if the key is missing. @throws {ClosedError}
+   */
+  markStale(neuron: Neuron, key?: string): boolean {
+    const synapse = this.#keptSynapse("markStale", neuron);
+    return this.#obtainCache().markStale(synapse, checkedKey("markStale", neuron, key));
+  }
+
+  /** @internal Restores the values of a store. @throws {StoreError | UsageError} */
+  protected openStore(store: Store): void {
+    this.#obtainCache().open(checkStore(store), (topic) => this.obtainSynapse(topic, undefined));
+  }
+
+  /** @internal Undefined if the plexus has no `store`. */
+  protected get localStore(): OpenStore | undefined {
+    return this.#cache?.store;
   }
 
   protected override reactKept<T>(
@@ -205,8 +228,10 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
 
   protected override neuronNamed(neuron: Neuron, synapse: PlexusSynapse): void {
     if (!neuron.isKept) return;
+    if (neuron.isDurable && synapse.kept?.hasKeys === neuron.hasKeys) synapse.kept = neuron;
     synapse.kept ??= neuron;
     this.#wrapConduct();
+    this.localStore?.check(neuron);
   }
 
   /**
@@ -222,14 +247,19 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   }
 
   #obtainCache(): LastValueCache {
-    this.#cache ??= new LastValueCache(this.impulseOrigin, this.#keptLimits);
+    this.#cache ??= new LastValueCache(this.#host, this.#keptLimits);
     return this.#cache;
   }
 
-  /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */
-  protected keepImpulse(synapse: PlexusSynapse, impulse: Impulse): void {
-    const isFirst = this.#obtainCache().keep(synapse, impulse);
-    if (isFirst) this.#control.loadIfNeeded(true);
+  /**
+   * Stores a message of a kept topic in the last-value cache.
+   * @returns A promise until a durable value is stored. @throws as `transmit` does.
+   */
+  protected keepImpulse(synapse: PlexusSynapse, impulse: Impulse): Wait {
+    const wasPublisher = this.#isPublisher;
+    const wait = this.#obtainCache().keep(synapse, impulse);
+    if (!wasPublisher && this.#isPublisher) this.#control.loadIfNeeded(true);
+    return wait;
   }
 
   /** True once this plexus has sent a kept value. */
@@ -371,7 +401,7 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
         if (this.#stamper === undefined) impulse.mark(marks);
         else this.#stamper.stamp(impulse, marks.call);
       },
-      keep: (synapse, impulse) => this.keepImpulse(synapse, impulse),
+      keep: (synapse, impulse) => void this.keepImpulse(synapse, impulse),
       transmit: (synapse, impulse) => this.conduct(synapse, impulse, patience),
       report: (incident) => this.report(incident),
     };
@@ -436,21 +466,4 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
     this.#control.loadIfNeeded(this.#isPublisher);
     this.#requests.service?.gangliaChanged();
   }
-}
-
-function differentKeepError({ name: topic }: Neuron): UsageError {
-  return new UsageError(
-    `${topic} has two neurons here, one with keep: true and one with a function; give both the same keep`,
-    { details: { topic } },
-  );
-}
-
-/** @throws {UsageError} */
-function checkKept(call: string, neuron: Neuron): void {
-  checkNeuron(neuron, call);
-  if (neuron.isKept) return;
-  throw new UsageError(
-    `${neuron.name} is not kept; give its Neuron the option keep: true, or a function that returns the key`,
-    { details: { topic: neuron.name } },
-  );
 }

@@ -3,6 +3,7 @@ import type { OptionTable } from "../checks/options.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../ganglion/options.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import { type KeptOptions, keptOptionTable } from "./kept/options.ts";
+import type { Store } from "./kept/store.ts";
 import type { StamperOptions } from "./stamper.ts";
 
 export interface PlexusBaseOptions extends GanglionOptions, StamperOptions {
@@ -10,6 +11,11 @@ export interface PlexusBaseOptions extends GanglionOptions, StamperOptions {
    * Limits for the kept values (retained messages) that this plexus sends, of all neurons together.
    */
   readonly kept?: KeptOptions | undefined;
+  /**
+   * Where the values of `durable` neurons are stored, such as `fileStore("./state")` from
+   * `plexo/store`. The plexus restores them, and is again their sender.
+   */
+  readonly store?: Store | undefined;
   /**
    * What this plexus reveals to programs that inspect the network (`plexo/network`): everything,
    * everything but the schemas of its types, or nothing. Default: `full`.
@@ -33,6 +39,7 @@ export const watchModes: readonly Watching[] = ["messages", "network"];
 export const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
   ...ganglionOptionTable,
   kept: keptOptionTable,
+  store: "an object",
   traceContext: "a function",
   timestamps: "a boolean",
   visibility: "a string",

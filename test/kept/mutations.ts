@@ -38,7 +38,7 @@ export const keptMutations: readonly Mutation[] = [
     broken: "false",
   }),
   mutation("silent-withdrawal", "a withdrawal is told at once", "topic-protocol.js", {
-    code: "this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), sequence);",
+    code: "this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), change);",
     broken: "{ }",
   }),
   mutation("first-way", "a shorter way replaces a longer one", "peer.js", {

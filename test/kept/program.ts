@@ -95,7 +95,7 @@ export class Program {
     const withdrawn = this.#shelf.withdraw(key, this.#sequence++);
     this.kept.delete(key);
     if (this.#world.isOnlyTalk) this.#talk.pushChanges(topic, latest, this.#nowMs);
-    else if (withdrawn !== undefined) this.#talk.withdrew(topic, withdrawn, this.#nowMs);
+    else if (withdrawn !== undefined) this.#talk.announce(topic, { withdrawn }, this.#nowMs);
     this.#settle();
   }
 

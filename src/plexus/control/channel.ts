@@ -31,6 +31,10 @@ export class ControlChannel implements Channel {
     return this.control.isOpening;
   }
 
+  get isDisconnected(): boolean {
+    return this.control.isDisconnected === true;
+  }
+
   get isShared(): boolean {
     return this.control.isShared;
   }

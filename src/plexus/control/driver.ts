@@ -1,10 +1,10 @@
 /** Runs the protocol for kept values on a set of channels, with a real clock and timer. */
 import type { Clock } from "../../io/clock.ts";
 import { Driver } from "../../io/protocol-driver.ts";
-import type { PlexusId } from "../../protocol/kept/control-messages.ts";
 import {
   type KeptOutput,
   KeptProtocol,
+  type KeptProtocolOptions,
   type ReceivedMessage,
 } from "../../protocol/kept/kept-protocol.ts";
 import type { ControlChannel } from "./channel.ts";
@@ -15,9 +15,9 @@ export class ControlDriver {
   readonly #driver: Driver<ReceivedMessage, KeptOutput>;
   readonly #clock: Clock;
 
-  constructor(id: PlexusId, clock: Clock, perform: (output: KeptOutput) => void) {
+  constructor(options: Omit<KeptProtocolOptions, "channels">, clock: Clock, perform: (output: KeptOutput) => void) {
     this.#clock = clock;
-    this.protocol = new KeptProtocol({ id, channels: () => this.channels });
+    this.protocol = new KeptProtocol({ ...options, channels: () => this.channels });
     this.#driver = new Driver(this.protocol, perform, clock);
     // Only connections keep the process alive.
     this.#driver.unref();

@@ -8,11 +8,11 @@ import type { Talk } from "../../ganglion/talk.ts";
 import { systemClock } from "../../io/clock.ts";
 import { StallAwareClock } from "../../io/stall-aware-clock.ts";
 import type { Route } from "../../protocol/kept/channel.ts";
-import { decodeKeptMessage } from "../../protocol/kept/control-codec.ts";
-import type { KeptMessage, KeptValue, PlexusId } from "../../protocol/kept/control-messages.ts";
+import { decodeKeptMessage, senderNameLengthMax } from "../../protocol/kept/control-codec.ts";
+import type { KeptMessage, PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
 import type { KeptOutput, ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
-import type { TopicCache } from "../../protocol/kept/topic-cache.ts";
+import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { because } from "../../text/failure-reason.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
@@ -33,7 +33,7 @@ export interface ControlHandler {
    */
   subscriptionReceived?(topic: string, isNew: boolean): void;
   /** A snapshot has delivered a value, which is still encoded. */
-  valueReceived?(topic: string, sender: PlexusId, value: KeptValue): void;
+  valueReceived?(topic: string, sender: PlexusId, value: ReceivedValue): void;
   /** A part of a snapshot for this plexus has been processed. */
   snapshotReceived?(topic: string, sender: PlexusId): void;
   /** All publishers have replied to a new subscription, or the wait for some has timed out. */
@@ -61,12 +61,14 @@ export class ControlRouter implements ClosingRouter {
   readonly #served = new Set<string>();
   readonly #subscribed = new Set<string>();
 
-  constructor(host: PlexusHost) {
+  /** @param name What subscribers see as the sender of its values; undefined to stay anonymous. */
+  constructor(host: PlexusHost, name?: string) {
     this.#host = host;
     this.#id = host.origin.text;
     const perform = (output: KeptOutput): void => this.#perform(output);
-    this.#perGanglion = new ControlDriver(this.#id, this.#clock, perform);
-    this.#perConnection = new ControlDriver(this.#id, this.#clock, perform);
+    const options = { id: this.#id, name: name?.slice(0, senderNameLengthMax), isInternal: isReserved };
+    this.#perGanglion = new ControlDriver(options, this.#clock, perform);
+    this.#perConnection = new ControlDriver(options, this.#clock, perform);
   }
 
   register(handler: ControlHandler): void {
@@ -97,9 +99,9 @@ export class ControlRouter implements ClosingRouter {
     this.driverOf(topic).act((protocol, nowMs) => protocol.pushChanges(topic, after, nowMs));
   }
 
-  /** Notifies the subscribers that a value has been removed from the cache. */
-  publishWithdrawal(topic: string, sequence: number): void {
-    this.driverOf(topic).act((protocol, nowMs) => protocol.withdrew(topic, sequence, nowMs));
+  /** Notifies the subscribers that a value has been withdrawn, or marked as stale. */
+  announce(topic: string, change: CacheChange): void {
+    this.driverOf(topic).act((protocol, nowMs) => protocol.announce(topic, change, nowMs));
   }
 
   /** Whether any plexus subscribes to a topic, including this one. */

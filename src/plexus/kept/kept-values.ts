@@ -1,15 +1,16 @@
 /** Subscribes to kept topics, and maintains a replica of each from snapshots and live messages. */
 
-import { ClosedError, UsageError } from "../../errors.ts";
+import { ClosedError } from "../../errors.ts";
 import { metadataOf } from "../../impulse/metadata-fields.ts";
 import { Impulse } from "../../impulse.ts";
 import { type Label, originOfText, textOfOrigin } from "../../impulse-id.ts";
 import { failureIncident } from "../../incident.ts";
+import { systemClock } from "../../io/clock.ts";
 import type { Neuron } from "../../neuron.ts";
-import { decodeFields } from "../../protocol/compact/fields.ts";
-import type { KeptValue, PlexusId } from "../../protocol/kept/control-messages.ts";
+import { decodeFields, type MessageFields } from "../../protocol/compact/fields.ts";
+import type { PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
-import { type MessageId, sendersMax } from "../../protocol/kept/topic-subscriber.ts";
+import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { Receptor } from "../../receptor.ts";
 import type { StateSource } from "../../state.ts";
 import type { Subscription } from "../../subscription.ts";
@@ -17,14 +18,18 @@ import { isReserved } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
 import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
-import { Replica, replicaValuesMax, type ValueListener } from "./replica.ts";
+import { Replica, type ValueListener } from "./replica.ts";
 import { type PendingValue, SnapshotReplay } from "./snapshot-replay.ts";
+import { durableIdOf } from "./store.ts";
 
 /** A message that arrived while this code was loading. */
 export interface EarlyMessage {
   readonly value: unknown;
   readonly impulse: Impulse;
 }
+
+/** What only a snapshot says about a value. */
+type ValueHistory = Pick<ReceivedValue, "ageMs" | "markedAgoMs"> & Pick<MessageFields, "durableId">;
 
 export class KeptValues implements ControlHandler {
   readonly #host: PlexusHost;
@@ -66,17 +71,16 @@ export class KeptValues implements ControlHandler {
     const known = this.#replicas.get(neuron.name);
     if (known !== undefined) return known;
     const { name: topic } = neuron;
-    const replica = new Replica(
-      neuron,
-      this.#host.origin.text,
-      this.#host.synapseOf(neuron),
-      () => {
+    const replica = new Replica(neuron, this.#host.synapseOf(neuron), {
+      covers: (id) => this.#subscriberOf(topic)?.covers(id) ?? false,
+      failed: (cause) => this.#reportFailure(topic, "a stored value cannot be read", cause),
+      unused: () => {
         subscription?.unsubscribe();
         this.#replicas.delete(topic);
         this.#router.unsubscribe(topic);
         replica.end(new ClosedError("the state was closed before it was ready"));
       },
-    );
+    });
     // Subscribe before requesting the snapshot, to miss no update.
     const receive = (value: unknown, impulse: Impulse): void =>
       this.#messageReceived(replica, value, impulse);
@@ -97,12 +101,14 @@ export class KeptValues implements ControlHandler {
   }
 
   /** A live message has arrived. */
-  #messageReceived(replica: Replica, value: unknown, { label }: Impulse): void {
-    const { name: topic } = replica.neuron;
+  #messageReceived(replica: Replica, value: unknown, impulse: Impulse): void {
+    const { neuron } = replica;
+    const { name: topic } = neuron;
+    const { label } = impulse;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
     this.#router.driverOf(topic).act((protocol, nowMs) => {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs);
-      if (isNew) this.#put(replica, value, id);
+      if (isNew) this.#put(replica, detached(neuron, value, impulse), impulse, id);
     });
   }
 
@@ -116,27 +122,33 @@ export class KeptValues implements ControlHandler {
   }
 
   /** Decodes a value from a snapshot, and adds it to the replica. */
-  valueReceived(topic: string, sender: PlexusId, { sequence, payload, fields }: KeptValue): void {
+  valueReceived(topic: string, sender: PlexusId, received: ReceivedValue): void {
     const replica = this.#replicas.get(topic);
     if (replica === undefined) return;
     const { neuron } = replica;
+    const { sequence, payload, ageMs, markedAgoMs } = received;
     const label = { ...originOfText(sender), sequence, hops: 0 };
     // A copy, because a reactant may get it later.
-    const impulse = Impulse.ofBytes(neuron, payload.slice(), undefined, label);
+    const impulse = Impulse.ofBytes(neuron, new Uint8Array(payload), undefined, label);
     let value: unknown;
+    let fields: MessageFields | undefined;
     try {
-      if (fields.length > 0) impulse.mark(metadataOf(decodeFields(fields)));
+      if (received.fields.length > 0) {
+        fields = decodeFields(received.fields);
+        impulse.mark(metadataOf(fields));
+      }
       value = impulse.valueBy(neuron);
     } catch (cause) {
       replica.recorder.unreadable(impulse, cause);
       return;
     }
-    if (this.#put(replica, value, { sender, sequence }) !== "taken") return;
-    replica.valueReceived(value, impulse);
+    const history = { ageMs, markedAgoMs, durableId: fields?.durableId };
+    const isNews = this.#put(replica, value, impulse, { sender, sequence }, history);
+    if (isNews) replica.valueReceived(value, impulse);
   }
 
   snapshotReceived(topic: string, sender: PlexusId): void {
-    this.#replicas.get(topic)?.snapshotReceived(sender);
+    this.#replicas.get(topic)?.stored.snapshotReceived(sender);
   }
 
   initialSyncEnded(output: ReadyOutput): void {
@@ -146,49 +158,55 @@ export class KeptValues implements ControlHandler {
 
   peersChanged(): void {
     // A server that was unreachable before may be reachable now.
-    for (const replica of this.#replicas.values()) void this.#fetchStored(replica);
+    for (const replica of this.#replicas.values()) void this.#readServers(replica);
   }
 
-  /** Fetches the last message that servers have stored, if no sender has sent a value. */
-  async #fetchStored(replica: Replica): Promise<void> {
-    const { neuron } = replica;
-    if (!replica.wantsStored || isReserved(neuron.name)) return;
-    const channels = this.#router.channelsFor(neuron.name);
-    const fetches = channels.flatMap(({ control }) => control.stored?.(neuron.name) ?? []);
-    if (fetches.length === 0) return;
-    for (const impulse of await Promise.all(fetches)) {
-      if (impulse === undefined) continue;
-      try {
-        replica.storedReceived(impulse.valueBy(neuron), impulse);
-      } catch (cause) {
-        this.#reportFailure(neuron.name, "a stored value cannot be read", cause);
-      }
-    }
+  /** Reads the servers only after the senders have replied, because their values take precedence. */
+  async #readServers({ neuron, isSynced, stored }: Replica): Promise<void> {
+    if (!isSynced || isReserved(neuron.name)) return;
+    await stored.read(this.#router.channelsFor(neuron.name).map(({ control }) => control));
   }
 
   async #becameReady(replica: Replica, output: ReadyOutput): Promise<void> {
     replica.isSynced = true;
     // Once the state is ready, all messages must arrive, even from senders that keep nothing.
     await replica.inEffect;
-    await this.#fetchStored(replica);
+    await this.#readServers(replica);
     replica.becameReady(output);
   }
 
-  #put(replica: Replica, value: unknown, id: MessageId | undefined): string {
+  /** @returns True if the replica has taken the value, and did not have it before a restart. */
+  #put(
+    replica: Replica,
+    value: unknown,
+    impulse: Impulse,
+    id: MessageId | undefined,
+    { ageMs = 0, markedAgoMs, durableId }: ValueHistory = {},
+  ): boolean {
     const { neuron } = replica;
+    let key: string;
     try {
-      const key = neuron.keyOf(value);
-      const result =
-        this.#router
-          .driverOf(neuron.name)
-          .protocol.subscriberOf(neuron.name)
-          ?.put(key, value, id) ?? "old";
-      if (result === "full") replica.recorder.dropped("queue-full", 1, fullError(neuron));
-      return result;
+      key = neuron.keyOfReceived(value, impulse.key);
     } catch (cause) {
       this.#reportFailure(neuron.name, "the key of a kept value cannot be computed", cause);
-      return "old";
+      return false;
     }
+    const isRepeat =
+      durableId !== undefined &&
+      replica.view.all(key).some(({ details, sender, sequence }) => {
+        return (details?.durableId ?? durableIdOf(sender, sequence)) === durableId;
+      });
+    const staleAfterMs = neuron.staleAfterMs ?? impulse.staleAfterMs;
+    const expiresAtMs = staleAfterMs && systemClock.nowMs() + staleAfterMs - ageMs;
+    const details = { sentAtMs: impulse.sentAtMs, expiresAtMs, markedAgoMs, durableId };
+    const result = this.#subscriberOf(neuron.name)?.put(key, value, id, details);
+    if (result === "full") replica.droppedAsFull();
+    if (result === "taken" && expiresAtMs !== undefined) replica.expiry.added(key);
+    return result === "taken" && !isRepeat;
+  }
+
+  #subscriberOf(topic: string): TopicSubscriber<unknown> | undefined {
+    return this.#router.driverOf(topic).protocol.subscriberOf(topic);
   }
 
   /** How many kept values of a topic have arrived. */
@@ -208,10 +226,13 @@ export class KeptValues implements ControlHandler {
   }
 }
 
-function fullError({ name: topic }: Neuron): UsageError {
-  return new UsageError(
-    `the state of ${topic} is full (at most ${replicaValuesMax} values and ${sendersMax} senders); ` +
-      "the senders have to withdraw some values",
-    { details: { topic, followedValuesMax: replicaValuesMax, sendersMax } },
-  );
+/** Returns a value that its local sender cannot modify any more: what other programs receive. */
+function detached(neuron: Neuron, value: unknown, impulse: Impulse): unknown {
+  if (!impulse.holdsSentValue) return value;
+  try {
+    return Impulse.ofBytes(neuron, new Uint8Array(impulse.bytes)).valueBy(neuron);
+  } catch {
+    // A codec need not be able to decode its own output, for example if its schema transforms.
+    return value;
+  }
 }

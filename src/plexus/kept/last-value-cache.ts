@@ -1,32 +1,53 @@
-/** Holds the last message of each key, for all neurons with `keep` that a plexus transmits. */
+/**
+ * The sender's side of kept values: holds the last message of each key, for all neurons with `keep`
+ * that a plexus transmits, and passes each change on to the stores.
+ */
 
-import { fieldsOf } from "../../impulse/metadata-fields.ts";
+import { UsageError } from "../../errors.ts";
+import type { ServerStore } from "../../ganglion/server-store.ts";
+import { fieldsOf, metadataOf } from "../../impulse/metadata-fields.ts";
 import { Impulse } from "../../impulse.ts";
-import type { Origin } from "../../impulse-id.ts";
+import { failureIncident } from "../../incident.ts";
+import { systemClock } from "../../io/clock.ts";
 import type { Neuron } from "../../neuron.ts";
-import { CacheBudget, type KeptLimits, TopicCache } from "../../protocol/kept/topic-cache.ts";
+import { decodeFields } from "../../protocol/compact/fields.ts";
+import {
+  CacheBudget,
+  type CacheChange,
+  type CachedValue,
+  type KeptLimits,
+  TopicCache,
+} from "../../protocol/kept/topic-cache.ts";
+import type { SourceEntry } from "../../state.ts";
+import { joinWaits, type Wait } from "../../waiting/wait.ts";
+import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { OwnValues } from "./pending-source.ts";
+import { durableIdOf, type OpenStore, type Store, type StoredMessage } from "./store.ts";
 
 /** Notified of changes. */
 export interface CacheWatcher {
   /** The first message of a topic has been stored. */
   topicAdded(topic: string, topicCache: TopicCache): void;
-  /** A message has been withdrawn. */
-  withdrawn(topic: string, sequence: number): void;
+  /** A message has been withdrawn, or marked as stale. */
+  changed(topic: string, change: CacheChange): void;
 }
 
 const noFields = new Uint8Array(0);
+/** A longer key is not sent with its message, which it might make too large. */
+const sentKeyLengthMax = 256;
 
 export class LastValueCache {
   /** Undefined until the control code is loaded. */
   watcher: CacheWatcher | undefined;
-  readonly #origin: Origin;
+  /** Holds the durable values; undefined if the plexus has no `store`. */
+  store: OpenStore | undefined;
+  readonly #host: PlexusHost;
   readonly #space: CacheBudget;
   readonly #topics = new Map<string, TopicCache>();
 
-  constructor(origin: Origin, limits: KeptLimits) {
-    this.#origin = origin;
+  constructor(host: PlexusHost, limits: KeptLimits) {
+    this.#host = host;
     this.#space = new CacheBudget(limits);
   }
 
@@ -35,30 +56,108 @@ export class LastValueCache {
     return this.#topics;
   }
 
+  /** Restores the values of a store. @throws {StoreError | UsageError} */
+  open(store: Store, synapseOf: (topic: string) => PlexusSynapse): void {
+    const { plexus } = this.#host;
+    this.store = store.open({
+      carries: (topic) => plexus.capable(topic),
+      restore: (topic, key, message, ageMs) => {
+        const synapse = synapseOf(topic);
+        this.#add(synapse, key, message, ageMs);
+        synapse.othersCount += 1;
+      },
+      remove: (topic, key) => this.#remove(synapseOf(topic), key),
+      report: (what, cause, topic) => {
+        const incident = failureIncident("store-failed", what, cause);
+        this.#host.report({ ganglion: plexus.name, ...(topic && { topic }), ...incident });
+      },
+    });
+  }
+
   /**
    * Stores a message that is transmitted on this plexus, if its topic is kept.
-   * @returns True if it is the first message of its topic.
+   * @returns A promise until a durable value is stored.
    * @throws {CodecError} if it cannot be encoded.
-   * @throws {UsageError} if it has no key, or the cache is full.
+   * @throws {UsageError} if it has no key, the cache is full, or a durable value has no store.
    */
-  keep(synapse: PlexusSynapse, impulse: Impulse): boolean {
+  keep(synapse: PlexusSynapse, impulse: Impulse): Wait {
     const { topic, sequence, kept: neuron } = synapse;
     // A message with an id comes from a nested plexus, which keeps it.
-    if (neuron === undefined || impulse.label !== undefined) return false;
+    if (neuron === undefined || impulse.label !== undefined) return undefined;
+    const servers = this.#serversFor(neuron);
+    if (neuron.isDurable && this.store === undefined && servers.length === 0) {
+      throw noStoreError(neuron);
+    }
     synapse.encode(impulse);
     const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
-    const known = this.#topics.get(topic);
-    const topicCache = known ?? new TopicCache(topic, this.#space);
+    addMetadata(impulse, neuron, key);
     // A copy, because the bytes may be a part of a larger buffer.
-    const payload = impulse.bytes.slice();
-    topicCache.keep(key, { sequence, payload, fields: fieldsOf(impulse) ?? noFields });
-    synapse.sequence += 1;
-    impulse.label = this.#origin.label(sequence);
+    const message = { payload: impulse.bytes.slice(), fields: fieldsOf(impulse) ?? noFields };
+    this.#add(synapse, key, message, 0);
+    const { origin } = this.#host;
+    impulse.label = origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
     impulse.claim();
-    if (known !== undefined) return false;
+    const onServers = servers.map((server) => server.put(topic, key, impulse));
+    if (!neuron.isDurable) {
+      // A value from the time when the type was durable must not return after a restart.
+      this.store?.delete(topic, key);
+      return undefined;
+    }
+    // With a local store, an unreachable server does not block the sender.
+    const onDisk = this.store?.put(topic, key, message, durableIdOf(origin.text, sequence));
+    return onDisk ?? onServers.reduce<Wait>(joinWaits, undefined);
+  }
+
+  #add(synapse: PlexusSynapse, key: string, message: StoredMessage, ageMs: number): void {
+    const { topic, sequence } = synapse;
+    const known = this.#topics.get(topic);
+    const topicCache = known ?? new TopicCache(topic, this.#space, () => systemClock.nowMs());
+    const { payload, fields } = message;
+    topicCache.keep(key, { sequence, payload, fields, keptAtMs: systemClock.nowMs() - ageMs });
+    synapse.sequence += 1;
+    if (known !== undefined) return;
     this.#topics.set(topic, topicCache);
     this.watcher?.topicAdded(topic, topicCache);
+  }
+
+  /** The servers that store the values of a neuron. None may see the keys of an encrypted type. */
+  #serversFor(neuron: Neuron): ServerStore[] {
+    const servers: ServerStore[] = [];
+    if (neuron.hasKeys && neuron.codec.isSecret === true) return servers;
+    const outermost = this.#host.outermost();
+    for (const host of outermost === this.#host ? [outermost] : [this.#host, outermost]) {
+      for (const { control, ganglion } of host.ganglia()) {
+        if (control?.store && ganglion.capable(neuron.name)) servers.push(control.store);
+      }
+    }
+    return servers;
+  }
+
+  /** Removes the value of a key here and from the stores. Returns false if it is not kept here. */
+  withdraw(synapse: PlexusSynapse, neuron: Neuron, key: string): boolean {
+    this.store?.delete(synapse.topic, key);
+    for (const server of this.#serversFor(neuron)) void server.delete(synapse.topic, key);
+    return this.#remove(synapse, key);
+  }
+
+  #remove(synapse: PlexusSynapse, key: string): boolean {
+    const topicCache = this.#topics.get(synapse.topic);
+    if (topicCache?.has(key) !== true) return false;
+    const withdrawn = topicCache.withdraw(key, synapse.sequence++);
+    if (withdrawn !== undefined) this.watcher?.changed(synapse.topic, { withdrawn });
+    return true;
+  }
+
+  /** Marks the value of a key as stale. Returns false if there is none. */
+  markStale(synapse: PlexusSynapse, key: string): boolean {
+    const topicCache = this.#topics.get(synapse.topic);
+    const value = topicCache?.byKey.get(key);
+    if (topicCache === undefined || value === undefined) return false;
+    if (value.mark !== undefined) return true;
+    topicCache.markStale(key, value, synapse.sequence++);
+    synapse.othersCount += 1;
+    this.watcher?.changed(synapse.topic, { marked: value.sequence });
     return true;
   }
 
@@ -78,7 +177,10 @@ export class LastValueCache {
         try {
           // A copy, because the value may share its bytes.
           const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
-          return { key, value, sender: this.#origin.text, isStale: false };
+          const stale = stalenessOf(kept, neuron);
+          const details = kept.fields.length > 0 ? metadataOf(decodeFields(kept.fields)) : undefined;
+          const sender = this.#host.origin.text;
+          return { key, value, sender, isStale: stale !== undefined, stale, details };
         } catch {
           // The replica reports this failure, once its code is loaded.
           return undefined;
@@ -86,13 +188,34 @@ export class LastValueCache {
       },
     };
   }
+}
 
-  /** Removes the value of a key. Returns false if there is none. */
-  withdraw(synapse: PlexusSynapse, key: string): boolean {
-    const topicCache = this.#topics.get(synapse.topic);
-    if (topicCache?.has(key) !== true) return false;
-    const withdrawn = topicCache.withdraw(key, synapse.sequence++);
-    if (withdrawn !== undefined) this.watcher?.withdrawn(synapse.topic, withdrawn);
-    return true;
-  }
+/** Adds what subscribers without the neuron need to know, and the time of a durable value. */
+function addMetadata(impulse: Impulse, neuron: Neuron, key: string): void {
+  const { hasKeys, isDurable, staleAfterMs, codec } = neuron;
+  const sendsKey = hasKeys && codec.isSecret !== true && key.length <= sentKeyLengthMax;
+  if (!sendsKey && !isDurable && staleAfterMs === undefined) return;
+  const { trace, call, sentAtMs = isDurable ? Date.now() : undefined } = impulse;
+  impulse.mark({ trace, call, sentAtMs, key: sendsKey ? key : undefined, staleAfterMs });
+}
+
+function stalenessOf(
+  { mark, keptAtMs = 0 }: CachedValue,
+  { staleAfterMs = Number.POSITIVE_INFINITY }: Neuron,
+): SourceEntry<unknown>["stale"] {
+  const agoMs = systemClock.nowMs() - (mark?.atMs ?? keptAtMs + staleAfterMs);
+  if (agoMs < 0) return undefined;
+  return { reason: mark ? "marked" : "expired", sinceMs: Date.now() - agoMs };
+}
+
+function noStoreError({ name: topic, hasKeys, codec }: Neuron): UsageError {
+  const orStream =
+    hasKeys && codec.isSecret === true
+      ? "a NATS server must not see the keys of an encrypted type"
+      : "or give it a NATS ganglion with a stream";
+  return new UsageError(
+    `${topic} is durable, but this plexus has no place to store it; create the plexus with ` +
+      `{ store: fileStore("./state") } from "plexo/store"; ${orStream}`,
+    { details: { topic } },
+  );
 }

@@ -31,6 +31,6 @@ export class OutOfOrderFilter {
 }
 
 /** The sender and the key of a message, as text. */
-export function senderKeyOf(neuron: Neuron, value: unknown, { label }: Impulse): string {
-  return `${label && textOfOrigin(label)} ${neuron.keyOf(value)}`;
+export function senderKeyOf(neuron: Neuron, value: unknown, { label, key }: Impulse): string {
+  return `${label && textOfOrigin(label)} ${neuron.keyOfReceived(value, key)}`;
 }

@@ -62,6 +62,10 @@ export class PendingSource<T> implements StateSource<T> {
     return entry === undefined ? [] : [entry];
   }
 
+  nameOf(sender: string | undefined): string | undefined {
+    return this.#source?.nameOf(sender);
+  }
+
   watch(changed: (key: string) => unknown): Subscription {
     if (this.#source !== undefined) return this.#source.watch(changed);
     let isOpen = true;

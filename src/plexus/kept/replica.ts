@@ -3,31 +3,42 @@
  * it.
  */
 
+import { UsageError } from "../../errors.ts";
 import { Impulse } from "../../impulse.ts";
 import { originOfText, textOfOrigin } from "../../impulse-id.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import type { Neuron } from "../../neuron.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
+import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import type { DeliveryRecorder } from "../../receptor.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
 import { Registration, type Subscription } from "../../subscription.ts";
 import { callSafely } from "../../waiting/call-safely.ts";
 import { defer } from "../defer.ts";
-import { ServerStoredValue } from "./server-stored-value.ts";
+import { Expiry } from "./expiry.ts";
+import { ServerValues, type ServerValuesOwner } from "./server-values.ts";
 import type { PendingValue } from "./snapshot-replay.ts";
 
 /** The most values that a replica holds, of all senders together. */
-export const replicaValuesMax = 100_000;
+const replicaValuesMax = 100_000;
 
 /** Receives kept values as they arrive. */
 export type ValueListener = (value: unknown, impulse: Impulse) => void;
+
+/** What a replica needs from its plexus. */
+export interface ReplicaOwner extends Pick<ServerValuesOwner, "covers" | "failed"> {
+  /** The last user has been removed. */
+  unused(): void;
+}
 
 export class Replica {
   readonly neuron: Neuron;
   /** Where failures are counted. */
   readonly recorder: DeliveryRecorder;
   readonly view: SubscriberView<unknown>;
+  readonly stored: ServerValues;
+  readonly expiry: Expiry;
   readonly ready: Promise<StateReadiness>;
   /** How many kept values have arrived. */
   keptCount = 0;
@@ -46,21 +57,32 @@ export class Replica {
    * The keys whose stale values a listener has not been given. It gets them if they become fresh.
    */
   readonly #withheld = new Map<ValueListener, Set<string>>();
-  readonly #onUnused: () => void;
-  readonly #stored: ServerStoredValue;
+  readonly #owner: ReplicaOwner;
 
-  /**
-   * @param ownId The id of this plexus.
-   * @param onUnused Called when the last user has been removed.
-   */
-  constructor(neuron: Neuron, ownId: string, recorder: DeliveryRecorder, onUnused: () => void) {
+  constructor(neuron: Neuron, recorder: DeliveryRecorder, owner: ReplicaOwner) {
     this.neuron = neuron;
     this.recorder = recorder;
-    this.#stored = new ServerStoredValue(ownId);
-    this.#onUnused = onUnused;
-    this.view = new SubscriberView(replicaValuesMax, (key) => {
-      this.#stored.end();
+    this.#owner = owner;
+    const changed = (key: string): void => {
+      this.stored.replaced(key);
       this.#change(key);
+    };
+    this.view = new SubscriberView(replicaValuesMax, changed, () => Date.now());
+    this.expiry = new Expiry(this.view);
+    this.stored = new ServerValues({
+      ...owner,
+      neuron,
+      view: this.view,
+      hasRoom: () => {
+        const hasRoom = this.#keyCount < replicaValuesMax;
+        if (!hasRoom) this.droppedAsFull();
+        return hasRoom;
+      },
+      added: ({ key, value, impulse }) => {
+        this.#change(key);
+        this.valueReceived(value, impulse);
+      },
+      removed: (key) => this.#change(key),
     });
     this.ready = new Promise((resolve, reject) => {
       this.#resolveReady = resolve;
@@ -82,13 +104,12 @@ export class Replica {
   remove(user: object | ValueListener): void {
     // "as": a state has no entry in this map.
     this.#withheld.delete(user as ValueListener);
-    if (this.#users.delete(user) && this.#users.size === 0) this.#onUnused();
+    if (this.#users.delete(user) && this.#users.size === 0) this.#owner.unused();
   }
 
   /** Passes the existing values to a listener, except the stale ones. */
   replayAll(listener: ValueListener): void {
-    const { entry, impulse: stored } = this.#stored;
-    if (entry && stored) listener(entry.value, stored);
+    for (const { value, impulse } of this.stored.byKey.values()) listener(value, impulse);
     const withheld = new Set<string>();
     this.#withheld.set(listener, withheld);
     for (const key of [...this.view.keys]) this.#replayKey(listener, key, withheld);
@@ -98,9 +119,10 @@ export class Replica {
    * Whether a value that has waited for a listener is still current. If it is stale, the listener
    * gets it once it is fresh again.
    */
-  isKept(listener: ValueListener, { value, impulse: { label } }: PendingValue): boolean {
-    if (this.#stored.entry?.value === value) return true;
-    const key = this.neuron.keyOf(value);
+  isKept(listener: ValueListener, { value, impulse }: PendingValue): boolean {
+    const { label } = impulse;
+    const key = this.neuron.keyOfReceived(value, impulse.key);
+    if ((this.stored.byKey.get(key) ?? this.stored.byKey.get(""))?.impulse === impulse) return true;
     const sender = label && textOfOrigin(label);
     const entry = this.view.all(key).find((each) => {
       const isSame = label ? each.sequence === label.sequence : Object.is(each.value, value);
@@ -111,35 +133,31 @@ export class Replica {
   }
 
   #replayKey(listener: ValueListener, key: string, withheld: Set<string>): void {
-    for (const { value, sender, sequence, isStale } of this.view.all(key)) {
+    for (const { value, sender, sequence, isStale, details } of this.view.all(key)) {
       if (isStale) {
         withheld.add(key);
         continue;
       }
       const impulse = Impulse.ofValue(this.neuron, value);
+      impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs: details?.sentAtMs });
       if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
       listener(value, impulse);
     }
   }
 
-  /** True while a message stored by a server would be used. */
-  get wantsStored(): boolean {
-    return this.isSynced && this.#stored.isWanted;
+  get #keyCount(): number {
+    return this.view.keyCount + this.stored.byKey.size;
   }
 
-  /**
-   * Accepts a message that a server has stored, unless it has a key: only the senders know which
-   * keys are still valid.
-   */
-  storedReceived(value: unknown, impulse: Impulse): void {
-    if (this.neuron.keyOf(value) !== "" || !this.#stored.take(value, impulse)) return;
-    this.#change("");
-    this.valueReceived(value, impulse);
-  }
-
-  /** A snapshot of this sender has arrived. */
-  snapshotReceived(sender: string): void {
-    if (this.#stored.snapshotReceived(sender)) this.#change("");
+  /** Counts a value for which there was no room. */
+  droppedAsFull(): void {
+    const { name: topic } = this.neuron;
+    const cause = new UsageError(
+      `the state of ${topic} is full (at most ${replicaValuesMax} values and ${sendersMax} senders); ` +
+        "the senders have to withdraw some values",
+      { details: { topic, followedValuesMax: replicaValuesMax, sendersMax } },
+    );
+    this.recorder.dropped("queue-full", 1, cause);
   }
 
   /** A kept value has arrived. */
@@ -151,6 +169,8 @@ export class Replica {
   /** Ends all subscriptions. @param error Rejects `ready`, if that is still pending. */
   end(error: Error): void {
     this.#rejectReady(error);
+    this.stored.close();
+    this.expiry.stop();
     this.#users.clear();
     for (const registration of [...this.#watchers.keys()]) registration.unsubscribe();
   }
@@ -162,24 +182,26 @@ export class Replica {
     const own = new Set<Subscription>();
     // "as": by contract, the values of the neuron's topic have the type T.
     const view = this.view as SubscriberView<T>;
-    const stored = (): SourceEntry<T> | undefined =>
-      this.#stored.entry as SourceEntry<T> | undefined;
+    const stored = this.stored.byKey;
     const storedFor = (key: string): SourceEntry<T> | undefined =>
-      key === "" ? stored() : undefined;
-    const keys = (): Iterable<string> => (stored() ? [""] : view.keys);
+      stored.get(key) as SourceEntry<T> | undefined;
+    const keys = (): Iterable<string> =>
+      stored.size > 0 ? [...stored.keys(), ...view.keys] : view.keys;
+    const keyCount = (): number => this.#keyCount;
     return {
       ready: this.ready,
       get keys() {
         return keys();
       },
       get keyCount() {
-        return stored() ? 1 : view.keyCount;
+        return keyCount();
       },
       current: (key) => storedFor(key) ?? view.current(key),
       all: (key) => {
         const entry = storedFor(key);
         return entry ? [entry] : view.all(key);
       },
+      nameOf: (sender) => view.nameOf(sender),
       watch: (changed, includesExisting) => {
         const subscription: Registration = new Registration(() => {
           this.#watchers.delete(subscription);

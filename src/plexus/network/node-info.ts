@@ -145,7 +145,7 @@ function linkOf({ control, isFiltered, sends }: AttachedGanglion): LinkDescripti
 }
 
 /** The file name of the program and its process id, such as `press.js 4711`. */
-function programName(): string {
+export function programName(): string {
   // Browsers have no `process`.
   const { process } = globalThis as { readonly process?: NodeJS.Process };
   const file = process?.argv?.[1]?.split(/[\\/]/).at(-1);

@@ -12,6 +12,8 @@ export interface Channel {
   readonly neighbours?: ReadonlySet<string> | undefined;
   /** True while the channel is opening, so `peers` may be incomplete. */
   readonly isOpening: boolean;
+  /** True while a channel that cannot list its peers has no connection to its server. */
+  readonly isDisconnected?: boolean | undefined;
   /** True if a broadcast costs no more than a unicast. */
   readonly isShared: boolean;
   /** True if unicasts reach all peers, although only the addressee processes them. */

@@ -16,18 +16,20 @@
 import { PeerError } from "../../errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
-import type { KeptMessage, KeptValue, PlexusId, Snapshot } from "./control-messages.ts";
+import type { KeptMessage, KeptValue, PlexusId, Snapshot, StaleMark } from "./control-messages.ts";
 
 // Kind 0 is reserved: on a connection it begins an introduction (see `src/ganglion/wire/`).
-const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6 } as const;
+const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7 } as const;
 
 const followFlags = { isNew: 1 } as const;
-const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4 } as const;
+const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8 } as const;
 const followAckFlags = { isSure: 1 } as const;
-const snapshotFlags = { isLast: 1, alive: 2 } as const;
+const snapshotFlags = { isLast: 1, alive: 2, details: 4 } as const;
 
 /** More names than a plexus can have. Further names are not sent. */
 const namesMax = 10_000;
+/** A longer name of a sender is cut. */
+export const senderNameLengthMax = 100;
 
 export function encodeKeptMessage(message: KeptMessage): Uint8Array {
   const writer = new ByteWriter();
@@ -36,7 +38,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
   writer.bytes(bytesOfId(message.from));
   writer.text(message.topic);
   if ("number" in message) writer.varint(message.number);
-  else {
+  else if ("to" in message) {
     writer.varint(message.to.length);
     for (const id of message.to) writer.bytes(bytesOfId(id));
   }
@@ -49,11 +51,14 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       writer.byte(
         (message.withdrawn === undefined ? 0 : beatFlags.withdrawn) |
           (message.seeks ? beatFlags.seeks : 0) |
-          (message.isForAll ? beatFlags.isForAll : 0),
+          (message.isForAll ? beatFlags.isForAll : 0) |
+          (message.marked === undefined ? 0 : beatFlags.marked),
       );
       writer.varint(message.latest + 1);
       writer.varint(message.intervalMs);
       if (message.withdrawn !== undefined) writer.varint(message.withdrawn);
+      if (message.marked !== undefined) writer.varint(message.marked);
+      if (message.name !== undefined) writer.text(message.name);
       break;
     case "here":
       writer.byte(message.isSure ? followAckFlags.isSure : 0);
@@ -70,6 +75,8 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       break;
     case "letter":
       writer.block(message.content);
+      break;
+    case "lost":
       break;
     default:
       message satisfies never;
@@ -100,7 +107,10 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const withdrawn = (flags & beatFlags.withdrawn) === 0 ? undefined : reader.varint();
       const seeks = (flags & beatFlags.seeks) !== 0;
       const isForAll = (flags & beatFlags.isForAll) !== 0;
-      return { kind: "beat", ...head, number, latest, intervalMs, withdrawn, seeks, isForAll };
+      const marked = (flags & beatFlags.marked) === 0 ? undefined : reader.varint();
+      const change = { latest, withdrawn, marked };
+      const name = readSenderName(reader);
+      return { kind: "beat", ...head, number, ...change, intervalMs, seeks, isForAll, name };
     }
     case kinds.here: {
       const to = readIds(reader);
@@ -118,6 +128,8 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       return { kind: "told", ...head, to: readIds(reader), ...readSnapshot(reader) };
     case kinds.letter:
       return { kind: "letter", ...head, to: readIds(reader), content: reader.block() };
+    case kinds.lost:
+      return { kind: "lost", ...head };
     default:
       return undefined;
   }
@@ -125,9 +137,13 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
 
 function writeSnapshot(
   writer: ByteWriter,
-  { values, after, upTo, latest, isLast, alive }: Snapshot,
+  { values, after, upTo, latest, isLast, alive, marks, name }: Snapshot,
 ): void {
-  writer.byte((isLast ? snapshotFlags.isLast : 0) | (alive ? snapshotFlags.alive : 0));
+  writer.byte(
+    (isLast ? snapshotFlags.isLast : 0) |
+      (alive ? snapshotFlags.alive : 0) |
+      (marks ? snapshotFlags.details : 0),
+  );
   writer.varint(after + 1);
   writer.varint(upTo + 1);
   writer.varint(latest + 1);
@@ -137,13 +153,15 @@ function writeSnapshot(
     writer.block(fields);
     writer.block(payload);
   }
-  if (alive === undefined) return;
-  writer.varint(alive.length);
-  let before = 0;
-  for (const sequence of alive) {
-    writer.varint(sequence - before);
-    before = sequence;
+  if (alive !== undefined) writeAscending(writer, alive);
+  if (marks === undefined) return;
+  for (const { ageMs = 0 } of values) writer.varint(ageMs);
+  writer.varint(marks.length);
+  for (const { sequence, agoMs } of marks) {
+    writer.varint(sequence);
+    writer.varint(agoMs);
   }
+  if (name !== undefined) writer.text(name);
 }
 
 function readSnapshot(
@@ -160,7 +178,29 @@ function readSnapshot(
     values.push({ sequence, fields, payload: reader.block() });
   }
   const alive = (flags & snapshotFlags.alive) === 0 ? undefined : readAscending(reader);
-  return { values, after, upTo, latest, isLast: (flags & snapshotFlags.isLast) !== 0, alive };
+  const range = { after, upTo, latest, isLast: (flags & snapshotFlags.isLast) !== 0, alive };
+  if ((flags & snapshotFlags.details) === 0) return { values, ...range };
+  const aged = values.map(({ sequence, fields, payload }) => {
+    return { sequence, fields, payload, ageMs: reader.varint() };
+  });
+  const marks: StaleMark[] = [];
+  for (let left = reader.varint(); left > 0; left--) {
+    marks.push({ sequence: reader.varint(), agoMs: reader.varint() });
+  }
+  return { values: aged, ...range, marks, name: readSenderName(reader) };
+}
+
+function readSenderName(reader: ByteReader): string | undefined {
+  return reader.isAtEnd ? undefined : reader.text().slice(0, senderNameLengthMax);
+}
+
+function writeAscending(writer: ByteWriter, numbers: readonly number[]): void {
+  writer.varint(numbers.length);
+  let before = 0;
+  for (const number of numbers) {
+    writer.varint(number - before);
+    before = number;
+  }
 }
 
 function readAscending(reader: ByteReader): number[] {

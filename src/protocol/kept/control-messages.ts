@@ -6,7 +6,7 @@
 /** A plexus: the 64 random bits of its origin in 16 hexadecimal digits, as in its messages' ids. */
 export type PlexusId = string;
 
-export type KeptMessage = Follow | Heartbeat | FollowAck | Resync | Snapshot | Unicast;
+export type KeptMessage = Follow | Heartbeat | FollowAck | Resync | Snapshot | Unicast | RouteLost;
 
 interface Head {
   readonly topic: string;
@@ -40,6 +40,10 @@ export interface Heartbeat extends Flooded {
   readonly intervalMs: number;
   /** The number of the message just withdrawn. The withdrawal itself has the number `latest`. */
   readonly withdrawn: number | undefined;
+  /** The number of the message just marked as stale. The mark itself has the number `latest`. */
+  readonly marked?: number | undefined;
+  /** The sender's human-readable name. */
+  readonly name?: string | undefined;
   /**
    * True if the sender may not know all subscribers. Subscribers, or plexuses that know them, reply
    * with `follow`.
@@ -50,6 +54,14 @@ export interface Heartbeat extends Flooded {
    * subscribers.
    */
   readonly isForAll: boolean;
+}
+
+/**
+ * A bridge has lost its connection towards the sender `from`. The notice takes the route of that
+ * sender's heartbeats.
+ */
+export interface RouteLost extends Head {
+  readonly kind: "lost";
 }
 
 /**
@@ -100,6 +112,17 @@ export interface Snapshot extends Addressed {
    * the rest. Undefined if nothing was withdrawn after `after`.
    */
   readonly alive: readonly number[] | undefined;
+  /** The marks on the values of this part, and the marks that were set within its range. */
+  readonly marks?: readonly StaleMark[] | undefined;
+  /** The sender's human-readable name. */
+  readonly name?: string | undefined;
+}
+
+/** The sender has marked a message as stale. Only a newer message makes its key fresh again. */
+export interface StaleMark {
+  /** The number of the message. */
+  readonly sequence: number;
+  readonly agoMs: number;
 }
 
 /** Opaque content about the topic for one plexus, which a higher layer interprets. */
@@ -115,6 +138,14 @@ export interface KeptValue {
   readonly payload: Uint8Array;
   /** The message's metadata, encoded by `encodeFields`; usually empty. */
   readonly fields: Uint8Array;
+  /** The time since the message was sent, if known. An age, because clocks are never compared. */
+  readonly ageMs?: number | undefined;
+}
+
+/** A kept value as a subscriber receives it. */
+export interface ReceivedValue extends KeptValue {
+  /** The time since its sender marked it as stale, if it did. */
+  readonly markedAgoMs?: number | undefined;
 }
 
 /** A message that has been forwarded this many times is dropped. */

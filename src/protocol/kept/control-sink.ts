@@ -5,6 +5,8 @@ import type { KeptMessage, PlexusId } from "./control-messages.ts";
 export interface ControlSink {
   /** The id of the plexus. */
   readonly id: PlexusId;
+  /** The human-readable name that goes with the values of a topic, if any. */
+  nameFor(topic: string): string | undefined;
   readonly channels: readonly Channel[];
   /** Returns the number for the next flooded message. */
   nextNumber(): number;

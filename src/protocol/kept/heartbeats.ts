@@ -7,7 +7,7 @@ import type { Channel, Route } from "./channel.ts";
 import type { Heartbeat } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
 import { type PeerTable, renewalMs } from "./peer-table.ts";
-import type { TopicCache } from "./topic-cache.ts";
+import type { CacheChange, TopicCache } from "./topic-cache.ts";
 
 export interface HeartbeatsOwner extends ControlSink {
   /** The heartbeat interval of each topic. */
@@ -87,6 +87,11 @@ export class Heartbeats {
     this.#nextAtMs = nowMs + this.#owner.beatMs;
   }
 
+  /** Sends the next scheduled heartbeat right after the current message. */
+  hasten(nowMs: number): void {
+    if (this.#nextAtMs !== Number.POSITIVE_INFINITY) this.#nextAtMs = nowMs + 1;
+  }
+
   /** @returns When to call again. */
   wake(nowMs: number): number {
     if (nowMs < this.#nextAtMs) return this.#nextAtMs;
@@ -100,9 +105,9 @@ export class Heartbeats {
     return this.#nextAtMs;
   }
 
-  /** @param withdrawn The sequence number of a message that was just withdrawn. */
-  send(routes: readonly Route[], withdrawn?: number): void {
-    this.#sendAll(routes, { ...this.#message(), withdrawn });
+  /** @param change The message that was just withdrawn, or marked as stale. */
+  send(routes: readonly Route[], change?: CacheChange): void {
+    this.#sendAll(routes, { ...this.#message(), ...change });
   }
 
   /** Asks all peers on a channel to announce their subscribers. */
@@ -119,6 +124,7 @@ export class Heartbeats {
     const number = this.#owner.nextNumber();
     const latest = this.#cache?.latest ?? -1;
     const head = { kind: "beat", topic: this.#topic, from, hops: 0, number } as const;
-    return { ...head, latest, intervalMs, withdrawn: undefined, seeks: false, isForAll: false };
+    const flags = { withdrawn: undefined, seeks: false, isForAll: false };
+    return { ...head, latest, intervalMs, ...flags, name: this.#owner.nameFor(this.#topic) };
   }
 }

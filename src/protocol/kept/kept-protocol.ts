@@ -3,9 +3,9 @@
  */
 import type { Machine } from "../state-machine.ts";
 import type { Channel, Route } from "./channel.ts";
-import type { KeptMessage, KeptValue, PlexusId } from "./control-messages.ts";
+import type { KeptMessage, PlexusId, ReceivedValue } from "./control-messages.ts";
 import type { SubscriberView } from "./subscriber-view.ts";
-import type { TopicCache } from "./topic-cache.ts";
+import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicProtocol, type TopicProtocolOwner } from "./topic-protocol.ts";
 import {
   beatMsMin,
@@ -47,7 +47,7 @@ interface ValueOutput {
   readonly kind: "took";
   readonly topic: string;
   readonly sender: PlexusId;
-  readonly value: KeptValue;
+  readonly value: ReceivedValue;
 }
 
 /** A `Unicast` has arrived. Its content is a view into the receive buffer. */
@@ -72,6 +72,13 @@ export interface KeptProtocolOptions {
   readonly id: PlexusId;
   /** Called each time, because ganglia can be added and removed. */
   readonly channels: () => readonly Channel[];
+  /** The human-readable name that subscribers show with this plexus's values. */
+  readonly name?: string | undefined;
+  /**
+   * True for the topics of plexo itself. Their values carry no name, and stay fresh during a short
+   * reconnect, so that open requests survive it.
+   */
+  readonly isInternal?: (topic: string) => boolean;
 }
 
 /** The maximum heartbeat rate, across all topics. */
@@ -94,7 +101,7 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   #number = 0;
   #wakeAtMs: number = Number.POSITIVE_INFINITY;
 
-  constructor({ id, channels }: KeptProtocolOptions) {
+  constructor({ id, channels, name, isInternal = () => false }: KeptProtocolOptions) {
     this.#channels = channels;
     const beatMs = (): number => this.#beatMs();
     this.#owner = {
@@ -105,6 +112,8 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
       get beatMs() {
         return beatMs();
       },
+      isInternal,
+      nameFor: (topic) => (isInternal(topic) ? undefined : name),
       beating: this.#beating,
       nextNumber: () => this.#number++,
       send: (route, message) => this.#outputs.push({ kind: "say", route, message }),
@@ -174,9 +183,9 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
     this.#withTopic(topic, nowMs, (protocol) => protocol.serve(cache, hasMessages, nowMs));
   }
 
-  /** Announces that a message was withdrawn from the cache. */
-  withdrew(topic: string, sequence: number, nowMs: number): void {
-    this.#withTopic(topic, nowMs, (protocol) => protocol.withdrew(sequence, nowMs));
+  /** Announces that a message of the cache was withdrawn, or marked as stale. */
+  announce(topic: string, change: CacheChange, nowMs: number): void {
+    this.#withTopic(topic, nowMs, (protocol) => protocol.announce(change, nowMs));
   }
 
   /**

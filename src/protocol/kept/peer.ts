@@ -24,6 +24,8 @@ function isConnected({ channel, peer }: Route): boolean {
 }
 
 export class Peer {
+  /** True from the peer's heartbeat or snapshot, until its route is reported as lost. */
+  isReachableSender = false;
   subscribedUntilMs: number = Number.NEGATIVE_INFINITY;
   lastSeenMs: number;
   /** True once the peer has unsubscribed. Late messages do not subscribe it again. */
@@ -67,6 +69,17 @@ export class Peer {
   isCutOff(channel: Channel, gone: ReadonlySet<string>): boolean {
     const route = this.#beat?.route;
     return route?.channel === channel && route.peer !== undefined && gone.has(route.peer);
+  }
+
+  /**
+   * Whether the connection towards this sender has closed. On a shared channel, only the connection
+   * to the server counts: peers leave its list when they fall silent.
+   */
+  hasClosedRoute(channels: readonly Channel[]): boolean {
+    const route = this.routeToSender;
+    const { channel } = route;
+    if (channel.isDisconnected === true || !channels.includes(channel)) return true;
+    return !channel.isShared && !isConnected(route);
   }
 
   isSubscribed(nowMs: number): boolean {

@@ -209,7 +209,7 @@ export class ReplyScheduler {
   ): Generator<Snapshot> {
     for (const part of parts) {
       if (!isWanted()) return;
-      yield { kind: "told", ...this.#headerTo(to), ...part };
+      yield { kind: "told", ...this.#headerTo(to), ...part, name: this.#sink.nameFor(this.#topic) };
     }
   }
 

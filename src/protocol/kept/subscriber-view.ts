@@ -1,20 +1,46 @@
 /** A subscriber's copy of a kept topic: for each key, the value of every sender. */
 import type { PlexusId } from "./control-messages.ts";
 
+/** Why all values of a sender are stale. */
+export type SenderStaleReason = "closed" | "connection-lost" | "silent";
+
+/** Why a value is stale, and since when, in milliseconds since 1970. */
+export interface ViewedStaleness {
+  readonly reason: SenderStaleReason | "expired" | "marked";
+  readonly sinceMs: number;
+}
+
+/** What may be known about a value apart from its message id. */
+export interface ValueDetails {
+  /** By the sender's clock, in milliseconds since 1970. */
+  readonly sentAtMs?: number | undefined;
+  /** When the value becomes stale, by the clock of `expire`. */
+  readonly expiresAtMs?: number | undefined;
+  /** The time since its sender marked it as stale. */
+  readonly markedAgoMs?: number | undefined;
+  /** The id of the original message, if a restarted sender has restored the value. */
+  readonly durableId?: string | undefined;
+}
+
 /** A value as a subscriber stores it. */
 export interface ViewedValue<T> {
   readonly key: string;
   readonly value: T;
   /** The plexus that sent it; undefined if its message had no id. */
   readonly sender: PlexusId | undefined;
-  /** True if the value may be out of date, because its sender has closed or timed out. */
+  /** True if the value may be out of date. */
   readonly isStale: boolean;
+  /** The earliest cause that still holds. */
+  readonly stale: ViewedStaleness | undefined;
+  readonly details?: ValueDetails | undefined;
   /** The sequence number of the value's message. */
   readonly sequence: number;
 }
 
 /** A value that has arrived. */
-export interface Arrival<T> extends Omit<ViewedValue<T>, "sequence"> {
+export interface Arrival<T> extends Omit<ViewedValue<T>, "sequence" | "stale"> {
+  /** True if its sender is stale. */
+  readonly isStale: boolean;
   /** The sequence number of the message; undefined if the message had no id. */
   readonly sequence: number | undefined;
 }
@@ -23,6 +49,11 @@ export type PutResult = "taken" | "old" | "full";
 
 interface StoredValue<T> extends ViewedValue<T> {
   isStale: boolean;
+  stale: ViewedStaleness | undefined;
+  /** Set while its sender is stale. Only such a value can be evicted. */
+  senderStale: ViewedStaleness | undefined;
+  /** Set for good when the value expires or is marked. */
+  ownStale: ViewedStaleness | undefined;
   /**
    * True if another sender has since withdrawn a value of this key. This value stays valid while
    * its sender is alive, but the withdrawal may come from a restarted program that meant this
@@ -37,7 +68,10 @@ export class SubscriberView<T> {
   /** In order of arrival. */
   readonly #byKey = new Map<string, readonly StoredValue<T>[]>();
   readonly #bySender = new Map<PlexusId | undefined, Map<number, StoredValue<T>>>();
-  /** In the order in which they became stale. */
+  readonly #wallClockMs: () => number;
+  readonly #senderNames = new Map<PlexusId | undefined, string>();
+  readonly #staleSenders = new Map<PlexusId | undefined, ViewedStaleness>();
+  /** The values of stale senders, in the order in which they became stale. */
   readonly #stale = new Set<StoredValue<T>>();
   /** Senders whose stale values were evicted. They may come back and still keep those values. */
   readonly #evicted = new Set<PlexusId | undefined>();
@@ -51,8 +85,10 @@ export class SubscriberView<T> {
   /**
    * @param valuesMax Beyond this limit, the value that has been stale longest is evicted.
    * @param changed Called when a value of the key is added, removed, or becomes stale or fresh.
+   * @param wallClockMs Dates the moments at which values become stale.
    */
-  constructor(valuesMax: number, changed: (key: string) => void) {
+  constructor(valuesMax: number, changed: (key: string) => void, wallClockMs = (): number => 0) {
+    this.#wallClockMs = wallClockMs;
     this.#valuesMax = valuesMax;
     this.#changed = changed;
   }
@@ -70,7 +106,7 @@ export class SubscriberView<T> {
     return this.#byKey.get(key) ?? [];
   }
 
-  /** The most recently received value, preferring senders that are alive. */
+  /** The most recently received value, preferring fresh ones. */
   current(key: string): ViewedValue<T> | undefined {
     const values = this.#byKey.get(key) ?? [];
     return values.findLast(({ isStale }) => !isStale) ?? values.at(-1);
@@ -80,7 +116,7 @@ export class SubscriberView<T> {
    * Stores a value, unless a newer one from the same sender is present.
    * @returns "old" if it was ignored, and "full" if there is no room for it.
    */
-  put({ key, value, sender, sequence, isStale }: Arrival<T>): PutResult {
+  put({ key, value, sender, sequence, isStale, details }: Arrival<T>): PutResult {
     const before = this.#byKey.get(key)?.find((each) => each.sender === sender);
     // Without ids, the value that arrives later is newer.
     const number = sequence ?? (before?.sequence ?? -1) + 1;
@@ -94,9 +130,16 @@ export class SubscriberView<T> {
       value,
       sender,
       sequence: number,
-      isStale,
+      details,
+      isStale: false,
+      stale: undefined,
+      senderStale: isStale ? (this.#staleSenders.get(sender) ?? this.#since("silent", 0)) : undefined,
+      ownStale: undefined,
       isDoubtful: false,
     };
+    const agoMs = details?.markedAgoMs;
+    if (agoMs !== undefined) stored.ownStale = this.#since("marked", agoMs);
+    updateStaleness(stored);
     if (isStale) this.#stale.add(stored);
     this.#count += 1;
     this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), stored]);
@@ -106,6 +149,49 @@ export class SubscriberView<T> {
     ofSender.set(number, stored);
     this.#changed(key);
     return "taken";
+  }
+
+  setName(sender: PlexusId, name: string | undefined): void {
+    if (name !== undefined) this.#senderNames.set(sender, name);
+  }
+
+  /** The name of a sender, which is remembered as long as its values. */
+  nameOf(sender: PlexusId | undefined): string | undefined {
+    return this.#senderNames.get(sender);
+  }
+
+  /** Applies a sender's mark to one value. Returns false if the value is not present. */
+  mark(sender: PlexusId, sequence: number, agoMs: number): boolean {
+    const stored = this.#bySender.get(sender)?.get(sequence);
+    if (stored !== undefined) this.#setOwnStale(stored, "marked", agoMs);
+    return stored !== undefined;
+  }
+
+  /**
+   * Marks the values whose time has come as expired.
+   * @param key Checks only this key.
+   * @returns When the next of the checked values expires.
+   */
+  expire(nowMs: number, key?: string): number {
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const values of key === undefined ? this.#byKey.values() : [this.#byKey.get(key) ?? []]) {
+      for (const stored of values) {
+        const atMs = stored.details?.expiresAtMs;
+        if (atMs === undefined || stored.ownStale !== undefined) continue;
+        if (atMs <= nowMs) this.#setOwnStale(stored, "expired", nowMs - atMs);
+        else nextMs = Math.min(nextMs, atMs);
+      }
+    }
+    return nextMs;
+  }
+
+  #setOwnStale(stored: StoredValue<T>, reason: "expired" | "marked", agoMs: number): void {
+    stored.ownStale ??= this.#since(reason, agoMs);
+    if (updateStaleness(stored)) this.#changed(stored.key);
+  }
+
+  #since(reason: ViewedStaleness["reason"], agoMs: number): ViewedStaleness {
+    return { reason, sinceMs: Math.max(0, this.#wallClockMs() - agoMs) };
   }
 
   hasValuesOf(sender: PlexusId): boolean {
@@ -144,14 +230,18 @@ export class SubscriberView<T> {
   }
 
   /** Marks all values of a sender as stale or fresh. */
-  setStale(sender: PlexusId, isStale: boolean): void {
+  setStale(sender: PlexusId, isStale: boolean, reason: SenderStaleReason = "silent"): void {
+    const stale = isStale ? this.#since(reason, 0) : undefined;
+    if (stale === undefined) this.#staleSenders.delete(sender);
+    else this.#staleSenders.set(sender, stale);
     for (const stored of [...(this.#bySender.get(sender)?.values() ?? [])]) {
-      if (stored.isStale === isStale) continue;
-      stored.isStale = isStale;
-      if (isStale && stored.isDoubtful) this.#evict(stored);
+      if ((stored.senderStale !== undefined) === isStale) continue;
+      stored.senderStale = stale;
+      const isEvicted = isStale && stored.isDoubtful;
+      if (isEvicted) this.#evict(stored);
       else if (isStale) this.#stale.add(stored);
       else this.#stale.delete(stored);
-      this.#changed(stored.key);
+      if (updateStaleness(stored) || isEvicted) this.#changed(stored.key);
     }
   }
 
@@ -168,6 +258,15 @@ export class SubscriberView<T> {
     }
     this.#tombstones.delete(sender);
     this.#evicted.delete(sender);
+    this.#senderNames.delete(sender);
+    this.#staleSenders.delete(sender);
+  }
+
+  /** Removes the values that stale senders have for a key, because a server has newer data. */
+  supersede(key: string): void {
+    const count = this.#count;
+    this.#evictStale(key);
+    if (this.#count < count) this.#changed(key);
   }
 
   #makeRoom(): boolean {
@@ -181,7 +280,7 @@ export class SubscriberView<T> {
 
   #evictStale(key: string): void {
     if (this.#stale.size === 0) return;
-    for (const each of this.#byKey.get(key) ?? []) if (each.isStale) this.#evict(each);
+    for (const each of this.#byKey.get(key) ?? []) if (each.senderStale) this.#evict(each);
   }
 
   #evict(stale: StoredValue<T>): void {
@@ -212,4 +311,13 @@ export class SubscriberView<T> {
     ofSender?.delete(stored.sequence);
     if (ofSender?.size === 0) this.#bySender.delete(stored.sender);
   }
+}
+
+/** Derives `stale` and `isStale` from the two causes. Returns true if they have changed. */
+function updateStaleness(stored: StoredValue<unknown>): boolean {
+  const { senderStale, ownStale, stale: before } = stored;
+  const isSenderFirst = senderStale && (!ownStale || senderStale.sinceMs < ownStale.sinceMs);
+  stored.stale = isSenderFirst ? senderStale : ownStale;
+  stored.isStale = stored.stale !== undefined;
+  return stored.stale !== before;
 }

@@ -1,6 +1,6 @@
 /** The sender's last-value cache for one topic: the last message of each key. */
 import { UsageError } from "../../errors.ts";
-import type { KeptValue, Snapshot } from "./control-messages.ts";
+import type { KeptValue, ReceivedValue, Snapshot, StaleMark } from "./control-messages.ts";
 
 /** The limits on what one plexus keeps, across all topics. */
 export interface KeptLimits {
@@ -62,16 +62,30 @@ export interface Withdrawal {
   readonly change: number;
 }
 
+/** A change without a message of its own. It names the number of the message that it affects. */
+export type CacheChange = { readonly withdrawn: number } | { readonly marked: number };
+
+/** A value as its sender holds it. */
+export interface CachedValue extends Omit<KeptValue, "ageMs"> {
+  /** When it was sent, by the cache's clock. */
+  readonly keptAtMs?: number;
+  /** Set once the sender has marked it as stale: the number of that change, and its time. */
+  readonly mark?: { readonly change: number; readonly atMs: number };
+}
+
 export class TopicCache {
   readonly #topic: string;
   readonly #budget: CacheBudget;
   /** Ordered by sequence number. */
-  readonly #values = new Map<string, KeptValue>();
+  readonly #values = new Map<string, CachedValue>();
+  readonly #nowMs: (() => number) | undefined;
   #byteCount = 0;
   #latest = -1;
   readonly #withdrawals: Withdrawal[] = [];
 
-  constructor(topic: string, budget: CacheBudget) {
+  /** @param nowMs A monotonic clock. Without it, snapshots have neither ages nor marks. */
+  constructor(topic: string, budget: CacheBudget, nowMs?: () => number) {
+    this.#nowMs = nowMs;
     this.#topic = topic;
     this.#budget = budget;
   }
@@ -86,8 +100,10 @@ export class TopicCache {
     return this.#byteCount <= partBytesMax;
   }
 
-  get values(): Iterable<KeptValue> {
-    return this.#values.values();
+  /** The values as a subscriber would receive them now. */
+  get values(): ReceivedValue[] {
+    const nowMs = this.#nowMs?.();
+    return Array.from(this.#values.values(), (value) => receivedValueOf(value, nowMs));
   }
 
   /** The most recent withdrawals, oldest first. */
@@ -95,7 +111,7 @@ export class TopicCache {
     return this.#withdrawals;
   }
 
-  get byKey(): ReadonlyMap<string, KeptValue> {
+  get byKey(): ReadonlyMap<string, CachedValue> {
     return this.#values;
   }
 
@@ -107,7 +123,7 @@ export class TopicCache {
    * Stores a value, replacing the key's previous one.
    * @throws {UsageError} if the plexus is full.
    */
-  keep(key: string, value: KeptValue): void {
+  keep(key: string, value: CachedValue): void {
     const before = this.#values.get(key);
     const byteCount = byteCountOf(key, value) - (before ? byteCountOf(key, before) : 0);
     this.#budget.take(before ? 0 : 1, byteCount, this.#topic);
@@ -134,6 +150,15 @@ export class TopicCache {
     return value.sequence;
   }
 
+  /**
+   * Marks the value of a key as stale. The key must have a value.
+   * @param change The number of this change.
+   */
+  markStale(key: string, value: CachedValue, change: number): void {
+    this.#values.set(key, { ...value, mark: { change, atMs: this.#nowMs?.() ?? 0 } });
+    this.#latest = change;
+  }
+
   /** Removes all values and releases their space. */
   clear(): void {
     for (const [key, value] of this.#values) {
@@ -152,11 +177,19 @@ export class TopicCache {
     const atStart = [...this.#values];
     const sequences = atStart.map(([, { sequence: each }]) => each);
     const lastWithdrawal = this.#withdrawals.at(-1)?.change ?? -1;
-    // Include the list in every part that covers a withdrawal, because other parts may be lost.
-    const aliveFor = (after: number): readonly number[] | undefined =>
-      lastWithdrawal > after ? sequences : undefined;
+    const marked = atStart.flatMap(([, value]) => (value.mark === undefined ? [] : value));
     let after = sequence;
-    let values: KeptValue[] = [];
+    let values: CachedValue[] = [];
+    const partUpTo = (upTo: number, isLast: boolean): SnapshotPart => {
+      // Include the list in every part that covers a withdrawal, because other parts may be lost.
+      const alive = lastWithdrawal > after ? sequences : undefined;
+      const nowMs = this.#nowMs?.();
+      if (nowMs === undefined) return { values, after, upTo, latest, isLast, alive };
+      const inRange = marked.filter(({ mark }) => mark && mark.change > after && mark.change <= upTo);
+      const marks = marksOf(new Set([...values, ...inRange]), nowMs);
+      const aged = values.map((value) => receivedValueOf(value, nowMs));
+      return { values: aged, after, upTo, latest, isLast, alive, marks };
+    };
     let byteCount = 0;
     let sentUpTo = sequence;
     for (const [key, { sequence: upTo }] of atStart) {
@@ -165,7 +198,7 @@ export class TopicCache {
       if (value === undefined || upTo <= sequence) continue;
       const valueBytes = value.payload.length + value.fields.length;
       if (byteCount > 0 && byteCount + valueBytes > partBytesMax) {
-        yield { values, after, upTo: sentUpTo, latest, isLast: false, alive: aliveFor(after) };
+        yield partUpTo(sentUpTo, false);
         after = sentUpTo;
         values = [];
         byteCount = 0;
@@ -174,15 +207,28 @@ export class TopicCache {
       byteCount += valueBytes;
       sentUpTo = upTo;
     }
-    yield { values, after, upTo: latest, latest, isLast: true, alive: aliveFor(after) };
+    yield partUpTo(latest, true);
   }
 }
 
 /** The fields of a `Snapshot` that the cache provides. */
 export type SnapshotPart = Pick<
   Snapshot,
-  "values" | "after" | "upTo" | "latest" | "isLast" | "alive"
+  "values" | "after" | "upTo" | "latest" | "isLast" | "alive" | "marks"
 >;
+
+function receivedValueOf(value: CachedValue, nowMs: number | undefined): ReceivedValue {
+  if (nowMs === undefined) return value;
+  const { sequence, payload, fields, keptAtMs = nowMs, mark } = value;
+  const markedAgoMs = mark && Math.round(nowMs - mark.atMs);
+  return { sequence, payload, fields, ageMs: Math.round(nowMs - keptAtMs), markedAgoMs };
+}
+
+function marksOf(values: Iterable<CachedValue>, nowMs: number): StaleMark[] {
+  return [...values].flatMap(({ sequence, mark }) =>
+    mark === undefined ? [] : { sequence, agoMs: Math.round(nowMs - mark.atMs) },
+  );
+}
 
 /** A character of a key may take two bytes. */
 function byteCountOf(key: string, { payload, fields }: KeptValue): number {

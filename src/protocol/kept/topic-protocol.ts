@@ -9,10 +9,11 @@ import {
   type FollowAck,
   type Heartbeat,
   type KeptMessage,
-  type KeptValue,
   keptHopsMax,
   type PlexusId,
+  type ReceivedValue,
   type Resync,
+  type RouteLost,
   type Snapshot,
   type Unicast,
 } from "./control-messages.ts";
@@ -22,13 +23,15 @@ import type { Peer } from "./peer.ts";
 import { leaseMs, PeerTable, renewalMs } from "./peer-table.ts";
 import { ReplyScheduler } from "./reply-scheduler.ts";
 import type { SubscriberView } from "./subscriber-view.ts";
-import type { TopicCache } from "./topic-cache.ts";
+import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.ts";
 
 /** What a `TopicProtocol` needs from its plexus. */
 export interface TopicProtocolOwner extends HeartbeatsOwner {
+  /** True for a topic of plexo itself; see `KeptProtocolOptions.isInternal`. */
+  isInternal(topic: string): boolean;
   /** A kept value has arrived, and must be decoded and passed to `TopicSubscriber.put`. */
-  valueReceived(topic: string, sender: PlexusId, value: KeptValue): void;
+  valueReceived(topic: string, sender: PlexusId, value: ReceivedValue): void;
   /** A `Unicast` for this plexus has arrived. */
   unicastReceived(topic: string, sender: PlexusId, content: Uint8Array): void;
   ready(topic: string, result: Extract<InitialSyncResult, { isOver: true }>): void;
@@ -84,13 +87,16 @@ export class TopicProtocol<T> {
     for (const channel of this.#channels)
       if (channel.isShared) this.#heartbeats.findSubscribers(channel);
     this.#heartbeats.schedule(nowMs);
+    // The first heartbeat gives subscribers the route to this sender, and its name.
+    if (!this.#owner.isInternal(this.topic)) this.#heartbeats.hasten(nowMs);
   }
 
-  /** Announces that a message was withdrawn. */
-  withdrew(sequence: number, nowMs: number): void {
-    this.#subscriber?.view.withdraw(this.#owner.id, sequence);
+  /** Announces that a message was withdrawn, or marked as stale. */
+  announce(change: CacheChange, nowMs: number): void {
+    if ("marked" in change) this.#subscriber?.view.mark(this.#owner.id, change.marked, 0);
+    else this.#subscriber?.view.withdraw(this.#owner.id, change.withdrawn);
     if (this.#peerTable.hasSubscribers(nowMs))
-      this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), sequence);
+      this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), change);
   }
 
   /** Immediately sends all changes after a message, for a topic that has no ordinary messages. */
@@ -156,6 +162,7 @@ export class TopicProtocol<T> {
       ready: (result) => owner.ready(topic, result),
     };
     this.#subscriber = new TopicSubscriber(view, subscriberOwner, nowMs);
+    view.setName(owner.id, owner.nameFor(topic));
     for (const value of this.#heartbeats.cache?.values ?? [])
       owner.valueReceived(topic, owner.id, value);
     this.#sendFollow();
@@ -252,11 +259,41 @@ export class TopicProtocol<T> {
   /** Called when peers have left a channel, or a channel has opened. */
   peersChanged(nowMs: number): void {
     this.#subscriber?.peersChanged(nowMs);
+    const lost: RouteLost[] = [];
     for (const [id, remote] of this.#peerTable) {
       const { channel, peer } = remote.routeToSender;
       const isLost = peer !== undefined && channel.peers?.has(peer) === false;
       if (isLost) this.#subscriber?.routeLost(id, nowMs);
+      if (remote.isReachableSender && remote.hasClosedRoute(this.#owner.channels)) {
+        lost.push({ kind: "lost", topic: this.topic, from: id, hops: 0 });
+      }
     }
+    this.#handleRoutesLost(lost, nowMs);
+  }
+
+  /** Passes the notices on to the subscribers behind this plexus, and looks for other routes. */
+  #handleRoutesLost(notices: readonly RouteLost[], nowMs: number): void {
+    for (const notice of notices) {
+      const remote = this.#peerTable.get(notice.from);
+      if (remote === undefined) continue;
+      remote.isReachableSender = false;
+      const routes = this.#peerTable.subscriberRoutes(nowMs, remote.routeToSender.channel);
+      for (const route of routes) this.#owner.send(route, notice);
+    }
+    const ids = notices.map(({ from }) => from).filter((id) => this.#subscriber?.isAlive(id));
+    if (ids.length === 0) return;
+    this.#sendFollow(true);
+    this.#subscriber?.probeRoutes(ids, this.#followNumber, nowMs);
+  }
+
+  /** Only the bridge that has forwarded the sender's heartbeats can report their route as lost. */
+  #handleLostNotice(notice: RouteLost, from: Route, nowMs: number): boolean {
+    const remote = this.#peerTable.get(notice.from);
+    if (remote?.isReachableSender !== true || notice.hops >= keptHopsMax) return false;
+    const { channel, peer } = remote.routeToSender;
+    if (channel !== from.channel || peer !== from.peer) return false;
+    this.#handleRoutesLost([{ ...notice, hops: notice.hops + 1 }], nowMs);
+    return true;
   }
 
   /**
@@ -264,9 +301,13 @@ export class TopicProtocol<T> {
    */
   receive(message: KeptMessage, route: Route, nowMs: number): boolean {
     if (message.from === this.#owner.id) return false;
+    if (message.kind === "lost") return this.#handleLostNotice(message, route, nowMs);
     const remote = this.#peerTable.getOrAdd(message.from, route, nowMs);
     if (remote === undefined) return false;
     remote.lastSeenMs = nowMs;
+    if ((message.kind === "beat" || message.kind === "told") && !this.#owner.isInternal(this.topic)) {
+      remote.isReachableSender = message.kind === "told" || message.intervalMs > 0;
+    }
     if (message.kind === "beat" || message.kind === "follow") {
       const result = remote.recordFlooded(message, route, nowMs);
       if (result === "old") return false;
@@ -351,12 +392,13 @@ export class TopicProtocol<T> {
     nowMs: number,
   ): void {
     switch (message.kind) {
-      case "here":
+      case "here": {
+        const number = message.answers[message.to.indexOf(this.#owner.id)] ?? -1;
         // Ignore the acknowledgement of an earlier subscription, because more may have been kept
         // since.
-        if (this.#isForCurrentSubscription(message))
-          this.#subscriber?.handleFollowAck(message, nowMs);
+        if (number >= this.#firstFollowNumber) this.#subscriber?.handleFollowAck(message, nowMs, number);
         break;
+      }
       case "ask":
         if (remote.hasLeft) break;
         remote.subscribedUntilMs = Math.max(remote.subscribedUntilMs, nowMs + leaseMs);
@@ -375,10 +417,6 @@ export class TopicProtocol<T> {
       default:
         message satisfies never;
     }
-  }
-
-  #isForCurrentSubscription({ to, answers }: FollowAck): boolean {
-    return (answers[to.indexOf(this.#owner.id)] ?? -1) >= this.#firstFollowNumber;
   }
 
   // Forwarding.
@@ -411,10 +449,9 @@ export class TopicProtocol<T> {
   // Outgoing messages.
 
   /** During the initial sync every `follow` sets `isNew`, because it may overtake earlier ones. */
-  #sendFollow(): void {
+  #sendFollow(isNew = this.#subscriber?.isNew === true): void {
     const head = this.#floodedHeader();
     this.#followNumber = head.number;
-    const isNew = this.#subscriber?.isNew === true;
     this.#broadcast({ kind: "follow", ...head, leaseMs, isNew });
   }
 

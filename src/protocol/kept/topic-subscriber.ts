@@ -4,11 +4,12 @@
  */
 
 import type { Channel } from "./channel.ts";
-import type { FollowAck, Heartbeat, KeptValue, PlexusId, Snapshot } from "./control-messages.ts";
+import type { FollowAck, Heartbeat, PlexusId, ReceivedValue, Snapshot } from "./control-messages.ts";
 import { InitialSync, type InitialSyncResult } from "./initial-sync.ts";
+import { RouteProbe } from "./route-probe.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 import { StaleSnapshotFilter } from "./stale-snapshot-filter.ts";
-import type { PutResult, SubscriberView } from "./subscriber-view.ts";
+import type { PutResult, SenderStaleReason, SubscriberView, ValueDetails } from "./subscriber-view.ts";
 import { withdrawalsMax } from "./topic-cache.ts";
 
 /** The heartbeat interval while few topics have subscribers. */
@@ -46,11 +47,18 @@ export interface TopicSubscriberOwner {
   readonly channels: readonly Channel[];
   requestResync(sender: PlexusId, since: number): void;
   /** A kept value has arrived, and must be passed to `put`. */
-  valueReceived(sender: PlexusId, value: KeptValue): void;
+  valueReceived(sender: PlexusId, value: ReceivedValue): void;
   /** True while messages from the sender may be waiting here unread. */
   isPaused(sender: PlexusId): boolean;
   /** The initial sync has finished. */
   ready(result: Extract<InitialSyncResult, { isOver: true }>): void;
+}
+
+/** The withdrawal of a message, or its mark as stale. */
+interface Change {
+  /** The number of the change itself. */
+  readonly number: number;
+  readonly isMark: boolean;
 }
 
 class Sender {
@@ -81,8 +89,10 @@ class Sender {
   intervalMs: number = beatMsMin;
   /** The sender's last change, according to its previous heartbeat. */
   latestBefore = -1;
-  /** Messages that were withdrawn before they arrived, each with the number of the withdrawal. */
-  withdrawn: Map<number, number> | undefined;
+  /** Messages that were withdrawn or marked as stale before they arrived. */
+  earlyChanges: Map<number, Change> | undefined;
+  /** True if its connection has closed, and it has not been seen since. */
+  isCutOff = false;
   /** When the last resync was requested, or a snapshot last filled a gap. */
   resyncedAtMs: number = Number.NEGATIVE_INFINITY;
 
@@ -98,6 +108,7 @@ export class TopicSubscriber<T> {
   readonly #senders = new Map<PlexusId, Sender>();
   readonly #startedMs: number;
   #initialSync: InitialSync | undefined;
+  #routeProbe: RouteProbe | undefined;
   /** When to check for senders that have timed out or can be forgotten. */
   #checkAtMs: number;
 
@@ -116,31 +127,40 @@ export class TopicSubscriber<T> {
   }
 
   /** Stores a value from a `Snapshot`, or from a message that has just arrived. */
-  put(key: string, value: T, id: MessageId | undefined): PutResult {
+  put(key: string, value: T, id: MessageId | undefined, details?: ValueDetails): PutResult {
     if (id === undefined) {
-      return this.view.put({ key, value, sender: undefined, sequence: undefined, isStale: false });
+      const noId = { sender: undefined, sequence: undefined };
+      return this.view.put({ key, value, ...noId, isStale: false, details });
     }
     const sender = this.#senders.get(id.sender);
     if (sender === undefined) return "full";
     const { sequence } = id;
-    const arrival = { key, value, sender: id.sender, sequence, isStale: sender.isStale };
+    const arrival = { key, value, sender: id.sender, sequence, isStale: sender.isStale, details };
     const result = this.view.put(arrival);
-    const withdrawal = sender.withdrawn?.get(sequence);
-    if (withdrawal !== undefined) this.#withdraw(id.sender, sender, sequence, withdrawal);
+    const change = sender.earlyChanges?.get(sequence);
+    if (change !== undefined) this.#apply(id.sender, sender, sequence, change);
     return result;
   }
 
-  /** @param change The number of the withdrawal. */
-  #withdraw(id: PlexusId, sender: Sender, sequence: number, change: number): void {
-    if (this.view.withdraw(id, sequence)) {
-      sender.received.add(change);
-      sender.withdrawn?.delete(sequence);
+  /**
+   * Whether a message is covered by its sender: it has arrived, or the sender is alive and will
+   * deliver it.
+   */
+  covers({ sender: id, sequence }: MessageId): boolean {
+    const sender = this.#senders.get(id);
+    return sender !== undefined && (!sender.isStale || sequence <= sender.received.upTo);
+  }
+
+  #apply(id: PlexusId, sender: Sender, sequence: number, change: Change): void {
+    if (change.isMark ? this.view.mark(id, sequence, 0) : this.view.withdraw(id, sequence)) {
+      sender.received.add(change.number);
+      sender.earlyChanges?.delete(sequence);
       return;
     }
     // The message may be on a longer route. If it never arrives, the gap remains and triggers a
     // resync.
-    sender.withdrawn ??= new Map();
-    if (sender.withdrawn.size < withdrawalsMax) sender.withdrawn.set(sequence, change);
+    sender.earlyChanges ??= new Map();
+    if (sender.earlyChanges.size < withdrawalsMax) sender.earlyChanges.set(sequence, change);
   }
 
   /**
@@ -158,27 +178,36 @@ export class TopicSubscriber<T> {
     return isUnseen;
   }
 
-  handleFollowAck(message: FollowAck, nowMs: number): void {
+  /** @param followNumber The number of the `Follow` that is acknowledged. */
+  handleFollowAck(message: FollowAck, nowMs: number, followNumber = 0): void {
+    if (this.#routeProbe !== undefined && followNumber >= this.#routeProbe.followNumber) {
+      this.#routeProbe.handleFollowAck(message, nowMs);
+    }
     const upTo = this.#senders.get(message.from)?.received.upTo ?? -1;
     this.#initialSync?.handleFollowAck(message, upTo, nowMs);
     this.#checkInitialSync(nowMs);
   }
 
-  handleHeartbeat({ from, latest, intervalMs, withdrawn }: Heartbeat, nowMs: number): void {
+  handleHeartbeat(message: Heartbeat, nowMs: number): void {
+    const { from, latest, intervalMs, withdrawn, marked, name } = message;
     const sender = this.#senderOf(from);
     if (sender === undefined) return;
+    this.view.setName(from, name);
     if (intervalMs === 0) {
       sender.isGone = true;
       sender.timeoutAtMs = nowMs;
-      this.#markStale(from, sender);
+      this.#markStale(from, sender, "closed");
       return;
     }
     sender.intervalMs = Math.min(intervalMs, beatMsMax);
     sender.sendsHeartbeats = true;
     this.#markAlive(from, sender, nowMs);
     this.#resetIfEvicted(from, sender);
-    if (withdrawn !== undefined) this.#withdraw(from, sender, withdrawn, latest);
-    if (sender.received.upTo >= latest) sender.withdrawn = undefined;
+    const changed = withdrawn ?? marked;
+    if (changed !== undefined) {
+      this.#apply(from, sender, changed, { number: latest, isMark: withdrawn === undefined });
+    }
+    if (sender.received.upTo >= latest) sender.earlyChanges = undefined;
     this.view.settled(from, sender.received.upTo);
     sender.snapshotFilter.reached(sender.received.upTo);
     // All of the sender's messages have arrived, from the first one on, so no snapshot is needed.
@@ -197,13 +226,19 @@ export class TopicSubscriber<T> {
     // Updates may have overtaken the snapshot, or it may have waited in a paused bridge.
     const admitted = sender?.snapshotFilter.admit(message);
     if (sender === undefined || admitted === undefined) return;
-    const { from, values, after, upTo, latest, isLast, alive } = admitted;
+    const { from, values, after, upTo, latest, isLast, alive, marks = [], name } = admitted;
+    this.view.setName(from, name);
     if (!sender.isGone) this.#markAlive(from, sender, nowMs);
     const hadSnapshot = sender.hasSnapshot;
     const knownUpTo = sender.received.upTo;
     // Skip values that earlier messages cover, because they may have been withdrawn since.
     const unseen = values.filter(({ sequence }) => sequence > knownUpTo);
-    for (const value of unseen) this.#owner.valueReceived(from, value);
+    const markedAgo = new Map(marks.map(({ sequence, agoMs }) => [sequence, agoMs]));
+    for (const value of unseen) {
+      const markedAgoMs = markedAgo.get(value.sequence);
+      this.#owner.valueReceived(from, markedAgoMs === undefined ? value : { ...value, markedAgoMs });
+    }
+    for (const { sequence, agoMs } of marks) this.view.mark(from, sequence, agoMs);
     sender.received.addRange(after, upTo);
     sender.snapshotFilter.reached(sender.received.upTo);
     sender.lateUpTo = Math.max(sender.lateUpTo, latest);
@@ -242,8 +277,39 @@ export class TopicSubscriber<T> {
     this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
   }
 
+  /** Whether the values of a remote sender count as fresh. */
+  isAlive(id: PlexusId): boolean {
+    return this.#senders.get(id)?.isStale === false;
+  }
+
+  /**
+   * The connections towards these senders have closed, and a `Follow` has asked all plexuses to
+   * reply. A sender is stale as soon as the replies show that there is no other route.
+   */
+  probeRoutes(ids: readonly PlexusId[], followNumber: number, nowMs: number): void {
+    for (const id of ids) {
+      const sender = this.#senders.get(id);
+      if (sender !== undefined) sender.isCutOff = true;
+      this.routeLost(id, nowMs);
+    }
+    const senders = [...(this.#routeProbe?.senders ?? []), ...ids];
+    this.#routeProbe = new RouteProbe(senders, followNumber, nowMs);
+    this.#checkRouteProbe(nowMs);
+  }
+
+  #checkRouteProbe(nowMs: number): void {
+    const unreachable = this.#routeProbe?.result(this.#owner.channels, nowMs);
+    if (unreachable === undefined) return;
+    this.#routeProbe = undefined;
+    for (const id of unreachable) {
+      const sender = this.#senders.get(id);
+      if (sender?.isCutOff === true && !sender.isStale) this.#markStale(id, sender, "connection-lost");
+    }
+  }
+
   /** @returns When to call again. */
   wake(nowMs: number): number {
+    this.#checkRouteProbe(nowMs);
     const nextMs = this.#checkInitialSync(nowMs);
     // This is called for every message, and there may be many senders.
     if (nowMs >= this.#checkAtMs) this.#checkAtMs = this.#checkTimeouts(nowMs);
@@ -265,8 +331,9 @@ export class TopicSubscriber<T> {
         if (this.#owner.isPaused(id)) {
           sender.isInGracePeriod = false;
           sender.timeoutAtMs = nowMs + sender.intervalMs;
-        } else if (sender.isInGracePeriod) this.#markStale(id, sender);
-        else {
+        } else if (sender.isInGracePeriod) {
+          this.#markStale(id, sender, sender.isCutOff ? "connection-lost" : "silent");
+        } else {
           sender.isInGracePeriod = true;
           sender.timeoutAtMs = nowMs + graceMs;
         }
@@ -304,6 +371,7 @@ export class TopicSubscriber<T> {
     if (id !== this.#owner.id) {
       sender.timeoutAtMs = nowMs + beatsMissedMax * sender.intervalMs;
       sender.isInGracePeriod = false;
+      sender.isCutOff = false;
       this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
     }
     if (!sender.isStale) return;
@@ -332,11 +400,11 @@ export class TopicSubscriber<T> {
     this.view.setStale(id, false);
   }
 
-  #markStale(id: PlexusId, sender: Sender): void {
+  #markStale(id: PlexusId, sender: Sender, reason: SenderStaleReason): void {
     sender.isStale = true;
     sender.isBack = false;
     sender.snapshotFilter.refuse();
-    this.view.setStale(id, true);
+    this.view.setStale(id, true, reason);
   }
 
   /**

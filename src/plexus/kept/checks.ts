@@ -1,0 +1,28 @@
+/** Checks the arguments of the calls for kept values. */
+import { hasFunctions, wrongArgument } from "../../checks/arguments.ts";
+import { UsageError } from "../../errors.ts";
+import { checkNeuron, type Neuron } from "../../neuron.ts";
+import type { Store } from "./store.ts";
+
+export function differentKeepError({ name: topic }: Neuron): UsageError {
+  return new UsageError(
+    `${topic} has two neurons here, one with keep: true and one with a function; give both the same keep`,
+    { details: { topic } },
+  );
+}
+
+/** @throws {UsageError} */
+export function checkKept(call: string, neuron: Neuron): void {
+  checkNeuron(neuron, call);
+  if (neuron.isKept) return;
+  throw new UsageError(
+    `${neuron.name} is not kept; give its Neuron the option keep: true, or a function that returns the key`,
+    { details: { topic: neuron.name } },
+  );
+}
+
+/** @throws {UsageError} */
+export function checkStore(store: Store): Store {
+  if (hasFunctions(store, ["open"])) return store;
+  throw wrongArgument("the option store of Plexus", store, 'fileStore("./state") from "plexo/store"');
+}

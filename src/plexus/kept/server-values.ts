@@ -1,0 +1,141 @@
+/**
+ * The values of one topic that servers have stored. Each is a fallback until a live sender sends a
+ * value for its key, because its own sender may be gone.
+ */
+
+import { UsageError } from "../../errors.ts";
+import type { ServerStore, StoreWatch } from "../../ganglion/server-store.ts";
+import type { Talk } from "../../ganglion/talk.ts";
+import type { Impulse } from "../../impulse.ts";
+import { textOfOrigin } from "../../impulse-id.ts";
+import type { Neuron } from "../../neuron.ts";
+import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
+import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
+import type { SourceEntry } from "../../state.ts";
+
+export interface ServerValue extends SourceEntry<unknown> {
+  readonly impulse: Impulse;
+}
+
+/** What the stored values need from their replica. */
+export interface ServerValuesOwner {
+  readonly neuron: Neuron;
+  /** The values of the senders. A stored value exists only for a key that the view lacks. */
+  readonly view: SubscriberView<unknown>;
+  /** See `TopicSubscriber.covers`. */
+  covers(id: MessageId): boolean;
+  /** Returns false, and counts the drop, if the replica is full. */
+  hasRoom(): boolean;
+  added(value: ServerValue): void;
+  removed(key: string): void;
+  failed(cause: unknown): void;
+}
+
+export class ServerValues {
+  readonly byKey: Map<string, ServerValue> = new Map();
+  readonly #owner: ServerValuesOwner;
+  readonly #watches = new Map<ServerStore, StoreWatch>();
+  /** True once there has been a value. A server's last message is not fetched after that. */
+  #hasHadValue = false;
+  #isClosed = false;
+
+  constructor(owner: ServerValuesOwner) {
+    this.#owner = owner;
+  }
+
+  /** Reads what these transports have stored. Resolves when the existing values have arrived. */
+  async read(carriers: readonly Talk[]): Promise<void> {
+    if (this.#isClosed) return;
+    await Promise.all(
+      carriers.map(async (carrier) => {
+        await (carrier.store ? this.#watch(carrier.store).ready : this.#fetchLast(carrier));
+      }),
+    );
+  }
+
+  #watch(store: ServerStore): StoreWatch {
+    const known = this.#watches.get(store);
+    if (known !== undefined) return known;
+    // What existed at the start may be older than the values of stale senders; later changes are not.
+    let isUpToDate = false;
+    const watch = store.watch(this.#owner.neuron.name, {
+      stored: (key, impulse, storedAt) => this.#stored(key, impulse, storedAt, isUpToDate),
+      deleted: (key) => {
+        if (isUpToDate) this.#owner.view.supersede(key);
+        if (this.byKey.delete(key)) this.#owner.removed(key);
+      },
+    });
+    void watch.ready.then((isComplete) => (isUpToDate = isComplete));
+    this.#watches.set(store, watch);
+    return watch;
+  }
+
+  async #fetchLast(carrier: Talk): Promise<void> {
+    if (this.#hasHadValue) return;
+    const impulse = await carrier.stored?.(this.#owner.neuron.name);
+    if (impulse === undefined || this.#hasHadValue) return;
+    this.#stored("", impulse, impulse.delivery?.storedAt ?? new Date(), false);
+  }
+
+  #stored(key: string, impulse: Impulse, storedAt: Date, isNewer: boolean): void {
+    const { label, sentAtMs } = impulse;
+    const id = label && { sender: textOfOrigin(label), sequence: label.sequence };
+    if (this.#isClosed || (id !== undefined && this.#owner.covers(id))) return;
+    const { view } = this.#owner;
+    const isKnown = view
+      .all(key)
+      .some(({ sender, sequence }) => id && sender === id.sender && sequence >= id.sequence);
+    const decoded = isKnown ? undefined : this.#decode(key, impulse);
+    if (decoded === undefined) return;
+    if (isNewer) view.supersede(key);
+    if (view.all(key).length > 0 || (!this.byKey.has(key) && !this.#owner.hasRoom())) return;
+    const stale = { reason: "restored", sinceMs: storedAt.getTime() } as const;
+    const entry = { key, ...decoded, sender: id?.sender, isStale: true, stale };
+    const value = { ...entry, details: { sentAtMs }, impulse };
+    this.#hasHadValue = true;
+    this.byKey.set(key, value);
+    this.#owner.added(value);
+  }
+
+  /** Returns undefined if the value cannot be read, or does not belong to this key. */
+  #decode(key: string, impulse: Impulse): { readonly value: unknown } | undefined {
+    const { neuron } = this.#owner;
+    try {
+      const value = impulse.valueBy(neuron);
+      const ownKey = neuron.keyOfReceived(value, key);
+      if (ownKey === key) return { value };
+      // The last message of a stream comes without a key. It cannot stand for a type with keys.
+      if (key === "") return undefined;
+      throw new UsageError(
+        `it is stored under the key ${JSON.stringify(key)}, but keep returns ${JSON.stringify(ownKey)}; ` +
+          "give the neuron the same keep in every program",
+        { details: { topic: neuron.name, key } },
+      );
+    } catch (cause) {
+      this.#owner.failed(cause);
+      return undefined;
+    }
+  }
+
+  /** A sender's value for this key has arrived or changed, and takes precedence. */
+  replaced(key: string): void {
+    this.#hasHadValue = true;
+    this.byKey.delete(key);
+  }
+
+  /**
+   * Discards a stream's last message when a snapshot from its sender arrives, which then either has
+   * the value or shows that it was withdrawn.
+   */
+  snapshotReceived(sender: string): void {
+    if (this.byKey.get("")?.sender !== sender) return;
+    this.byKey.delete("");
+    this.#owner.removed("");
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const watch of this.#watches.values()) watch.close();
+    this.#watches.clear();
+  }
+}
