@@ -72,6 +72,7 @@ function takeStep(world: World): void {
   switch (step) {
     case 1:
       for (let left = 10; left > 0; left--) world.send(program);
+      world.markStale(program);
       world.withdraw(program);
       // The withdrawal may overtake the message, unless this is TCP.
       world.run(networks.every(({ kind }) => kind === "tcp") ? passageMs : returnMs);

@@ -55,7 +55,8 @@ function act(world: World): void {
   const choice = random.below(100);
   if (choice < 50)
     for (let left = random.pick([1, 1, 5, 50]); left > 0; left--) world.send(program);
-  else if (choice < 62) world.withdraw(program);
+  else if (choice < 58) world.withdraw(program);
+  else if (choice < 62) world.markStale(program);
   else if (choice < 74) program.run(() => program.follow());
   else if (choice < 77) program.run(() => program.unfollow());
   else if (choice < 83) world.cut(port);

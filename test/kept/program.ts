@@ -8,7 +8,7 @@ import {
   KeptProtocol,
   type ReadyOutput,
 } from "../../src/protocol/kept/kept-protocol.ts";
-import { SubscriberView } from "../../src/protocol/kept/subscriber-view.ts";
+import { SubscriberView, type ValueDetails } from "../../src/protocol/kept/subscriber-view.ts";
 import { CacheBudget, TopicCache } from "../../src/protocol/kept/topic-cache.ts";
 import type { Message, Network, Packet, Port } from "./network.ts";
 import { contentOf } from "./payload.ts";
@@ -28,6 +28,8 @@ export class Program {
   readonly ports: readonly Port[];
   /** What it keeps, by key. */
   readonly kept = new Map<string, number>();
+  /** The keys whose values it has marked as stale. */
+  readonly marked = new Set<string>();
   view: SubscriberView<number> | undefined;
   isReady = false;
   isRunning = true;
@@ -38,6 +40,7 @@ export class Program {
   readonly #shelf = new TopicCache(
     topic,
     new CacheBudget({ keysMax: 1_000, bytesMax: 10_000_000 }),
+    () => this.#nowMs,
   );
   /** For each sender and key the number of the last message that was taken. It must grow. */
   readonly #taken = new Map<string, Map<string, number>>();
@@ -79,6 +82,7 @@ export class Program {
     const payload = this.#world.payloads.make(key, value);
     this.#shelf.keep(key, { sequence, payload, fields: nothing });
     this.kept.set(key, value);
+    this.marked.delete(key);
     if (!this.#isKeeper) {
       this.#isKeeper = true;
       this.#talk.serve(topic, this.#shelf, this.#nowMs, !this.#world.isOnlyTalk);
@@ -96,6 +100,15 @@ export class Program {
     this.kept.delete(key);
     if (this.#world.isOnlyTalk) this.#talk.pushChanges(topic, latest, this.#nowMs);
     else if (withdrawn !== undefined) this.#talk.announce(topic, { withdrawn }, this.#nowMs);
+    this.#settle();
+  }
+
+  markStale(key: string): void {
+    const value = this.#shelf.byKey.get(key);
+    if (value === undefined || this.marked.has(key) || this.#world.isOnlyTalk) return;
+    this.#shelf.markStale(key, value, this.#sequence++);
+    this.marked.add(key);
+    this.#talk.announce(topic, { marked: value.sequence }, this.#nowMs);
     this.#settle();
   }
 
@@ -192,8 +205,8 @@ export class Program {
     }
   }
 
-  #take(sender: string, sequence: number, key: string, value: number): void {
-    const result = this.#talk.subscriberOf(topic)?.put(key, value, { sender, sequence });
+  #take(sender: string, sequence: number, key: string, value: number, details?: ValueDetails): void {
+    const result = this.#talk.subscriberOf(topic)?.put(key, value, { sender, sequence }, details);
     if (result !== "taken") return;
     let ofSender = this.#taken.get(sender);
     if (ofSender === undefined) this.#taken.set(sender, (ofSender = new Map<string, number>()));
@@ -237,7 +250,7 @@ export class Program {
       case "took": {
         const { sender, value } = output;
         const { key, number } = contentOf(value.payload);
-        this.#take(sender, value.sequence, key, number);
+        this.#take(sender, value.sequence, key, number, { markedAgoMs: value.markedAgoMs });
         break;
       }
       case "ready":

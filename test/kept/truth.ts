@@ -54,6 +54,7 @@ export class Truth {
   checkAll(follower: Program, reached: ReadonlySet<Program>): void {
     let missingCount = -this.checkGhosts(follower, reached);
     for (const { kept } of reached) missingCount += kept.size;
+    // Marked values are stale, so they are not counted, and are compared one by one.
     if (missingCount !== 0) this.checkComplete(follower, reached);
   }
 
@@ -62,10 +63,10 @@ export class Truth {
     for (const sender of reached) {
       for (const [key, value] of sender.kept) {
         const found = view?.all(key).find((each) => each.sender === sender.id);
-        if (found?.value === value && !found.isStale) continue;
-        const state =
-          found === undefined ? "nothing" : found.isStale ? "a stale value" : found.value;
-        throw new Error(`${id} has ${state} of ${sender.id} ${key}, not ${value}`);
+        const reason = sender.marked.has(key) ? "marked" : undefined;
+        if (found?.value === value && found.stale?.reason === reason) continue;
+        const state = found ? `${found.value} (${found.stale?.reason ?? "fresh"})` : "nothing";
+        throw new Error(`${id} has ${state} of ${sender.id} ${key}, not ${value} (${reason ?? "fresh"})`);
       }
     }
   }

@@ -29,6 +29,7 @@ export class World {
   isCalm = false;
   /** How many messages of each kind were said. */
   readonly said: Record<KeptMessage["kind"], number> = {
+    lost: 0,
     follow: 0,
     beat: 0,
     here: 0,
@@ -140,6 +141,11 @@ export class World {
   withdraw(program: Program): void {
     const key = `${this.random.below(keyCount)}`;
     program.run(() => program.withdraw(key));
+  }
+
+  markStale(program: Program): void {
+    const key = `${this.random.below(keyCount)}`;
+    program.run(() => program.markStale(key));
   }
 
   // What programs report.

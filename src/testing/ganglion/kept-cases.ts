@@ -56,6 +56,25 @@ export const keptCases: readonly GanglionCase[] = [
     },
   },
   {
+    name: "a key that its sender marks is stale, also for a program that starts later, until it is sent again",
+    needs: ["carriesTalk"],
+    async run(world) {
+      const hall = plexusOf(await world.peer());
+      for (const text of ["front:open", "back:open"]) await hall.transmit(Door, text);
+      hall.markStale(Door, "front");
+      const doors = plexusOf(await world.peer()).state(Door);
+      await doors.ready;
+      assert.equal(doors.entry("front")?.stale?.reason, "marked");
+      assert.equal(doors.entry("back")?.isStale, false);
+      hall.markStale(Door, "back");
+      await untilChanged(doors, () => doors.entry("back")?.stale?.reason === "marked");
+      await hall.transmit(Door, "front:shut");
+      await untilChanged(doors, () => doors.entry("front")?.isStale === false);
+      assert.equal(doors.entry("back")?.isStale, true);
+      doors.close();
+    },
+  },
+  {
     name: "when a sender closes, its values are stale",
     needs: ["carriesTalk", "external"],
     async run(world) {

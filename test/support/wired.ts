@@ -1,0 +1,61 @@
+/** Plexuses joined over TCP, by connections that a test can break as a crash would. */
+import { onTestFinished } from "vitest";
+import { PairGanglion } from "../../src/ganglion/pair.ts";
+import { PubSubGanglion } from "../../src/ganglion/pubsub.ts";
+import { Plexus, type PlexusOptions } from "../../src/plexus.ts";
+import type { State } from "../../src/state.ts";
+import { untilChanged } from "../../src/testing/ganglion/until-changed.ts";
+import { addressOf, anyPort } from "./pubsub-nodes.ts";
+import { Relay } from "./relay.ts";
+
+export function quietPlexus(options: PlexusOptions = {}): Plexus {
+  const plexus = new Plexus({ lingerMs: 200, ...options });
+  plexus.on("incident", () => {});
+  onTestFinished(() => plexus.close());
+  return plexus;
+}
+
+export interface Wire {
+  /** Breaks the connection, and refuses new ones. */
+  cut(): void;
+  restore(): void;
+}
+
+/** Connects two plexuses. With pub/sub, the first one publishes. */
+export async function wire(
+  first: Pick<Plexus, "infuse">,
+  second: Pick<Plexus, "infuse">,
+  transport: "pair" | "pubsub" = "pair",
+): Promise<Wire> {
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  const isPair = transport === "pair";
+  const bound = isPair ? new PairGanglion({ bind: anyPort }) : new PubSubGanglion({ bind: anyPort });
+  first.infuse(bound);
+  await bound.opened;
+  const target = addressOf(bound);
+  relay.target = target;
+  const retry = { retryMinMs: 10, retryMaxMs: 50 };
+  second.infuse(
+    isPair
+      ? new PairGanglion({ connect: relay.address, ...retry })
+      : new PubSubGanglion({ peers: [relay.address], ...retry }),
+  );
+  return {
+    cut: () => {
+      relay.target = undefined;
+      relay.cut();
+    },
+    restore: () => {
+      relay.target = target;
+    },
+  };
+}
+
+/** Resolves when a key has a value that is stale for this reason, or else fresh. */
+export function untilStatus(state: State<unknown>, key: string, status: string): Promise<void> {
+  return untilChanged(state, () => {
+    const entry = state.entry(key);
+    return entry !== undefined && (entry.stale?.reason ?? "fresh") === status;
+  });
+}
