@@ -58,6 +58,7 @@ export type {
 export { Namespace } from "./namespace.ts";
 export { Neuron, type NeuronOptions, type ValueClass } from "./neuron.ts";
 export type { KeptOptions } from "./plexus/kept/options.ts";
+export type { Store } from "./plexus/kept/store.ts";
 export type { Visibility } from "./plexus/options.ts";
 export { Plexus, type PlexusOptions } from "./plexus.ts";
 export type { Watching } from "./protocol/zmtp/metadata.ts";
@@ -70,11 +71,17 @@ export {
   type QuestionCall,
   type QuestionOptions,
 } from "./question.ts";
-export type { Store } from "./plexus/kept/store.ts";
 export type { Patience, QueueOptions, QueuePolicy } from "./queue.ts";
 export type { RawReactant, Reactant, ReactOptions } from "./reactant.ts";
 export type { Obstacle, Schema } from "./schema.ts";
-export { type Staleness, type StaleReason, State, type StateChange, type StateEntry, type StateReadiness } from "./state.ts";
+export {
+  type Staleness,
+  type StaleReason,
+  State,
+  type StateChange,
+  type StateEntry,
+  type StateReadiness,
+} from "./state.ts";
 export type { Counts, Histogram, RequestStats, Stats } from "./stats.ts";
 export type { Subscription } from "./subscription.ts";
 export type { TopicPattern } from "./topic.ts";

@@ -222,7 +222,8 @@ function checkNeuronOptions(options: NeuronOptions<never>): void {
   if (staleAfterMs !== undefined) {
     checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);
   }
-  const [option] = Object.entries({ durable, staleAfterMs, usesSentKeys }).find(([, is]) => is) ?? [];
+  const [option] =
+    Object.entries({ durable, staleAfterMs, usesSentKeys }).find(([, is]) => is) ?? [];
   if (option === undefined || keep) return;
   throw new UsageError(
     `the option ${option} of Neuron applies to kept values; add keep: true, or a function that returns the key`,

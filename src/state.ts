@@ -86,7 +86,8 @@ export interface StateReadiness {
 export type KeyedNeuron = Pick<Neuron, "name" | "hasKeys">;
 
 /** @internal An entry as a plexus stores it. */
-export interface SourceEntry<T> extends Pick<StateEntry<T>, "key" | "value" | "isStale" | "sender"> {
+export interface SourceEntry<T>
+  extends Pick<StateEntry<T>, "key" | "value" | "isStale" | "sender"> {
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
   readonly details?: { readonly sentAtMs?: number | undefined } | undefined;
 }
@@ -166,7 +167,9 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
 
   /** The values of a key from all senders, newest last. */
   all(key?: string): readonly StateEntry<T>[] {
-    return this.#source.all(checkedKey("all", this.#neuron, key)).map((entry) => this.#copyOf(entry));
+    return this.#source
+      .all(checkedKey("all", this.#neuron, key))
+      .map((entry) => this.#copyOf(entry));
   }
 
   /** Iterates over the `entry` of each key. */

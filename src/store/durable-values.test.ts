@@ -90,7 +90,10 @@ test("running subscribers see restored values as fresh, but not as news", async 
 
 test("a value that does not fit its schema is reported, not served, and stays on disk", async () => {
   const store = await usedStore();
-  const Strict = neuronWith({}, jsonCodec(z.object({ tank: z.string(), celsius: z.number().max(30) })));
+  const Strict = neuronWith(
+    {},
+    jsonCodec(z.object({ tank: z.string(), celsius: z.number().max(30) })),
+  );
   await inRun(store, async (plexus) => {
     const incidents = incidentsOf(plexus);
     expect([...plexus.state(Strict).keys()]).toEqual(["A"]);
@@ -124,7 +127,9 @@ test("a value keeps its age across a restart", async () => {
   const Brief = neuronWith({ staleAfterMs: 1 });
   const store = await usedStore(Brief);
   await new Promise((resolve) => setTimeout(resolve, 5));
-  await inRun(store, (plexus) => expect(plexus.state(Brief).entry("A").stale.reason).toBe("expired"));
+  await inRun(store, (plexus) =>
+    expect(plexus.state(Brief).entry("A").stale.reason).toBe("expired"),
+  );
 });
 
 test("a value that is transmitted on an in-process ganglion is stored too", async () => {
@@ -141,7 +146,9 @@ test("a value that is transmitted on an in-process ganglion is stored too", asyn
 test("a plexus that cannot be created releases its store", async () => {
   const store = await usedStore();
   expect(() => new Plexus({ store, kept: { keysMax: 1 } })).toThrow(StoreError);
-  expect(() => new Plexus({ store, kept: { keysMax: 1 } })).toThrow(/cannot be restored: .*raise kept.keysMax/);
+  expect(() => new Plexus({ store, kept: { keysMax: 1 } })).toThrow(
+    /cannot be restored: .*raise kept.keysMax/,
+  );
   expect(() => new Plexus({ store, ganglia: ["multicast://"] })).toThrow(/ganglion/);
   expect(await keysIn(store)).toEqual(["A", "B"]);
 });
@@ -149,7 +156,9 @@ test("a plexus that cannot be created releases its store", async () => {
 test("durable without a store is an error for the sender, and nothing is sent", async () => {
   const plexus = quietPlexus();
   const state = plexus.state(SetPoint);
-  await expect(plexus.transmit(SetPoint, { tank: "A" })).rejects.toThrow(/no place to store it.*fileStore/);
+  await expect(plexus.transmit(SetPoint, { tank: "A" })).rejects.toThrow(
+    /no place to store it.*fileStore/,
+  );
   expect(state.size).toBe(0);
 });
 

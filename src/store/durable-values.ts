@@ -82,9 +82,12 @@ export class DurableValues implements OpenStore {
   #move(value: LoggedValue, key: string, { hasKeys }: Neuron): void {
     const { topic } = value;
     if (this.#log.topics.get(topic)?.has(key)) {
-      throw new UsageError(`keep gives it the key ${JSON.stringify(key)}, which another value has`, {
-        details: { topic, key },
-      });
+      throw new UsageError(
+        `keep gives it the key ${JSON.stringify(key)}, which another value has`,
+        {
+          details: { topic, key },
+        },
+      );
     }
     const fields = decodeFields(value.fields);
     const sentKey = hasKeys && fields.key !== undefined ? key : undefined;

@@ -41,10 +41,15 @@ export const keptMutations: readonly Mutation[] = [
     code: "this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), change);",
     broken: "{ }",
   }),
-  mutation("lost-marks", "a snapshot has the stale marks that a subscriber has missed", "topic-subscriber.js", {
-    code: "this.view.mark(from, sequence, agoMs);",
-    broken: "{ }",
-  }),
+  mutation(
+    "lost-marks",
+    "a snapshot has the stale marks that a subscriber has missed",
+    "topic-subscriber.js",
+    {
+      code: "this.view.mark(from, sequence, agoMs);",
+      broken: "{ }",
+    },
+  ),
   mutation("first-way", "a shorter way replaces a longer one", "peer.js", {
     code: "before === undefined || hops < before.hops",
     broken: "before === undefined",

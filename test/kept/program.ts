@@ -205,7 +205,13 @@ export class Program {
     }
   }
 
-  #take(sender: string, sequence: number, key: string, value: number, details?: ValueDetails): void {
+  #take(
+    sender: string,
+    sequence: number,
+    key: string,
+    value: number,
+    details?: ValueDetails,
+  ): void {
     const result = this.#talk.subscriberOf(topic)?.put(key, value, { sender, sequence }, details);
     if (result !== "taken") return;
     let ofSender = this.#taken.get(sender);

@@ -13,8 +13,13 @@ afterAll(() => released.remove());
 const old = await released.load("index");
 const oldJson = await released.load("codec/json");
 const keep = ({ name }) => name;
-const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep, staleAfterMs: 600_000 });
-const OldDoor = new old.Neuron("Door", new old.Namespace("dev.home"), oldJson.jsonCodec(), { keep });
+const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), {
+  keep,
+  staleAfterMs: 600_000,
+});
+const OldDoor = new old.Neuron("Door", new old.Namespace("dev.home"), oldJson.jsonCodec(), {
+  keep,
+});
 
 /** A plexus of 0.2, connected to each of the given ones. */
 async function oldPlexusAt(...plexuses) {

@@ -66,7 +66,9 @@ export class Truth {
         const reason = sender.marked.has(key) ? "marked" : undefined;
         if (found?.value === value && found.stale?.reason === reason) continue;
         const state = found ? `${found.value} (${found.stale?.reason ?? "fresh"})` : "nothing";
-        throw new Error(`${id} has ${state} of ${sender.id} ${key}, not ${value} (${reason ?? "fresh"})`);
+        throw new Error(
+          `${id} has ${state} of ${sender.id} ${key}, not ${value} (${reason ?? "fresh"})`,
+        );
       }
     }
   }

@@ -30,7 +30,9 @@ export async function wire(
   const relay = await Relay.open();
   onTestFinished(() => relay.close());
   const isPair = transport === "pair";
-  const bound = isPair ? new PairGanglion({ bind: anyPort }) : new PubSubGanglion({ bind: anyPort });
+  const bound = isPair
+    ? new PairGanglion({ bind: anyPort })
+    : new PubSubGanglion({ bind: anyPort });
   first.infuse(bound);
   await bound.opened;
   const target = addressOf(bound);

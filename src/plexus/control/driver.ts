@@ -15,7 +15,11 @@ export class ControlDriver {
   readonly #driver: Driver<ReceivedMessage, KeptOutput>;
   readonly #clock: Clock;
 
-  constructor(options: Omit<KeptProtocolOptions, "channels">, clock: Clock, perform: (output: KeptOutput) => void) {
+  constructor(
+    options: Omit<KeptProtocolOptions, "channels">,
+    clock: Clock,
+    perform: (output: KeptOutput) => void,
+  ) {
     this.#clock = clock;
     this.protocol = new KeptProtocol({ ...options, channels: () => this.channels });
     this.#driver = new Driver(this.protocol, perform, clock);

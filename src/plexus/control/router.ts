@@ -66,7 +66,11 @@ export class ControlRouter implements ClosingRouter {
     this.#host = host;
     this.#id = host.origin.text;
     const perform = (output: KeptOutput): void => this.#perform(output);
-    const options = { id: this.#id, name: name?.slice(0, senderNameLengthMax), isInternal: isReserved };
+    const options = {
+      id: this.#id,
+      name: name?.slice(0, senderNameLengthMax),
+      isInternal: isReserved,
+    };
     this.#perGanglion = new ControlDriver(options, this.#clock, perform);
     this.#perConnection = new ControlDriver(options, this.#clock, perform);
   }

@@ -24,5 +24,9 @@ export function checkKept(call: string, neuron: Neuron): void {
 /** @throws {UsageError} */
 export function checkStore(store: Store): Store {
   if (hasFunctions(store, ["open"])) return store;
-  throw wrongArgument("the option store of Plexus", store, 'fileStore("./state") from "plexo/store"');
+  throw wrongArgument(
+    "the option store of Plexus",
+    store,
+    'fileStore("./state") from "plexo/store"',
+  );
 }

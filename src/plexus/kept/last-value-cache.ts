@@ -178,7 +178,8 @@ export class LastValueCache {
           // A copy, because the value may share its bytes.
           const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
           const stale = stalenessOf(kept, neuron);
-          const details = kept.fields.length > 0 ? metadataOf(decodeFields(kept.fields)) : undefined;
+          const details =
+            kept.fields.length > 0 ? metadataOf(decodeFields(kept.fields)) : undefined;
           const sender = this.#host.origin.text;
           return { key, value, sender, isStale: stale !== undefined, stale, details };
         } catch {

@@ -132,7 +132,14 @@ test("each key expires by its own last update", async () => {
   await vi.advanceTimersByTimeAsync(70_000);
   await plexus.transmit(Level, { name: "A" });
   const fresh = (key) => [key, undefined];
-  expect(changes).toEqual([fresh("A"), fresh("B"), fresh("B"), ["A", 60_000], ["B", 110_000], fresh("A")]);
+  expect(changes).toEqual([
+    fresh("A"),
+    fresh("B"),
+    fresh("B"),
+    ["A", 60_000],
+    ["B", 110_000],
+    fresh("A"),
+  ]);
 });
 
 test("a local state holds what was transmitted, not the sender's object", async () => {

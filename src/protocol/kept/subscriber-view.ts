@@ -133,7 +133,9 @@ export class SubscriberView<T> {
       details,
       isStale: false,
       stale: undefined,
-      senderStale: isStale ? (this.#staleSenders.get(sender) ?? this.#since("silent", 0)) : undefined,
+      senderStale: isStale
+        ? (this.#staleSenders.get(sender) ?? this.#since("silent", 0))
+        : undefined,
       ownStale: undefined,
       isDoubtful: false,
     };

@@ -185,7 +185,9 @@ export class TopicCache {
       const alive = lastWithdrawal > after ? sequences : undefined;
       const nowMs = this.#nowMs?.();
       if (nowMs === undefined) return { values, after, upTo, latest, isLast, alive };
-      const inRange = marked.filter(({ mark }) => mark && mark.change > after && mark.change <= upTo);
+      const inRange = marked.filter(
+        ({ mark }) => mark && mark.change > after && mark.change <= upTo,
+      );
       const marks = marksOf(new Set([...values, ...inRange]), nowMs);
       const aged = values.map((value) => receivedValueOf(value, nowMs));
       return { values: aged, after, upTo, latest, isLast, alive, marks };

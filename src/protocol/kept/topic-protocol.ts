@@ -305,7 +305,10 @@ export class TopicProtocol<T> {
     const remote = this.#peerTable.getOrAdd(message.from, route, nowMs);
     if (remote === undefined) return false;
     remote.lastSeenMs = nowMs;
-    if ((message.kind === "beat" || message.kind === "told") && !this.#owner.isInternal(this.topic)) {
+    if (
+      (message.kind === "beat" || message.kind === "told") &&
+      !this.#owner.isInternal(this.topic)
+    ) {
       remote.isReachableSender = message.kind === "told" || message.intervalMs > 0;
     }
     if (message.kind === "beat" || message.kind === "follow") {
@@ -396,7 +399,8 @@ export class TopicProtocol<T> {
         const number = message.answers[message.to.indexOf(this.#owner.id)] ?? -1;
         // Ignore the acknowledgement of an earlier subscription, because more may have been kept
         // since.
-        if (number >= this.#firstFollowNumber) this.#subscriber?.handleFollowAck(message, nowMs, number);
+        if (number >= this.#firstFollowNumber)
+          this.#subscriber?.handleFollowAck(message, nowMs, number);
         break;
       }
       case "ask":

@@ -4,12 +4,23 @@
  */
 
 import type { Channel } from "./channel.ts";
-import type { FollowAck, Heartbeat, PlexusId, ReceivedValue, Snapshot } from "./control-messages.ts";
+import type {
+  FollowAck,
+  Heartbeat,
+  PlexusId,
+  ReceivedValue,
+  Snapshot,
+} from "./control-messages.ts";
 import { InitialSync, type InitialSyncResult } from "./initial-sync.ts";
 import { RouteProbe } from "./route-probe.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 import { StaleSnapshotFilter } from "./stale-snapshot-filter.ts";
-import type { PutResult, SenderStaleReason, SubscriberView, ValueDetails } from "./subscriber-view.ts";
+import type {
+  PutResult,
+  SenderStaleReason,
+  SubscriberView,
+  ValueDetails,
+} from "./subscriber-view.ts";
 import { withdrawalsMax } from "./topic-cache.ts";
 
 /** The heartbeat interval while few topics have subscribers. */
@@ -236,7 +247,10 @@ export class TopicSubscriber<T> {
     const markedAgo = new Map(marks.map(({ sequence, agoMs }) => [sequence, agoMs]));
     for (const value of unseen) {
       const markedAgoMs = markedAgo.get(value.sequence);
-      this.#owner.valueReceived(from, markedAgoMs === undefined ? value : { ...value, markedAgoMs });
+      this.#owner.valueReceived(
+        from,
+        markedAgoMs === undefined ? value : { ...value, markedAgoMs },
+      );
     }
     for (const { sequence, agoMs } of marks) this.view.mark(from, sequence, agoMs);
     sender.received.addRange(after, upTo);
@@ -303,7 +317,8 @@ export class TopicSubscriber<T> {
     this.#routeProbe = undefined;
     for (const id of unreachable) {
       const sender = this.#senders.get(id);
-      if (sender?.isCutOff === true && !sender.isStale) this.#markStale(id, sender, "connection-lost");
+      if (sender?.isCutOff === true && !sender.isStale)
+        this.#markStale(id, sender, "connection-lost");
     }
   }
 
