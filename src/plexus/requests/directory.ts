@@ -80,7 +80,7 @@ export class Directory {
   withdraw(topic: string): void {
     this.#own.delete(topic);
     const withdrawn = this.#cache.has(topic) && this.#cache.withdraw(topic, this.#sequence++);
-    if (typeof withdrawn === "number") this.#router.publishWithdrawal(answersTopic, withdrawn);
+    if (typeof withdrawn === "number") this.#router.announce(answersTopic, { withdrawn });
     this.#change();
   }
 
