@@ -1,6 +1,6 @@
 /**
- * `npm run bench:curve`: an encrypted TCP pair, of plexo and of libzmq. Replaces the tables of this
- * benchmark in bench/RESULTS.md; with `-- --quick` it only prints them.
+ * `npm run bench:curve`: an encrypted TCP pair, of plexo and of libzmq. With `-- --quick` the runs
+ * are short.
  */
 import process from "node:process";
 import { machine } from "./machine.ts";

@@ -3,8 +3,8 @@
  *
  * One sender and one or three receivers, each on a host of its own (a network namespace), exchange
  * messages of 64 B, 1 kB and 64 kB, without packet loss and with 1 %, at the same rate limit. The
- * tables are printed as Markdown. `--quick` sends for a shorter time; `--target` measures only how much
- * throughput plexo loses by 1 % of packet loss.
+ * tables are printed as Markdown. `--quick` sends for a shorter time. `--slow` and `--fast` run only
+ * 10 or 100 Mbit/s; `--target` measures only how much throughput plexo loses by 1 % of packet loss.
  */
 import process from "node:process";
 import { Lan } from "../test/interop/epgm/lan.ts";
@@ -17,6 +17,7 @@ import {
   measuredFrom,
   type Received,
 } from "./epgm/ends.ts";
+import { tell } from "./results-file.ts";
 
 interface Run {
   readonly kind: Kind;
@@ -48,19 +49,23 @@ const port = 5560;
 
 const { python, description } = await setUpEpgmTools();
 console.log(`Node ${process.versions.node}; ${description}\n`);
-if (!process.argv.includes("--target")) {
-  for (const kilobitsPerSecond of [10_000, 100_000]) {
-    await compare(kilobitsPerSecond, ["ours", "libzmq"]);
-  }
+const parts: Readonly<Record<string, () => Promise<void>>> = {
+  "--slow": () => compare(10_000, ["ours", "libzmq"]),
+  "--fast": () => compare(100_000, ["ours", "libzmq"]),
+  "--target": target,
+};
+const named = Object.keys(parts).filter((name) => process.argv.includes(name));
+for (const [name, part] of Object.entries(parts)) {
+  if (named.length === 0 || named.includes(name)) await part();
 }
-await target();
 
 /** Prints a table of the given implementations at one rate limit. */
 async function compare(kilobitsPerSecond: number, kinds: readonly Kind[]): Promise<void> {
-  console.log(`At most ${kilobitsPerSecond / 1_000} Mbit/s:\n`);
   const heads = ["messages/s", "goodput, Mbit/s", "sender, µs CPU", "receiver, µs CPU", ""];
-  console.log(`| message | receivers | loss | sender and receivers | ${heads.join(" | ")} |`);
-  console.log(`| --- | --- | --- | --- | ${heads.map(() => "---").join(" | ")} |`);
+  const lines = [
+    `| message | receivers | loss | sender and receivers | ${heads.join(" | ")} |`,
+    `| --- | --- | --- | --- | ${heads.map(() => "---").join(" | ")} |`,
+  ];
   for (const [index, byteCount] of sizes.entries()) {
     for (const receiverCount of [1, 3]) {
       for (const lossPercent of [0, 1]) {
@@ -69,12 +74,13 @@ async function compare(kilobitsPerSecond: number, kinds: readonly Kind[]): Promi
             ...{ kind, kilobitsPerSecond, byteCount, receiverCount, lossPercent },
           });
           const cells = [sizeNames[index], receiverCount, `${lossPercent} %`, kind];
-          console.log(`| ${[...cells, ...cellsOf(figures)].join(" | ")} |`);
+          lines.push(`| ${[...cells, ...cellsOf(figures)].join(" | ")} |`);
         }
       }
     }
   }
-  console.log("");
+  const title = `EPGM, at most ${kilobitsPerSecond / 1_000} Mbit/s`;
+  await tell([{ title, text: lines.join("\n") }], { keeps: !isQuick });
 }
 
 /**

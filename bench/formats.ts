@@ -2,10 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { entrants, type FormatEntrant } from "./formats/entrants.ts";
 import { amount } from "./report.ts";
+import type { Text } from "./results-file.ts";
 import { type Figure, type Rival, sideBySide } from "./side-by-side.ts";
 
-/** Returns the tables as Markdown. */
-export async function formatTables(rounds: number, scale: number): Promise<readonly string[]> {
+export async function formatTables(rounds: number, scale: number): Promise<readonly Text[]> {
   return [
     await table("a small reading", "reading", rounds, 300_000 * scale),
     await table("a document", "delivery", rounds, 50_000 * scale),
@@ -18,7 +18,7 @@ async function table(
   message: Exclude<keyof FormatEntrant, "name">,
   rounds: number,
   messages: number,
-): Promise<string> {
+): Promise<Text> {
   const sides = entrants.map((entrant) => {
     const { codec, value } = entrant[message];
     const bytes = codec.encode(value);
@@ -38,16 +38,11 @@ async function table(
     const byteCount = bytes.length.toLocaleString("en");
     return `| ${name} | ${byteCount} | ${told(writing.get(name))} | ${told(reading.get(name))} |`;
   });
-  return [
-    `## Formats: ${title}`,
-    "",
-    "One value, encoded and decoded repeatedly. The first five codecs have no schema, and check only that the value can be encoded; the others check it against their schema.",
-    "",
+  const head = [
     "| codec | bytes | µs to encode, median (lowest – highest) | µs to decode |",
     "| --- | ---: | ---: | ---: |",
-    ...rows,
-    "",
-  ].join("\n");
+  ];
+  return { title: `Formats: ${title}`, text: [...head, ...rows].join("\n") };
 }
 
 function timed(name: string, messages: number, act: () => unknown): Rival {

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:nats`: plexo on a nats-server, compared with the client library that it uses. Replaces
- * the tables of this benchmark in bench/RESULTS.md; with `-- --quick` it only prints them.
+ * `npm run bench:nats`: plexo on a nats-server, compared with the client library that it uses.
+ * With `-- --quick` the runs are short, and their results are not saved.
  */
 import process from "node:process";
 import { NatsCluster } from "../test/support/nats-cluster.ts";

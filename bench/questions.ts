@@ -1,7 +1,6 @@
 /**
  * `npm run bench:questions`: a request and its reply, compared with a round trip by hand and with other
- * libraries. Replaces the tables of this benchmark in bench/RESULTS.md; with `-- --quick` it only prints
- * them.
+ * libraries. With `-- --quick` the runs are short, and their results are not saved.
  */
 import process from "node:process";
 import { NatsServer } from "../test/support/nats-server.ts";

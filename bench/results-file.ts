@@ -1,47 +1,58 @@
-/** Replaces single tables in bench/RESULTS.md. */
-import { readFile, writeFile } from "node:fs/promises";
+/** Saves the results of the benchmarks, from which `npm run bench:results` makes bench/RESULTS.md. */
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { machine } from "./machine.ts";
 import { renderSection, type Section } from "./report.ts";
+import type { Figure } from "./side-by-side.ts";
 
-const file = new URL("../../bench/RESULTS.md", import.meta.url);
+/** A result that does not have the form of a `Section`. */
+export interface Text {
+  readonly title: string;
+  /** Markdown. */
+  readonly text: string;
+}
 
-/**
- * Prints the sections. With `keeps`, also puts them into the file, in place of those with the same
- * titles.
- */
+export type Result = Section | Text;
+
+interface Saved {
+  readonly machine: string;
+  readonly result: Text | (Omit<Section, "figures"> & { readonly figures: readonly Figure[] });
+}
+
+const folder = new URL("../../.cache/bench/", import.meta.url);
+const file = new URL("results.json", folder);
+
+/** Prints the results. With `keeps`, also saves them, in place of those with the same titles. */
 export async function tell(
-  sections: readonly Section[],
+  results: readonly Result[],
   { keeps }: { readonly keeps: boolean },
 ): Promise<void> {
-  let results = await readFile(file, "utf8");
-  for (const section of sections) {
-    const text = renderSection(section);
-    console.log(text);
-    results = withSection(results, section.title, text);
+  const saved = await readSaved();
+  for (const result of results) {
+    const isText = "text" in result;
+    console.log(isText ? `## ${result.title}\n\n${result.text}\n` : renderSection(result));
+    const plain = isText ? result : { ...result, figures: [...result.figures.values()] };
+    saved[result.title] = { machine, result: plain };
   }
-  if (keeps) await writeFile(file, results);
+  if (!keeps) return;
+  await mkdir(folder, { recursive: true });
+  await writeFile(file, JSON.stringify(saved));
 }
 
-/**
- * Puts tables into the file, in place of those with the same titles.
- * @param made A line for each table that says how it was made; the head of the file is about the
- *   others.
- */
-export async function replaceTables(tables: readonly string[], made: string): Promise<void> {
-  let results = await readFile(file, "utf8");
-  for (const table of tables) {
-    const [heading = "", ...rest] = table.split("\n");
-    const text = [heading, "", made, ...rest].join("\n");
-    results = withSection(results, heading.replace("## ", ""), text);
+/** The saved results of this machine, by title. */
+export async function savedResults(): Promise<ReadonlyMap<string, Result>> {
+  const results = new Map<string, Result>();
+  for (const { machine: measuredOn, result } of Object.values(await readSaved())) {
+    if (measuredOn !== machine) continue;
+    if ("text" in result) results.set(result.title, result);
+    else {
+      const figures = new Map(result.figures.map((figure) => [figure.name, figure]));
+      results.set(result.title, { ...result, figures });
+    }
   }
-  await writeFile(file, results);
+  return results;
 }
 
-/**
- * Returns the file's text with the section of this title replaced by `text`, or with `text` at the end.
- */
-function withSection(before: string, title: string, text: string): string {
-  const start = before.indexOf(`## ${title}\n`);
-  if (start < 0) return `${before.trimEnd()}\n\n${text}`;
-  const next = before.indexOf("\n## ", start);
-  return before.slice(0, start) + text + (next < 0 ? "" : before.slice(next));
+async function readSaved(): Promise<Record<string, Saved>> {
+  // "as": only `tell` writes the file.
+  return JSON.parse(await readFile(file, "utf8").catch(() => "{}")) as Record<string, Saved>;
 }

@@ -1,0 +1,32 @@
+/**
+ * `npm run bench:results`: runs the benchmarks that bench/RESULTS.md shows, one after the other, and
+ * replaces the tables of that page. It needs Linux, root and an idle machine. `-- --saved` uses the
+ * saved results of earlier runs on this machine instead.
+ */
+import { execSync } from "node:child_process";
+import { readFile, writeFile } from "node:fs/promises";
+import process from "node:process";
+import { pageTables } from "./results/tables.ts";
+import { savedResults } from "./results-file.ts";
+
+const scripts = [
+  "bench",
+  "bench:questions",
+  "bench:nats",
+  "bench:multicast -- throughput ready quiet",
+  "bench:epgm -- --fast",
+  "bench:kept -- newcomer stale durable",
+];
+
+if (!process.argv.includes("--saved")) {
+  for (const script of scripts) execSync(`npm run ${script}`, { stdio: "inherit" });
+}
+const tables = pageTables(await savedResults());
+const file = new URL("../../bench/RESULTS.md", import.meta.url);
+const page = await readFile(file, "utf8");
+const filled = page.replaceAll(/<!-- ([\w -]+) -->\n[^]*?<!-- end -->/g, (_, name: string) => {
+  const table = tables[name];
+  if (table === undefined) throw new Error(`RESULTS.md names the unknown table ${name}`);
+  return `<!-- ${name} -->\n\n${table}\n\n<!-- end -->`;
+});
+await writeFile(file, filled);

@@ -1,0 +1,95 @@
+/** Chooses what bench/RESULTS.md shows of all results. */
+import { machine } from "../machine.ts";
+import type { Result } from "../results-file.ts";
+import { npmVersion } from "../versions.ts";
+import { type Comparison, ResultReader } from "./reader.ts";
+
+const oneWay = "TCP pair, one way, 64 B";
+const pubSub = "Pub/sub, 16 subscribers, 64 B";
+const request = "Requests, 1 open at once";
+const newcomer = "Kept values, a newcomer, from the start";
+const killed = "Kept values, until a killed sender's are stale";
+
+const headline: readonly Comparison[] = [
+  ["in one process, ns per message", "In-process, 1 reactant", "plexo Plexus", "EventEmitter"],
+  ["TCP, 64 B, messages/s", oneWay, "plexo raw", "zeromq PAIR"],
+  ["", oneWay, "plexo raw", "nats.js"],
+  ["", oneWay, "plexo raw", "plexo for Python"],
+  ["", oneWay, "plexo raw", "bare node:net"],
+  ["TCP, typed JSON, messages/s", oneWay, "plexo typed JSON", "bare node:net, JSON"],
+  ["16 subscribers, messages/s", pubSub, "plexo raw", "zeromq PUB/SUB"],
+  ["", pubSub, "plexo raw", "nats.js"],
+  ["request/reply, µs", request, "plexo ask", "Moleculer"],
+  ["", request, "plexo ask", "nats.js request"],
+  ["", request, "plexo ask", "gRPC-js"],
+  ["through NATS, messages/s", "NATS, one way, 64 B", "plexo raw, NATS", "nats.js"],
+  ["into JetStream, messages/s", "JetStream, publish, 64 B", "plexo raw, stream", "nats.js"],
+  ["1,000 retained values, ms", newcomer, "plexo, pub/sub", "MQTT"],
+  ["a killed publisher is noticed, ms", killed, "plexo, pub/sub", "MQTT"],
+];
+
+/** The tables by the names under which the page includes them. */
+export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Record<string, string>> {
+  const read = new ResultReader(results);
+  const libraries = ["moleculer", "@grpc/grpc-js", "mqtt"].map((name) => `${name} ${npmVersion(name)}`);
+  const epgm = read.text("EPGM, at most 100 Mbit/s").split("\n");
+  return {
+    headline: read.ratios(headline),
+    "set-up": `Machine: ${machine}.\n\nPeers: ${[read.text("Peers"), ...libraries].join("; ")}.`,
+    "in-process": read.matrix("library", {
+      "1 subscriber": "In-process, 1 reactant",
+      "10 subscribers": "In-process, 10 reactants",
+    }),
+    types: read.matrix("types", { "ns per message": "10,000 types on one plexus" }),
+    pair: read.matrix("library", {
+      "64 B": oneWay,
+      "1 kB": "TCP pair, one way, 1024 B",
+      "round trip, µs": "TCP pair, round trip, 64 B",
+    }),
+    "pub-sub": read.matrix("library", {
+      "1 subscriber": "Pub/sub, 1 subscriber, 64 B",
+      "16 subscribers": pubSub,
+      "10,000 types": "Pub/sub, 1 subscriber of 10,000 types, 64 B",
+    }),
+    requests: read.matrix("library", {
+      "1 in flight": request,
+      "100 in flight": "Requests, 100 open at once",
+      "10,000 in flight": "Requests, 10,000 open at once",
+    }),
+    nats: read.matrix("client", {
+      "64 B": "NATS, one way, 64 B",
+      "1 kB": "NATS, one way, 1024 B",
+      "round trip, µs": "NATS, round trip, 64 B",
+    }),
+    jetstream: read.matrix("client", {
+      "64 B": "JetStream, publish, 64 B",
+      "1 kB": "JetStream, publish, 1024 B",
+    }),
+    order: read.matrix("order", {
+      "one server": "JetStream, order, one server",
+      "a cluster of three": "JetStream, order, a cluster of three",
+    }),
+    multicast: read.matrix("transport", {
+      "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",
+      "64 B, 3 receivers": "Multicast, 3 receivers, 64 B",
+      "1 kB, 1 receiver": "Multicast, 1 receiver, 1024 B",
+      "1 kB, 3 receivers": "Multicast, 3 receivers, 1024 B",
+    }),
+    ready: read.matrix("types", { ms: "Multicast, until types are ready" }),
+    epgm: epgm.filter((row, index) => index < 2 || row.includes("B | 3 |")).join("\n"),
+    state: read.matrix("transport", {
+      "snapshot, from the start": newcomer,
+      "snapshot, once connected": "Kept values, a newcomer, connected",
+      killed,
+      blocked: "Kept values, until a halted sender's are stale",
+    }),
+    formats: read.text("Formats: a small reading"),
+    validation: read.matrix("decoder", { ns: "JSON decode with schema validation" }),
+    "start-up": read.matrix("what", {
+      "import, ms": "Start-up",
+      "first message over multicast, ms": "Multicast, cold start",
+      "heap, bytes": "Heap of an idle type",
+    }),
+    missed: read.missedTargets(),
+  };
+}
