@@ -31,7 +31,9 @@ const headline: readonly Comparison[] = [
 /** The tables by the names under which the page includes them. */
 export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Record<string, string>> {
   const read = new ResultReader(results);
-  const libraries = ["moleculer", "@grpc/grpc-js", "mqtt"].map((name) => `${name} ${npmVersion(name)}`);
+  const libraries = ["moleculer", "@grpc/grpc-js", "mqtt"].map(
+    (name) => `${name} ${npmVersion(name)}`,
+  );
   const epgm = read.text("EPGM, at most 100 Mbit/s").split("\n");
   return {
     headline: read.ratios(headline),

@@ -39,6 +39,7 @@ import type { NodeSources, PendingReady, WantedPattern } from "./network/node-in
 import { TroubleLog } from "./network/trouble-log.ts";
 import { type PlexusBaseOptions, type Visibility, visibilities, watchModes } from "./options.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
+import { programName } from "./program-name.ts";
 import { RequestLoader } from "./requests/loader.ts";
 import { Stamper, type StamperOptions } from "./stamper.ts";
 
@@ -383,6 +384,7 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
       plexus: this,
       origin: this.impulseOrigin,
       givenName,
+      senderName: this.#visibility === "hidden" ? undefined : givenName || programName(),
       patience,
       ganglia: () => this.allJoints,
       junction: () => this.junction,

@@ -12,7 +12,7 @@ import type { PlexusHost } from "./host.ts";
 import { KeptValues } from "./kept/kept-values.ts";
 import type { LastValueCache } from "./kept/last-value-cache.ts";
 import { AnnounceScheduler } from "./network/announce-scheduler.ts";
-import { type NodeSources, nodeInfoOf, programName } from "./network/node-info.ts";
+import { type NodeSources, nodeInfoOf } from "./network/node-info.ts";
 
 export { sendCloseNotices } from "./control/close-notice.ts";
 
@@ -26,7 +26,7 @@ export class ControlServices {
    * @param sources The data for its network description; undefined if the plexus is hidden.
    */
   constructor(host: PlexusHost, cache: LastValueCache, sources: NodeSources | undefined) {
-    const router = new ControlRouter(host, sources && (sources.name || programName()));
+    const router = new ControlRouter(host);
     this.router = router;
     if (sources !== undefined) router.register(new AnnounceScheduler(nodeInfoOf(sources), router));
     this.kept = new KeptValues(host, router);

@@ -10,6 +10,8 @@ import type { PlexusSynapse } from "./plexus-synapse.ts";
 export interface PlexusHost extends CallHost {
   /** The `name` option, if the program gave one. */
   readonly givenName: string | undefined;
+  /** The name that subscribers see with its kept values; undefined if the plexus is hidden. */
+  readonly senderName: string | undefined;
   /** The outermost plexus around this one, or this one. Only it knows all transports. */
   outermost(): PlexusHost;
   isClosing(): boolean;

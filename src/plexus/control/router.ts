@@ -61,14 +61,13 @@ export class ControlRouter implements ClosingRouter {
   readonly #served = new Set<string>();
   readonly #subscribed = new Set<string>();
 
-  /** @param name What subscribers see as the sender of its values; undefined to stay anonymous. */
-  constructor(host: PlexusHost, name?: string) {
+  constructor(host: PlexusHost) {
     this.#host = host;
     this.#id = host.origin.text;
     const perform = (output: KeptOutput): void => this.#perform(output);
     const options = {
       id: this.#id,
-      name: name?.slice(0, senderNameLengthMax),
+      name: host.senderName?.slice(0, senderNameLengthMax),
       isInternal: isReserved,
     };
     this.#perGanglion = new ControlDriver(options, this.#clock, perform);

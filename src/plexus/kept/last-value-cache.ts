@@ -171,6 +171,7 @@ export class LastValueCache {
       get keyCount() {
         return values()?.size ?? 0;
       },
+      nameOf: () => this.#host.senderName,
       current: (key) => {
         const kept = values()?.get(key);
         if (kept === undefined) return undefined;

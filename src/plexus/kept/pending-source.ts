@@ -7,7 +7,7 @@ import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
 import { Registration, type Subscription } from "../../subscription.ts";
 
 /** The values of a topic that a plexus itself keeps. */
-export type OwnValues<T> = Pick<StateSource<T>, "keys" | "keyCount" | "current">;
+export type OwnValues<T> = Pick<StateSource<T>, "keys" | "keyCount" | "current" | "nameOf">;
 
 export class PendingSource<T> implements StateSource<T> {
   readonly #own: OwnValues<T>;
@@ -63,7 +63,7 @@ export class PendingSource<T> implements StateSource<T> {
   }
 
   nameOf(sender: string | undefined): string | undefined {
-    return this.#source?.nameOf(sender);
+    return (this.#source ?? this.#own).nameOf(sender);
   }
 
   watch(changed: (key: string) => unknown): Subscription {

@@ -4,6 +4,7 @@ import { bytesCodec } from "../../codec/bytes.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
+import { untilChanged } from "../../testing/ganglion/until-changed.ts";
 
 const home = new Namespace("dev.home");
 const keep = ({ name }) => name;
@@ -12,12 +13,23 @@ const rawCodec = { ...bytesCodec, name: "json" };
 
 afterEach(() => void vi.useRealTimers());
 
+/** A withdrawal travels in a heartbeat, which gives the subscriber the sender's route and name. */
+async function untilHeartbeat(hall, doors) {
+  await hall.transmit(Door, { name: "probe" });
+  await untilStatus(doors, "probe", "fresh");
+  hall.withdraw(Door, "probe");
+  await untilChanged(doors, () => doors.get("probe") === undefined);
+}
+
 async function hallAndPanel(transport, hallOptions = { name: "hall" }) {
   const [hall, panel] = [quietPlexus(hallOptions), quietPlexus()];
   const cable = await wire(hall, panel, transport);
+  await panel.state(Door).ready;
+  await hall.ready(Door);
   await hall.transmit(Door, { name: "front" });
   const doors = panel.state(Door);
   await untilStatus(doors, "front", "fresh");
+  await untilHeartbeat(hall, doors);
   return { hall, panel, cable, doors };
 }
 
@@ -67,6 +79,7 @@ test("a bridge reports a lost connection to the subscribers behind it", async ()
   await hall.transmit(Door, { name: "front" });
   const doors = panel.state(Door);
   await untilStatus(doors, "front", "fresh");
+  await untilHeartbeat(hall, doors);
   cable.cut();
   // Without the notice, the reason would be "silent".
   await untilStatus(doors, "front", "connection-lost");

@@ -2,6 +2,7 @@
 import { version } from "../../version.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { programName } from "../program-name.ts";
 import type { ActivitySampler } from "./activity-sampler.ts";
 import { CommonCodecs } from "./announced-codec.ts";
 import type { NodeInfo } from "./announcer.ts";
@@ -142,14 +143,6 @@ function linkOf({ control, isFiltered, sends }: AttachedGanglion): LinkDescripti
     ...(isFiltered && { isFiltered }),
     ...(!sends && { onlyListens: true }),
   };
-}
-
-/** The file name of the program and its process id, such as `press.js 4711`. */
-export function programName(): string {
-  // Browsers have no `process`.
-  const { process } = globalThis as { readonly process?: NodeJS.Process };
-  const file = process?.argv?.[1]?.split(/[\\/]/).at(-1);
-  return process?.pid === undefined ? "browser" : `${file ?? "node"} ${process.pid}`;
 }
 
 function hostName(): string {

@@ -17,8 +17,8 @@ describe.each(golden.messages)("golden bytes of $expected.kind", ({ hex, expecte
   });
 
   test("are written", () => {
-    const values = expected.values?.map(({ sequence, fields, payload }) => {
-      return { sequence, fields: Uint8Array.from(fields), payload: Uint8Array.from(payload) };
+    const values = expected.values?.map(({ fields, payload, ...rest }) => {
+      return { ...rest, fields: Uint8Array.from(fields), payload: Uint8Array.from(payload) };
     });
     expect(encodeKeptMessage({ ...head, ...expected, values })).toEqual(bytesOf(hex));
   });

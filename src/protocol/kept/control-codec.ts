@@ -22,9 +22,9 @@ import type { KeptMessage, KeptValue, PlexusId, Snapshot, StaleMark } from "./co
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7 } as const;
 
 const followFlags = { isNew: 1 } as const;
-const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8 } as const;
+const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, name: 16 } as const;
 const followAckFlags = { isSure: 1 } as const;
-const snapshotFlags = { isLast: 1, alive: 2, details: 4 } as const;
+const snapshotFlags = { isLast: 1, alive: 2, details: 4, name: 8 } as const;
 
 /** More names than a plexus can have. Further names are not sent. */
 const namesMax = 10_000;
@@ -52,7 +52,8 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
         (message.withdrawn === undefined ? 0 : beatFlags.withdrawn) |
           (message.seeks ? beatFlags.seeks : 0) |
           (message.isForAll ? beatFlags.isForAll : 0) |
-          (message.marked === undefined ? 0 : beatFlags.marked),
+          (message.marked === undefined ? 0 : beatFlags.marked) |
+          (message.name === undefined ? 0 : beatFlags.name),
       );
       writer.varint(message.latest + 1);
       writer.varint(message.intervalMs);
@@ -109,7 +110,7 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const isForAll = (flags & beatFlags.isForAll) !== 0;
       const marked = (flags & beatFlags.marked) === 0 ? undefined : reader.varint();
       const change = { latest, withdrawn, marked };
-      const name = readSenderName(reader);
+      const name = (flags & beatFlags.name) === 0 ? undefined : readSenderName(reader);
       return { kind: "beat", ...head, number, ...change, intervalMs, seeks, isForAll, name };
     }
     case kinds.here: {
@@ -142,7 +143,8 @@ function writeSnapshot(
   writer.byte(
     (isLast ? snapshotFlags.isLast : 0) |
       (alive ? snapshotFlags.alive : 0) |
-      (marks ? snapshotFlags.details : 0),
+      (marks ? snapshotFlags.details : 0) |
+      (marks && name !== undefined ? snapshotFlags.name : 0),
   );
   writer.varint(after + 1);
   writer.varint(upTo + 1);
@@ -187,11 +189,12 @@ function readSnapshot(
   for (let left = reader.varint(); left > 0; left--) {
     marks.push({ sequence: reader.varint(), agoMs: reader.varint() });
   }
-  return { values: aged, ...range, marks, name: readSenderName(reader) };
+  const name = (flags & snapshotFlags.name) === 0 ? undefined : readSenderName(reader);
+  return { values: aged, ...range, marks, name };
 }
 
-function readSenderName(reader: ByteReader): string | undefined {
-  return reader.isAtEnd ? undefined : reader.text().slice(0, senderNameLengthMax);
+function readSenderName(reader: ByteReader): string {
+  return reader.text().slice(0, senderNameLengthMax);
 }
 
 function writeAscending(writer: ByteWriter, numbers: readonly number[]): void {
