@@ -108,7 +108,7 @@ describe("a state", () => {
           // @ts-expect-error -- there is no such field
           readings.get("A")?.fahrenheit,
           // @ts-expect-error -- there is no such field of an entry
-          readings.entry("A")?.sentAt,
+          readings.entry("A")?.receivedAt,
         ];
       }),
     ).toBeFunction();

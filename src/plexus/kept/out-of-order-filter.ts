@@ -23,7 +23,8 @@ export class OutOfOrderFilter {
     const slot = senderKeyOf(this.#neuron, value, impulse);
     const before = this.#last.get(slot);
     if (before !== undefined && before >= label.sequence) return false;
-    this.#last.delete(slot);
+    // Moving an entry to the end is slow in a large map, and matters only when one is evicted.
+    if (this.#last.size >= rememberedMax) this.#last.delete(slot);
     this.#last.set(slot, label.sequence);
     evictOldest(this.#last, rememberedMax);
     return true;

@@ -50,6 +50,8 @@ export type PutResult = "taken" | "old" | "full";
 interface StoredValue<T> extends ViewedValue<T> {
   isStale: boolean;
   stale: ViewedStaleness | undefined;
+  /** Increases with each value that arrives. */
+  readonly arrival: number;
   /** Set while its sender is stale. Only such a value can be evicted. */
   senderStale: ViewedStaleness | undefined;
   /** Set for good when the value expires or is marked. */
@@ -65,7 +67,6 @@ interface StoredValue<T> extends ViewedValue<T> {
 export class SubscriberView<T> {
   readonly #valuesMax: number;
   readonly #changed: (key: string) => void;
-  /** In order of arrival. */
   readonly #byKey = new Map<string, readonly StoredValue<T>[]>();
   readonly #bySender = new Map<PlexusId | undefined, Map<number, StoredValue<T>>>();
   readonly #wallClockMs: () => number;
@@ -81,6 +82,7 @@ export class SubscriberView<T> {
    */
   readonly #tombstones = new Map<PlexusId, Map<string, number>>();
   #count = 0;
+  #arrivalCount = 0;
 
   /**
    * @param valuesMax Beyond this limit, the value that has been stale longest is evicted.
@@ -93,8 +95,10 @@ export class SubscriberView<T> {
     this.#changed = changed;
   }
 
+  /** In the order in which their last values arrived; sorted on demand, as in `TopicCache`. */
   get keys(): Iterable<string> {
-    return this.#byKey.keys();
+    const last = Array.from(this.#byKey.values(), (values) => values.at(-1) ?? []).flat();
+    return last.sort((left, right) => left.arrival - right.arrival).map(({ key }) => key);
   }
 
   get keyCount(): number {
@@ -121,9 +125,10 @@ export class SubscriberView<T> {
     // Without ids, the value that arrives later is newer.
     const number = sequence ?? (before?.sequence ?? -1) + 1;
     if ((before?.sequence ?? this.#tombstoneOf(sender, key)) >= number) return "old";
-    if (before !== undefined) this.#remove(before);
+    if (before !== undefined) this.#unlist(before);
     // A restarted program is a new sender, and its values replace those of its predecessor.
     if (!isStale) this.#evictStale(key);
+    // A replaced value has left room.
     if (this.#count >= this.#valuesMax && !this.#makeRoom()) return "full";
     const stored: StoredValue<T> = {
       key,
@@ -131,6 +136,7 @@ export class SubscriberView<T> {
       sender,
       sequence: number,
       details,
+      arrival: this.#arrivalCount++,
       isStale: false,
       stale: undefined,
       senderStale: isStale
@@ -304,11 +310,16 @@ export class SubscriberView<T> {
       if (!ofSender) this.#tombstones.set(stored.sender, (ofSender = new Map<string, number>()));
       ofSender.set(stored.key, tombstone);
     }
+    this.#unlist(stored);
+    if (this.all(stored.key).length === 0) this.#byKey.delete(stored.key);
+  }
+
+  /** Removes a value, but not its key. */
+  #unlist(stored: StoredValue<T>): void {
     this.#count -= 1;
     this.#stale.delete(stored);
     const others = (this.#byKey.get(stored.key) ?? []).filter((each) => each !== stored);
-    if (others.length === 0) this.#byKey.delete(stored.key);
-    else this.#byKey.set(stored.key, others);
+    this.#byKey.set(stored.key, others);
     const ofSender = this.#bySender.get(stored.sender);
     ofSender?.delete(stored.sequence);
     if (ofSender?.size === 0) this.#bySender.delete(stored.sender);

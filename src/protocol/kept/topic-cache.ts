@@ -76,7 +76,6 @@ export interface CachedValue extends Omit<KeptValue, "ageMs"> {
 export class TopicCache {
   readonly #topic: string;
   readonly #budget: CacheBudget;
-  /** Ordered by sequence number. */
   readonly #values = new Map<string, CachedValue>();
   readonly #nowMs: (() => number) | undefined;
   #byteCount = 0;
@@ -103,7 +102,15 @@ export class TopicCache {
   /** The values as a subscriber would receive them now. */
   get values(): ReceivedValue[] {
     const nowMs = this.#nowMs?.();
-    return Array.from(this.#values.values(), (value) => receivedValueOf(value, nowMs));
+    return this.#inOrder().map(([, value]) => receivedValueOf(value, nowMs));
+  }
+
+  /**
+   * The entries by sequence number. They are sorted on demand: moving one key to the end of a large
+   * `Map` again and again takes time in proportion to the size of the map.
+   */
+  #inOrder(): [string, CachedValue][] {
+    return [...this.#values].sort(([, left], [, right]) => left.sequence - right.sequence);
   }
 
   /** The most recent withdrawals, oldest first. */
@@ -128,7 +135,6 @@ export class TopicCache {
     const byteCount = byteCountOf(key, value) - (before ? byteCountOf(key, before) : 0);
     this.#budget.take(before ? 0 : 1, byteCount, this.#topic);
     this.#byteCount += byteCount;
-    this.#values.delete(key);
     this.#values.set(key, value);
     this.#latest = Math.max(this.#latest, value.sequence);
   }
@@ -174,7 +180,7 @@ export class TopicCache {
    */
   *since(sequence: number): Generator<SnapshotPart> {
     const latest = this.#latest;
-    const atStart = [...this.#values];
+    const atStart = this.#inOrder();
     const sequences = atStart.map(([, { sequence: each }]) => each);
     const lastWithdrawal = this.#withdrawals.at(-1)?.change ?? -1;
     const marked = atStart.flatMap(([, value]) => (value.mark === undefined ? [] : value));
