@@ -3,6 +3,7 @@ import { checkFunction, wrongArgument } from "../checks/arguments.ts";
 import { systemClock } from "../io/clock.ts";
 import {
   type Description,
+  type KeptDescription,
   keyOf,
   type NodeDescription,
   networkNeuron,
@@ -14,6 +15,7 @@ import type { Plexus } from "../plexus.ts";
 import type { State, StateEntry, StateReadiness } from "../state.ts";
 import type { Subscription } from "../subscription.ts";
 import { checkPattern, isPattern, matches, type TopicPattern } from "../topic.ts";
+import { keptOfType } from "./kept-type.ts";
 import { legacyCodeOf } from "./legacy-codes.ts";
 import { type SampleSeries, Samples } from "./samples.ts";
 
@@ -50,6 +52,8 @@ export interface NetworkType {
   readonly lastSent: Date | undefined;
   /** The schema of its values. That of a sender takes precedence over that of a listener. */
   readonly schema: SchemaText | undefined;
+  /** Present if its values are kept (retained): as its senders report, or else its listeners. */
+  readonly kept?: KeptDescription;
 }
 
 /** A node that has sent messages of a type. */
@@ -64,6 +68,8 @@ export interface TypeSender {
   /** Its transports whose filters exclude the type. */
   readonly withheldFrom: readonly string[];
   readonly schema: SchemaText | undefined;
+  /** False if it does not keep the values; undefined if it does not report that. */
+  readonly kept?: KeptDescription | false | undefined;
 }
 
 /** A node whose `ready` waits for receivers of a type. */
@@ -81,6 +87,8 @@ export interface TypeListener {
   readonly reactantCount: number;
   /** The topic of its replies to requests of this type; undefined if it is not a responder. */
   readonly answerTopic: string | undefined;
+  /** The schema of its replies. */
+  readonly answerSchema?: SchemaText | undefined;
   /** How often its reactants (handlers) were called. */
   readonly deliveredCount: number;
   /** How long its reactants have gone without finishing a call; undefined if none is busy. */
@@ -90,6 +98,8 @@ export interface TypeListener {
   /** Its transports whose filters exclude the type. */
   readonly withheldFrom: readonly string[];
   readonly schema: SchemaText | undefined;
+  /** False if its neuron has no `keep`; undefined if it does not report that. */
+  readonly kept?: KeptDescription | false | undefined;
 }
 
 /** A pattern that a node subscribes to or forwards. */
@@ -213,7 +223,11 @@ export class Network implements Disposable {
       if (value.kind !== "type") continue;
       const schema = schemas.get(node);
       if (value.sentCount > 0) senders.push(senderOf(node, value, schema));
-      if (value.reactantCount > 0) listeners.push(listenerOf(node, value, schema));
+      if (value.reactantCount > 0) {
+        const { answerTopic } = value;
+        const answerSchema = answerTopic ? this.#schemasOf(answerTopic).get(node) : undefined;
+        listeners.push({ ...listenerOf(node, value, schema), answerSchema });
+      }
       if (value.arrivalsPerSecond !== undefined) arrivalRates.push(value.arrivalsPerSecond);
     }
     if (senders.length === 0 && listeners.length === 0) return undefined;
@@ -222,6 +236,7 @@ export class Network implements Disposable {
       ? [Math.max(...arrivalRates)]
       : senders.flatMap(({ perSecond }) => perSecond ?? []);
     const times = senders.flatMap(({ lastSent }) => lastSent?.getTime() ?? []);
+    const kept = keptOfType(senders, listeners);
     return {
       topic,
       senders,
@@ -230,6 +245,7 @@ export class Network implements Disposable {
       ...(hasUnknownSender && { hasUnknownSender }),
       lastSent: times.length === 0 ? undefined : new Date(Math.max(...times)),
       schema: [...senders, ...listeners].find(({ schema }) => schema !== undefined)?.schema,
+      ...(kept && { kept }),
     };
   }
 
@@ -373,11 +389,11 @@ type LiveEntry = StateEntry<Description> & { readonly sender: string };
 
 function senderOf(
   node: string,
-  { sentCount, perSecond, lastSentMs, receiverCount, withheldFrom }: TypeDescription,
+  { sentCount, perSecond, lastSentMs, receiverCount, withheldFrom, kept }: TypeDescription,
   schema: SchemaText | undefined,
 ): TypeSender {
   const lastSent = lastSentMs === undefined ? undefined : new Date(lastSentMs);
-  return { node, sentCount, perSecond, lastSent, receiverCount, withheldFrom, schema };
+  return { node, sentCount, perSecond, lastSent, receiverCount, withheldFrom, schema, kept };
 }
 
 function listenerOf(
@@ -386,9 +402,9 @@ function listenerOf(
   schema: SchemaText | undefined,
 ): TypeListener {
   const { reactantCount, answerTopic, deliveredCount, busyMs, waitingCount } = description;
-  const { withheldFrom } = description;
+  const { withheldFrom, kept } = description;
   const reactants = { reactantCount, answerTopic, deliveredCount, busyMs, waitingCount };
-  return { node, ...reactants, withheldFrom, schema };
+  return { node, ...reactants, withheldFrom, schema, kept };
 }
 
 function compare(one: string, other: string): number {

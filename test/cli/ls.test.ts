@@ -50,6 +50,25 @@ test("ls prints who sends and who listens, over one hop and two", async () => {
   expect(linesOf(some.stdout)).toHaveLength(1);
 });
 
+test("ls shows which types are kept, and how many keys they have", async () => {
+  const Door = new Neuron("Door", brewery, jsonCodec(), { keep: ({ name }) => name });
+  const Mode = new Neuron("Mode", brewery, jsonCodec(), { keep: true });
+  for (const name of ["front", "back"]) await cellar.transmit(Door, { name });
+  await cellar.transmit(Mode, "cooling");
+  const shell = new TestShell();
+  shell.stdout.isTTY = true;
+  shell.stdout.columns = 120;
+  const [json, table] = await Promise.all([new TestShell(), shell].map((each) => each.run("ls", ...via)));
+  expect(linesOf(json.stdout).map(({ kept }) => kept)).toEqual([
+    { hasKeys: true, keyField: "name", isDurable: false, keyCount: 2 },
+    { hasKeys: false, isDurable: false, keyCount: 1 },
+    undefined,
+    undefined,
+  ]);
+  expect(table.stdout).toMatch(/Door\.json .* 2 keys /);
+  expect(table.stdout).toMatch(/Mode\.json .* yes /);
+});
+
 test("ls waits until the senders know how often they send", async () => {
   const timer = setInterval(() => void cellar.transmit(Temperature, { celsius: 11 }), 20);
   const { stdout } = await new TestShell().run("ls", "*.*.Temperature.>", ...via);

@@ -93,7 +93,9 @@ export class Announcer {
       const isWanted = awaitedCount > 0 || sample.patternUse !== undefined;
       const isTrying =
         sample.activity?.requests?.latency.count || sample.activity?.unencodableCount;
-      if (!isUsed && !isForwarded && !isWanted && !isTrying) continue;
+      const isDescribed = isUsed || isForwarded || isWanted || isTrying;
+      // Tools need the schema of a reply type before the first reply is sent.
+      if (!isDescribed && sample.isReply !== true) continue;
       let type = this.#types.get(topic);
       if (type === undefined && this.#types.size >= typesMax) continue;
       gone.delete(topic);
@@ -104,6 +106,10 @@ export class Announcer {
       }
       if (type.codec !== sample.codec || this.#schemaBudget.fitsNow(topic)) {
         newSchemas.push([type, sample]);
+      }
+      if (!isDescribed) {
+        if (type.retract()) this.cache.withdraw(keyOf.type(topic), this.#sequence++);
+        continue;
       }
       const description = type.update(sample, nowMs, isRequested);
       if (description === undefined) continue;

@@ -95,6 +95,23 @@ export interface TypeDescription {
   readonly arrivalsPerSecond?: number | undefined;
   /** Absent in plexo 0.2, and for a type without traffic. */
   readonly activity?: ActivityDescription | undefined;
+  /** False if the plexus knows the type as not kept. Absent in earlier versions. */
+  readonly kept?: KeptDescription | false | undefined;
+}
+
+/** How the values of a type are kept for late subscribers (the option `keep`). */
+export interface KeptDescription {
+  /** False for `keep: true`, which keeps a single value. */
+  readonly hasKeys: boolean;
+  /**
+   * The only field that equals the key in the sender's values. Absent if there is none, if the type
+   * is encrypted, or if the sender withholds its schemas.
+   */
+  readonly keyField?: string | undefined;
+  readonly isDurable: boolean;
+  readonly staleAfterMs?: number | undefined;
+  /** How many values are kept. A key counts once for each sender that has it. */
+  readonly keyCount: number;
 }
 
 /** What has happened to a type since the plexus started. Absent counts are 0. */
@@ -235,6 +252,15 @@ const activityChecks: Checks<ActivityDescription> = {
   handled: optional(isCounts),
 };
 
+/** Whether a value is a valid `KeptDescription`. */
+export const isKeptDescription: Check = hasShape<KeptDescription>({
+  hasKeys: isFlag,
+  keyField: optional(isText),
+  isDurable: isFlag,
+  staleAfterMs: optional((value) => isCount(value) && value !== 0),
+  keyCount: isCount,
+});
+
 const typeChecks: Checks<TypeDescription> = {
   kind: isText,
   topic: isText,
@@ -253,6 +279,7 @@ const typeChecks: Checks<TypeDescription> = {
   patternUse: optional(isText),
   arrivalsPerSecond: optional(isNumber),
   activity: optional(hasShape(activityChecks)),
+  kept: optional((value) => value === false || isKeptDescription(value)),
 };
 
 const troubleChecks: Checks<Trouble> = {

@@ -1,4 +1,5 @@
 /** Collects the data with which a plexus describes itself: its process, transports and types. */
+import type { TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { version } from "../../version.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
@@ -7,6 +8,7 @@ import { CommonCodecs } from "./announced-codec.ts";
 import type { NodeInfo } from "./announcer.ts";
 import { perSecondOf } from "./describe-activity.ts";
 import type { LinkDescription } from "./description.ts";
+import { KeptDescriber } from "./kept-describer.ts";
 import { redactName } from "./redact-credentials.ts";
 import type { TroubleLog } from "./trouble-log.ts";
 import type { TypeSample } from "./type-stats.ts";
@@ -61,12 +63,19 @@ const unused = {
 /** The most non-plexo or plexo 0.1 peers that are listed. */
 const strangersMax = 32;
 
-export function nodeInfoOf(sources: NodeSources): NodeInfo {
+/** @param caches The kept values that the plexus has sent, by topic. */
+export function nodeInfoOf(
+  sources: NodeSources,
+  caches: ReadonlyMap<string, TopicCache> = new Map(),
+): NodeInfo {
   const { name, announcesSchemas, ganglia, synapses, hasPatterns, patterns, activity, troubles } =
     sources;
   const host = hostName();
   const runtime = runtimeName();
   const codecs = new CommonCodecs();
+  const keptDescriber = new KeptDescriber(announcesSchemas);
+  const keptOf = ({ topic, kept, neuron }: PlexusSynapse): TypeSample["kept"] =>
+    kept === undefined ? neuron && false : keptDescriber.describe(kept, caches.get(topic));
   const external = (): readonly AttachedGanglion[] =>
     ganglia().filter(({ ganglion }) => ganglion.external);
   return {
@@ -94,6 +103,8 @@ export function nodeInfoOf(sources: NodeSources): NodeInfo {
         awaited.set(topic, Math.max(receiverCount, awaited.get(topic) ?? 0));
       }
       const known = new Set<string>();
+      const replies = new Set<string | undefined>();
+      for (const { topic } of synapses()) replies.add(sources.answerTopic(topic));
       for (const synapse of synapses()) {
         const { topic, receptors } = synapse;
         if (topic.startsWith("$plexo.")) continue;
@@ -116,6 +127,8 @@ export function nodeInfoOf(sources: NodeSources): NodeInfo {
           activity: own,
           activityVersion: own?.version,
           arrivalsPerSecond: own?.receivedCount ? perSecondOf(own.arrived, nowMs) : undefined,
+          kept: keptOf(synapse),
+          isReply: replies.has(topic),
         };
       }
       for (const [topic, awaitedCount] of awaited) {
@@ -145,7 +158,7 @@ function linkOf({ control, isFiltered, sends }: AttachedGanglion): LinkDescripti
 }
 
 /** The file name of the program and its process id, such as `press.js 4711`. */
-function programName(): string {
+export function programName(): string {
   // Browsers have no `process`.
   const { process } = globalThis as { readonly process?: NodeJS.Process };
   const file = process?.argv?.[1]?.split(/[\\/]/).at(-1);

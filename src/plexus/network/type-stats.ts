@@ -2,7 +2,7 @@
 import type { Neuron } from "../../neuron.ts";
 import type { TypeActivity } from "./activity-sampler.ts";
 import { describeActivity } from "./describe-activity.ts";
-import type { TypeDescription } from "./description.ts";
+import type { KeptDescription, TypeDescription } from "./description.ts";
 
 /** The counters of a type at one moment. */
 export interface TypeSample {
@@ -24,6 +24,9 @@ export interface TypeSample {
   /** The version of `activity`, which is mutated in place. */
   readonly activityVersion?: number | undefined;
   readonly arrivalsPerSecond?: number | undefined;
+  readonly kept?: KeptDescription | false | undefined;
+  /** True if a request handler of the plexus replies with this type. */
+  readonly isReply?: boolean | undefined;
 }
 
 /** Counts, which change with each message, are sent at most this often. */
@@ -96,7 +99,9 @@ export class TypeStats {
     if (isSame && !isRateNew && !isRequested && nowMs < this.#announcedMs + countIntervalMs)
       return undefined;
     const hasSameCounts =
-      announced !== undefined && counted.every((name) => announced[name] === sample[name]);
+      announced !== undefined &&
+      counted.every((name) => announced[name] === sample[name]) &&
+      isSameKept(announced.kept, sample.kept);
     // `busyMs` keeps growing while messages wait for a busy reactant.
     const isStuck = waitingCount > 0 && this.#busySinceMs !== undefined;
     if (hasSameCounts && !isStuck && this.#announcedPerSecond === perSecond) return undefined;
@@ -121,7 +126,15 @@ export class TypeStats {
       patternUse: sample.patternUse,
       arrivalsPerSecond: sample.arrivalsPerSecond,
       activity: sample.activity && describeActivity(sample.activity),
+      kept: sample.kept,
     };
+  }
+
+  /** Forgets the description that was sent. Returns false if there was none. */
+  retract(): boolean {
+    const wasAnnounced = this.#announced !== undefined;
+    this.#announced = undefined;
+    return wasAnnounced;
   }
 
   #watchBusy({ busyCount, deliveredCount }: TypeSample, nowMs: number): void {
@@ -143,6 +156,12 @@ export class TypeStats {
     if (elapsedMs < ratedMsMin || !isKnown) return undefined;
     return Number(((count * 1_000) / elapsedMs).toPrecision(count < 10 ? 1 : 2));
   }
+}
+
+/** The other members come from the neuron, and never change. */
+function isSameKept(one: TypeSample["kept"], other: TypeSample["kept"]): boolean {
+  if (!one || !other) return one === other;
+  return one.keyCount === other.keyCount && one.keyField === other.keyField;
 }
 
 interface WindowStart {

@@ -43,12 +43,14 @@ interface TypeRow {
   /** ISO 8601. */
   readonly lastSent: string | undefined;
   readonly schema: NetworkType["schema"];
+  readonly kept: NetworkType["kept"];
 }
 
 const typeColumns: readonly Column<TypeRow>[] = [
   { title: "type", cell: ({ topic }) => topic },
   { title: "senders", cell: (row) => (row.hasUnknownSender ? ["(unknown)"] : row.senders) },
   { title: "listeners", cell: ({ listeners }) => listeners },
+  { title: "kept", cell: keptText, isExtra: true },
   {
     title: "messages/s",
     cell: ({ perSecond }) => (perSecond === undefined ? "-" : countText(perSecond)),
@@ -62,6 +64,13 @@ const typeColumns: readonly Column<TypeRow>[] = [
     isExtra: true,
   },
 ];
+
+function keptText({ kept }: TypeRow): string {
+  if (kept === undefined) return "-";
+  const { hasKeys, keyCount, isDurable } = kept;
+  const keys = keyCount === 1 ? "1 key" : `${keyCount.toLocaleString("en")} keys`;
+  return `${hasKeys ? keys : "yes"}${isDurable ? ", durable" : ""}`;
+}
 
 const nodeColumns: readonly Column<NetworkNode>[] = [
   { title: "name", cell: ({ name }) => name },
@@ -175,7 +184,7 @@ async function watchChanges(
 }
 
 function rowOf(type: NetworkType, names: ReadonlyMap<string, string>): TypeRow {
-  const { topic, hasUnknownSender, perSecond, lastSent, schema } = type;
+  const { topic, hasUnknownSender, perSecond, lastSent, schema, kept } = type;
   const namesOf = (uses: readonly { readonly node: string }[]): string[] =>
     uses.map(({ node }) => names.get(node) ?? node).sort();
   return {
@@ -187,5 +196,6 @@ function rowOf(type: NetworkType, names: ReadonlyMap<string, string>): TypeRow {
     sentCount: type.senders.reduce((sum, { sentCount }) => sum + sentCount, 0),
     lastSent: lastSent?.toISOString(),
     schema,
+    kept,
   };
 }
