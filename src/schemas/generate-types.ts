@@ -1,7 +1,7 @@
 /** Generates a TypeScript module with neurons from the types of a network. */
 import { wrongArgument } from "../checks/arguments.ts";
 import { checkOptions } from "../checks/options.ts";
-import type { SchemaText } from "../plexus/network/description.ts";
+import { isKeptDescription, type KeptDescription, type SchemaText } from "../plexus/network/description.ts";
 import { loadLibraryCodecs } from "./load-binary-codecs.ts";
 import { checkSchemaText } from "./schema-text.ts";
 import type { KnownType, TypesFileOptions } from "./types-file/types-file.ts";
@@ -12,7 +12,16 @@ export interface AnnouncedType {
   readonly topic: string;
   readonly schema?: SchemaText | undefined;
   readonly senders?: readonly { readonly schema?: SchemaText | undefined }[] | undefined;
-  readonly listeners?: readonly { readonly schema?: SchemaText | undefined }[] | undefined;
+  readonly listeners?:
+    | readonly {
+        readonly schema?: SchemaText | undefined;
+        /** The reply topic, if the listener handles requests of this type. */
+        readonly answerTopic?: string | undefined;
+        readonly answerSchema?: SchemaText | undefined;
+      }[]
+    | undefined;
+  /** How its values are kept, if they are. */
+  readonly kept?: KeptDescription | undefined;
 }
 
 /** Options of `generateTypes`. */
@@ -22,8 +31,8 @@ export interface GenerateTypesOptions {
 }
 
 /**
- * Returns the source of a TypeScript module with a type and a neuron for each topic, as `plexo types`
- * prints it. The order of `types` does not affect the result.
+ * Returns the source of a TypeScript module with a type and a neuron for each topic, and a
+ * question for each request type, as `plexo types` prints it. The order of `types` does not affect the result.
  *
  * ```ts
  * const source = await generateTypes(network.matching("dev.brewery.>"));
@@ -49,19 +58,33 @@ export async function generateTypes(
   return typesFile(known, { messageSchema, onUnreadable: options.onUnreadable });
 }
 
-/** Returns one entry for each schema of the type, and at least one. */
+/** Returns one entry for each schema of the type and of its replies, and at least one. */
 function knownTypesOf(type: AnnouncedType): readonly KnownType[] {
   // `type` may be undefined or null, whatever its type says.
   if (typeof type?.topic !== "string") {
     throw wrongArgument("a type given to generateTypes", type, "an object with a topic");
   }
-  const { topic, senders = [], listeners = [] } = type;
-  return [type, ...senders, ...listeners].map(({ schema }) => {
-    if (schema === undefined) return { topic };
-    checkSchemaText(`a schema of ${topic} given to generateTypes`, schema);
-    const { notation, text, typeName, descriptorSet } = schema;
-    return { topic, notation, text, typeName, descriptorSet };
+  const { topic, senders = [], listeners = [], kept } = type;
+  if (kept !== undefined && !isKeptDescription(kept)) {
+    const what = `the member kept of ${topic} given to generateTypes`;
+    throw wrongArgument(what, kept, "the member kept of a NetworkType");
+  }
+  const replies = listeners.flatMap(({ answerTopic, answerSchema }) => {
+    if (answerTopic === undefined) return [];
+    if (typeof answerTopic !== "string") {
+      throw wrongArgument(`an answerTopic of ${topic} given to generateTypes`, answerTopic, "a string");
+    }
+    return [{ topic, answerTopic }, withSchema(answerTopic, answerSchema)];
   });
+  const own = [type, ...senders, ...listeners].map(({ schema }) => withSchema(topic, schema));
+  return [{ topic, kept }, ...own, ...replies];
+}
+
+function withSchema(topic: string, schema: SchemaText | undefined): KnownType {
+  if (schema === undefined) return { topic };
+  checkSchemaText(`a schema of ${topic} given to generateTypes`, schema);
+  const { notation, text, typeName, descriptorSet } = schema;
+  return { topic, notation, text, typeName, descriptorSet };
 }
 
 /** Without the library, the result throws when called, so that only protobuf types are unreadable. */

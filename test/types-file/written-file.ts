@@ -30,7 +30,11 @@ export interface WrittenFile {
 
 /** @param program A module that may import from `./types.ts`. */
 export async function writeTypes(types: readonly KnownType[], program = ""): Promise<WrittenFile> {
-  const text = typesFile(types, { messageSchema });
+  return await compileTypes(typesFile(types, { messageSchema }), program);
+}
+
+/** Like `writeTypes`, for a file that has already been generated. */
+export async function compileTypes(text: string, program = ""): Promise<WrittenFile> {
   mkdirSync(".cache", { recursive: true });
   // Within the repository, where the dependencies are found.
   const folder = mkdtempSync(resolve(".cache", "types-file-"));

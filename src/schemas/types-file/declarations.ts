@@ -8,6 +8,9 @@ export type TypeUnion = readonly string[];
 
 export const anything: TypeUnion = ["unknown"];
 
+/** Matches `string` and string literals. */
+const stringType = /^(?:string|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')$/;
+
 export interface Member {
   readonly name: string;
   readonly type: TypeUnion;
@@ -31,6 +34,8 @@ export class Declarations {
   /** Limits the nesting of types that are declared at their first reference. */
   readonly depth: Depth = new Depth();
   readonly #texts = new Map<string, string>();
+  readonly #objects = new Map<string, readonly Member[]>();
+  readonly #aliases = new Map<string, TypeUnion>();
 
   constructor(names: Names) {
     this.names = names;
@@ -56,6 +61,33 @@ export class Declarations {
   /** Removes all declarations of a schema that turns out to be invalid. Their names stay taken. */
   clear(): void {
     this.#texts.clear();
+    this.#objects.clear();
+    this.#aliases.clear();
+  }
+
+  /** Whether the name is declared as `unknown`. */
+  isUnknown(name: string): boolean {
+    return this.#choicesOf([name]).includes("unknown");
+  }
+
+  /** Whether every value of the named type is known to have this member, as a string. */
+  hasStringMember(name: string, member: string): boolean {
+    const isString = (choice: string): boolean => stringType.test(choice);
+    const choices = this.#choicesOf([name]);
+    return (
+      choices.length > 0 &&
+      choices.every((choice) => {
+        const found = this.#objects.get(choice)?.find((each) => each.name === member);
+        return found?.isOptional === false && this.#choicesOf(found.type).every(isString);
+      })
+    );
+  }
+
+  /** The members of a union, with all aliases resolved. */
+  #choicesOf(type: TypeUnion): readonly string[] {
+    const all = new Set(type);
+    for (const choice of all) for (const each of this.#aliases.get(choice) ?? []) all.add(each);
+    return [...all].filter((choice) => !this.#aliases.has(choice));
   }
 
   /** Declares an interface. The name must be reserved. */
@@ -73,12 +105,14 @@ export class Declarations {
     }
     if (others !== undefined) lines.push(`  [name: string]: ${unionOf(others)};`);
     const body = lines.length === 0 ? "{}" : `{\n${lines.join("\n")}\n}`;
+    this.#objects.set(name, members);
     const heritage = base === undefined ? "" : `extends ${base} `;
     this.#declare(name, comments, `export interface ${name} ${heritage}${body}`);
   }
 
   /** Declares a type alias. The name must be reserved. */
   alias(name: string, type: TypeUnion, comments: readonly string[]): void {
+    this.#aliases.set(name, type);
     const head = `export type ${name} =`;
     const line = `${head} ${unionOf(type)};`;
     const isShort = line.length <= columnsMax || type.length < 2;

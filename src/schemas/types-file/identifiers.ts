@@ -30,6 +30,11 @@ export function identifierOf(text: string): string {
   return /^[\p{ID_Start}_$]/u.test(fit) ? fit : `_${fit}`;
 }
 
+/** Whether a member of this name can be destructured into a variable of the same name. */
+export function isPlainVariable(name: string): boolean {
+  return /^[A-Za-z][A-Za-z0-9_]*$/.test(name) && !reserved.has(name);
+}
+
 /** Joins words so that each but the first begins with a capital: `dev`, `my-brewery` → `devMyBrewery`. */
 export function camelJoin(words: readonly string[]): string {
   return words

@@ -3,11 +3,13 @@
  * The order of the types does not affect the result.
  */
 import type { DescMessage } from "@bufbuild/protobuf";
+import type { KeptDescription } from "../../plexus/network/description.ts";
 import { originalsAmong } from "./checkable-schema.ts";
 import { type CodecPlan, planOf } from "./codec-plan.ts";
 import { Declarations } from "./declarations.ts";
 import { columnsMax, commentOf, quoted } from "./escape.ts";
 import { camelJoin, capitalize, Names } from "./identifiers.ts";
+import { type KeepOption, keepOptionOf } from "./keep-option.ts";
 import { namesOf, type TopicParts } from "./topic-names.ts";
 
 /** A type on the network, as its programs describe it. */
@@ -22,6 +24,9 @@ export interface KnownType {
   readonly typeName?: string | undefined;
   /** As in `Schema`, but in base64. */
   readonly descriptorSet?: string | undefined;
+  readonly kept?: KeptDescription | undefined;
+  /** The reply topic, if a program handles requests of this type. */
+  readonly answerTopic?: string | undefined;
 }
 
 export interface TypesFileOptions {
@@ -38,6 +43,9 @@ export interface TypesFileOptions {
 interface Topic extends TopicParts {
   readonly name: string;
   readonly schemas: readonly KnownType[];
+  readonly kept: KeptDescription | undefined;
+  /** The distinct reply topics, sorted. */
+  readonly answerTopics: readonly string[];
 }
 
 const introduction =
@@ -55,7 +63,11 @@ class TypesFile {
   /** The constants of namespaces, by path. */
   readonly #namespaces = new Map<string, string>();
   readonly #packages = new Set<string>();
+  /** The constants of neurons, by topic. A topic that needs a codec from the user has none. */
+  readonly #neurons = new Map<string, string>();
   readonly #options: TypesFileOptions;
+  /** The local name of the class `Question`, once it is imported. */
+  #questionClass: string | undefined;
 
   constructor(options: TypesFileOptions) {
     this.#options = options;
@@ -70,6 +82,7 @@ class TypesFile {
     const names = namesOf(topics).map((name) => this.#names.take(name));
     for (const { namespace } of topics) this.#addNamespace(namespace);
     const sections = topics.map((topic, at) => this.#sectionOf(topic, names[at] ?? ""));
+    const questions = topics.flatMap((topic) => this.#questionsOf(topic));
     const notes = [introduction];
     if (this.#packages.size > 0) notes.push(`Required packages: ${listOf(this.#packages)}.`);
     if (leftOut.length > 0) {
@@ -82,6 +95,7 @@ class TypesFile {
       this.#importLines().join("\n"),
       [...this.#namespaces].map(namespaceLine).join("\n"),
       ...sections,
+      ...questions,
     ];
     return `${blocks.filter((each) => each !== "").join("\n\n")}\n`;
   }
@@ -108,23 +122,44 @@ class TypesFile {
       declarations,
     });
     for (const each of plan.packages ?? []) this.#packages.add(each);
-    return [...declarations.texts, ...this.#neuronOf(topic, name, plan)].join("\n\n");
+    const keep = keepOptionOf(topic.kept, { name, declarations });
+    return [...declarations.texts, ...this.#neuronOf(topic, name, plan, keep)].join("\n\n");
   }
 
-  #neuronOf(topic: Topic, name: string, plan: CodecPlan): readonly string[] {
+  #neuronOf(topic: Topic, name: string, plan: CodecPlan, keep: KeepOption): readonly string[] {
     this.#import("plexo", "Namespace", "Neuron");
     for (const [module, names] of Object.entries(plan.imports ?? {}))
       this.#import(module, ...names);
     const { codec, schema } = plan;
     const path = this.#namespaces.get(topic.namespace.join(".")) ?? "";
-    const given = [quoted(topic.type), path];
-    if (codec === undefined) return [this.#factoryOf(topic, name, plan, given)];
-    const neuron = call(
-      `export const ${name}: Neuron<${name}> = new Neuron`,
-      [...given, codec],
-      "",
-    );
+    const args = [quoted(topic.type), path, codec ?? "codec"];
+    if (keep.options !== undefined) args.push(keep.options);
+    if (codec === undefined) return [this.#factoryOf(topic, name, plan, args, keep.notes)];
+    this.#neurons.set(topic.name, name);
+    const neuron = [
+      ...commentOf(keep.notes),
+      call(`export const ${name}: Neuron<${name}> = new Neuron`, args, ""),
+    ].join("\n");
     return schema === undefined ? [neuron] : [schema, neuron];
+  }
+
+  /** Returns a question for each reply topic of a request type. */
+  #questionsOf({ name: topic, answerTopics }: Topic): readonly string[] {
+    const asked = this.#neurons.get(topic);
+    return answerTopics.map((answerTopic) => {
+      const answered = this.#neurons.get(answerTopic);
+      const note = `Requests of \`${topic}\`, with replies of \`${answerTopic}\`.`;
+      if (asked === undefined || answered === undefined) {
+        return commentOf([note, "Pass both neurons to `new Question`."]).join("\n");
+      }
+      // A type may have taken the name. Reserving it would rename that type in every file.
+      this.#questionClass ??= this.#names.take("Question");
+      const type = this.#questionClass;
+      this.#import("plexo", type === "Question" ? type : `Question as ${type}`);
+      const name = this.#names.take(`${asked}Question`);
+      const start = `export const ${name}: ${type}<${asked}, ${answered}> = new ${type}`;
+      return [...commentOf([note]), call(start, [asked, answered], "")].join("\n");
+    });
   }
 
   /** Returns a factory function for a neuron whose codec the user has to supply. */
@@ -132,17 +167,17 @@ class TypesFile {
     topic: Topic,
     name: string,
     { isUntyped }: CodecPlan,
-    given: readonly string[],
+    args: readonly string[],
+    notes: readonly string[],
   ): string {
     this.#import("plexo", "type Codec");
     const [parameter, type] = isUntyped === true ? ["<T>", "T"] : ["", name];
     const factory = isUntyped === true ? name : this.#names.take(`make${capitalize(name)}`);
-    const comment =
-      isUntyped === true ? commentOf([`\`${topic.name}\`, with the codec that you give it.`]) : [];
+    const title = isUntyped === true ? `\`${topic.name}\`, with the codec that you give it.` : "";
     return [
-      ...comment,
+      ...commentOf([title, ...notes]),
       `export function ${factory}${parameter}(codec: Codec<${type}>): Neuron<${type}> {`,
-      call("  return new Neuron", [...given, "codec"], "  "),
+      call("  return new Neuron", args, "  "),
       "}",
     ].join("\n");
   }
@@ -177,7 +212,17 @@ function topicsOf(types: readonly KnownType[]): readonly Topic[] {
   const sorted = [...byName].sort(([one], [other]) => (one < other ? -1 : 1));
   return sorted.map(([name, known]) => {
     const [codec = "", type = "", ...namespace] = name.split(".").reverse();
-    return { name, codec, type, namespace: namespace.reverse(), schemas: schemasOf(known) };
+    // A question needs two different types.
+    const replies = known.flatMap(({ answerTopic = name }) => (answerTopic === name ? [] : answerTopic));
+    return {
+      name,
+      codec,
+      type,
+      namespace: namespace.reverse(),
+      schemas: schemasOf(known),
+      kept: known.find(({ kept }) => kept !== undefined)?.kept,
+      answerTopics: [...new Set(replies)].sort(),
+    };
   });
 }
 
