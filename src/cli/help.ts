@@ -41,6 +41,9 @@ Each message is printed as one line, a JSON object with these members in order:
             sender gives none
   sentAt    when it was sent, if the sender adds timestamps
   storedAt  when it was stored, if it comes from a NATS stream
+  key       the key of a kept value, if its sender provides it
+  stale     for a kept value that is already stale: its reason and since when;
+            sender and senderName follow, and isStored if only a server has it
   value     the value, with numbers at full precision, or the text
   error     why the payload does not fit its codec; hex follows
   hex       the payload, if its value cannot be shown
@@ -56,10 +59,15 @@ echo exits with 0 after --count messages, after --for, on Ctrl-C, or at the next
 message once its output is closed. With --count, it exits with 1 if the time is
 up first, and with 130 on Ctrl-C.
 
-With --kept, echo starts with the last message of each key that running programs
-keep, like retained messages. That needs types with the option keep, and full
-topics, not patterns. To get stored messages from a NATS stream, add
-?stream=NAME&from=last to the URL.
+With --kept, echo starts with the last message of each key, like retained
+messages. That needs types with the option keep. A pattern finds the types that
+plexo ls lists, now or later. With ?stream=NAME in a NATS URL, echo also prints
+the values that only the server has; give the full topic if no program uses it.
+
+When a kept value becomes stale or fresh again, or is withdrawn, echo reports
+that on standard error. With --events it prints a JSON line instead, which does
+not count for --count. That line has time, topic, id, key, stale, sender and
+senderName, but no value, and event is "stale", "fresh" or "withdrawn".
 
 Programs do not wait for echo, because "ready" does not count watchers. With
 plexo 0.1 it does, and echo with a pattern counts as a receiver of every type:
@@ -75,7 +83,8 @@ Examples:
   npx plexo echo "dev.brewery.>" --via pair://127.0.0.1:5580 | jq .value
   npx plexo echo dev.brewery.Temperature.json -n 1 --for 5s
   npx plexo echo "dev.>" --via "pubsub://?peers=127.0.0.1:5570,127.0.0.1:5571"
-  npx plexo echo --kept dev.plexo.home.Door.json --for 1s | jq .value`;
+  npx plexo echo --kept dev.plexo.home.Door.json --for 1s | jq .value
+  npx plexo echo --events "dev.plexo.home.>"`;
 
 export const hzHelp: string = `
 On a terminal hz shows a table, updated every second. On Ctrl-C it prints the
@@ -113,6 +122,8 @@ these members:
   sentCount  how many messages they have sent since each started
   lastSent   when the last one was sent, if that was while ls ran
   schema     what the values look like: notation and text, if a program sends it
+  kept       for a type with the option keep: hasKeys, keyCount, isDurable, and
+             keyField and staleAfterMs if they apply
 If messages arrive from a program that does not describe itself, senders is
 empty, hasUnknownSender is true, and perSecond is the rate at a listener.
 With --watch, each type is printed again when it changes. When no program uses
@@ -138,7 +149,9 @@ Examples:
 
 export const typesHelp: string = `
 The file has a type for each schema, with comments where a schema is imprecise.
-A type without a schema has values of type "unknown".
+A type without a schema has values of type "unknown". Neurons of kept types get
+the option keep, or a comment if their key is not one field of the value. Each
+request type that has a responder gets a Question.
 ${visibleHelp}
 ${transportsHint}
 

@@ -97,11 +97,17 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .option("-n, --count <number>", "exit after this many messages", parseCount)
     .option("--for <duration>", "exit after this time", parseDurationOption)
     .option("--kept", "start with the kept (retained) values of these topics")
+    .addOption(
+      new Option("--events", "like --kept; also print stale and withdrawn values as JSON").implies({
+        kept: true,
+      }),
+    )
     .addOption(quietOption())
     .addHelpText("after", echoHelp)
     .action(async (topics: readonly string[], options: EchoFlags) => {
       const { via = [], count, for: forMs, kept = false, quiet = false } = options;
-      finish(await echo(topics, { via, count, forMs, kept, quiet }, shell));
+      const { events = false } = options;
+      finish(await echo(topics, { via, count, forMs, kept, events, quiet }, shell));
     });
   program
     .command("send")
@@ -220,6 +226,7 @@ interface EchoFlags {
   readonly count?: number;
   readonly for?: number;
   readonly kept?: boolean;
+  readonly events?: boolean;
   readonly quiet?: boolean;
 }
 

@@ -198,16 +198,11 @@ describe("plexo echo", () => {
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
   });
 
-  test("says why it cannot begin with what is kept of a pattern, or of half a topic", async () => {
+  test("--kept refuses half a topic", async () => {
     const { url } = await makePeer();
-    for (const [topic, said] of [
-      ["dev.>", /--kept takes whole topics, .* and dev\.> is a pattern: .* leave out --kept/],
-      ["dev.Door", /such as dev\.brewery\.Temperature\.json, and dev\.Door is not: /],
-    ] as const) {
-      const args = ["echo", "--kept", Door.name, topic, "--via", url];
-      const { exitCode, stderr } = await new TestShell().run(...args);
-      expect(stderr).toMatch(said);
-      expect(exitCode).toBe(2);
-    }
+    const args = ["echo", "--kept", Door.name, "dev.Door", "--via", url];
+    const { exitCode, stderr } = await new TestShell().run(...args);
+    expect(stderr).toMatch(/--kept takes patterns and whole topics, .* and dev\.Door is neither/);
+    expect(exitCode).toBe(2);
   });
 });

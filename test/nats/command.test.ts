@@ -1,6 +1,8 @@
 /** The command with a NATS server, which does not know the receivers. */
+import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
-import { TestShell } from "../cli/shell.ts";
+import { linesOf, TestShell } from "../cli/shell.ts";
 import { startServer } from "./server.ts";
 
 const topic = "a.B.json";
@@ -36,6 +38,23 @@ test("plexo send without the permission to publish reports that, and ends with 1
   const { exitCode, stderr } = await shell.run("send", topic, "--via", via, "--quiet");
   expect(stderr).toMatch(/^plexo: messages that were not sent: 2 \(2 refused\)/);
   expect(exitCode).toBe(1);
+});
+
+test("plexo echo --kept shows the values that only the server has, with their keys", async () => {
+  const server = await startServer({ jetstream: true });
+  const via = `nats://${server.address}?stream=STATE`;
+  const options = { keep: ({ tank }) => tank, durable: true };
+  const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(), options);
+  const cooler = new Plexus({ ganglia: [await openGanglion(via)] });
+  for (const tank of ["A", "B"]) await cooler.transmit(SetPoint, { tank });
+  await cooler.close();
+  const args = ["--kept", SetPoint.name, "-n", "2", "--for", "50s", "--via", via];
+  const { stdout } = await new TestShell().run("echo", ...args);
+  expect(linesOf(stdout)).toMatchObject(
+    ["A", "B"].map((key) => {
+      return { key, value: { tank: key }, isStored: true, stale: { reason: "restored" } };
+    }),
+  );
 });
 
 test("plexo echo shows when a stream stored a message", async () => {

@@ -38,13 +38,16 @@ export class SenderSchemas {
 
   /**
    * Returns the decoding for a message. A sender's first message starts the lookup of its schema.
+   * @param senderId The sender of a kept value that has no message id.
    */
-  of({ topic, id }: Pick<Impulse, "topic" | "id">): Decoding {
+  of({ topic, id }: Pick<Impulse, "topic" | "id">, senderId?: string): Decoding {
     const codecName = codecNameOf(topic);
     if (!isDecodable(codecName)) return plain;
     // A schema is valid only for the sender that announces it. The schema of another sender may
     // decode the bytes to a wrong value.
-    const sender = needsSchema(codecName) ? id?.origin.toString(16).padStart(16, "0") : "";
+    const sender = needsSchema(codecName)
+      ? (id?.origin.toString(16).padStart(16, "0") ?? senderId)
+      : "";
     const key = keyOf(topic, sender);
     let reading = this.#bySender.get(key);
     if (reading === undefined) {

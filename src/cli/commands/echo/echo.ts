@@ -10,10 +10,11 @@ import {
 } from "../../connect/listen.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
-import { keptNeuronOf } from "../../payload/raw-neuron.ts";
+import { isPattern } from "../../payload/raw-neuron.ts";
 import { SenderSchemas } from "../../payload/sender-schemas.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { type StopReason, waitForStop } from "../../stop-reason.ts";
+import { KeptTopics } from "./kept-topics.ts";
 import { MessagePrinter } from "./message-printer.ts";
 
 export interface EchoOptions {
@@ -25,6 +26,8 @@ export interface EchoOptions {
   readonly forMs?: number | undefined;
   /** Start with the kept values (retained messages) of the topics. */
   readonly kept: boolean;
+  /** Print what happens to kept values as JSON lines, instead of as text on standard error. */
+  readonly events: boolean;
   readonly quiet: boolean;
 }
 
@@ -45,26 +48,27 @@ export async function echo(
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
   const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
-  const readings = new SenderSchemas(plexus, (line) => {
+  const notify = (line: string): void => {
     if (!options.quiet) report(shell, line);
-  });
-  const printer = new MessagePrinter({ plexus, output, readings, count: options.count });
+  };
+  const readings = new SenderSchemas(plexus, notify);
+  const { count, kept, events } = options;
+  const printer = new MessagePrinter({ plexus, output, readings, count, hasSnapshots: kept });
+  let keptTopics: KeptTopics | undefined;
   let stopReason: StopReason;
   let silence: NodeJS.Timeout | undefined;
   try {
-    const keptNeurons = options.kept ? [...new Set(topics)].map(keptNeuronOf) : [];
+    if (kept) keptTopics = new KeptTopics(topics, { plexus, printer, notify, events });
     // Subscribe before the transports open, so that a malformed topic opens none and no message is
     // missed.
     for (const topic of topics) {
-      if (!options.kept) printer.add(topic);
+      if (!kept || isPattern(topic)) printer.add(topic);
     }
-    if (!options.quiet) printTopicHints(topics, shell, options.kept);
+    for (const topic of options.quiet ? [] : topics) {
+      printTopicHints([topic], shell, kept && !isPattern(topic));
+    }
     const places = describeTransports(await joinAsListener(plexus, via), via);
-    for (const neuron of keptNeurons) {
-      void printer.addKept(neuron).then((missingCount) => {
-        if (missingCount > 0 && !options.quiet) reportMissing(neuron.name, missingCount, shell);
-      });
-    }
+    await keptTopics?.start();
     silence = reportSilence(
       { topics, places, isSilent: () => printer.received === 0 },
       options,
@@ -74,10 +78,12 @@ export async function echo(
       forMs: options.forMs,
       full: printer.full,
     });
+    keptTopics?.close();
     printer.close();
     if (stopReason !== "reader gone") await printer.caughtUp;
   } finally {
     clearTimeout(silence);
+    keptTopics?.close();
     printer.close();
     stopReports();
     await closeListener(plexus);
@@ -85,11 +91,6 @@ export async function echo(
   await output.finish();
   checkCountReached(stopReason, printer.printed, options.count, shell.interruption);
   return exitCodes.done;
-}
-
-function reportMissing(topic: string, count: number, shell: Shell): void {
-  const who = count === 1 ? "1 program" : `${count} programs`;
-  report(shell, `no reply from ${who}; the values of ${topic} kept there are missing`);
 }
 
 /** Throws if a requested count was not reached, unless the output pipe was closed. */

@@ -1,8 +1,8 @@
 /** Subscribes to the topics of `plexo echo`, and prints their messages in order of arrival. */
-import { ClosedError, type Impulse, type Neuron, type Plexus, type Subscription } from "plexo";
+import type { Impulse, Plexus, Subscription } from "plexo";
 import type { LineOutput } from "../../output/line-output.ts";
 import type { Decoding, SenderSchemas } from "../../payload/sender-schemas.ts";
-import { formatMessage, type MessageMetadata } from "./format-message.ts";
+import { formatMessage, type MessageMetadata, textOfId } from "./format-message.ts";
 
 /**
  * How many messages of each topic or pattern are queued if the reader of the output is slow. As
@@ -14,6 +14,8 @@ const queue = { limit: 64, policy: "block" } as const;
 const heldBytesMax = 64 * 1024 * 1024;
 /** The approximate overhead of a held message. */
 const heldBytesEach = 500;
+/** At least this many ids are remembered, to recognise a printed message in a snapshot. */
+const recentIdsMax = 10_000;
 
 interface Message {
   readonly bytes: Uint8Array;
@@ -28,6 +30,8 @@ export interface PrinterOptions {
   readonly readings: SenderSchemas;
   /** The most messages to print. */
   readonly count: number | undefined;
+  /** True if a message may arrive both live and in a snapshot of kept values. */
+  readonly hasSnapshots: boolean;
 }
 
 export class MessagePrinter {
@@ -36,7 +40,11 @@ export class MessagePrinter {
   readonly #options: PrinterOptions;
   readonly #subscriptions: Subscription[] = [];
   // Overlapping topics and patterns deliver the same impulse more than once.
-  readonly #seen = new WeakSet<Impulse>();
+  readonly #seen = new WeakSet<MessageMetadata>();
+  #recentIds = new Set<string>();
+  #olderIds = new Set<string>();
+  /** What the last write returned. */
+  #drained: Promise<void> | undefined;
   /** A message that waits for its schema, followed by all later messages. */
   readonly #held = new Set<Message>();
   #heldBytes = 0;
@@ -67,34 +75,14 @@ export class MessagePrinter {
     return this.#caughtUp;
   }
 
+  /** Subscribes to a topic or pattern. */
   add(topic: string): void {
-    const receive = (bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined =>
-      this.#receive(bytes, impulse);
+    if (this.#isClosed) return;
+    const receive = (bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined => {
+      this.print(bytes, impulse);
+      return this.#backpressure;
+    };
     this.#subscriptions.push(this.#options.plexus.reactRaw(topic, receive, { queue }));
-  }
-
-  /**
-   * Prints the kept values of a topic, and then subscribes as `add` does.
-   * @returns How many plexuses did not reply.
-   */
-  async addKept(neuron: Neuron<Uint8Array>): Promise<number> {
-    const { plexus } = this.#options;
-    const state = plexus.state(neuron);
-    // No backpressure meanwhile, because the snapshots arrive over the same transports.
-    const receive = (bytes: Uint8Array, impulse: Impulse): void =>
-      void this.#receive(bytes, impulse);
-    const snapshot = plexus.react(neuron, receive, { kept: true });
-    try {
-      const { missingCount } = await state.ready;
-      this.add(neuron.name);
-      return missingCount;
-    } catch (cause) {
-      if (cause instanceof ClosedError) return 0;
-      throw cause;
-    } finally {
-      snapshot.unsubscribe();
-      state.close();
-    }
   }
 
   /** Stops accepting messages. */
@@ -103,42 +91,70 @@ export class MessagePrinter {
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
   }
 
-  /** Returns a promise for backpressure if the reader of the output is slow. */
-  #receive(bytes: Uint8Array, impulse: Impulse): Promise<void> | undefined {
-    if (this.#isClosed || this.#received === this.#options.count) return undefined;
-    if (this.#seen.has(impulse)) return undefined;
-    this.#seen.add(impulse);
+  /** Prints a message, unless it has been printed before. */
+  print(bytes: Uint8Array, impulse: MessageMetadata): void {
+    if (this.#isOver || !this.#isNew(impulse)) return;
     this.#received += 1;
-    const reading = this.#options.readings.of(impulse);
+    const { topic, id, staleEntry } = impulse;
+    const reading = this.#options.readings.of({ topic, id }, staleEntry?.sender);
     const arrival = new Date();
     if (this.#caughtUp === undefined && reading.ready === undefined) {
-      return this.#print({ bytes, impulse, arrival, reading });
+      this.#print({ bytes, impulse, arrival, reading });
+      return;
     }
-    const { topic, id, sentAt, delivery } = impulse;
-    const metadata = { topic, id, sentAt, delivery };
+    const { sentAt, delivery, key } = impulse;
+    const metadata = { topic, id, sentAt, delivery, key, staleEntry };
     // Copy the bytes, because the transport reuses its buffer.
     this.#held.add({ bytes: Uint8Array.from(bytes), impulse: metadata, arrival, reading });
     this.#heldBytes += bytes.length + heldBytesEach;
     this.#caughtUp ??= this.#catchUp();
+  }
+
+  /** Prints a line that does not count as a message, after all messages so far. */
+  async printLine(line: string): Promise<void> {
+    if (this.#isOver) return;
+    if (this.#caughtUp !== undefined) await this.#caughtUp;
+    await this.#options.output.write(line);
+  }
+
+  get #isOver(): boolean {
+    return this.#isClosed || this.#received === this.#options.count;
+  }
+
+  /** A promise while the reader of the output is slow. */
+  get #backpressure(): Promise<void> | undefined {
+    if (this.#caughtUp === undefined) return this.#drained;
     // Block only at the limit, because the awaited schema arrives over the same transports.
     return this.#heldBytes > heldBytesMax ? this.#caughtUp : undefined;
+  }
+
+  #isNew(impulse: MessageMetadata): boolean {
+    if (this.#seen.has(impulse)) return false;
+    this.#seen.add(impulse);
+    if (!this.#options.hasSnapshots || impulse.id === undefined) return true;
+    const id = `${impulse.topic} ${textOfId(impulse.id)}`;
+    if (this.#recentIds.has(id) || this.#olderIds.has(id)) return false;
+    if (this.#recentIds.add(id).size >= recentIdsMax) {
+      [this.#olderIds, this.#recentIds] = [this.#recentIds, new Set()];
+    }
+    return true;
   }
 
   async #catchUp(): Promise<void> {
     for (const message of this.#held) {
       await message.reading.ready;
-      await this.#print(message);
+      this.#print(message);
+      await this.#drained;
       this.#held.delete(message);
       this.#heldBytes -= message.bytes.length + heldBytesEach;
     }
     this.#caughtUp = undefined;
   }
 
-  #print({ bytes, impulse, arrival, reading }: Message): Promise<void> | undefined {
+  #print({ bytes, impulse, arrival, reading }: Message): void {
     const line = formatMessage(bytes, impulse, arrival, reading.decode);
-    const wait = this.#options.output.write(line);
+    this.#drained = this.#options.output.write(line);
     this.#printed += 1;
     if (this.#printed === this.#options.count) this.#resolveFull();
-    return wait;
   }
 }
