@@ -1,13 +1,14 @@
 /**
  * The demo: starts programs that know nothing of each other but the types of their messages. One of
- * them comes and goes midway. At the end, what was received is compared with what was sent.
+ * them comes and goes midway, and a controller is killed and restarted. At the end, what was received
+ * is compared with what was sent.
  */
 import { rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import process from "node:process";
-import { type Audit, audit } from "./accounts/audit.ts";
+import { audit } from "./accounts/audit.ts";
 import { countLines, sizeOf } from "./accounts/log.ts";
 import { interruption } from "./launch/interruption.ts";
 import { type Meeting, onNetwork } from "./launch/meeting.ts";
@@ -15,17 +16,18 @@ import { Mesh, takesSockets } from "./launch/mesh.ts";
 import { type DemoOptions, readOptions, usage } from "./launch/options.ts";
 import { type Cast, play } from "./launch/play.ts";
 import { ProgramFailure } from "./launch/program.ts";
+import { hasSurvived } from "./launch/restart.ts";
 import { type Role, Stage } from "./launch/stage.ts";
 import { findSensors, type SensorsHere } from "./sensors/here.ts";
 import { headingOf } from "./view/heading.ts";
 import { type Line, lineText, showsColours } from "./view/line.ts";
 import { showCursor } from "./view/live-screen.ts";
-import { summaryOf } from "./view/summary.ts";
+import { summaryOf, survivalLine } from "./view/summary.ts";
 
 process.exitCode = await main();
 
 /**
- * Runs the demo. Returns the exit status: 0 if every message arrived, 1 if not, 2 if the options are
+ * Runs the demo. Returns the exit status: 0 if nothing was lost, 1 otherwise, 2 if the options are
  * wrong, or 128 plus the number of a signal that ended a program before it was ready.
  */
 async function main(): Promise<number> {
@@ -44,8 +46,7 @@ async function main(): Promise<number> {
   }
   const interrupting = interruption();
   try {
-    const { complaints } = await run(options, interrupting);
-    return complaints.length === 0 ? 0 : 1;
+    return (await run(options, interrupting)) ? 0 : 1;
   } catch (cause) {
     if (!(cause instanceof ProgramFailure)) throw cause;
     // A Ctrl-C also reaches the watcher, which has the terminal, and ends it if it is still starting.
@@ -58,34 +59,35 @@ async function main(): Promise<number> {
 }
 
 /**
- * Runs the programs and checks the result.
+ * Runs the programs and checks the result. Returns true if nothing was lost.
  * @throws {ProgramFailure} (rejects) if a program fails or is too slow; all others are killed then.
  */
 async function run(
   { forever, via, log }: DemoOptions,
   interrupting: AbortController,
-): Promise<Audit> {
+): Promise<boolean> {
   const folder = await mkdtemp(join(tmpdir(), "plexo-demo-"));
   // Whenever this process ends, it removes its files and kills its programs.
   process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
   const path = log === undefined ? join(folder, "messages.ndjson") : resolve(log);
   const sizeBefore = await sizeOf(path);
   const here = await findSensors();
-  const cast = castOf(here, path);
+  const cast = castOf(here, path, join(folder, "state"));
   const meeting = await meetingFor(cast, { folder, via });
   print(headingOf(cast, here, meeting, { forever }));
 
   const stage = new Stage({ meeting, folder, unread: () => interrupting.abort() });
   process.prependOnceListener("exit", () => stage.clear());
   try {
-    const { tallies, ledgers } = await play(stage, cast, {
+    const { tallies, ledgers, survival } = await play(stage, cast, {
       forever,
       interrupted: interrupting.signal,
     });
     const lines = await countLines(path, sizeBefore);
     const audited = audit(tallies, ledgers, { path, lines });
-    print([[], ...summaryOf(audited), [logText(lines, log)]]);
-    return audited;
+    const setPoint = survival === undefined ? [] : [survivalLine(survival)];
+    print([[], ...summaryOf(audited), ...setPoint, [logText(lines, log)]]);
+    return audited.complaints.length === 0 && (survival === undefined || hasSurvived(survival));
   } finally {
     stage.clear();
     // The watcher hides the cursor, and may have ended without showing it again.
@@ -93,7 +95,7 @@ async function run(
   }
 }
 
-function castOf(here: SensorsHere, log: string): Cast {
+function castOf(here: SensorsHere, log: string, store: string): Cast {
   return {
     sensors: [
       role("load", "sensor-load"),
@@ -101,6 +103,7 @@ function castOf(here: SensorsHere, log: string): Cast {
       ...(here.temperature ? [role("temperature", "sensor-temperature")] : []),
     ],
     guest: role("memory", "sensor-memory"),
+    controller: { ...role("controller", "controller"), args: ["--store", store] },
     derivers: [role("alerts", "alerts")],
     observers: [
       { ...role("logger", "logger"), args: ["--log", log] },
@@ -114,11 +117,11 @@ function role(name: string, file: string): Role {
 }
 
 async function meetingFor(
-  { sensors, guest, derivers, observers }: Cast,
+  { sensors, guest, controller, derivers, observers }: Cast,
   { folder, via }: { readonly folder: string } & Pick<DemoOptions, "via">,
 ): Promise<Meeting> {
   if (via !== "ipc" && via !== "tcp") return onNetwork(via);
-  const names = [...sensors, guest, ...derivers, ...observers].map(({ name }) => name);
+  const names = [...sensors, guest, controller, ...derivers, ...observers].map(({ name }) => name);
   return via === "tcp" || !takesSockets(folder)
     ? await Mesh.atPorts(names)
     : Mesh.atPaths(names, folder);

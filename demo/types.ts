@@ -123,6 +123,17 @@ export const Tally = new Neuron(
 );
 export type Tally = ValueOf<typeof Tally>;
 
+/**
+ * What the controller is set to. It is durable: the controller stores it in a file. Its namespace is
+ * separate because its messages are not counted; a killed sender reports no tally.
+ */
+export const SetPoint = new Neuron(
+  "SetPoint",
+  new Namespace(`${demo.path}.control`),
+  jsonCodec(z.object({ celsius: z.number() })),
+  { keep: true, durable: true },
+);
+
 export const readings: readonly Neuron<Stamp>[] = [
   LoadReading,
   MemoryReading,

@@ -10,6 +10,7 @@ import {
   LoadReading,
   MemoryReading,
   NetworkReading,
+  SetPoint,
   type Stamp,
   Tally,
   TemperatureReading,
@@ -48,6 +49,16 @@ show(TemperatureReading, (reading) => {
 // Begins with the last ones, which may be older than this program.
 plexus.react(Alert, (alert) => scene.alert(alert, momentOf(alert)), { kept: true });
 plexus.react(Tally, (tally) => scene.tally(tally, inbox.has(tally), performance.now()));
+const setPoint = plexus.state(SetPoint);
+setPoint.on("change", async () => {
+  const entry = setPoint.entry();
+  // Over NATS with a stream, the server may still have the set-point of an earlier demo.
+  if (entry === undefined || entry.isStored) return;
+  const { value, sentAt, isStale, stale } = entry;
+  const sighting = { celsius: value.celsius, setAtMs: sentAt?.getTime(), isStale };
+  scene.setPoint(sighting, stale?.reason, performance.now());
+  await launched.saw(sighting);
+});
 
 const screen = screenOn(process.stdout, () => void launched.unread());
 const draw = (): void => screen.draw(scene, performance.now());

@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { type Ganglion, type Neuron, openGanglion, type Plexus } from "plexo";
 import type { Tally } from "../types.ts";
 import { isServer, usualVia } from "./meeting.ts";
-import type { FromProgram, Report, ToProgram } from "./protocol.ts";
+import type { FromProgram, Report, SetPointSighting, ToProgram } from "./protocol.ts";
 
 /** For transports that connect to addresses: retry soon, since the other programs come and go. */
 const findSoon = { retryMaxMs: 200 } as const;
@@ -62,6 +62,16 @@ export class Launched {
   /** The file to which the logger appends. */
   get log(): string {
     return this.#options.log ?? complain("--log FILE is missing");
+  }
+
+  /** The folder in which the controller stores its set-point. */
+  get store(): string {
+    return this.#options.store ?? complain("--store FOLDER is missing");
+  }
+
+  /** Reports a change of the set-point to the launcher. */
+  async saw(sighting: SetPointSighting): Promise<void> {
+    await tell({ kind: "set-point", ...sighting });
   }
 
   /**
@@ -172,6 +182,7 @@ async function tell(message: FromProgram): Promise<void> {
 interface ProgramOptions {
   readonly via?: string | undefined;
   readonly log?: string | undefined;
+  readonly store?: string | undefined;
   /**
    * The launcher's folder for temporary files. If the launcher dies, the remaining programs remove it.
    */
@@ -181,7 +192,7 @@ interface ProgramOptions {
 function readOptions(): ProgramOptions {
   const text = { type: "string" } as const;
   try {
-    return parseArgs({ options: { via: text, log: text, folder: text } }).values;
+    return parseArgs({ options: { via: text, log: text, store: text, folder: text } }).values;
   } catch (cause) {
     return complain(cause instanceof Error ? cause.message : String(cause));
   }

@@ -20,7 +20,7 @@ export const usage = `Usage: node build/demo/main.js [options]
 
 Starts processes that read this machine's sensors, and others that receive their readings. They
 know nothing of each other but the types of their messages. Ends by itself; exit status 0 says
-that every message has arrived.
+that every message has arrived, and that a set-point has survived its killed controller.
 
   --forever   go on until Ctrl-C
   --via WAY   instead of multicast on the loopback interface: ipc or tcp, pub/sub at Unix-domain

@@ -1,16 +1,18 @@
 /** The play: the order in which programs start and end. */
-import { once } from "node:events";
-import { setTimeout } from "node:timers/promises";
 import type { Ledger } from "../accounts/audit.ts";
 import type { Tally } from "../types.ts";
+import { pause } from "./pause.ts";
 import type { Program } from "./program.ts";
 import type { Report } from "./protocol.ts";
+import { killAndRestart, type Survival } from "./restart.ts";
 import type { Role, Stage } from "./stage.ts";
 
 export interface Cast {
   readonly sensors: readonly Role[];
   /** The sensor that starts midway and ends before the others. */
   readonly guest: Role;
+  /** The program that keeps a set-point, and is killed and restarted. */
+  readonly controller: Role;
   /** The programs that receive messages and send others, derived from them. */
   readonly derivers: readonly Role[];
   /** The programs that only receive. */
@@ -28,6 +30,8 @@ export interface PlayOptions {
 export interface Outcome {
   readonly tallies: readonly Tally[];
   readonly ledgers: readonly Ledger[];
+  /** Undefined if the demo was interrupted before the controller was restarted. */
+  readonly survival?: Survival | undefined;
 }
 
 // Without delays, starting and ending takes about 3 s, and the rest 7 s. A start or an end that takes
@@ -41,8 +45,16 @@ const closingMsMax = 20_000;
 /** Runs the programs. @throws {ProgramFailure} (rejects) if one of them fails or is too slow. */
 export async function play(stage: Stage, cast: Cast, options: PlayOptions): Promise<Outcome> {
   const company = await stage.within(openingMsMax, "the start", open(stage, cast));
-  const guests = await stage.unlessFailing(show(stage, cast.guest, options));
-  return await stage.within(closingMsMax, "the end", close(stage, company, guests));
+  const [guests, { running, survival }] = await stage.unlessFailing(
+    Promise.all([
+      show(stage, cast.guest, options),
+      killAndRestart(stage, cast.controller, company.observers, options.interrupted),
+    ]),
+  );
+  const outcome = await stage.within(closingMsMax, "the end", close(stage, company, guests));
+  // It ends last, so that the final screen shows a fresh set-point.
+  if (running !== undefined) await stage.within(closingMsMax, "the end", stage.leave(running));
+  return { ...outcome, survival };
 }
 
 interface Company {
@@ -89,18 +101,6 @@ async function show(
   if (!(await pause(interrupted, afterGuestMs))) return reports;
   if (forever) await host();
   return reports;
-}
-
-/** Waits for `ms`, or without limit. Returns false if `interrupted` ended the wait. */
-async function pause(interrupted: AbortSignal, ms?: number): Promise<boolean> {
-  if (interrupted.aborted) return false;
-  try {
-    if (ms === undefined) await once(interrupted, "abort");
-    else await setTimeout(ms, undefined, { signal: interrupted });
-  } catch (cause) {
-    if (!interrupted.aborted) throw cause;
-  }
-  return !interrupted.aborted;
 }
 
 /**

@@ -35,6 +35,7 @@ export class Program {
   readonly #child: ChildProcess;
   #topics: readonly string[] = [];
   #wasAskedToEnd = false;
+  #wasCrashed = false;
   #lastWords = "";
 
   constructor({ name, file, args, shows = false }: ProgramOptions) {
@@ -83,6 +84,12 @@ export class Program {
     this.#child.kill("SIGKILL");
   }
 
+  /** Kills the program as a part of the demo, so that its end is not a failure. */
+  crash(): void {
+    this.#wasCrashed = true;
+    this.kill();
+  }
+
   #watch(): Promise<Report> {
     return new Promise((resolve, reject) => {
       let report: Report | undefined;
@@ -94,7 +101,8 @@ export class Program {
       this.#child.once("close", (code, signal) => {
         const how = signal === null ? `exit status ${code}` : signal;
         const early = `ended before its time (${how})`;
-        if (!this.#wasAskedToEnd) reject(this.#failure(early, signal ?? undefined));
+        if (this.#wasCrashed) resolve({});
+        else if (!this.#wasAskedToEnd) reject(this.#failure(early, signal ?? undefined));
         else if (report === undefined || code !== 0) reject(this.#failure(`failed (${how})`));
         else resolve(report);
       });

@@ -16,8 +16,17 @@ export type FromProgram =
   | { readonly kind: "ready"; readonly topics: readonly string[] }
   /** The standard output of the program is closed. */
   | { readonly kind: "unread" }
+  /** The set-point has changed in the state of the program. */
+  | ({ readonly kind: "set-point" } & SetPointSighting)
   /** The program's last message. */
   | ({ readonly kind: "done" } & Report);
+
+export interface SetPointSighting {
+  readonly celsius: number;
+  /** When the controller set it, in milliseconds since 1970. */
+  readonly setAtMs: number | undefined;
+  readonly isStale: boolean;
+}
 
 /** What a program has sent and received, as far as it does either. */
 export interface Report {

@@ -68,6 +68,12 @@ export class Stage {
     return await program.report;
   }
 
+  /** Kills a program on purpose, and waits until its process has ended. */
+  async crash(program: Program): Promise<void> {
+    program.crash();
+    await program.report;
+  }
+
   /** Resolves as `work` does. @throws {ProgramFailure} (rejects) as soon as a program fails. */
   async unlessFailing<T>(work: Promise<T>): Promise<T> {
     return await Promise.race([work, this.#failure]);

@@ -5,7 +5,7 @@ import { type News, type Row, type Scene, valuesMax } from "./scene.ts";
 import type { Screen } from "./screen.ts";
 import { sparkline } from "./sparkline.ts";
 
-/** How many of the latest arrivals and departures are shown, and how many of the latest alerts. */
+/** How many of the latest lines are shown in each group: arrivals and departures, set-point, alerts. */
 const newsMax = 4;
 
 // Control sequences of ECMA-48; those for the cursor are from DEC, and every terminal knows them.
@@ -26,6 +26,7 @@ export class LiveScreen implements Screen {
   readonly #colours: boolean;
   #changes: readonly News[] = [];
   #alerts: readonly News[] = [];
+  #setPoints: readonly News[] = [];
   #drawnLines = 0;
 
   constructor(terminal: Terminal, options: { readonly colours: boolean }) {
@@ -35,15 +36,17 @@ export class LiveScreen implements Screen {
 
   draw(scene: Scene, nowMs: number): void {
     const news = scene.takeNews();
-    this.#changes = [...this.#changes, ...news.filter(({ kind }) => kind !== "alert")];
-    this.#changes = this.#changes.slice(-newsMax);
-    this.#alerts = [...this.#alerts, ...news.filter(({ kind }) => kind === "alert")];
-    this.#alerts = this.#alerts.slice(-newsMax);
+    const latest = (shown: readonly News[], ...kinds: readonly News["kind"][]): readonly News[] =>
+      [...shown, ...news.filter(({ kind }) => kinds.includes(kind))].slice(-newsMax);
+    this.#changes = latest(this.#changes, "joined", "left");
+    this.#setPoints = latest(this.#setPoints, "set-point");
+    this.#alerts = latest(this.#alerts, "alert");
     this.#replace([
       [{ text: secondsText(scene.afterMs(nowMs)), format: "dim" }],
       ...scene.rows.map(rowLine),
       [],
       ...this.#changes.map(newsLine),
+      ...this.#setPoints.map(newsLine),
       ...this.#alerts.map(newsLine),
     ]);
   }
@@ -82,5 +85,5 @@ function rowLine({ about, text, values, top, count, isGone }: Row): Line {
 function newsLine({ kind, afterMs, text }: News): Line {
   const when: Line = [{ text: secondsText(afterMs), format: "dim" }, "  "];
   if (kind === "alert") return [...when, { text: "alert ", format: "yellow" }, text];
-  return [...when, { text, format: "green" }];
+  return [...when, { text, format: kind === "set-point" ? "cyan" : "green" }];
 }

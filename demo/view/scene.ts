@@ -1,5 +1,7 @@
 /** Scene: what the demo shows, independent of the screen. */
+import type { SetPointSighting } from "../launch/protocol.ts";
 import type { Alert, Stamp, Tally } from "../types.ts";
+import { celsiusText } from "./quantity.ts";
 import { alertText } from "./wording.ts";
 
 /** The latest reading of one kind. */
@@ -17,7 +19,7 @@ export interface Row {
 }
 
 export interface News {
-  readonly kind: "joined" | "left" | "alert";
+  readonly kind: "joined" | "left" | "alert" | "set-point";
   /** The time since the scene was created. */
   readonly afterMs: number;
   readonly text: string;
@@ -40,6 +42,7 @@ export class Scene {
   readonly #startMs: number;
   readonly #rows = new Map<string, Row>();
   #news: News[] = [];
+  #setPoint: SetPointSighting | undefined;
 
   /** @param nowMs The current time, by any clock; all later times must be by the same one. */
   constructor(nowMs: number) {
@@ -77,6 +80,19 @@ export class Scene {
 
   alert(alert: Alert, nowMs: number): void {
     this.#tell("alert", alertText(alert), nowMs);
+  }
+
+  /** @param staleReason Why the set-point is stale, if it is. */
+  setPoint(sighting: SetPointSighting, staleReason: string | undefined, nowMs: number): void {
+    const before = this.#setPoint;
+    this.#setPoint = sighting;
+    const isSame = before?.celsius === sighting.celsius && before.setAtMs === sighting.setAtMs;
+    if (isSame && before.isStale === sighting.isStale) return;
+    const what = `set-point ${celsiusText(sighting.celsius)}`;
+    let text = `${what}, stored in a file by the controller`;
+    if (sighting.isStale) text = `${what} is stale (${staleReason}): the controller is gone`;
+    else if (isSame) text = `${what} is fresh again: the controller is back, with its file`;
+    this.#tell("set-point", text, nowMs);
   }
 
   /** @param isComplete True if every message of the sender has arrived here. */

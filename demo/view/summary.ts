@@ -1,6 +1,8 @@
 /** The summary: how many messages were sent, received and lost. */
 import type { Audit } from "../accounts/audit.ts";
+import { hasSurvived, type Survival } from "../launch/restart.ts";
 import type { Line } from "./line.ts";
+import { celsiusText } from "./quantity.ts";
 
 /** The width of a column: the name of a receiver, or a count, and a space. */
 const columnWidth = 9;
@@ -23,6 +25,12 @@ export function summaryOf({ receivers, rows, complaints }: Audit): Line[] {
     [],
     ...(complaints.length === 0 ? [verdict] : complaints.map(complaintLine)),
   ];
+}
+
+export function survivalLine(survival: Survival): Line {
+  const what = `The set-point of ${celsiusText(survival.before.celsius)}`;
+  if (!hasSurvived(survival)) return complaintLine(`${what} was lost when the controller was killed.`);
+  return [{ text: `${what} survived the killed controller, with its original time.`, format: "green" }];
 }
 
 const verdict: Line = [

@@ -7,7 +7,7 @@ import { needs } from "../support/platform.ts";
 import { randomPort } from "../support/random-port.ts";
 import { RunningProgram } from "../support/running-program.ts";
 
-// Each test starts seven processes, while other tests run.
+// Each test starts up to nine processes, while other tests run.
 vi.setConfig({ testTimeout: 60_000 });
 
 /** The folder for the demo's temporary files. */
@@ -30,16 +30,16 @@ function startDemo(...args: readonly string[]): RunningProgram {
 }
 
 describe("the demo with --forever", () => {
-  const expectGoodEnd = async (args: readonly string[]): Promise<void> => {
+  const expectGoodEnd = async (args: readonly string[], until = "has joined") => {
     needs("POSIX signals");
     const demo = startDemo("--forever", ...args);
-    await demo.prints("has joined");
+    await demo.prints(until);
     demo.kill("SIGINT");
-    expect(await demo.ended).toContain(
-      "All arrived, once each and in order, at everyone who takes it.",
-    );
+    const lines = await demo.ended;
+    expect(lines).toContain("All arrived, once each and in order, at everyone who takes it.");
     expect(demo.complaints).toBe("");
     expect(readdirSync(folder)).toEqual([]);
+    return lines;
   };
 
   test("over multicast, ended by Ctrl-C: every message has arrived, and no file is left", async () => {
@@ -52,8 +52,14 @@ describe("the demo with --forever", () => {
   test.each([
     ["sockets at paths", "ipc"],
     ["TCP", "tcp"],
-  ])("over %s, too", { tags: "long" }, async (_, via) => {
-    await expectGoodEnd(["--via", via]);
+  ])("over %s, the set-point survives its controller", { tags: "long" }, async (_, via) => {
+    const lines = await expectGoodEnd(["--via", via], "is fresh again");
+    const [first = "", ...later] = lines.filter((line) => line.includes("  set-point "));
+    const setPoint = /set-point [\d.]+ °C/.exec(first)?.[0];
+    expect(later.slice(0, 2)).toEqual([
+      expect.stringContaining(`${setPoint} is stale`),
+      expect.stringContaining(`${setPoint} is fresh again`),
+    ]);
   });
 
   test("if it is killed, its programs end, and remove its files", async () => {

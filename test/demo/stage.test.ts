@@ -102,6 +102,7 @@ test("senders end first, so that receivers learn which messages to wait for", as
   const cast: Cast = {
     sensors: [puppet("load", "ready", "sends"), puppet("network", "ready", "sends")],
     guest: puppet("memory", "ready", "sends"),
+    controller: puppet("controller", "ready", "sends"),
     derivers: [puppet("alerts", "ready")],
     observers: [puppet("logger", "ready"), puppet("watcher", "ready")],
   };

@@ -8,7 +8,7 @@ import { PlainScreen } from "../../demo/view/plain-screen.ts";
 import { bytesText, rateText, shareText } from "../../demo/view/quantity.ts";
 import { Scene } from "../../demo/view/scene.ts";
 import { sparkline } from "../../demo/view/sparkline.ts";
-import { summaryOf } from "../../demo/view/summary.ts";
+import { summaryOf, survivalLine } from "../../demo/view/summary.ts";
 import {
   alertText,
   loadText,
@@ -192,6 +192,7 @@ describe("heading and summary", () => {
     const cast = {
       sensors: [role("load"), role("network")],
       guest: role("memory"),
+      controller: role("controller"),
       derivers: [role("alerts")],
       observers: [role("logger")],
     };
@@ -208,6 +209,15 @@ describe("heading and summary", () => {
     expect(plain(headingOf(cast, here, mesh, { forever: true }))).toContain(
       'plexo echo "dev.plexo.demo.>" --via "pubsub+ipc://?peers=/tmp/demo/load.sock"',
     );
+  });
+
+  test("a set-point has survived only if its value and its time are the same", () => {
+    const before = { celsius: 12, setAtMs: 1_000, isStale: false };
+    const verdict = (change: object) =>
+      plain([survivalLine({ before, after: { ...before, ...change } })]);
+    expect(verdict({})).toContain("survived");
+    expect(verdict({ celsius: 13 })).toContain("was lost");
+    expect(verdict({ setAtMs: 2_000 })).toContain("was lost");
   });
 
   test("the summary has a row for each type, and the sums", () => {

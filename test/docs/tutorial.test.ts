@@ -205,7 +205,7 @@ test("the tutorial works on one machine", async () => {
   const url = `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
   const reader = new Reader(project);
   await reader.follow(stepsOf(oneMachine.replaceAll("multicast://?interface=127.0.0.1", url)));
-  expect(reader.checkedOutputs).toBeGreaterThanOrEqual(9);
+  expect(reader.checkedOutputs).toBeGreaterThanOrEqual(13);
 });
 
 test("the tutorial's new URL reaches a second machine", async (context) => {
