@@ -38,9 +38,18 @@ export const keptMutations: readonly Mutation[] = [
     broken: "false",
   }),
   mutation("silent-withdrawal", "a withdrawal is told at once", "topic-protocol.js", {
-    code: "this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), sequence);",
+    code: "this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), change);",
     broken: "{ }",
   }),
+  mutation(
+    "lost-marks",
+    "a snapshot has the stale marks that a subscriber has missed",
+    "topic-subscriber.js",
+    {
+      code: "this.view.mark(from, sequence, agoMs);",
+      broken: "{ }",
+    },
+  ),
   mutation("first-way", "a shorter way replaces a longer one", "peer.js", {
     code: "before === undefined || hops < before.hops",
     broken: "before === undefined",
