@@ -18,7 +18,9 @@ export function headingOf(
     [{ text: "plexo demo", format: "bold" }, ": processes joined by the types of their messages"],
     [`  senders    ${names(cast.sensors)}; ${cast.guest.name} comes midway and goes again`],
     [`  receivers  ${names([...cast.derivers, ...cast.observers])}`],
-    [`  state      ${cast.controller.name} stores a set-point, is killed with SIGKILL, and restarts`],
+    [
+      `  state      ${cast.controller.name} stores a set-point, is killed with SIGKILL, and restarts`,
+    ],
     [`  transport  ${meeting.place}`],
     ...absent.map(([name]): Line => [`  no ${name} sensor: this system shows nothing of the kind`]),
     ...endOf(cast, meeting, forever).map((text): Line => [{ text, format: "dim" }]),

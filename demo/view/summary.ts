@@ -29,8 +29,11 @@ export function summaryOf({ receivers, rows, complaints }: Audit): Line[] {
 
 export function survivalLine(survival: Survival): Line {
   const what = `The set-point of ${celsiusText(survival.before.celsius)}`;
-  if (!hasSurvived(survival)) return complaintLine(`${what} was lost when the controller was killed.`);
-  return [{ text: `${what} survived the killed controller, with its original time.`, format: "green" }];
+  if (!hasSurvived(survival))
+    return complaintLine(`${what} was lost when the controller was killed.`);
+  return [
+    { text: `${what} survived the killed controller, with its original time.`, format: "green" },
+  ];
 }
 
 const verdict: Line = [

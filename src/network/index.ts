@@ -2,7 +2,11 @@
  * The entry point `plexo/network`: discovers the programs and types on a network, and diagnoses
  * them.
  */
-export type { KeptDescription, LinkDescription, SchemaText } from "../plexus/network/description.ts";
+export type {
+  KeptDescription,
+  LinkDescription,
+  SchemaText,
+} from "../plexus/network/description.ts";
 export {
   Network,
   type NetworkChange,

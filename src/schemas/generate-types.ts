@@ -1,7 +1,11 @@
 /** Generates a TypeScript module with neurons from the types of a network. */
 import { wrongArgument } from "../checks/arguments.ts";
 import { checkOptions } from "../checks/options.ts";
-import { isKeptDescription, type KeptDescription, type SchemaText } from "../plexus/network/description.ts";
+import {
+  isKeptDescription,
+  type KeptDescription,
+  type SchemaText,
+} from "../plexus/network/description.ts";
 import { loadLibraryCodecs } from "./load-binary-codecs.ts";
 import { checkSchemaText } from "./schema-text.ts";
 import type { KnownType, TypesFileOptions } from "./types-file/types-file.ts";
@@ -72,7 +76,11 @@ function knownTypesOf(type: AnnouncedType): readonly KnownType[] {
   const replies = listeners.flatMap(({ answerTopic, answerSchema }) => {
     if (answerTopic === undefined) return [];
     if (typeof answerTopic !== "string") {
-      throw wrongArgument(`an answerTopic of ${topic} given to generateTypes`, answerTopic, "a string");
+      throw wrongArgument(
+        `an answerTopic of ${topic} given to generateTypes`,
+        answerTopic,
+        "a string",
+      );
     }
     return [{ topic, answerTopic }, withSchema(answerTopic, answerSchema)];
   });

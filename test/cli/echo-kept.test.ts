@@ -44,7 +44,10 @@ function startEcho(...args) {
 test("a pattern gives the kept values with their keys, also of later types, and each message once", async () => {
   const { hall, via } = await openHall();
   await hall.transmit(Door, { name: "front" });
-  await hall.transmit(new Neuron("Gate", new Namespace("dev.yard"), jsonCodec(), { keep: true }), 0);
+  await hall.transmit(
+    new Neuron("Gate", new Namespace("dev.yard"), jsonCodec(), { keep: true }),
+    0,
+  );
   const echo = startEcho("--kept", "dev.home.>", Door.name, ...via);
   await echo.prints("front");
   await hall.ready("dev.home.Bell.json", { receivers: 1, watchers: true });
@@ -131,7 +134,9 @@ test("all values of an encrypted type are printed, and none of their keys", asyn
   expect(stdout).not.toMatch(/"key"|stairs|cellar/);
 });
 
-test("a pattern finds all values of a released sender, which have no keys", { tags: "long" }, async () => {
+test("a pattern finds all values of a released sender, which have no keys", {
+  tags: "long",
+}, async () => {
   const released = new ReleasedPackage("e1bdc62a");
   onTestFinished(() => released.remove());
   const modules = await Promise.all(

@@ -58,7 +58,9 @@ test("ls shows which types are kept, and how many keys they have", async () => {
   const shell = new TestShell();
   shell.stdout.isTTY = true;
   shell.stdout.columns = 120;
-  const [json, table] = await Promise.all([new TestShell(), shell].map((each) => each.run("ls", ...via)));
+  const [json, table] = await Promise.all(
+    [new TestShell(), shell].map((each) => each.run("ls", ...via)),
+  );
   expect(linesOf(json.stdout).map(({ kept }) => kept)).toEqual([
     { hasKeys: true, keyField: "name", isDurable: false, keyCount: 2 },
     { hasKeys: false, isDurable: false, keyCount: 1 },

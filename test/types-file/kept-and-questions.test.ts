@@ -21,7 +21,12 @@ const valve = { type: "record", name: "Valve", fields: [{ name: "default", type:
 /** For each type: its codec, its options, a value, and the key that a state must have for it. */
 const kept = {
   Mode: [jsonCodec(z.string()), { keep: true, staleAfterMs: 60_000 }, "cooling", ""],
-  SetPoint: [tankCelsius, { keep: ({ tank }) => tank, durable: true }, { tank: "A", celsius: 9 }, "A"],
+  SetPoint: [
+    tankCelsius,
+    { keep: ({ tank }) => tank, durable: true },
+    { tank: "A", celsius: 9 },
+    "A",
+  ],
   Door: [jsonCodec(), { keep: ({ name }) => name }, { name: "front" }, "front"],
   Odd: [jsonCodec(), { keep: (value) => value[odd] }, { [odd]: "x" }, "x"],
   Valve: [avroCodec(valve), { keep: (value) => value.default }, { default: "inlet" }, "inlet"],
@@ -30,7 +35,9 @@ const computed = {
   Probe: [tankCelsius, { keep: ({ tank }) => `${tank}/top` }, { tank: "A", celsius: 9 }],
   // The field is a string only after decoding.
   Batch: [
-    jsonCodec(z.object({ id: z.codec(z.number(), z.string(), { decode: String, encode: Number }) })),
+    jsonCodec(
+      z.object({ id: z.codec(z.number(), z.string(), { decode: String, encode: Number }) }),
+    ),
     { keep: ({ id }) => id },
     { id: "7" },
   ],
@@ -53,7 +60,11 @@ test("the generated neurons get the kept values, and the generated question gets
     await cooler.transmit(new Neuron(name, brewery, codec, options), value);
   }
   // The pattern does not match the reply type, and no reply has been sent.
-  const Done = new Neuron("Done", new Namespace("dev.replies"), jsonCodec(z.object({ was: z.number() })));
+  const Done = new Neuron(
+    "Done",
+    new Namespace("dev.replies"),
+    jsonCodec(z.object({ was: z.number() })),
+  );
   const Cool = new Question(new Neuron("Cool", brewery, tankCelsius), Done);
   await cooler.answer(Cool, ({ celsius }) => ({ was: celsius + 1 })).ready;
 
@@ -77,7 +88,9 @@ test("the generated neurons get the kept values, and the generated question gets
   office.on("incident", () => {});
   for (const [name, [, , value, key]] of Object.entries(kept)) {
     const state = office.state(neurons[name]);
-    await expect.poll(() => [...state.entries()], { timeout: 30_000 }).toMatchObject([{ key, value }]);
+    await expect
+      .poll(() => [...state.entries()], { timeout: 30_000 })
+      .toMatchObject([{ key, value }]);
   }
   // This plexus has no store.
   await office.transmit(neurons.SetPoint, { tank: "B", celsius: 5 });

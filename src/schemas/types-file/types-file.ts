@@ -213,7 +213,9 @@ function topicsOf(types: readonly KnownType[]): readonly Topic[] {
   return sorted.map(([name, known]) => {
     const [codec = "", type = "", ...namespace] = name.split(".").reverse();
     // A question needs two different types.
-    const replies = known.flatMap(({ answerTopic = name }) => (answerTopic === name ? [] : answerTopic));
+    const replies = known.flatMap(({ answerTopic = name }) =>
+      answerTopic === name ? [] : answerTopic,
+    );
     return {
       name,
       codec,
