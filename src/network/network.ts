@@ -3,6 +3,7 @@ import { checkFunction, wrongArgument } from "../checks/arguments.ts";
 import { systemClock } from "../io/clock.ts";
 import {
   type Description,
+  isSender,
   type KeptDescription,
   keyOf,
   type NodeDescription,
@@ -56,7 +57,7 @@ export interface NetworkType {
   readonly kept?: KeptDescription;
 }
 
-/** A node that has sent messages of a type. */
+/** A node that has sent messages of a type, or has restored its values from a store. */
 export interface TypeSender {
   /** The `id` of a node. */
   readonly node: string;
@@ -222,7 +223,7 @@ export class Network implements Disposable {
     for (const { value, sender: node } of this.#liveEntries(topic)) {
       if (value.kind !== "type") continue;
       const schema = schemas.get(node);
-      if (value.sentCount > 0) senders.push(senderOf(node, value, schema));
+      if (isSender(value)) senders.push(senderOf(node, value, schema));
       if (value.reactantCount > 0) {
         const { answerTopic } = value;
         const answerSchema = answerTopic ? this.#schemasOf(answerTopic).get(node) : undefined;

@@ -28,7 +28,8 @@ export class ControlServices {
   constructor(host: PlexusHost, cache: LastValueCache, sources: NodeSources | undefined) {
     const router = new ControlRouter(host, sources && (sources.name || programName()));
     this.router = router;
-    if (sources !== undefined) router.register(new AnnounceScheduler(nodeInfoOf(sources), router));
+    if (sources !== undefined)
+      router.register(new AnnounceScheduler(nodeInfoOf(sources, cache.topics), router));
     this.kept = new KeptValues(host, router);
     router.register(this.kept);
     cache.watcher = {

@@ -6,7 +6,13 @@ import { systemClock } from "../../io/clock.ts";
 import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { networkTopic } from "../control/reserved-topics.ts";
 import { announcedSchemaOf, lengthOf } from "./announced-schema.ts";
-import { type Description, keyOf, type NodeDescription, networkNeuron } from "./description.ts";
+import {
+  type Description,
+  isSender,
+  keyOf,
+  type NodeDescription,
+  networkNeuron,
+} from "./description.ts";
 import { SchemaBudget } from "./schema-budget.ts";
 import { isAboutValue, type Trouble, type TroubleLog } from "./trouble-log.ts";
 import { type TypeSample, TypeStats } from "./type-stats.ts";
@@ -88,7 +94,7 @@ export class Announcer {
     for (const sample of this.#info.types(nowMs)) {
       const { topic, sentCount, reactantCount, isForwarded, awaitedCount } = sample;
       this.#seenCount += 1;
-      const isUsed = sentCount > 0 || reactantCount > 0;
+      const isUsed = isSender(sample) || reactantCount > 0;
       if (isUsed) typeCount += 1;
       const isWanted = awaitedCount > 0 || sample.patternUse !== undefined;
       const isTrying =

@@ -114,6 +114,14 @@ export interface KeptDescription {
   readonly keyCount: number;
 }
 
+/** Whether a plexus sends a type. After a restart it may serve stored values without sending any. */
+export function isSender({
+  sentCount,
+  kept,
+}: Pick<TypeDescription, "sentCount" | "kept">): boolean {
+  return sentCount > 0 || (kept ? kept.keyCount > 0 : false);
+}
+
 /** What has happened to a type since the plexus started. Absent counts are 0. */
 export interface ActivityDescription {
   readonly sent?: PaceDescription | undefined;

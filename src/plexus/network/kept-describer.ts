@@ -18,12 +18,22 @@ export class KeptDescriber {
     this.#announcesSchemas = announcesSchemas;
   }
 
-  /** @param cache The values that this plexus keeps; undefined if it has never sent one. */
-  describe(neuron: Neuron, cache: TopicCache | undefined): KeptDescription {
+  /**
+   * @param neuron Undefined if the program has not used a neuron with `keep` for the topic.
+   * @param cache The values that this plexus keeps; undefined if it has never had one.
+   * @returns Undefined if the plexus has neither such a neuron nor values.
+   */
+  describe(neuron: Neuron | undefined, cache: TopicCache | undefined): KeptDescription | undefined {
+    const keyCount = cache?.byKey.size ?? 0;
+    if (neuron === undefined) {
+      if (keyCount === 0) return undefined;
+      // The values were restored from a store.
+      return { hasKeys: keyCount > 1 || cache?.has("") === false, isDurable: true, keyCount };
+    }
     const { hasKeys, isDurable, staleAfterMs, codec } = neuron;
     const mayNameField = hasKeys && this.#announcesSchemas && codec.isSecret !== true;
     const keyField = mayNameField && cache ? this.#searchOf(cache).find(neuron, cache) : undefined;
-    return { hasKeys, keyField, isDurable, staleAfterMs, keyCount: cache?.byKey.size ?? 0 };
+    return { hasKeys, keyField, isDurable, staleAfterMs, keyCount };
   }
 
   #searchOf(cache: TopicCache): KeyFieldSearch {

@@ -66,7 +66,7 @@ const strangersMax = 32;
 /** @param caches The kept values that the plexus has sent, by topic. */
 export function nodeInfoOf(
   sources: NodeSources,
-  caches: ReadonlyMap<string, TopicCache> = new Map(),
+  caches: ReadonlyMap<string, TopicCache>,
 ): NodeInfo {
   const { name, announcesSchemas, ganglia, synapses, hasPatterns, patterns, activity, troubles } =
     sources;
@@ -75,7 +75,7 @@ export function nodeInfoOf(
   const codecs = new CommonCodecs();
   const keptDescriber = new KeptDescriber(announcesSchemas);
   const keptOf = ({ topic, kept, neuron }: PlexusSynapse): TypeSample["kept"] =>
-    kept === undefined ? neuron && false : keptDescriber.describe(kept, caches.get(topic));
+    keptDescriber.describe(kept, caches.get(topic)) ?? (neuron && false);
   const external = (): readonly AttachedGanglion[] =>
     ganglia().filter(({ ganglion }) => ganglion.external);
   return {

@@ -53,6 +53,8 @@ const counted = [
   "arrivalsPerSecond",
 ] as const;
 
+const keptMembers = ["hasKeys", "keyField", "isDurable", "staleAfterMs", "keyCount"] as const;
+
 export class TypeStats {
   /** The codec whose schema was sent. */
   codec: Neuron["codec"] | undefined;
@@ -158,10 +160,9 @@ export class TypeStats {
   }
 }
 
-/** The other members come from the neuron, and never change. */
 function isSameKept(one: TypeSample["kept"], other: TypeSample["kept"]): boolean {
   if (!one || !other) return one === other;
-  return one.keyCount === other.keyCount && one.keyField === other.keyField;
+  return keptMembers.every((name) => one[name] === other[name]);
 }
 
 interface WindowStart {
