@@ -1,8 +1,12 @@
 /** `plexo echo --kept`: patterns, keys, stale values and withdrawals. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { Namespace, Neuron, Plexus } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import { PubSubGanglion } from "plexo/pubsub";
+import { fileStore } from "plexo/store";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ReleasedPackage } from "../support/released-package.ts";
 import { linesOf, TestShell } from "./shell.ts";
@@ -121,6 +125,29 @@ test("a value that is already stale is printed with the reason and its sender", 
   const sender = { sender: hall.nodeId, senderName: "hall" };
   expect(linesOf(stdout)).toEqual([
     { time, topic: Door.name, key: "front", stale, ...sender, value: { name: "front" } },
+  ]);
+});
+
+test("a pattern finds restored values, and a restart makes a printed value fresh again", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "plexo-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const Lock = new Neuron("Lock", home, jsonCodec(), { ...byName, durable: true });
+  const first = new Plexus({ store: fileStore(folder) });
+  await first.transmit(Lock, { name: "front" });
+  await first.close();
+  // The restarted programs send nothing, and never use the neuron.
+  const { hall, via } = await openHall({ store: fileStore(folder) });
+  const spare = await openHall({ name: "spare" });
+  const echo = startEcho("--events", "dev.>", ...via, ...spare.via);
+  await echo.prints("front");
+  await hall.close();
+  await echo.prints("closed");
+  spare.hall.infuse(new Plexus({ name: "again", store: fileStore(folder) }));
+  await echo.prints("fresh");
+  expect(linesOf((await echo.stop()).stdout)).toMatchObject([
+    { key: "front", sentAt: time, value: { name: "front" } },
+    { event: "stale", key: "front", senderName: "hall" },
+    { event: "fresh", key: "front", senderName: "again" },
   ]);
 });
 

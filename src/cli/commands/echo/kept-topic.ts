@@ -1,4 +1,5 @@
 /** Prints the kept values of one topic, and reports when they become stale or are withdrawn. */
+import { Buffer } from "node:buffer";
 import type {
   Impulse,
   ImpulseId,
@@ -29,6 +30,7 @@ interface Shown {
   readonly id: ImpulseId | undefined;
   /** The key that the sender has provided. */
   readonly key: string | undefined;
+  readonly sentAt: Date | undefined;
   stale: Entry["stale"];
   senderName: string | undefined;
 }
@@ -95,25 +97,39 @@ export class KeptTopic {
 
   #receive(value: Uint8Array, impulse: Impulse): void {
     if (this.#printed.has(value)) return;
-    const { id, key } = impulse;
-    const stateKey = key ?? this.#standInFor(value);
+    const { topic, id, sentAt } = impulse;
+    const stateKey = impulse.key ?? this.#standInFor(value);
     const entry = this.#state?.all(stateKey).find((each) => each.value === value);
     if (entry?.isStale === true) {
       this.#printStale(entry);
       return;
     }
-    const shown = { value, id, key, stale: undefined, senderName: entry?.senderName };
+    // A replayed value carries its key in the state, even if that is a stand-in.
+    const key = stateKey === this.#standIns.get(value) ? undefined : stateKey;
+    const shown = { value, id, key, sentAt, stale: undefined, senderName: entry?.senderName };
     this.#remember(stateKey, id && senderOf(id), shown);
-    this.#options.printer.print(value, impulse);
+    this.#options.printer.print(value, key === impulse.key ? impulse : { topic, id, sentAt });
   }
 
   #printStale(entry: Entry): void {
-    const { value, sender, senderName, stale, sentAt } = entry;
-    const isStandIn = entry.key === "" || entry.key === this.#standIns.get(value);
-    const key = isStandIn ? undefined : entry.key;
-    this.#remember(entry.key, sender, { value, id: undefined, key, stale, senderName });
+    const { value, key, sentAt } = this.#rememberEntry(entry);
     const { topic } = this;
     this.#options.printer.print(value, { topic, id: undefined, sentAt, key, staleEntry: entry });
+  }
+
+  #rememberEntry({ key: stateKey, value, sender, senderName, stale, sentAt }: Entry): Shown {
+    const isStandIn = stateKey === "" || stateKey === this.#standIns.get(value);
+    const key = isStandIn ? undefined : stateKey;
+    const shown = { value, id: undefined, key, sentAt, stale, senderName };
+    this.#remember(stateKey, sender, shown);
+    return shown;
+  }
+
+  /** Whether a restarted sender has restored a value that was printed. No reactant gets it again. */
+  #isRestored({ key, value, sentAt }: Entry): boolean {
+    const isSame = (shown: Shown): boolean =>
+      shown.sentAt?.getTime() === sentAt?.getTime() && Buffer.compare(shown.value, value) === 0;
+    return sentAt !== undefined && [...(this.#shown.get(key)?.values() ?? [])].some(isSame);
   }
 
   #remember(stateKey: string, sender: string | undefined, shown: Shown): void {
@@ -147,7 +163,13 @@ export class KeptTopic {
   #eventsOf(stateKey: string, entries: readonly Entry[]): readonly KeptEvent[] {
     const events: KeptEvent[] = [];
     for (const entry of entries) {
-      if (entry.isStale && !this.#printed.has(entry.value)) this.#printStale(entry);
+      if (this.#printed.has(entry.value)) continue;
+      if (entry.isStale) this.#printStale(entry);
+      else if (this.#isRestored(entry)) {
+        const { key, senderName } = this.#rememberEntry(entry);
+        const { sender } = entry;
+        events.push({ event: "fresh", topic: this.topic, id: undefined, key, sender, senderName });
+      }
     }
     for (const [sender, shown] of this.#shown.get(stateKey) ?? []) {
       const entry = entries.find((each) => each.sender === sender);
