@@ -99,7 +99,8 @@ export class KeptTopic {
     if (this.#printed.has(value)) return;
     const { topic, id, sentAt } = impulse;
     const stateKey = impulse.key ?? this.#standInFor(value);
-    const entry = this.#state?.all(stateKey).find((each) => each.value === value);
+    // The last message of a stream is stored under "", whatever its key is.
+    const entry = this.#entryOf(value, stateKey) ?? this.#entryOf(value, "");
     if (entry?.isStale === true) {
       this.#printStale(entry);
       return;
@@ -109,6 +110,10 @@ export class KeptTopic {
     const shown = { value, id, key, sentAt, stale: undefined, senderName: entry?.senderName };
     this.#remember(stateKey, id && senderOf(id), shown);
     this.#options.printer.print(value, key === impulse.key ? impulse : { topic, id, sentAt });
+  }
+
+  #entryOf(value: Uint8Array, stateKey: string): Entry | undefined {
+    return this.#state?.all(stateKey).find((each) => each.value === value);
   }
 
   #printStale(entry: Entry): void {
