@@ -37,7 +37,9 @@ function startEcho(...args) {
   onTestFinished(() => shell.interrupt());
   return {
     ended,
-    prints: (text) => expect.poll(() => output, { timeout: 30_000, interval: 10 }).toContain(text),
+    prints: async (text) => {
+      await expect.poll(() => output, { timeout: 30_000, interval: 10 }).toContain(text);
+    },
     stop: () => {
       shell.interrupt();
       return ended;
@@ -58,12 +60,13 @@ test("a pattern gives the kept values with their keys, also of later types, and 
   const Lamp = new Neuron("Lamp", home, jsonCodec(), byName);
   await hall.transmit(Lamp, { name: "porch" });
   await hall.transmit(new Neuron("Bell", home, jsonCodec()), "rings");
-  // Only a state reports this, so the snapshot of the later type has arrived.
-  hall.markStale(Lamp, "porch");
-  await echo.prints(`${Lamp.name} "porch" from hall is stale`);
+  // Only a state shows this mark, so the snapshot of the later type has arrived by then.
+  await hall.transmit(Lamp, { name: "shed" });
+  hall.markStale(Lamp, "shed");
+  await echo.prints("marked");
   await echo.prints("rings");
   const { exitCode, stdout } = await echo.stop();
-  expect(linesOf(stdout)).toEqual([
+  expect(linesOf(stdout).filter(({ key }) => key !== "shed")).toEqual([
     { time, topic: Door.name, id, key: "front", value: { name: "front" } },
     { time, topic: Lamp.name, id, key: "porch", value: { name: "porch" } },
     { time, topic: "dev.home.Bell.json", id, value: "rings" },

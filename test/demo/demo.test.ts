@@ -30,10 +30,10 @@ function startDemo(...args: readonly string[]): RunningProgram {
 }
 
 describe("the demo with --forever", () => {
-  const expectGoodEnd = async (args: readonly string[], until = "has joined") => {
+  const expectGoodEnd = async (args: readonly string[], awaited = "has joined") => {
     needs("POSIX signals");
     const demo = startDemo("--forever", ...args);
-    await demo.prints(until);
+    await demo.prints(awaited);
     demo.kill("SIGINT");
     const lines = await demo.ended;
     expect(lines).toContain("All arrived, once each and in order, at everyone who takes it.");

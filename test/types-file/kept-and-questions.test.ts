@@ -33,11 +33,9 @@ const kept = {
 };
 const computed = {
   Probe: [tankCelsius, { keep: ({ tank }) => `${tank}/top` }, { tank: "A", celsius: 9 }],
-  // The field is a string only after decoding.
+  // Only the sender's codec adds a missing field.
   Batch: [
-    jsonCodec(
-      z.object({ id: z.codec(z.number(), z.string(), { decode: String, encode: Number }) }),
-    ),
+    jsonCodec(z.object({ id: z.string().default("0") })),
     { keep: ({ id }) => id },
     { id: "7" },
   ],
@@ -99,6 +97,8 @@ test("the generated neurons get the kept values, and the generated question gets
 });
 
 test("generateTypes refuses a malformed kept, which would become code", async () => {
-  const kept = { hasKeys: false, isDurable: false, keyCount: 1, staleAfterMs: "1, x: run()" };
-  await expect(generateTypes([{ topic: "a.B.json", kept }])).rejects.toThrow(/kept of a\.B\.json/);
+  const given = { hasKeys: false, isDurable: false, keyCount: 1, staleAfterMs: "1, x: run()" };
+  await expect(generateTypes([{ topic: "a.B.json", kept: given }])).rejects.toThrow(
+    /kept of a\.B\.json/,
+  );
 });
