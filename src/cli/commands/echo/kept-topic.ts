@@ -22,6 +22,12 @@ export interface KeptTopicOptions {
   readonly report: (event: KeptEvent) => Promise<void>;
 }
 
+/**
+ * Up to this many values without keys, all later ones share one key, as a type without keys needs.
+ * Beyond it they go round-robin, because replacing the same key of a large map again and again is slow.
+ */
+const fewStandIns = 100;
+
 type Entry = StateEntry<Uint8Array>;
 
 /** What was last printed or reported about one sender's value of a key. */
@@ -45,9 +51,9 @@ export class KeptTopic {
   /** The keys under which the state holds values that came without one. */
   readonly #standIns = new WeakMap<Uint8Array, string>();
   #standInCount = 0;
+  #standInsMax = Number.POSITIVE_INFINITY;
   /** Where each sender's last value without a key is in `#shown`. */
   readonly #lastStandIns = new Map<string | undefined, string>();
-  #isSynced = false;
   #state: State<Uint8Array> | undefined;
   #subscription: Subscription | undefined;
 
@@ -69,7 +75,7 @@ export class KeptTopic {
     this.#subscription = plexus.react(this.#neuron, receive, { kept: true });
     void this.#watch(state);
     return state.ready.finally(() => {
-      this.#isSynced = true;
+      this.#standInsMax = this.#standInCount > fewStandIns ? this.#standInCount : 1;
     });
   }
 
@@ -81,15 +87,15 @@ export class KeptTopic {
 
   /**
    * A value has no key if its type has none or is encrypted, or if its sender runs an earlier
-   * version. In the first snapshots no such value may replace another. Later ones share one key, so
+   * version. In the first snapshots no such value may replace another. Later ones reuse the keys, so
    * that the state does not grow with every message.
    */
   #standInFor(value: Uint8Array): string {
     let key = this.#standIns.get(value);
     if (key === undefined) {
       // A server stores the value of a type without keys under "".
-      key = this.#isSynced || this.#standInCount === 0 ? "" : `\0${this.#standInCount}`;
-      this.#standInCount += 1;
+      const index = this.#standInCount++ % this.#standInsMax;
+      key = index === 0 ? "" : `\0${index}`;
       this.#standIns.set(value, key);
     }
     return key;
