@@ -237,8 +237,9 @@ function flushEntrySync(path: string): void {
 
 async function flushEntry(path: string): Promise<void> {
   const handle = await open(...entryHolder(path));
-  await handle
-    .sync()
-    .catch(ignoreUnsupported)
-    .finally(() => handle.close());
+  try {
+    await handle.sync().catch(ignoreUnsupported);
+  } finally {
+    await handle.close();
+  }
 }

@@ -37,7 +37,9 @@ export class StoreFolder {
     const log = this.open();
     void log.close();
     const values = [...(log.topics.get(topic)?.values() ?? [])];
-    return Object.fromEntries(values.map(({ key, payload }) => [key, `${Buffer.from(payload)}`]));
+    return Object.fromEntries(
+      values.map(({ key, payload }) => [key, Buffer.from(payload).toString()]),
+    );
   }
 
   /** The error that opening throws. */

@@ -29,5 +29,5 @@ test("a store of format version 1 opens, with its values and their times", async
     ]),
   );
   expect(mode.get()).toBe("lagering");
-  expect(setPoints.entry("A")?.sentAt).toEqual(new Date("SENT_AT"));
+  expect(setPoints.entry("A")?.sentAt).toEqual(new Date("2026-12-26T08:39:58.452Z"));
 });

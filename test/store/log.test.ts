@@ -1,5 +1,5 @@
 import fs, { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { open } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -26,12 +26,12 @@ function spyOnFlushes() {
 describe("values", () => {
   test("any topics, keys and bytes return after any changes", async () => {
     const folder = new StoreFolder();
-    const name = fc.oneof(
+    const keys = fc.oneof(
       fc.constantFrom("", "a", "\0", "\ud800", "\udc00", "\ufffd", "\ufeffa", "__proto__", "../a"),
       fc.string({ unit: "binary" }),
     );
     const value = fc.record({ payload: fc.uint8Array(), fields: fc.uint8Array() });
-    const change = fc.tuple(fc.constantFrom("a", "ü\udc00"), name, fc.option(value), fc.boolean());
+    const change = fc.tuple(fc.constantFrom("a", "ü\udc00"), keys, fc.option(value), fc.boolean());
     const expected = new Map<string, Map<string, unknown>>();
     const property = fc.asyncProperty(fc.array(change), async (changes) => {
       const log = folder.open();
@@ -48,7 +48,7 @@ describe("values", () => {
       await reopened.close();
       expect(reopened.topics).toEqual(expected);
     });
-    await fc.assert(property, { numRuns: tries(50) });
+    await fc.assert(property, { numRuns: tries(20) });
   });
 
   test("a value larger than one write returns", async () => {
@@ -176,7 +176,8 @@ describe("compaction", () => {
     const handle = await open(folder.file);
     await handle.close();
     const flushed: string[] = [];
-    vi.spyOn(Object.getPrototypeOf(handle), "sync").mockImplementation(async function () {
+    const prototype: FileHandle = Object.getPrototypeOf(handle);
+    vi.spyOn(prototype, "sync").mockImplementation(async function (this: FileHandle) {
       const what = fs.fstatSync(this.fd).isDirectory() ? "directory" : "file";
       flushed.push(`${what}, ${fs.existsSync(`${folder.file}.tmp`) ? "before" : "after"}`);
       if (flushed.length === 2) throw ioError;

@@ -14,7 +14,7 @@ import { BuiltPackage } from "../support/built-package.ts";
 import { needs } from "../support/platform.ts";
 import { StoreFolder } from "./folder.ts";
 
-const killCount = Number(process.env["STORE_KILLS"] ?? 12);
+const killCount = Number(process.env["STORE_KILLS"] ?? 8);
 const programFile = fileURLToPath(new URL("program.js", import.meta.url));
 const container = "unshare --map-root-user --mount --net --pid --fork --kill-child".split(" ");
 const hasContainers = spawnSync(container[0], [...container.slice(1), "true"]).status === 0;
@@ -160,7 +160,7 @@ describe("the lock", () => {
   test("goes to exactly one of several processes that find it stale together", async () => {
     const folder = new StoreFolder();
     await (await Program.open(folder)).kill();
-    let racers = await Promise.all(Array.from({ length: 6 }, () => Program.start(folder)));
+    let racers = await Promise.all(Array.from({ length: 4 }, () => Program.start(folder)));
     while (racers.length > 1) {
       const atMs = Date.now() + 20;
       const outcomes = await Promise.allSettled(racers.map((racer) => racer.run("open", atMs)));

@@ -37,9 +37,8 @@ const commands = {
   async read() {
     const state = plexus.state(Setting);
     await state.ready;
-    const entries = [...state.entries()].map(({ key, value }) => [key, value.text]);
     state.close();
-    return Object.fromEntries(entries);
+    return Object.fromEntries([...state.entries()].map(({ key, value }) => [key, value.text]));
   },
   close: () => plexus.close(),
   /**
@@ -70,15 +69,16 @@ const reply = (/** @type {object} */ message) =>
   parentPort ? parentPort.postMessage(message) : process.send?.(message);
 
 /** @param {[keyof typeof commands, ...unknown[]]} message */
-async function run([name, ...args]) {
+async function execute([name, ...args]) {
   try {
-    reply({ result: await Reflect.apply(commands[name], undefined, args) });
+    const command = /** @type {(...args: unknown[]) => unknown} */ (commands[name]);
+    reply({ result: await command(...args) });
   } catch (error) {
     reply({ error: String(error) });
   }
 }
 
-(parentPort ?? process).on("message", (/** @type {Parameters<typeof run>[0]} */ message) => {
-  void run(message);
+(parentPort ?? process).on("message", (/** @type {Parameters<typeof execute>[0]} */ message) => {
+  void execute(message);
 });
 reply({ result: process.pid });
