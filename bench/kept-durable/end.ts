@@ -6,7 +6,7 @@ import { rivalAndJob } from "../wire/rival-and-job.ts";
 import { type DurableJob, type DurableRival, inFlight, rivals } from "./rivals.ts";
 
 const { rival, job } = await rivalAndJob<DurableRival, DurableJob>(rivals);
-await (job.role === "writer" ? write() : read());
+await (job.role === "writer" ? write() : restore());
 
 async function write(): Promise<void> {
   const { put, close } = await rival.write(job);
@@ -20,9 +20,9 @@ async function write(): Promise<void> {
   await close();
 }
 
-async function read(): Promise<void> {
+async function restore(): Promise<void> {
   const start = process.hrtime.bigint();
-  const reader = await rival.read(job);
+  const client = await (job.role === "opener" ? rival.write(job) : rival.read(job));
   await reportDone(Number(process.hrtime.bigint() - start));
-  await reader.close();
+  await client.close();
 }

@@ -3,8 +3,11 @@ import type { Reading } from "../kept/reading.ts";
 import type { KeptRival, Place } from "../kept/rival.ts";
 
 export interface DurableJob extends Place {
-  /** `writer`: measures `updates` confirmed writes. `reader`: measures the time until it has all keys. */
-  readonly role: "writer" | "reader";
+  /**
+   * `writer`: measures `updates` confirmed writes. `opener`: measures the time to become a writer.
+   * `reader`: measures the time until it has all keys.
+   */
+  readonly role: "writer" | "opener" | "reader";
   /** The directory of plexo's store. */
   readonly directory: string;
   readonly keys: number;

@@ -24,6 +24,7 @@ interface Site {
 interface Round {
   readonly name: string;
   readonly updatesPerSecond: number;
+  readonly openMs: number;
   readonly restoreMs: number;
   readonly sizeRatio: number;
 }
@@ -99,10 +100,17 @@ export async function durableSections(
   return [
     {
       title: "Durable values, updates",
-      how: `${setting} One process updates ${updatesOf(keys).toLocaleString("en")} of them, with ${inFlight.toLocaleString("en")} unconfirmed updates in flight. plexo: \`fileStore\`, which confirms after \`fdatasync\`; the time includes one compaction. mosquitto: retained messages at QoS 1, with persistence. NATS bucket: a key-value bucket with file storage. Neither server calls \`fsync\` before it acknowledges: by default mosquitto saves every 30 minutes and at shutdown, and nats-server flushes on a timer.`,
+      how: `${setting} One process updates ${updatesOf(keys).toLocaleString("en")} of them, with ${inFlight.toLocaleString("en")} unconfirmed updates in flight. plexo: \`fileStore\`, which confirms after \`fdatasync\`; the time includes a compaction. mosquitto: retained messages at QoS 1, with persistence. NATS bucket: a key-value bucket with file storage. Neither server calls \`fsync\` before it acknowledges: by default mosquitto saves every 30 minutes and at shutdown, and nats-server flushes on a timer.`,
       unit: "updates/s",
       higherIsBetter: true,
       ...compared("updatesPerSecond", 10_000),
+    },
+    {
+      title: "Durable values, opening",
+      how: `${setting} The time until the values can be served again, after a clean shutdown and with the files in the page cache. plexo: \`new Plexus\` in a new process, which restores all values without decoding them. The others: the start of the server, plus a client's connection.`,
+      unit: "ms",
+      higherIsBetter: false,
+      ...compared("openMs", 1_000),
     },
     {
       title: "Durable values, restoring",
@@ -123,7 +131,7 @@ export async function durableSections(
 
 /** A little more than plexo appends between two compactions. */
 function updatesOf(keys: number): number {
-  return keys * 0.55;
+  return Math.round(keys * 0.41);
 }
 
 async function measure(site: Site, keys: number): Promise<Round> {
@@ -144,6 +152,7 @@ async function measure(site: Site, keys: number): Promise<Round> {
   return {
     name: site.name,
     updatesPerSecond: (updates / writeMs) * 1_000,
+    openMs: startMs + (await elapsedMs(site, "opener", keys, 0)),
     restoreMs: startMs + (await elapsedMs(site, "reader", keys, 0)),
     sizeRatio: bytes / (keys * jsonBytes),
   };

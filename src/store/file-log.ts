@@ -20,7 +20,7 @@ import type { ValueTable } from "./value-table.ts";
 type Report = (error: StoreError) => void;
 
 /** The file may have this many obsolete bytes for each byte of current records… */
-const obsoleteRatioMax = 0.5;
+const obsoleteRatioMax = 0.4;
 /** …plus these, so that a small store is not rewritten every few changes. */
 const obsoleteBytesAllowed = 64 * 1024;
 

@@ -126,11 +126,14 @@ function checksum(bytes: Uint8Array, salt: number, offset: number): number {
 /** Decodes the parts of a file. Payloads and fields are views of its bytes. */
 export class LogDecoder {
   readonly #bytes: Buffer;
+  /** Of `#bytes`, whose getters are slow. */
+  readonly #memory: { readonly buffer: ArrayBufferLike; readonly byteOffset: number };
   /** Consecutive records share this string. */
   #lastTopic = "";
 
   constructor(bytes: Uint8Array) {
     this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#memory = { buffer: bytes.buffer, byteOffset: bytes.byteOffset };
   }
 
   /** Returns undefined if the header is damaged. */
@@ -187,6 +190,6 @@ export class LogDecoder {
   }
 
   #view(start: number, end: number): Uint8Array {
-    return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + start, end - start);
+    return new Uint8Array(this.#memory.buffer, this.#memory.byteOffset + start, end - start);
   }
 }
