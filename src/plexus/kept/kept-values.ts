@@ -127,7 +127,10 @@ export class KeptValues implements ControlHandler {
     if (replica === undefined) return;
     const { neuron } = replica;
     const { sequence, payload, ageMs, markedAgoMs } = received;
-    const label = { ...originOfText(sender), sequence, hops: 0 };
+    if (sender !== this.#lastSender.text)
+      this.#lastSender = { ...originOfText(sender), text: sender };
+    const { originHigh, originLow } = this.#lastSender;
+    const label = { originHigh, originLow, sequence, hops: 0 };
     // A copy, because a reactant may get it later.
     const impulse = Impulse.ofBytes(neuron, new Uint8Array(payload), undefined, label);
     let value: unknown;

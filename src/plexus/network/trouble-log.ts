@@ -42,7 +42,7 @@ const messageLengthMax = 400;
 const readLengthMax = 4_000;
 
 /** Incidents whose messages may describe a value, such as one that a schema refused. */
-const aboutValues: readonly string[] = ["undecodable", "transmit-failed"];
+const aboutValues: readonly string[] = ["undecodable", "transmit-failed", "store-failed"];
 
 export class TroubleLog {
   /** Keyed by the members that make incidents equal. */

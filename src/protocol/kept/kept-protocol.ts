@@ -238,7 +238,7 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
     for (const [channel, peers] of this.#peers) {
       if (channels.has(channel)) continue;
       this.#peers.delete(channel);
-      for (const topic of this.#topics.values()) topic.peersLeft(channel, peers);
+      for (const topic of this.#topics.values()) topic.peersLeft(channel, peers, nowMs);
     }
     for (const channel of channels) {
       // Messages sent while the channel opens may be lost.
@@ -250,7 +250,8 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
       const peers = new Set(given);
       this.#peers.set(channel, peers);
       const gone = new Set([...(before ?? [])].filter((peer) => !peers.has(peer)));
-      if (gone.size > 0) for (const topic of this.#topics.values()) topic.peersLeft(channel, gone);
+      if (gone.size > 0)
+        for (const topic of this.#topics.values()) topic.peersLeft(channel, gone, nowMs);
       const joined: (string | undefined)[] = [...peers].filter(
         (peer) => before?.has(peer) !== true,
       );

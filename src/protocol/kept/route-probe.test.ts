@@ -6,7 +6,7 @@ const topic = "dev.home.Door.json";
 const [own, sender, bridge] = ["1", "2", "3"].map((digit) => digit.repeat(16));
 
 /** A subscriber with one value, whose sender is a neighbour. */
-function subscriberWith(otherPeers, options = {}) {
+function subscriberWith(otherPeers, { hasHeartbeat = true, ...options } = {}) {
   const peers = new Set(["sender", ...otherPeers]);
   const channel = { name: "own", peers, isOpening: false, isShared: false, carries: () => true };
   const protocol = new KeptProtocol({ id: own, channels: () => [channel], ...options });
@@ -15,9 +15,10 @@ function subscriberWith(otherPeers, options = {}) {
     protocol.receive({ message: { topic, hops: 0, ...message }, route: { channel, peer } }, 1_000);
   protocol.peersChanged(0);
   protocol.subscribe(topic, view, 0);
-  protocol.handleMessage(topic, { sender, sequence: 0 }, 0);
+  protocol.handleMessage(topic, { sender, sequence: 0 }, 500);
   protocol.subscriberOf(topic).put("front", "open", { sender, sequence: 0 });
-  receive("sender", { kind: "beat", from: sender, number: 0, latest: 0, intervalMs: 1_000 });
+  if (hasHeartbeat)
+    receive("sender", { kind: "beat", from: sender, number: 0, latest: 0, intervalMs: 1_000 });
   protocol.drain();
   let probe;
   return {
@@ -39,6 +40,12 @@ function subscriberWith(otherPeers, options = {}) {
 test("without another neighbour, a lost connection makes values stale at once", () => {
   const { disconnect, reason } = subscriberWith([]);
   expect(reason()).toBeUndefined();
+  disconnect();
+  expect(reason()).toBe("connection-lost");
+});
+
+test("that also holds for a sender that is killed before its first heartbeat", () => {
+  const { disconnect, reason } = subscriberWith([], { hasHeartbeat: false });
   disconnect();
   expect(reason()).toBe("connection-lost");
 });

@@ -249,11 +249,18 @@ export class TopicProtocol<T> {
    * Handles plexuses leaving a channel. Senders behind them may still be alive, so a new `follow`
    * gives them another route to this subscriber.
    */
-  peersLeft(channel: Channel, gone: ReadonlySet<string>): void {
+  peersLeft(channel: Channel, gone: ReadonlySet<string>, nowMs: number): void {
     if (this.#subscriber === undefined) return;
     this.#subscriber.peersLeft();
     const peerTable = [...this.#peerTable.values()];
     if (peerTable.some((remote) => remote.isCutOff(channel, gone))) this.#sendFollow();
+    if (channel.isShared || this.#owner.isInternal(this.topic)) return;
+    // Ordinary messages do not show their route, so it may have been the connection that has closed.
+    const newSenders = this.#subscriber.newSenders(nowMs);
+    this.#probe(
+      newSenders.filter((id) => this.#peerTable.get(id)?.isReachableSender !== true),
+      nowMs,
+    );
   }
 
   /** Called when peers have left a channel, or a channel has opened. */
@@ -280,7 +287,14 @@ export class TopicProtocol<T> {
       const routes = this.#peerTable.subscriberRoutes(nowMs, remote.routeToSender.channel);
       for (const route of routes) this.#owner.send(route, notice);
     }
-    const ids = notices.map(({ from }) => from).filter((id) => this.#subscriber?.isAlive(id));
+    this.#probe(
+      notices.map(({ from }) => from),
+      nowMs,
+    );
+  }
+
+  #probe(senders: readonly PlexusId[], nowMs: number): void {
+    const ids = senders.filter((id) => this.#subscriber?.isAlive(id));
     if (ids.length === 0) return;
     this.#sendFollow(true);
     this.#subscriber?.probeRoutes(ids, this.#followNumber, nowMs);

@@ -102,6 +102,8 @@ class Sender {
   latestBefore = -1;
   /** Messages that were withdrawn or marked as stale before they arrived. */
   earlyChanges: Map<number, Change> | undefined;
+  /** When it was first seen. */
+  firstSeenMs: number | undefined;
   /** True if its connection has closed, and it has not been seen since. */
   isCutOff = false;
   /** When the last resync was requested, or a snapshot last filled a gap. */
@@ -296,6 +298,14 @@ export class TopicSubscriber<T> {
     return this.#senders.get(id)?.isStale === false;
   }
 
+  /** The senders that have only just appeared, and have sent no heartbeat yet. */
+  newSenders(nowMs: number): PlexusId[] {
+    return [...this.#senders].flatMap(([id, { sendsHeartbeats, firstSeenMs }]) => {
+      const isNew = firstSeenMs !== undefined && nowMs < firstSeenMs + beatMsMin;
+      return isNew && !sendsHeartbeats ? id : [];
+    });
+  }
+
   /**
    * The connections towards these senders have closed, and a `Follow` has asked all plexuses to
    * reply. A sender is stale as soon as the replies show that there is no other route.
@@ -387,6 +397,7 @@ export class TopicSubscriber<T> {
       sender.timeoutAtMs = nowMs + beatsMissedMax * sender.intervalMs;
       sender.isInGracePeriod = false;
       sender.isCutOff = false;
+      sender.firstSeenMs ??= nowMs;
       this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
     }
     if (!sender.isStale) return;
