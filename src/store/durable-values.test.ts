@@ -41,7 +41,7 @@ async function inRun(store, run, options = {}) {
 }
 
 const keysIn = (store, neuron = SetPoint) =>
-  inRun(store, (plexus) => [...plexus.state(neuron).keys()].sort());
+  inRun(store, (plexus) => [...plexus.state(neuron).keys()].map(String).sort());
 
 test("values are there at once after a restart, fresh and with their original time", async () => {
   const before = Date.now();

@@ -25,12 +25,12 @@ function subscriberWith(otherPeers, { hasHeartbeat = true, ...options } = {}) {
     protocol,
     receive,
     reason: () => view.current("front").stale?.reason,
-    disconnect() {
+    disconnect: () => {
       peers.delete("sender");
       protocol.peersChanged(1_000);
       probe = protocol.drain().findLast(({ message }) => message?.kind === "follow").message.number;
     },
-    acknowledge(from, more = {}) {
+    acknowledge: (from, more = {}) => {
       const ack = { kind: "here", from, to: [own], isSure: true, latest: -1, others: [] };
       receive("bridge", { ...ack, names: ["bridge"], answers: [probe], ...more });
     },

@@ -13,7 +13,6 @@ import {
   type PlexusId,
   type ReceivedValue,
   type Resync,
-  type RouteLost,
   type Snapshot,
   type Unicast,
 } from "./control-messages.ts";
@@ -22,6 +21,7 @@ import { type InitialSyncResult, retryMs } from "./initial-sync.ts";
 import type { Peer } from "./peer.ts";
 import { leaseMs, PeerTable, renewalMs } from "./peer-table.ts";
 import { ReplyScheduler } from "./reply-scheduler.ts";
+import { RouteLosses } from "./route-losses.ts";
 import type { SubscriberView } from "./subscriber-view.ts";
 import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.ts";
@@ -43,6 +43,7 @@ export class TopicProtocol<T> {
   readonly #peerTable = new PeerTable();
   readonly #heartbeats: Heartbeats;
   readonly #replies: ReplyScheduler;
+  readonly #losses: RouteLosses;
   #subscriber: TopicSubscriber<T> | undefined;
   #followAtMs: number = Number.POSITIVE_INFINITY;
   /** The number of the last `follow` of this plexus. */
@@ -56,6 +57,7 @@ export class TopicProtocol<T> {
     this.topic = topic;
     this.#owner = owner;
     this.#heartbeats = new Heartbeats(topic, owner, this.#peerTable);
+    this.#losses = new RouteLosses(topic, owner, this.#peerTable);
     this.#replies = new ReplyScheduler(topic, owner, {
       peerTable: this.#peerTable,
       heartbeats: this.#heartbeats,
@@ -266,33 +268,15 @@ export class TopicProtocol<T> {
   /** Called when peers have left a channel, or a channel has opened. */
   peersChanged(nowMs: number): void {
     this.#subscriber?.peersChanged(nowMs);
-    const lost: RouteLost[] = [];
     for (const [id, remote] of this.#peerTable) {
       const { channel, peer } = remote.routeToSender;
       const isLost = peer !== undefined && channel.peers?.has(peer) === false;
       if (isLost) this.#subscriber?.routeLost(id, nowMs);
-      if (remote.isReachableSender && remote.hasClosedRoute(this.#owner.channels)) {
-        lost.push({ kind: "lost", topic: this.topic, from: id, hops: 0 });
-      }
     }
-    this.#handleRoutesLost(lost, nowMs);
+    this.#probe(this.#losses.detect(nowMs), nowMs);
   }
 
-  /** Passes the notices on to the subscribers behind this plexus, and looks for other routes. */
-  #handleRoutesLost(notices: readonly RouteLost[], nowMs: number): void {
-    for (const notice of notices) {
-      const remote = this.#peerTable.get(notice.from);
-      if (remote === undefined) continue;
-      remote.isReachableSender = false;
-      const routes = this.#peerTable.subscriberRoutes(nowMs, remote.routeToSender.channel);
-      for (const route of routes) this.#owner.send(route, notice);
-    }
-    this.#probe(
-      notices.map(({ from }) => from),
-      nowMs,
-    );
-  }
-
+  /** Looks for other routes to senders whose connection has closed. */
   #probe(senders: readonly PlexusId[], nowMs: number): void {
     const ids = senders.filter((id) => this.#subscriber?.isAlive(id));
     if (ids.length === 0) return;
@@ -300,22 +284,15 @@ export class TopicProtocol<T> {
     this.#subscriber?.probeRoutes(ids, this.#followNumber, nowMs);
   }
 
-  /** Only the bridge that has forwarded the sender's heartbeats can report their route as lost. */
-  #handleLostNotice(notice: RouteLost, from: Route, nowMs: number): boolean {
-    const remote = this.#peerTable.get(notice.from);
-    if (remote?.isReachableSender !== true || notice.hops >= keptHopsMax) return false;
-    const { channel, peer } = remote.routeToSender;
-    if (channel !== from.channel || peer !== from.peer) return false;
-    this.#handleRoutesLost([{ ...notice, hops: notice.hops + 1 }], nowMs);
-    return true;
-  }
-
   /**
    * @returns False if the message needs no wake-up, like most duplicates from redundant bridges.
    */
   receive(message: KeptMessage, route: Route, nowMs: number): boolean {
     if (message.from === this.#owner.id) return false;
-    if (message.kind === "lost") return this.#handleLostNotice(message, route, nowMs);
+    if (message.kind === "lost") {
+      if (this.#losses.accept(message, route, nowMs)) this.#probe([message.from], nowMs);
+      return true;
+    }
     const remote = this.#peerTable.getOrAdd(message.from, route, nowMs);
     if (remote === undefined) return false;
     remote.lastSeenMs = nowMs;
