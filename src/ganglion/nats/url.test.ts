@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { UsageError } from "../../errors.ts";
-import { readNatsUrl } from "./url.ts";
+import { natsUrls, readNatsUrl } from "./url.ts";
 
 describe("the URL of a NATS ganglion", () => {
   test.each([
@@ -19,6 +19,7 @@ describe("the URL of a NATS ganglion", () => {
       { stream: { name: "S", domain: "hub" }, inboxPrefix: "_IN" },
     ],
     ["nats://h?nkey=a.nk&ca=ca.pem", { nkeyFile: "a.nk", tls: { caFile: "ca.pem" } }],
+    ["nats://h?tls=true", { tls: {} }],
     ["nats://h?waitForServer", { waitForServer: true }],
     ["nats://h?waitForServer=true", { waitForServer: true }],
     ["nats://h?waitForServer=false", { waitForServer: false }],
@@ -30,7 +31,16 @@ describe("the URL of a NATS ganglion", () => {
     expect(readNatsUrl("nats://h").options).not.toHaveProperty("waitForServer");
   });
 
+  test("with tls=false does not require TLS, and does not silently override the option", async () => {
+    expect(readNatsUrl("nats://h?tls=false").options).not.toHaveProperty("tls");
+    await expect(natsUrls.make("nats://127.0.0.1:1?tls=false", { tls: {} })).rejects.toThrow(
+      "the option tls requires TLS",
+    );
+  });
+
   test.each([
+    ["nats://h?tls=0", /its tls is 0; write it without a value/],
+    ["nats://h?tls=false&ca=ca.pem", /ca requires TLS/],
     ["nats://h?waitForServer=30", /its waitForServer is 30; write it without a value/],
     ["nats://h/path", /a NATS URL is nats:\/\/HOST:PORT,HOST:PORT and parameters$/],
     ["nats://h?group=", /its group is empty$/],

@@ -22,9 +22,12 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
     ?stream=NAME                 stores messages, and delivers stored ones
     ?waitForServer               waits for a server that is not running yet`,
   async make(url, options) {
-    const { options: ofUrl } = readNatsUrl(url);
+    const { options: ofUrl, isTlsOff } = readNatsUrl(url);
     checkOptions<OpenNatsOptions>("openGanglion", options, natsLimitTable);
     const { NatsGanglion } = await import("../nats.ts");
+    if (isTlsOff && options.tls !== undefined) {
+      throw urlError(url, "it has tls=false, but the option tls requires TLS; remove one of them");
+    }
     // Merge, because a URL can set only some of the TLS options.
     const tls = ofUrl.tls && { tls: { ...options.tls, ...ofUrl.tls } };
     const stream = ofUrl.stream && { stream: { ...options.stream, ...ofUrl.stream } };
@@ -51,6 +54,8 @@ interface NatsUrl {
       readonly domain?: string;
     };
   };
+  /** True for `tls=false`, which does not require TLS. */
+  readonly isTlsOff: boolean;
 }
 
 /** The options that the parameters of a NATS URL set. */
@@ -84,26 +89,28 @@ export function readNatsUrl(url: string): NatsUrl {
     if (value === "") throw urlError(url, `its ${name} is empty`);
     return value === null ? {} : optionOf(value);
   });
+  const tls = flagOf(url, parameters, "tls");
+  if (tls === false && parameters.has("ca")) {
+    throw urlError(url, "it has tls=false, but ca requires TLS; remove one of them");
+  }
+  const waitForServer = flagOf(url, parameters, "waitForServer");
   const options = Object.assign(
     { servers: place === "" ? ["127.0.0.1"] : place.split(",") },
-    parameters.has("tls") ? { tls: {} } : {},
+    tls === true ? { tls: {} } : {},
     ...given,
-    waitForServerOf(url, parameters),
+    waitForServer === undefined ? {} : { waitForServer },
     streamOf(url, parameters),
     segmentOf(url, parameters),
   ) as NatsUrl["options"]; // what the table above gives
-  return { options };
+  return { options, isTlsOff: tls === false };
 }
 
-function waitForServerOf(
-  url: string,
-  parameters: URLSearchParams,
-): Pick<NatsUrl["options"], "waitForServer"> {
-  const value = parameters.get("waitForServer");
-  if (value === null) return {};
-  if (value === "" || value === "true") return { waitForServer: true };
-  if (value === "false") return { waitForServer: false };
-  throw urlError(url, `its waitForServer is ${value}; write it without a value, or true or false`);
+/** Undefined if the URL lacks the parameter. */
+function flagOf(url: string, parameters: URLSearchParams, name: string): boolean | undefined {
+  const value = parameters.get(name);
+  if (value === null) return undefined;
+  if (value === "" || value === "true" || value === "false") return value !== "false";
+  throw urlError(url, `its ${name} is ${value}; write it without a value, or true or false`);
 }
 
 const streamParameters = ["stream", "service", "from", "domain"];
