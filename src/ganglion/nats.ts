@@ -5,7 +5,8 @@
  * A topic is a subject, a pattern is a subject with wildcards, and a message is the bare payload,
  * so the peer can be any NATS client. Headers carry the message id, the trace context and the send
  * time. The ganglion subscribes only to the topics that this process wants. With a JetStream
- * stream, the server stores messages until they are processed.
+ * stream, the server stores messages until they are processed, and a bucket beside the
+ * stream stores kept values.
  */
 
 import { checkOptions } from "../checks/options.ts";
@@ -13,7 +14,6 @@ import { checkCount } from "../checks/ranges.ts";
 import { ClosedError, TransportError, UsageError } from "../errors.ts";
 import type { Impulse } from "../impulse.ts";
 import { type DropReason, dropIncident, failureIncident } from "../incident.ts";
-import { BackOff } from "../io/back-off.ts";
 import type { Neuron } from "../neuron.ts";
 import type { Patience } from "../queue.ts";
 import { because } from "../text/failure-reason.ts";
@@ -22,22 +22,27 @@ import type { Wait } from "../waiting/wait.ts";
 import { closeWithin } from "./linger.ts";
 import type { Requests } from "./native-requests.ts";
 import type { NatsArrival } from "./nats/arrival.ts";
+import { BucketStore } from "./nats/bucket/store.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
+import { ConnectionSetup } from "./nats/connection-setup.ts";
 import { NatsControlCarrier } from "./nats/control-carrier.ts";
 import { CoreDataPlane } from "./nats/core-data-plane.ts";
 import type { DataPlane, DataPlaneOwner } from "./nats/data-plane.ts";
-import { marksByteCount } from "./nats/headers.ts";
+import { marksByteCount, withoutKeptMarks } from "./nats/headers.ts";
 import { NatsLink } from "./nats/link.ts";
-import { loadNats } from "./nats/load-library.ts";
 import { type NatsOptions, natsOptionTable } from "./nats/options.ts";
 import { OutgoingTraces } from "./nats/outgoing-traces.ts";
 import { ReplyInbox } from "./nats/reply-inbox.ts";
 import { requestsOf } from "./nats/request-reply.ts";
-import { classifyError } from "./nats/server-errors.ts";
 import { completeStreamOptions } from "./nats/stream/options.ts";
 import { StreamDataPlane } from "./nats/stream-data-plane.ts";
-import { isControlSubject, isDiscoverySubject, Subjects } from "./nats/subjects.ts";
+import {
+  inboxPrefixDefault,
+  isControlSubject,
+  isDiscoverySubject,
+  Subjects,
+} from "./nats/subjects.ts";
 import { NatsSynapse } from "./nats/synapse.ts";
 import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
@@ -73,16 +78,10 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly #calls: NatsCallCarrier;
   readonly #replies: ReplyInbox;
   readonly #hasStream: boolean;
-  readonly #waitsForServer: boolean;
-  /** These two settle the opening once it is clear whether the connection is usable. */
-  #resolveUsable = (): void => {};
-  #rejectUsable = (_cause: unknown): void => {};
-  #isOpen = false;
+  readonly #store: BucketStore | undefined;
+  readonly #setup: ConnectionSetup;
   /** True after the first connection, or the first failed attempt. */
   #hasAttempted = false;
-  /** Counts attempts to set up a connection. Only the result of the latest attempt is used. */
-  #attemptCount = 0;
-  readonly #backOff: BackOff;
   /** The wait for subscriptions to take effect, shared by callers in the same microtask. */
   #inEffect: Promise<void> | undefined;
   /** The subjects whose permission violations were already reported on this connection. */
@@ -101,10 +100,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       this.#failed("a message goes without its trace: traceContext has failed", cause),
     );
     this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
-    this.#waitsForServer = linkOptions.waitForServer;
-    this.#backOff = new BackOff(linkOptions);
     this.#link = new NatsLink(linkOptions, {
-      connected: () => void this.#connected(),
+      connected: () => void this.#setup.connected(),
       disconnected: (server, unconfirmedCount) => this.#disconnected(server, unconfirmedCount),
       writable: () => this.#outbox.flush(),
       refused: (subject, cause) => this.#publishDenied(subject, cause),
@@ -114,6 +111,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       },
     });
     this.#dataPlane = this.#makeDataPlane(options, linkOptions.sendHighWaterBytes);
+    this.#setup = new ConnectionSetup(linkOptions, this.#link, this.#dataPlane, {
+      isClosing: () => this.isClosing,
+      usable: () => this.#connected(),
+      failed: (what, cause) => this.#failed(what, cause),
+    });
+    this.#store = this.#makeStore(options, queueBytesMax);
     this.#control = this.#makeControl();
     this.#hasStream = options.stream !== undefined;
     this.#replies = new ReplyInbox(this.#link, inboxPrefix);
@@ -163,6 +166,26 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
   }
 
+  #makeStore({ stream, inboxPrefix }: NatsOptions, bytesMax: number): BucketStore | undefined {
+    const dataPlane = this.#dataPlane;
+    if (stream === undefined || !(dataPlane instanceof StreamDataPlane)) return undefined;
+    return new BucketStore({
+      stream: { name: stream.name, domain: stream.domain },
+      subjects: this.#subjects,
+      link: this.#link,
+      inboxPrefix: inboxPrefix ?? inboxPrefixDefault,
+      bytesMax,
+      timeoutMs: this.sendTimeoutMs,
+      manager: () => dataPlane.manager,
+      marksOf: (impulse) => this.#traces.marksOf(impulse),
+      report: (cause, topic) => {
+        const { message } = cause;
+        const incident = { kind: "store-failed", message, cause, ganglion: this.name } as const;
+        this.report(topic === undefined ? incident : { topic, ...incident });
+      },
+    });
+  }
+
   #makeControl(): NatsControlCarrier {
     return new NatsControlCarrier(this.#link, this.#subjects, {
       isOpening: () => !this.#hasAttempted,
@@ -172,13 +195,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       tooLong: (topic, cause) => {
         this.report({ topic, ganglion: this.name, ...dropIncident("unsendable", 1, cause) });
       },
-      stored: this.#dataPlane.last && ((topic) => this.#lastOf(topic)),
+      store: this.#store,
     });
-  }
-
-  async #lastOf(topic: string): Promise<Impulse | undefined> {
-    // If the server does not reply, live publishers still deliver their values.
-    return await this.#dataPlane.last?.(topic).catch(() => undefined);
   }
 
   /** `HOST:PORT` of the connected server; undefined while disconnected. */
@@ -187,9 +205,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   /**
-   * Resolves when the server has received all earlier messages, and the stream, if any, has stored
-   * them. This does not mean that a subscriber received them. Messages lost with an earlier
-   * connection do not fail the call; they are counted as `unconfirmed`.
+   * Resolves when the server has received all earlier messages, and the stream and its bucket, if
+   * any, have stored or refused them. This does not mean that a subscriber received them. Messages
+   * lost with an earlier connection do not fail the call; they are counted as `unconfirmed`.
    * @throws {TransportError} (rejects) if the connection breaks meanwhile, or cannot be made.
    * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */
@@ -197,7 +215,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.opening.check();
     await this.#outbox.passed(signal);
     try {
-      await this.#dataPlane.flushed(signal);
+      await Promise.all([this.#dataPlane.flushed(signal), this.#store?.flushed(signal)]);
     } catch (cause) {
       if (cause instanceof ClosedError) throw cause;
       throw new TransportError(because(`the connection of ${this.name} broke`, cause), { cause });
@@ -206,17 +224,13 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   async #open(): Promise<void> {
     try {
-      const library = loadNats();
-      const usable = new Promise<void>((resolve, reject) => {
-        this.#resolveUsable = resolve;
-        this.#rejectUsable = reject;
-      });
-      await Promise.all([this.#link.open(library), usable]);
+      await this.#setup.open();
     } catch (cause) {
       // Close an unusable connection, which would keep the process alive.
       await this.#link.close(Promise.resolve());
       // Close the outbox last: it accepts messages until then. "as": only errors are thrown here.
       this.#outbox.close(cause as Error);
+      await this.#store?.close(Promise.resolve());
       this.#attemptFinished();
       throw cause;
     }
@@ -224,42 +238,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   // The connection.
 
-  async #connected(): Promise<void> {
-    const { connection } = this.#link;
-    if (connection === undefined) return;
-    this.#attemptCount += 1;
-    const attempt = this.#attemptCount;
-    try {
-      await this.#dataPlane.connected(connection);
-    } catch (cause) {
-      if (attempt === this.#attemptCount) await this.#retryLater(cause);
-      return;
-    }
-    if (attempt !== this.#attemptCount) return;
-    this.#backOff.worked(Number.POSITIVE_INFINITY);
-    this.#isOpen = true;
-    this.#resolveUsable();
-    if (!this.#link.isConnected) return;
+  #connected(): void {
     this.#outbox.connect(this);
+    this.#store?.connectionChanged(true);
     this.readinessChanged();
     this.#hasAttempted = true;
     this.junction?.talkersChanged?.(this);
-  }
-
-  /** Retries after a pause if the connection is not usable yet. Otherwise opening fails. */
-  async #retryLater(cause: unknown): Promise<void> {
-    // JetStream may start later than its server.
-    const mayRecover = this.#waitsForServer && classifyError(cause).isTransient;
-    if (this.isClosing || !(this.#isOpen || mayRecover)) {
-      this.#rejectUsable(cause);
-      return;
-    }
-    // If disconnected, the next connection starts its own attempt.
-    if (!this.#link.isConnected) return;
-    this.#failed("the connection is not usable yet", cause);
-    const attempt = this.#attemptCount;
-    await this.#link.pause(this.#backOff.next());
-    if (attempt === this.#attemptCount && this.#link.isConnected) void this.#connected();
   }
 
   /** Records that a connection attempt has finished. */
@@ -274,10 +258,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#deniedSubjects.clear();
     this.#control.disconnected();
     this.#replies.disconnected();
+    this.#store?.connectionChanged(false);
     this.readinessChanged();
     const lost = `the connection to the NATS server at ${server} was lost`;
     if (!(this.isClosing || this.#link.isClosing)) {
       this.report({ kind: "connection-lost", message: lost, ganglion: this.name, remote: server });
+      this.junction?.talkersChanged?.(this);
     }
     this.#countUnconfirmed(unconfirmedCount, lost);
   }
@@ -339,10 +325,15 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       synapse.dropped("unsendable", 1, cause);
       return;
     }
-    const marks = this.#traces.marksOf(impulse);
-    const byteCount = length + this.#dataPlane.headerByteCount(synapse) + marksByteCount(marks);
+    const roomBytes =
+      this.#link.messageBytesMax - length - this.#dataPlane.headerByteCount(synapse);
     // Omit optional headers that do not fit, so that the message can still be sent.
-    const hasRoom = byteCount <= this.#link.messageBytesMax;
+    let marks = this.#traces.marksOf(impulse);
+    let hasRoom = marksByteCount(marks) <= roomBytes;
+    if (!hasRoom && marks !== undefined) {
+      marks = withoutKeptMarks(marks);
+      hasRoom = marksByteCount(marks) <= roomBytes;
+    }
     // Without its call mark, every responder would execute the copy of a request.
     if (!hasRoom && marks?.call !== undefined) {
       synapse.dropped("unsendable");
@@ -355,6 +346,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   /** Handles a permission violation for publishing to the subject. */
   #publishDenied(subject: string, cause: Error): void {
     if (this.#dataPlane.refused(subject, cause) || isDiscoverySubject(subject)) return;
+    if (this.#store?.denied(subject, cause) === true) return;
     if (isControlSubject(subject)) {
       this.#control.refused(subject);
       return;
@@ -428,7 +420,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     while (!this.isClosing) {
       await this.untilReady(() => {
         this.opening.check();
-        return this.isClosing || (this.#isOpen && this.#link.isConnected);
+        return this.isClosing || (this.#setup.isOpen && this.#link.isConnected);
       });
       if (this.isClosing) return;
       try {
@@ -470,13 +462,15 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#dataPlane.recall();
     await closeWithin(endsMs, async (lingerOver) => {
       // A ganglion that never had a connection waits for one only if it has messages to send.
-      if (this.#isOpen || !this.#outbox.isEmpty) {
+      if (this.#setup.isOpen || !this.#outbox.isEmpty || this.#store?.hasPending === true) {
         await Promise.race([this.opening.settled(), lingerOver]);
         await Promise.race([this.#outbox.empty(), lingerOver]);
       }
       this.#outbox.close(new ClosedError("the ganglion was closed while the message waited"));
-      this.#countUnconfirmed(await this.#dataPlane.close(lingerOver), "the ganglion was closed");
-      this.#rejectUsable(new ClosedError("closed before it was open"));
+      const closing = [this.#dataPlane.close(lingerOver), this.#store?.close(lingerOver)] as const;
+      const [unconfirmedCount] = await Promise.all(closing);
+      this.#countUnconfirmed(unconfirmedCount, "the ganglion was closed");
+      this.#setup.abort(new ClosedError("closed before it was open"));
       await this.#link.close(lingerOver);
       await Promise.all([...this.synapses.values()].map((synapse) => synapse.close(lingerOver)));
     });

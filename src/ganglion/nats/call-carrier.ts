@@ -27,7 +27,13 @@ import {
 } from "../call-carrier.ts";
 import type { Outbox } from "../wire/outbox.ts";
 import type { NatsControlCarrier } from "./control-carrier.ts";
-import { arrivalOf, HeaderWriter, type Marks, publishOptionsOf } from "./headers.ts";
+import {
+  arrivalOf,
+  HeaderWriter,
+  type Marks,
+  publishOptionsOf,
+  withoutKeptMarks,
+} from "./headers.ts";
 import type { NatsLink } from "./link.ts";
 import type { OutgoingTraces } from "./outgoing-traces.ts";
 import type { ReplyInbox } from "./reply-inbox.ts";
@@ -170,7 +176,7 @@ export class NatsCallCarrier implements CallCarrier {
     const headers = this.#writer.write({
       label: impulse.label,
       topicHash,
-      marks: { ...marks, call },
+      marks: withoutKeptMarks({ ...marks, call }),
     });
     const options = publishOptionsOf(headers, replies.subjectFor(impulse.topic, impulse.label));
     const publish = (): void => {

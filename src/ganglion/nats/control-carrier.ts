@@ -5,13 +5,13 @@
  */
 
 import { PeerError, UsageError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
 import { Origin } from "../../impulse-id.ts";
 import { callKinds } from "../../protocol/requests/call-kinds.ts";
 import { isPattern, type TopicPattern } from "../../topic.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { CallCarrier } from "../call-carrier.ts";
 import { BroadcastFrames } from "../control/broadcast-frames.ts";
+import type { ServerStore } from "../server-store.ts";
 import type { Talk } from "../talk.ts";
 import type { ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
@@ -33,8 +33,8 @@ export interface NatsControlOwner {
   malformed(topic: string, cause: PeerError): void;
   /** A message is too long for the server. Called once for each topic. */
   tooLong(topic: string, cause: UsageError): void;
-  /** The last message of a topic in the stream; undefined without a stream. */
-  readonly stored: ((topic: string) => Promise<Impulse | undefined>) | undefined;
+  /** Undefined without a stream. */
+  readonly store: ServerStore | undefined;
 }
 
 export class NatsControlCarrier implements Talk {
@@ -43,7 +43,8 @@ export class NatsControlCarrier implements Talk {
   readonly isOverheard = false;
   /** Never: messages wait in a backlog, so a slow reactant does not block control messages. */
   readonly isHeld = false;
-  readonly stored?: (topic: string) => Promise<Impulse | undefined>;
+  /** @internal */
+  readonly store: ServerStore | undefined;
   readonly realm?: string;
   calls: CallCarrier | undefined;
   readonly #frames = new BroadcastFrames(new Origin().text);
@@ -65,7 +66,7 @@ export class NatsControlCarrier implements Talk {
     this.#link = link;
     this.#subjects = subjects;
     this.#owner = owner;
-    if (owner.stored !== undefined) this.stored = owner.stored;
+    this.store = owner.store;
     if (subjects.prefix !== undefined) this.realm = `prefix ${subjects.prefix}`;
   }
 
@@ -75,6 +76,10 @@ export class NatsControlCarrier implements Talk {
 
   get isOpening(): boolean {
     return this.#owner.isOpening();
+  }
+
+  get isDisconnected(): boolean {
+    return !this.#link.isConnected;
   }
 
   messageBytesMax(): number {

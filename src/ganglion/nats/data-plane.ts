@@ -44,8 +44,6 @@ export interface DataPlane {
   inEffect(): Promise<void>;
   /** The error if the server has denied the subscription to `target`; otherwise undefined. */
   refusalOf?(target: TopicPattern): Error | undefined;
-  /** The last stored message of a topic; undefined if there is none. Only with a stream. */
-  last?(topic: string): Promise<Impulse | undefined>;
   /** Resolves when the server has everything sent before. Rejects if the connection breaks. */
   flushed(signal?: AbortSignal): Promise<void>;
   /** Called when closing begins: starts no further message that another program can process. */

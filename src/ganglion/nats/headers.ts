@@ -1,4 +1,4 @@
-/** Writes and reads the headers of a NATS message: its id, trace context and send time. */
+/** Writes and reads the headers of a NATS message: its id, trace context, send time and key. */
 import type { DeliveryInfo } from "@nats-io/jetstream";
 import type { Match, MsgHdrs, PublishOptions } from "@nats-io/transport-node";
 import type { Delivery } from "../../delivery.ts";
@@ -17,6 +17,13 @@ import {
 } from "../../protocol/nats-headers.ts";
 import { traceContextOf } from "../../trace-context.ts";
 import type { NatsArrival } from "./arrival.ts";
+import {
+  keyFrom,
+  keyHeaderName,
+  keyText,
+  staleAfterFrom,
+  staleAfterHeaderName,
+} from "./kept-headers.ts";
 import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 
 const utf8 = new TextEncoder();
@@ -28,7 +35,12 @@ const messageIdLineByteCount = 13 + 32 + 1 + 2;
 const slabBytes = 256 * idBlockByteCount;
 
 /** Optional headers, which few messages have. */
-export type Marks = Pick<ArrivalMetadata, "trace" | "sentAtMs" | "call">;
+export type Marks = Pick<ArrivalMetadata, "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs">;
+
+/** Omits the headers of a kept value, which are the first to go if a message is too long. */
+export function withoutKeptMarks({ trace, sentAtMs, call }: Marks): Marks {
+  return { trace, sentAtMs, call };
+}
 
 /** Carries the call mark of a request or a reply, in hexadecimal. */
 const callHeaderName = "Plexo-Call";
@@ -53,6 +65,23 @@ export class HeaderWriter {
     writeIdBlock(this.#slab, start, label, topicHash);
     return this.#slab.subarray(start, this.#at);
   }
+
+  /** Like `write`, but omits optional headers that do not fit into `roomBytes`. */
+  writeWithin(roomBytes: number, headers: Headers): Uint8Array {
+    let block = this.write(headers);
+    if (block.length <= roomBytes) return block;
+    const marks = headers.marks && withoutKeptMarks(headers.marks);
+    const call = marks?.call;
+    for (const fewer of [
+      { marks },
+      { marks, topicHash: undefined },
+      { marks: call && { call }, topicHash: undefined },
+    ]) {
+      block = this.write({ ...headers, ...fewer });
+      if (block.length <= roomBytes) break;
+    }
+    return block;
+  }
 }
 
 interface Headers {
@@ -61,11 +90,14 @@ interface Headers {
   readonly topicHash?: number | undefined;
   readonly marks: Marks | undefined;
   readonly messageId?: string | undefined;
+  /** One more header, as name and value. Only together with `messageId`. */
+  readonly line?: string | undefined;
 }
 
-function textOf({ label, topicHash, marks, messageId }: Headers): string {
+function textOf({ label, topicHash, marks, messageId, line }: Headers): string {
   const lines = ["NATS/1.0"];
   if (messageId !== undefined) lines.push(`Nats-Msg-Id: ${messageId}`);
+  if (line !== undefined) lines.push(line);
   if (marks !== undefined) lines.push(...linesOf(marks));
   if (label !== undefined) lines.push(`${idHeaderName}: ${idTextOf(label)}`);
   if (label !== undefined && topicHash !== undefined) {
@@ -74,12 +106,14 @@ function textOf({ label, topicHash, marks, messageId }: Headers): string {
   return `${lines.join("\r\n")}\r\n\r\n`;
 }
 
-function linesOf({ trace, sentAtMs, call }: Marks): string[] {
+function linesOf({ trace, sentAtMs, call, key, staleAfterMs }: Marks): string[] {
   const lines: string[] = [];
   if (trace !== undefined) lines.push(`traceparent: ${trace.traceparent}`);
   if (trace?.tracestate !== undefined) lines.push(`tracestate: ${trace.tracestate}`);
   if (sentAtMs !== undefined) lines.push(`${sentAtHeaderName}: ${sentAtText(sentAtMs)}`);
   if (call !== undefined) lines.push(`${callHeaderName}: ${hexOf(call)}`);
+  if (key !== undefined) lines.push(`${keyHeaderName}: ${keyText(key)}`);
+  if (staleAfterMs !== undefined) lines.push(`${staleAfterHeaderName}: ${staleAfterMs}`);
   return lines;
 }
 
@@ -214,12 +248,13 @@ export function arrivalOf(
   const trace = traceContextOf(headerIn(headers, "traceparent"), traceStateIn(headers));
   const sentAtMs = sentAtFrom(headerIn(own, sentAtHeaderName));
   const call = callIn(own);
+  // Not `headerIn`: an empty header is the empty key.
+  const key = keyFrom(own?.values(keyHeaderName, anyCase)[0]);
+  const staleAfterMs = staleAfterFrom(headerIn(own, staleAfterHeaderName));
+  const isPlain = (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined && !isRequest;
   return {
     bytes,
     label: text === "" ? undefined : arrivedLabel(idFromText(text)),
-    notes:
-      trace === undefined && sentAtMs === undefined && call === undefined && !isRequest
-        ? undefined
-        : { trace, sentAtMs, call, isRequest },
+    notes: isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs, isRequest },
   };
 }

@@ -1,4 +1,4 @@
-/** Finds the optional headers of an outgoing message: trace context, send time and call mark. */
+/** Finds the optional headers of an outgoing message: trace context, send time and so on. */
 import type { Impulse } from "../../impulse.ts";
 import { currentTrace, type TraceContext } from "../../trace-context.ts";
 import type { Marks } from "./headers.ts";
@@ -35,8 +35,8 @@ export class OutgoingTraces {
   marksOf(impulse: Impulse): Marks | undefined {
     const own = this.#current === undefined ? undefined : this.#own.get(impulse);
     const trace = own ?? impulse.trace;
-    const { sentAtMs, call } = impulse;
-    const isPlain = trace === undefined && sentAtMs === undefined && call === undefined;
-    return isPlain ? undefined : { trace, sentAtMs, call };
+    const { sentAtMs, call, key, staleAfterMs } = impulse;
+    const isPlain = (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined;
+    return isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs };
   }
 }

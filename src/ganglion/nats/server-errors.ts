@@ -31,7 +31,12 @@ export interface ServerError {
 export const streamNotFound = 10_059;
 export const consumerNotFound = 10_014;
 
+/** Source: `JSStreamMaxBytesRequired`. */
+export const bytesMaxRequired = 10_113;
+
 const storeFailed = 10_077;
+/** The account, the server or the cluster has no room for a stream, a consumer or a message. */
+const limitCodes: ReadonlySet<unknown> = new Set([10_002, 10_005, 10_023, 10_026, 10_028, 10_047]);
 /** Transient statuses below 500: the resource may be created later, or the server was too slow. */
 const transientStatuses: ReadonlySet<number> = new Set([404, 408, 409, 429]);
 
@@ -77,7 +82,7 @@ const known: ReadonlyMap<unknown, ErrorClassification> = new Map([
   [10_074, permanent("program", "leave out replicas, or run the server in a cluster")],
   [10_097, permanent("program", "use a shorter topic")],
   [10_109, permanent("server", "use another stream")],
-  [10_113, permanent("program", "set bytesMax, which this account demands")],
+  [bytesMaxRequired, permanent("program", "set bytesMax, which this account demands")],
   [10_120, permanent("server", "give the account a limit for this number of replicas")],
   [10_121, permanent("program", "set a smaller inFlightMax")],
   [10_122, permanent("program", "set a smaller bytesMax")],
@@ -143,6 +148,12 @@ export function isAuthRejection(cause: unknown, library: NatsLibrary): boolean {
 /** Whether the server has replied with this error code from `errors.json`. */
 export function isServerError(cause: unknown, errorCode: number): boolean {
   return (cause as { readonly code?: unknown } | null | undefined)?.code === errorCode;
+}
+
+/** Whether an error is transient, but lasts until there is more room. */
+export function isLimitReached({ err_code: errorCode, description }: ServerError): boolean {
+  if (errorCode !== storeFailed) return limitCodes.has(errorCode);
+  return typeof description === "string" && description.startsWith("maximum ");
 }
 
 /** Builds an error message from what failed, its cause, and the remedy. */

@@ -5,15 +5,14 @@
  * once all its reactants have finished.
  */
 
-import type { JsMsg } from "@nats-io/jetstream";
+import type { JetStreamManager, JsMsg } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
 import { evictOldest } from "../../collections/evict-oldest.ts";
 import { noRoomError } from "../../delivery.ts";
 import { ClosedError, PeerError, type PlexoError, TransportError } from "../../errors.ts";
-import { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../impulse.ts";
 import { type Label, Origin } from "../../impulse-id.ts";
 import { BackOff } from "../../io/back-off.ts";
-import { topicHashOf } from "../../protocol/nats-headers.ts";
 import { matches, type TopicPattern } from "../../topic.ts";
 import type { DataPlane, DataPlaneOwner } from "./data-plane.ts";
 import {
@@ -165,6 +164,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     for (const consumer of this.#consumers) this.#start(consumer);
   }
 
+  /** Undefined before the first connection. */
+  get manager(): JetStreamManager | undefined {
+    return this.#jetStream?.manager;
+  }
+
   /** Retries the refused consumers, because the server may allow them now. */
   #retryRefused(): void {
     const refused = [...this.#refused.keys()];
@@ -197,13 +201,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     if (!this.#hasCheckedConsumers) void this.#warnIfNoConsumers();
     const { subject, topicHash } = synapse;
     const roomBytes = this.#messageBytesMax(subject) - bytes.length;
-    let headers = this.#writer.write({ label, topicHash, marks, messageId: id });
-    // Omit optional headers that do not fit, so that the message can still be sent.
-    if (headers.length > roomBytes) headers = this.#writer.write({ label, marks, messageId: id });
-    if (headers.length > roomBytes) {
-      const call = marks?.call;
-      headers = this.#writer.write({ label, marks: call && { call }, messageId: id });
-    }
+    const headers = this.#writer.writeWithin(roomBytes, { label, topicHash, marks, messageId: id });
     this.#publisher.send({
       subject,
       payload: bytes,
@@ -245,20 +243,6 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   // Receiving.
-
-  /** Rejects if the server does not reply. */
-  async last(topic: string): Promise<Impulse | undefined> {
-    const query = { last_by_subj: this.#subjects.of(topic) };
-    const { streams } = this.#jetStream?.manager ?? {};
-    const message = (await streams?.getMessage(this.#options.name, query)) ?? undefined;
-    if (message === undefined) return undefined;
-    const { subject, data, header: headers, seq: streamSequence, time } = message;
-    const topicHash = topicHashOf(topic);
-    const { bytes, label, notes } = arrivalOf({ subject, data, headers }, topicHash);
-    const info = { stream: this.#options.name, streamSequence, deliveryCount: 1 };
-    const delivery = deliveryOf(headers, info, time, topicHash);
-    return Impulse.ofBytes(topic, bytes, undefined, label, { ...notes, delivery });
-  }
 
   want(target: TopicPattern): void {
     this.#subscriptions.want(target);

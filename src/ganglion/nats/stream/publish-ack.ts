@@ -1,14 +1,14 @@
 /** Parses a stream's reply to a published message: a publish ack or an error. */
 import { PeerError } from "../../../errors.ts";
 import type { ReceivedMessage } from "../headers.ts";
-import { classifyReply } from "../server-errors.ts";
+import { classifyReply, isLimitReached } from "../server-errors.ts";
 import { isReplyFrom, type StreamIdentity } from "./validation.ts";
 
 /** The stream has stored the message, refuses it temporarily, or refuses it permanently. */
 export type PublishResult =
   | { readonly kind: "taken" }
-  | { readonly kind: "not-now"; readonly why: string }
-  | { readonly kind: "never"; readonly cause: PeerError };
+  | { readonly kind: "not-now"; readonly why: string; readonly isFull: boolean }
+  | { readonly kind: "never"; readonly why: string; readonly cause: PeerError };
 
 /** The JSON body of the reply. No field is guaranteed. */
 interface Reply {
@@ -34,7 +34,7 @@ export function parsePublishAck(
   stream: StreamIdentity,
 ): PublishResult | undefined {
   // The server itself replies if no stream captures the subject, or the stream's leader is gone.
-  if (headers?.code === 503) return { kind: "not-now", why: "no stream answers" };
+  if (headers?.code === 503) return { kind: "not-now", why: "no stream answers", isFull: false };
   const reply = replyIn(data) ?? {};
   if (!isReplyFrom(stream, reply)) return undefined;
   const { code, description } = reply.error ?? {};
@@ -42,9 +42,11 @@ export function parsePublishAck(
     return reply.error === undefined ? stored : undefined;
   }
   const { isTransient, remedy } = classifyReply(reply.error ?? {});
-  if (isTransient) return { kind: "not-now", why: description };
+  const isFull = isLimitReached(reply.error ?? {});
+  if (isTransient) return { kind: "not-now", why: description, isFull };
   const what = `the stream refuses the message: ${description}`;
-  return { kind: "never", cause: new PeerError(remedy ? `${what}; ${remedy}` : what) };
+  const cause = new PeerError(remedy ? `${what}; ${remedy}` : what);
+  return { kind: "never", why: description, cause };
 }
 
 function replyIn(data: Uint8Array): Reply | null | undefined {

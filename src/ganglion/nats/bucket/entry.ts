@@ -1,0 +1,42 @@
+/** An entry of a bucket, which is a value or a delete marker. */
+import type { MsgHdrs } from "@nats-io/transport-node";
+import { Impulse } from "../../../impulse.ts";
+import { topicHashOf } from "../../../protocol/nats-headers.ts";
+import { arrivalOf, deliveryOf, headerIn, messageIdOf, type ReceivedMessage } from "../headers.ts";
+
+/** A message that a server has stored, in a bucket or in a stream. */
+export interface StoredMessage extends ReceivedMessage {
+  readonly stream: string;
+  readonly sequence: number;
+  /** Milliseconds since 1970 by the server's clock, with a fraction. */
+  readonly storedAtMs: number;
+}
+
+const operationHeaderName = "KV-Operation";
+/** The header line that makes a message a delete marker. */
+export const deleteMarkerLine: string = `${operationHeaderName}: DEL`;
+
+/** Also true for the markers that nats-server 2.11 leaves when an entry expires. */
+export function isMarker(headers: MsgHdrs | undefined): boolean {
+  const operation = headerIn(headers, operationHeaderName);
+  if (operation === "DEL" || operation === "PURGE") return true;
+  return headerIn(headers, "Nats-Marker-Reason") !== "";
+}
+
+/** Returns an impulse that owns its bytes. @throws {PeerError} if the message's id is invalid. */
+export function impulseOf(topic: string, message: StoredMessage): Impulse {
+  const { stream, sequence, storedAtMs, headers } = message;
+  const topicHash = topicHashOf(topic);
+  const { bytes, label, notes } = arrivalOf(message, topicHash);
+  const info = { stream, streamSequence: sequence, deliveryCount: 1 };
+  const stored = deliveryOf(headers, info, new Date(storedAtMs), topicHash);
+  // A message has the same id in the bucket as in the stream.
+  const delivery = label ? { ...stored, messageId: messageIdOf(topic, label) } : stored;
+  return Impulse.ofBytes(topic, new Uint8Array(bytes), undefined, label, { ...notes, delivery });
+}
+
+/** Converts a server's timestamp (RFC 3339). `Date.parse` alone would drop its microseconds. */
+export function storedAtMsOf(timestamp: string): number {
+  const [fraction = ""] = /\.\d+/.exec(timestamp) ?? [];
+  return Date.parse(timestamp.replace(fraction, "")) + Number(fraction) * 1_000;
+}

@@ -1,0 +1,136 @@
+/**
+ * Stores the last value of each key in a key-value bucket beside the stream. It sends nothing to
+ * the server until a kept type needs it.
+ */
+import type { Impulse } from "../../../impulse.ts";
+import type { Label } from "../../../impulse-id.ts";
+import type { ServerStore, StoreWatch, StoreWatcher } from "../../server-store.ts";
+import type { Marks } from "../headers.ts";
+import { Bucket, type BucketParts } from "./bucket.ts";
+import { type StoredMessage, storedAtMsOf } from "./entry.ts";
+import { type MarkerRetention, MarkerSweeper, markerRetention } from "./marker-sweeper.ts";
+import { BucketWatch } from "./watch.ts";
+import { BucketWriter, type WriterOptions } from "./writer.ts";
+
+export interface BucketStoreParts extends BucketParts, WriterOptions {
+  /** The optional headers of a message. */
+  readonly marksOf: (impulse: Impulse) => Marks | undefined;
+}
+
+export class BucketStore implements ServerStore {
+  /** Tests replace it before the first change. */
+  markerRetention: MarkerRetention = markerRetention;
+  readonly #parts: BucketStoreParts;
+  readonly #bucket: Bucket;
+  readonly #watches = new Set<BucketWatch>();
+  /** The id of the last value without a key, by topic; see `StreamFallback`. */
+  readonly #lastLabels = new Map<string, Label | undefined>();
+  #writer: BucketWriter | undefined;
+  #sweeper: MarkerSweeper | undefined;
+  #isClosed = false;
+
+  constructor(parts: BucketStoreParts) {
+    this.#parts = parts;
+    this.#bucket = new Bucket(parts, () => this.#restartReaders());
+  }
+
+  put(topic: string, key: string, impulse: Impulse): Promise<void> {
+    const { label } = impulse;
+    if (key === "") this.#lastLabels.set(topic, label);
+    // The ganglion may capture the message's trace context only after this call.
+    const marks = (): Marks | undefined => this.#parts.marksOf(impulse);
+    const payload = new Uint8Array(impulse.bytes);
+    return this.#obtainWriter().write(topic, key, { payload, label, marks });
+  }
+
+  delete(topic: string, key: string): Promise<void> {
+    const label = key === "" ? this.#lastLabels.get(topic) : undefined;
+    const marker = { payload: new Uint8Array(0), label, marks: undefined };
+    return this.#obtainWriter().write(topic, key, marker);
+  }
+
+  #obtainWriter(): BucketWriter {
+    if (this.#writer !== undefined) return this.#writer;
+    const sweeper = new MarkerSweeper(this.#bucket, this.markerRetention);
+    this.#sweeper = sweeper;
+    this.#writer = new BucketWriter(this.#bucket, this.#parts, (topic) =>
+      sweeper.markerStored(topic),
+    );
+    if (this.#isClosed) this.#writer.close();
+    return this.#writer;
+  }
+
+  watch(topic: string, watcher: StoreWatcher): StoreWatch {
+    const watch: BucketWatch = new BucketWatch({
+      bucket: this.#bucket,
+      topic,
+      watcher,
+      lastInStream: () => this.#lastInStream(topic),
+      closed: () => void this.#watches.delete(watch),
+    });
+    if (this.#isClosed) watch.close();
+    else this.#watches.add(watch);
+    return watch;
+  }
+
+  async #lastInStream(topic: string): Promise<StoredMessage | undefined> {
+    const { manager, subjects, stream } = this.#parts;
+    const query = { last_by_subj: subjects.of(topic) };
+    const message = await manager()?.streams.getMessage(stream.name, query);
+    if (!message) return undefined;
+    const { subject, data, header: headers, seq: sequence, timestamp } = message;
+    const storedAtMs = storedAtMsOf(timestamp);
+    return { subject, data, headers, stream: stream.name, sequence, storedAtMs };
+  }
+
+  /** True while changes wait for the server. */
+  get hasPending(): boolean {
+    return this.#writer?.isEmpty === false;
+  }
+
+  /** @param isUsable True if there is a connection now, and JetStream is set up on it. */
+  connectionChanged(isUsable: boolean): void {
+    if (this.#isClosed) return;
+    this.#bucket.connectionChanged(isUsable);
+    this.#writer?.connectionChanged();
+    this.#restartReaders();
+  }
+
+  #restartReaders(): void {
+    this.#sweeper?.interrupt();
+    for (const watch of this.#watches) watch.restart();
+  }
+
+  /**
+   * Handles a permission violation for publishing to the subject.
+   * @returns False if the subject has nothing to do with the bucket.
+   */
+  denied(subject: string, cause: unknown): boolean {
+    if (subject.startsWith("$JS.") && subject.split(".").includes(this.#bucket.streamName)) {
+      // The client library rejects all other API requests itself.
+      for (const watch of [...this.#watches]) watch.denied(subject, cause);
+      return true;
+    }
+    // A server with a domain may name the subject with or without the API prefix.
+    const prefixes = [this.#bucket.publishSubjectOf(""), this.#bucket.subjectOf("")];
+    const prefix = prefixes.find((each) => subject.startsWith(each));
+    if (prefix !== undefined) this.#writer?.denied(subject.slice(prefix.length), cause);
+    return prefix !== undefined && this.#writer !== undefined;
+  }
+
+  /** See `BucketWriter.flushed`. */
+  async flushed(signal?: AbortSignal): Promise<void> {
+    await this.#writer?.flushed(signal);
+  }
+
+  /** Waits for the pending changes and the sweep, at most until `lingerOver`. */
+  async close(lingerOver: Promise<void>): Promise<void> {
+    for (const watch of [...this.#watches]) watch.close();
+    if (this.hasPending) await Promise.race([this.flushed().catch(() => {}), lingerOver]);
+    this.#isClosed = true;
+    this.#writer?.close();
+    if (this.#bucket.isUsable) await Promise.race([this.#sweeper?.idle, lingerOver]);
+    this.#sweeper?.interrupt();
+    this.#bucket.connectionChanged(false);
+  }
+}

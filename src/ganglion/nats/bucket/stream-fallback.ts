@@ -1,0 +1,57 @@
+/**
+ * Decides whether the last message of a topic in the stream is its value. That is the case for a
+ * type without keys whose sender does not write to the bucket: an earlier version of plexo, `plexo
+ * send`, a non-plexo client, or a user without permission.
+ */
+import type { Impulse } from "../../../impulse.ts";
+import type { Label } from "../../../impulse-id.ts";
+
+export interface StoredValue {
+  readonly impulse: Impulse;
+  /** See `StoredMessage`. */
+  readonly storedAtMs: number;
+}
+
+interface NewestEntry {
+  /** For a marker: the id of the last value that its sender had written, if any. */
+  readonly label: Label | undefined;
+  readonly storedAtMs: number;
+  readonly isDeleted: boolean;
+  readonly hasKey: boolean;
+}
+
+export class StreamFallback {
+  /** Outlives the bucket, so that the loss of a marker does not bring its value back. */
+  #newest: NewestEntry | undefined;
+
+  /** Call it for each entry of the topic, in the order in which they were stored. */
+  entryRead(key: string, { impulse, storedAtMs }: StoredValue, isDeleted: boolean): void {
+    const hasKey = key !== "" || impulse.key !== undefined;
+    this.#newest = { label: impulse.label, storedAtMs, isDeleted, hasKey };
+  }
+
+  /** False if the bucket shows that the type has keys. */
+  get isPossible(): boolean {
+    return this.#newest?.hasKey !== true;
+  }
+
+  /** True if the newest entry is a delete marker. */
+  get isWithdrawn(): boolean {
+    return this.#newest?.isDeleted === true;
+  }
+
+  /** Whether the stream's last message takes precedence over what the bucket has. */
+  prefers({ impulse: { key, label }, storedAtMs }: StoredValue): boolean {
+    const newest = this.#newest;
+    if (key !== undefined || !this.isPossible) return false;
+    if (newest === undefined) return true;
+    const other = newest.label;
+    const isSameSender =
+      label !== undefined &&
+      label.originHigh === other?.originHigh &&
+      label.originLow === other.originLow;
+    if (!isSameSender) return storedAtMs > newest.storedAtMs;
+    // Not by time: a message that waited in the send queue reaches the stream after its marker.
+    return newest.isDeleted ? label.sequence > other.sequence : label.sequence >= other.sequence;
+  }
+}

@@ -1,0 +1,226 @@
+/**
+ * Passes the stored values of one topic to a watcher, and then each change.
+ *
+ * After a reconnect or any other interruption, the watch reads the whole topic again and passes on
+ * the differences. So it also notices a deletion whose marker is gone, and a recreated bucket.
+ */
+import { PeerError, StoreError } from "../../../errors.ts";
+import type { Impulse } from "../../../impulse.ts";
+import { Alarm } from "../../../io/alarm.ts";
+import { BackOff } from "../../../io/back-off.ts";
+import { systemClock } from "../../../io/clock.ts";
+import { textOfToken } from "../../../protocol/nats-bucket.ts";
+import type { StoreWatch, StoreWatcher } from "../../server-store.ts";
+import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
+import { impulseOf, isMarker, type StoredMessage } from "./entry.ts";
+import { BucketReader } from "./reader.ts";
+import { type StoredValue, StreamFallback } from "./stream-fallback.ts";
+
+export interface WatchParts {
+  readonly bucket: Bucket;
+  readonly topic: string;
+  readonly watcher: StoreWatcher;
+  /** Fetches the topic's last message from the stream. Rejects if the server does not reply. */
+  readonly lastInStream: () => Promise<StoredMessage | undefined>;
+  readonly closed: () => void;
+}
+
+/** As many as a state holds. */
+const keysMax = 100_000;
+/** How long `ready` waits for a connection, and then for each next entry. */
+const connectMsMax = 2_000;
+const silenceMsMax = 5_000;
+
+export class BucketWatch implements StoreWatch {
+  readonly ready: Promise<boolean>;
+  readonly #parts: WatchParts;
+  readonly #fallback = new StreamFallback();
+  /** The keys that the watcher has, each with the `versionOf` its value. */
+  readonly #known = new Map<string, string>();
+  /** The values read so far, oldest first; undefined once they have been passed on. */
+  #snapshot: Map<string, StoredValue> | undefined;
+  #reader: BucketReader | undefined;
+  #previousReader: BucketReader | undefined;
+  #hasRead = false;
+  #resolveReady: ((isComplete: boolean) => void) | undefined;
+  readonly #readyTimeout = new Alarm(systemClock, () => this.#settleReady(false));
+  readonly #backOff = new BackOff(retryDelays);
+  readonly #retry = new Alarm(systemClock, () => this.restart());
+
+  constructor(parts: WatchParts) {
+    this.#parts = parts;
+    this.ready = new Promise((resolve) => {
+      this.#resolveReady = resolve;
+    });
+    // The connection decides whether the process stays alive.
+    this.#readyTimeout.unref();
+    this.#retry.unref();
+    const waitMs = parts.bucket.isUsable ? silenceMsMax : connectMsMax;
+    this.#readyTimeout.set(systemClock.nowMs() + waitMs);
+    this.restart();
+  }
+
+  /** Reads the topic from the start. While there is no connection, it only stops reading. */
+  restart(): void {
+    this.#stop();
+    const { bucket, topic } = this.#parts;
+    if (!bucket.isUsable) return;
+    // Otherwise an unstable connection would pile up consumers.
+    this.#previousReader?.deleteConsumer();
+    const snapshot = new Map<string, StoredValue>();
+    this.#snapshot = snapshot;
+    this.#reader = new BucketReader(bucket, topic, "all", {
+      entry: (token, message) => this.#receive(token, message),
+      caughtUp: () => void this.#caughtUp(snapshot),
+      failed: (cause) => this.#failed(cause),
+    });
+  }
+
+  #stop(): void {
+    this.#reader?.close();
+    this.#previousReader = this.#reader ?? this.#previousReader;
+    this.#reader = undefined;
+    this.#snapshot = undefined;
+    this.#retry.set(undefined);
+  }
+
+  /** See `BucketReader.denied`. */
+  denied(subject: string, cause: unknown): void {
+    this.#reader?.denied(subject, cause);
+  }
+
+  #receive(token: string, message: StoredMessage): void {
+    if (this.#resolveReady) this.#readyTimeout.set(systemClock.nowMs() + silenceMsMax);
+    const key = textOfToken(token);
+    if (key === undefined) {
+      this.#skip("invalid", "its key is not encoded as plexo does it");
+      return;
+    }
+    const impulse = this.#impulseOf(message);
+    if (impulse === undefined) return;
+    const value = { impulse, storedAtMs: message.storedAtMs };
+    const isDeleted = isMarker(message.headers);
+    this.#fallback.entryRead(key, value, isDeleted);
+    const keys = this.#snapshot ?? this.#known;
+    if (!isDeleted && keys.size >= keysMax && !keys.has(key)) {
+      this.#skip("too many", `a state holds at most ${keysMax} keys`);
+    } else if (this.#snapshot === undefined) {
+      if (isDeleted) this.#passDeletion(key);
+      else this.#pass(key, value);
+    } else {
+      // A bucket with history also has the values before a marker, which nobody must see.
+      this.#snapshot.delete(key);
+      if (!isDeleted) this.#snapshot.set(key, value);
+    }
+  }
+
+  #impulseOf(message: StoredMessage): Impulse | undefined {
+    try {
+      return impulseOf(this.#parts.topic, message);
+    } catch (cause) {
+      if (!(cause instanceof PeerError)) throw cause;
+      this.#skip("invalid", cause.message);
+      return undefined;
+    }
+  }
+
+  #skip(kind: string, why: string): void {
+    const { bucket, topic } = this.#parts;
+    const error = bucket.errorOf(`has an entry of ${topic} that is skipped`, why, topic);
+    bucket.report(`${kind} ${topic}`, error, topic);
+  }
+
+  async #caughtUp(snapshot: Map<string, StoredValue>): Promise<void> {
+    const last = await this.#lastInStream();
+    if (snapshot !== this.#snapshot) return;
+    this.#snapshot = undefined;
+    this.#hasRead = true;
+    this.#backOff.worked(Number.POSITIVE_INFINITY);
+    this.#parts.bucket.ended(`read ${this.#parts.topic}`);
+    if (last !== undefined && last !== "unknown" && this.#fallback.prefers(last)) {
+      snapshot.set("", last);
+    }
+    const mayBeInStream = last === "unknown" && !this.#fallback.isWithdrawn;
+    const reader = this.#reader;
+    // The watcher may close this watch at any call.
+    for (const key of [...this.#known.keys()]) {
+      const isGone = !snapshot.has(key) && !(key === "" && mayBeInStream);
+      if (isGone && reader === this.#reader) this.#passDeletion(key);
+    }
+    for (const [key, value] of snapshot) {
+      if (reader === this.#reader) this.#passIfNew(key, value);
+    }
+    this.#settleReady(true);
+  }
+
+  async #lastInStream(): Promise<StoredValue | "unknown" | undefined> {
+    if (!this.#fallback.isPossible) return undefined;
+    try {
+      const message = await this.#parts.lastInStream();
+      if (message === undefined) return undefined;
+      return { impulse: impulseOf(this.#parts.topic, message), storedAtMs: message.storedAtMs };
+    } catch {
+      return "unknown";
+    }
+  }
+
+  #failed(cause: unknown): void {
+    const { bucket, topic } = this.#parts;
+    this.#stop();
+    if (!isRefusal(cause)) {
+      // The stream is no substitute now: the bucket may know that its message was withdrawn.
+      bucket.doubt();
+      this.#retry.set(systemClock.nowMs() + this.#backOff.next());
+      return;
+    }
+    // `Bucket.open` has reported its own refusal.
+    if (!(cause instanceof StoreError)) {
+      const error = bucket.errorOf(`does not deliver the values of ${topic}`, cause, topic);
+      bucket.report(`read ${topic}`, error, topic);
+    }
+    this.#retry.set(systemClock.nowMs() + refusalMs);
+    if (!this.#hasRead) void this.#useStreamOnly();
+  }
+
+  async #useStreamOnly(): Promise<void> {
+    const snapshot = new Map<string, StoredValue>();
+    this.#snapshot = snapshot;
+    const last = await this.#lastInStream();
+    if (snapshot !== this.#snapshot) return;
+    if (last !== undefined && last !== "unknown" && this.#fallback.prefers(last)) {
+      this.#passIfNew("", last);
+    }
+    this.#settleReady(false);
+  }
+
+  #passIfNew(key: string, value: StoredValue): void {
+    if (this.#known.get(key) !== versionOf(value)) this.#pass(key, value);
+  }
+
+  #pass(key: string, value: StoredValue): void {
+    this.#known.set(key, versionOf(value));
+    this.#parts.watcher.stored(key, value.impulse, new Date(value.storedAtMs));
+  }
+
+  #passDeletion(key: string): void {
+    this.#known.delete(key);
+    this.#parts.watcher.deleted(key);
+  }
+
+  #settleReady(isComplete: boolean): void {
+    this.#resolveReady?.(isComplete);
+    this.#resolveReady = undefined;
+    this.#readyTimeout.set(undefined);
+  }
+
+  close(): void {
+    this.#stop();
+    this.#settleReady(false);
+    this.#parts.closed();
+  }
+}
+
+/** Identifies a value. Sequence numbers do not, because they restart in a recreated bucket. */
+function versionOf({ impulse: { label }, storedAtMs }: StoredValue): string {
+  return label ? `${label.originHigh} ${label.originLow} ${label.sequence}` : `${storedAtMs}`;
+}

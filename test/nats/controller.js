@@ -1,0 +1,36 @@
+/**
+ * A controller for tests that kill it. It changes and withdraws durable set-points without pause,
+ * and prints each change before it begins (`?`) and when it is confirmed (`!`).
+ */
+import { writeSync } from "node:fs";
+import process from "node:process";
+import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
+
+const [url = "", round = ""] = process.argv.slice(2);
+/** @type {Neuron<{ tank: string, version: string }>} */
+const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(), {
+  keep: ({ tank }) => tank,
+  durable: true,
+});
+const ganglion = await openGanglion(url, { retryMinMs: 10, sendTimeoutMs: 100_000 });
+const plexus = new Plexus({ ganglia: [ganglion] });
+plexus.on("incident", () => {});
+// Ends together with the program that has started it. Otherwise it would run for ever.
+process.stdin.resume().once("end", () => process.exit());
+
+/** @param {number} lane Each lane has five tanks, so that the changes of a tank do not overlap. */
+async function change(lane) {
+  for (let count = 0; ; count++) {
+    const tank = `tank ${lane}.${count % 5}`;
+    const version = (count + lane) % 3 === 0 ? null : `${round}.${count}`;
+    writeSync(1, `?${JSON.stringify([tank, version])}\n`);
+    if (version === null) {
+      plexus.withdraw(SetPoint, tank);
+      await plexus.flush();
+    } else await plexus.transmit(SetPoint, { tank, version });
+    writeSync(1, `!${JSON.stringify([tank, version])}\n`);
+  }
+}
+
+await Promise.all(Array.from({ length: 8 }, (_, lane) => change(lane)));
