@@ -443,7 +443,7 @@ export class Plexus extends PlexusBase {
 
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     const flushes = this.#ganglia.all.map(({ ganglion }) => ganglion.flush({ signal }));
-    await settleAll([this.localStore?.flush(), ...flushes]);
+    await this.confirmWithdrawals(settleAll([this.localStore?.flush(), ...flushes]));
   }
 
   protected override async shut(endsMs: number, options: CloseOptions): Promise<void> {
@@ -456,7 +456,7 @@ export class Plexus extends PlexusBase {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));
-    await settleAll([this.localStore?.close(), ...closes]);
+    await this.confirmWithdrawals(settleAll([this.localStore?.close(), ...closes]));
   }
 
   override ref(): void {

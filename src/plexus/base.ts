@@ -211,6 +211,11 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
     return this.#cache?.store;
   }
 
+  /** @internal See `LastValueCache.confirmWithdrawals`. */
+  protected confirmWithdrawals(settled: Promise<void>): Promise<void> {
+    return this.#cache?.confirmWithdrawals(settled) ?? settled;
+  }
+
   protected override reactKept<T>(
     neuron: Neuron<T>,
     reactant: Reactant<T>,

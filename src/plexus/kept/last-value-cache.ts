@@ -45,6 +45,8 @@ export class LastValueCache {
   readonly #host: PlexusHost;
   readonly #space: CacheBudget;
   readonly #topics = new Map<string, TopicCache>();
+  /** Why a server has not stored a durable withdrawal. Replaced once a caller has got the error. */
+  #failedWithdrawal: { error?: Error } = {};
 
   constructor(host: PlexusHost, limits: KeptLimits) {
     this.#host = host;
@@ -137,8 +139,25 @@ export class LastValueCache {
   /** Removes the value of a key here and from the stores. Returns false if it is not kept here. */
   withdraw(synapse: PlexusSynapse, neuron: Neuron, key: string): boolean {
     this.store?.delete(synapse.topic, key);
-    for (const server of this.#serversFor(neuron)) void server.delete(synapse.topic, key);
+    for (const server of this.#serversFor(neuron)) {
+      const deleted = server.delete(synapse.topic, key);
+      // As for a value, the local store is the one that counts.
+      if (!neuron.isDurable || this.store !== undefined) continue;
+      deleted.catch((error: Error) => (this.#failedWithdrawal.error ??= error));
+    }
     return this.#remove(synapse, key);
+  }
+
+  /**
+   * Awaits the flush or close of the ganglia, which succeeds even if a server refuses changes.
+   * @throws {StoreError} (rejects) if the withdrawal of a durable value was not stored.
+   */
+  async confirmWithdrawals(settled: Promise<void>): Promise<void> {
+    const failed = this.#failedWithdrawal;
+    await settled;
+    if (failed.error === undefined) return;
+    if (failed === this.#failedWithdrawal) this.#failedWithdrawal = {};
+    throw failed.error;
   }
 
   #remove(synapse: PlexusSynapse, key: string): boolean {
