@@ -467,9 +467,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
         await Promise.race([this.#outbox.empty(), lingerOver]);
       }
       this.#outbox.close(new ClosedError("the ganglion was closed while the message waited"));
-      const closing = [this.#dataPlane.close(lingerOver), this.#store?.close(lingerOver)] as const;
-      const [unconfirmedCount] = await Promise.all(closing);
-      this.#countUnconfirmed(unconfirmedCount, "the ganglion was closed");
+      const storeClosed = this.#store?.close(lingerOver);
+      this.#countUnconfirmed(await this.#dataPlane.close(lingerOver), "the ganglion was closed");
+      await storeClosed;
       this.#setup.abort(new ClosedError("closed before it was open"));
       await this.#link.close(lingerOver);
       await Promise.all([...this.synapses.values()].map((synapse) => synapse.close(lingerOver)));

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { StoreError } from "../../src/errors.ts";
+import { until } from "../../src/testing/until.ts";
 import { NatsCluster } from "../support/nats-cluster.ts";
 import { Relay } from "../support/relay.ts";
 import { manage } from "./brewery.ts";
@@ -11,7 +12,7 @@ import { startServer } from "./server.ts";
 
 const start = (configuration = "") => startServer({ jetstream: true, configuration });
 const bucketStream = `KV_${bucketName}`;
-const untilOffline = ({ ganglion }) => expect.poll(() => ganglion.server).toBeUndefined();
+const untilOffline = ({ ganglion }) => until("it is offline", () => ganglion.server === undefined);
 
 test("while the server is away, changes time out, are bounded, and are stored later", async () => {
   const server = await start();

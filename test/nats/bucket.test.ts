@@ -123,19 +123,50 @@ test("old markers are removed, except the newest and that of the empty key", asy
   const { streams } = await manage(server.address);
   const tokens = async () => {
     const { state } = await streams.info(`KV_${bucketName}`, { subjects_filter: ">" });
-    return Object.keys(state.subjects).map((subject) => subject.split(".").at(-1));
+    return Object.keys(state.subjects)
+      .sort()
+      .map((subject) => subject.split(".").at(-1));
   };
-  expect((await tokens()).sort()).toEqual(["=", "a", "b", "c", "d", "live"]);
+  expect(await tokens()).toEqual(["=", "a", "b", "c", "d", "live"]);
   const eager = await StoreClient.open(server);
   eager.store.markerRetention = { count: 2, ageMs: 0 };
   await eager.delete("e");
-  await expect.poll(async () => (await tokens()).sort()).toEqual(["=", "a", "d", "e", "live"]);
+  await expect.poll(tokens).toEqual(["=", "=purged", "a", "d", "e", "live"]);
   expect(await eager.read()).toEqual({ live: "1", a: "2" });
   await expect
     .poll(() => streams.info(`KV_${bucketName}`))
     .toMatchObject({
       state: { consumer_count: 0 },
     });
+});
+
+test("a value that the server revives after its marker is purged stays withdrawn", async () => {
+  const server = await start(`authorization: { users: [
+    { user: guest, password: a, permissions: { publish: { deny: "$JS.API.STREAM.PURGE.>" } } }
+    { user: owner, password: b }
+  ] }
+  no_auth_user: owner`);
+  // With history, the removal of a marker uncovers the value, as a crash of some servers does.
+  const bucket = await officialBucket(server, 5);
+  const guest = await StoreClient.open(server, { user: "guest", password: "a" });
+  guest.store.markerRetention = { count: 0, ageMs: 0 };
+  for (const key of ["A", "B", "C"]) await guest.put(key, "1");
+  await guest.delete("B");
+  await expect.poll(() => guest.failures).toEqual([expect.stringContaining("old delete markers")]);
+  const { streams } = await manage(server.address);
+  await streams.deleteMessage(`KV_${bucketName}`, (await bucket.get(`${topic}.B`)).revision);
+  const revived = () => streams.getMessage(`KV_${bucketName}`, { seq: 2 });
+  expect((await revived()).subject).toContain(`${topic}.B`);
+  const owner = await StoreClient.open(server);
+  owner.store.markerRetention = { count: 0, ageMs: 0 };
+  expect(await owner.read()).toEqual({ A: "1", C: "1" });
+  await owner.delete("C");
+  await expect.poll(revived).toBeNull();
+  await expect.poll(() => bucket.get(`${topic}.C`)).toBeNull();
+  await owner.put("B", "2");
+  await server.stop("SIGKILL");
+  await server.restart();
+  expect(await (await StoreClient.open(server)).read()).toEqual({ A: "1", B: "2" });
 });
 
 describe("the last message in the stream", () => {

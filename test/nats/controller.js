@@ -2,7 +2,6 @@
  * A controller for tests that kill it. It changes and withdraws durable set-points without pause,
  * and prints each change before it begins (`?`) and when it is confirmed (`!`).
  */
-import { writeSync } from "node:fs";
 import process from "node:process";
 import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
@@ -19,17 +18,20 @@ plexus.on("incident", () => {});
 // Ends together with the program that has started it. Otherwise it would run for ever.
 process.stdin.resume().once("end", () => process.exit());
 
+/** Resolves when the line has left this process. @param {string} line */
+const print = (line) => new Promise((resolve) => void process.stdout.write(`${line}\n`, resolve));
+
 /** @param {number} lane Each lane has five tanks, so that the changes of a tank do not overlap. */
 async function change(lane) {
   for (let count = 0; ; count++) {
     const tank = `tank ${lane}.${count % 5}`;
     const version = (count + lane) % 3 === 0 ? null : `${round}.${count}`;
-    writeSync(1, `?${JSON.stringify([tank, version])}\n`);
+    await print(`?${JSON.stringify([tank, version])}`);
     if (version === null) {
       plexus.withdraw(SetPoint, tank);
       await plexus.flush();
     } else await plexus.transmit(SetPoint, { tank, version });
-    writeSync(1, `!${JSON.stringify([tank, version])}\n`);
+    await print(`!${JSON.stringify([tank, version])}`);
   }
 }
 

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../src/codec/json.ts";
 import { StoreError } from "../../src/errors.ts";
@@ -37,7 +38,8 @@ async function stateIn(plexus, neuron) {
 /** Runs `controller.js`, and records in `possible` which versions each tank may have now. */
 function startController(server, round, possible) {
   const url = `nats://${server.address}?stream=${streamName}`;
-  const child = spawn(process.execPath, ["test/nats/controller.js", url, `${round}`], {
+  const file = fileURLToPath(new URL("controller.js", import.meta.url));
+  const child = spawn(process.execPath, [file, url, `${round}`], {
     stdio: ["pipe", "pipe", "inherit"],
   });
   const ended = once(child, "close");
@@ -63,6 +65,8 @@ function startController(server, round, possible) {
 test("when programs and the server are killed, nothing confirmed is lost or undone", async () => {
   const server = await startServer({ jetstream: true });
   const possible = new Map();
+  const wrongIn = (state) =>
+    [...possible].filter(([tank, all]) => !all.includes(state.get(tank)?.version ?? null));
   const running = await stateIn(await program(server), SetPoint);
   for (const [round, signal] of ["SIGKILL", "SIGTERM", "SIGKILL"].entries()) {
     const controller = startController(server, round, possible);
@@ -75,13 +79,10 @@ test("when programs and the server are killed, nothing confirmed is lost or undo
     const plexus = await program(server);
     const state = await stateIn(plexus, SetPoint);
     expect(possible.size).toBe(40);
-    for (const [tank, versions] of possible) {
-      expect(versions, tank).toContain(state.get(tank)?.version ?? null);
-    }
+    expect(wrongIn(state)).toEqual([]);
     await plexus.close();
   }
-  const isRight = ([tank, versions]) => versions.includes(running.get(tank)?.version ?? null);
-  await expect.poll(() => [...possible].filter((each) => !isRight(each))).toEqual([]);
+  await expect.poll(() => wrongIn(running)).toEqual([]);
 });
 
 test("any program can withdraw a value that only the server has", async () => {
@@ -143,6 +144,12 @@ test("without permission for the bucket, only durable values fail", async () => 
   const second = await program(server, guest);
   expect((await stateIn(second, Mode)).entry()).toMatchObject({ value: "night", isStored: true });
   await expect(second.transmit(SetPoint, { tank: "A" })).rejects.toThrow(StoreError);
+  second.withdraw(Mode);
+  await second.flush();
+  second.withdraw(SetPoint, "A");
+  const flushes = await Promise.allSettled([second.flush(), second.flush()]);
+  expect(flushes.map(({ reason }) => reason?.name)).toEqual(["StoreError", "StoreError"]);
+  await second.close();
 });
 
 test("programs without a kept type create no bucket", async () => {

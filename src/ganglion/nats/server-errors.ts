@@ -31,7 +31,8 @@ export interface ServerError {
 export const streamNotFound = 10_059;
 export const consumerNotFound = 10_014;
 
-/** Source: `JSStreamMaxBytesRequired`. */
+/** Source: `JSStreamWrongLastSequenceErrF` and `JSStreamMaxBytesRequired`. */
+export const wrongLastSequence = 10_071;
 export const bytesMaxRequired = 10_113;
 
 const storeFailed = 10_077;

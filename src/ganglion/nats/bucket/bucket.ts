@@ -57,8 +57,7 @@ export class Bucket {
   #opening: Promise<OpenBucket> | undefined;
   /** Until then, `#opening` is not replaced, because it is a refusal. */
   #refusedUntilMs: number | undefined;
-  /** The creation time, which distinguishes a recreated bucket. */
-  #created: string | undefined;
+  #createdMs: number | undefined;
   /** The failures that were reported and have not ended since. */
   readonly #reported = new Set<string>();
   readonly #replaced: () => void;
@@ -77,6 +76,11 @@ export class Bucket {
   /** True while there is a connection on which JetStream is set up. */
   get isUsable(): boolean {
     return this.#isUsable;
+  }
+
+  /** The creation time as last known, which distinguishes a recreated bucket. */
+  get createdMs(): number | undefined {
+    return this.#createdMs;
   }
 
   connectionChanged(isUsable: boolean): void {
@@ -146,15 +150,14 @@ export class Bucket {
       throw new StoreError(`its stream ${this.streamName} does not capture ${all}`);
     }
     this.ended("open");
-    this.#checkSame(info.created);
+    this.#checkSame(Date.parse(info.created));
     return { manager, name: this.streamName, domain: info.domain };
   }
 
-  #checkSame(created: string): void {
-    const before = this.#created;
-    this.#created = created;
-    // The servers of a cluster may describe the same time with other digits or another zone.
-    if (before === undefined || Date.parse(before) === Date.parse(created)) return;
+  #checkSame(createdMs: number): void {
+    const beforeMs = this.#createdMs;
+    this.#createdMs = createdMs;
+    if (beforeMs === undefined || beforeMs === createdMs) return;
     const error = this.errorOf("was missing and has been created again; its values are lost");
     this.#parts.report(error, undefined);
     this.#replaced();

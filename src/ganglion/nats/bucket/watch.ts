@@ -13,6 +13,7 @@ import { textOfToken } from "../../../protocol/nats-bucket.ts";
 import type { StoreWatch, StoreWatcher } from "../../server-store.ts";
 import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
 import { impulseOf, isMarker, type StoredMessage } from "./entry.ts";
+import { PurgeRecord, purgeRecordToken } from "./purge-record.ts";
 import { BucketReader } from "./reader.ts";
 import { type StoredValue, StreamFallback } from "./stream-fallback.ts";
 
@@ -91,6 +92,10 @@ export class BucketWatch implements StoreWatch {
 
   #receive(token: string, message: StoredMessage): void {
     if (this.#resolveReady) this.#readyTimeout.set(systemClock.nowMs() + silenceMsMax);
+    if (token === purgeRecordToken) {
+      this.#dropRevived(message);
+      return;
+    }
     const key = textOfToken(token);
     if (key === undefined) {
       this.#skip("invalid", "its key is not encoded as plexo does it");
@@ -111,6 +116,14 @@ export class BucketWatch implements StoreWatch {
       // A bucket with history also has the values before a marker, which nobody must see.
       this.#snapshot.delete(key);
       if (!isDeleted) this.#snapshot.set(key, value);
+    }
+  }
+
+  #dropRevived({ data }: StoredMessage): void {
+    if (this.#snapshot === undefined) return;
+    const record = PurgeRecord.read(data, this.#parts.bucket.createdMs);
+    for (const [key, { impulse }] of this.#snapshot) {
+      if (impulse.delivery && record.hides(impulse.delivery.sequence)) this.#snapshot.delete(key);
     }
   }
 
