@@ -20,7 +20,7 @@ import { PeerError } from "../errors.ts";
 import { fnv1a } from "./hash.ts";
 import { impulseIdByteCount } from "./impulse-id-frame.ts";
 import { checkId, isId, type Label, sequenceOf } from "./message-id.ts";
-import { encodeUtf8 } from "./utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
 
 export const idHeaderName = "Plexo-Id";
 export const topicHashHeaderName = "Plexo-Topic-Hash";
@@ -136,11 +136,13 @@ function hasDigits(source: Uint8Array, offset: number, count: number): boolean {
   return true;
 }
 
+const scratchBlock = new Uint8Array(idBlockByteCount);
+const scratchDigits = scratchBlock.subarray(digitsAt, digitsAt + digitCount);
+
 /** Formats the value of the id header, for a block that also has other headers. */
 export function idTextOf(id: Label): string {
-  const block = new Uint8Array(idBlockByteCount);
-  writeIdBlock(block, 0, id, 0);
-  return String.fromCharCode(...block.subarray(digitsAt, digitsAt + digitCount));
+  writeIdBlock(scratchBlock, 0, id, 0);
+  return decodeUtf8(scratchDigits);
 }
 
 /** @throws {PeerError} if the value is not an id. */
