@@ -6,7 +6,13 @@ import { systemClock } from "../../io/clock.ts";
 import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { networkTopic } from "../control/reserved-topics.ts";
 import { announcedSchemaOf, lengthOf } from "./announced-schema.ts";
-import { type Description, keyOf, type NodeDescription, networkNeuron } from "./description.ts";
+import {
+  type Description,
+  isSender,
+  keyOf,
+  type NodeDescription,
+  networkNeuron,
+} from "./description.ts";
 import { SchemaBudget } from "./schema-budget.ts";
 import { isAboutValue, type Trouble, type TroubleLog } from "./trouble-log.ts";
 import { type TypeSample, TypeStats } from "./type-stats.ts";
@@ -88,12 +94,14 @@ export class Announcer {
     for (const sample of this.#info.types(nowMs)) {
       const { topic, sentCount, reactantCount, isForwarded, awaitedCount } = sample;
       this.#seenCount += 1;
-      const isUsed = sentCount > 0 || reactantCount > 0;
+      const isUsed = isSender(sample) || reactantCount > 0;
       if (isUsed) typeCount += 1;
       const isWanted = awaitedCount > 0 || sample.patternUse !== undefined;
       const isTrying =
         sample.activity?.requests?.latency.count || sample.activity?.unencodableCount;
-      if (!isUsed && !isForwarded && !isWanted && !isTrying) continue;
+      const isDescribed = isUsed || isForwarded || isWanted || isTrying;
+      // Tools need the schema of a reply type before the first reply is sent.
+      if (!isDescribed && sample.isReply !== true) continue;
       let type = this.#types.get(topic);
       if (type === undefined && this.#types.size >= typesMax) continue;
       gone.delete(topic);
@@ -104,6 +112,10 @@ export class Announcer {
       }
       if (type.codec !== sample.codec || this.#schemaBudget.fitsNow(topic)) {
         newSchemas.push([type, sample]);
+      }
+      if (!isDescribed) {
+        if (type.retract()) this.cache.withdraw(keyOf.type(topic), this.#sequence++);
+        continue;
       }
       const description = type.update(sample, nowMs, isRequested);
       if (description === undefined) continue;
