@@ -23,6 +23,7 @@ import {
 } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { hasErrorCode } from "./system-error.ts";
 
@@ -242,4 +243,9 @@ async function flushEntry(path: string): Promise<void> {
   } finally {
     await handle.close();
   }
+}
+
+/** @param path A path, or a `file:` URL. */
+export function absolutePathOf(path: string | URL): string {
+  return typeof path === "string" ? resolve(path) : fileURLToPath(path);
 }

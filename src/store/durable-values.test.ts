@@ -12,7 +12,7 @@ import { InprocGanglion } from "../ganglion/inproc.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 import { Plexus } from "../plexus.ts";
-import { fileStore } from "../store.ts";
+import { fileStore } from "./index.ts";
 
 const brewery = new Namespace("dev.brewery");
 const neuronWith = (options, codec = jsonCodec()) =>

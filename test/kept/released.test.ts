@@ -61,11 +61,14 @@ test("the values of a 0.2 sender arrive, and get a reason when it closes", async
   await doors.ready;
   await plexus.close();
   await untilStatus(doors, "front", "closed");
+  expect(doors.entry("front")).not.toHaveProperty("senderName");
 });
 
 test("a 0.2 bridge forwards snapshots with the new details", async () => {
   const [hall, panel] = [quietPlexus({ name: "hall" }), quietPlexus()];
   await hall.transmit(Door, { name: "front" });
   await oldPlexusAt(hall, panel);
-  await untilStatus(panel.state(Door), "front", "fresh");
+  const doors = panel.state(Door);
+  await untilStatus(doors, "front", "fresh");
+  expect(doors.get("front")).toEqual({ name: "front" });
 });

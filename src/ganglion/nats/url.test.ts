@@ -33,13 +33,14 @@ describe("the URL of a NATS ganglion", () => {
 
   test("with tls=false does not require TLS, and does not silently override the option", async () => {
     expect(readNatsUrl("nats://h?tls=false").options).not.toHaveProperty("tls");
+    expect(readNatsUrl("nats://h?tls=0").options).not.toHaveProperty("tls");
+    expect(readNatsUrl("nats://h?tls=1").options).toHaveProperty("tls");
     await expect(natsUrls.make("nats://127.0.0.1:1?tls=false", { tls: {} })).rejects.toThrow(
       "the option tls requires TLS",
     );
   });
 
   test.each([
-    ["nats://h?tls=0", /its tls is 0; write it without a value/],
     ["nats://h?tls=false&ca=ca.pem", /ca requires TLS/],
     ["nats://h?waitForServer=30", /its waitForServer is 30; write it without a value/],
     ["nats://h/path", /a NATS URL is nats:\/\/HOST:PORT,HOST:PORT and parameters$/],

@@ -89,7 +89,8 @@ export function readNatsUrl(url: string): NatsUrl {
     if (value === "") throw urlError(url, `its ${name} is empty`);
     return value === null ? {} : optionOf(value);
   });
-  const tls = flagOf(url, parameters, "tls");
+  const tlsText = parameters.get("tls");
+  const tls = tlsText === null ? undefined : tlsText !== "false" && tlsText !== "0";
   if (tls === false && parameters.has("ca")) {
     throw urlError(url, "it has tls=false, but ca requires TLS; remove one of them");
   }

@@ -51,6 +51,7 @@ describe.each(["pair", "pubsub"])("over %s", (transport) => {
     for (let round = 0; round < 2; round++) {
       cable.cut();
       await untilStatus(doors, "front", "connection-lost");
+      expect(doors.entry("front").senderName).toBe("hall");
       cable.restore();
       await untilStatus(doors, "front", "fresh");
     }
@@ -81,8 +82,8 @@ test("a bridge reports a lost connection to the subscribers behind it", async ()
   await untilStatus(doors, "front", "fresh");
   await untilHeartbeat(hall, doors);
   cable.cut();
-  // Without the notice, the reason would be "silent".
-  await untilStatus(doors, "front", "connection-lost");
+  await untilChanged(doors, () => doors.entry("front").isStale);
+  expect(doors.entry("front").stale.reason).toBe("connection-lost");
 });
 
 test("a hidden sender sends no name, and an unnamed one that of its program", async () => {

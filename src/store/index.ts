@@ -2,12 +2,11 @@
  * `plexo/store`: keeps the values of `durable` neurons in a file, so that they survive a restart.
  * @module
  */
-import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { wrongArgument } from "./checks/arguments.ts";
-import type { Store } from "./plexus/kept/store.ts";
-import { DurableValues } from "./store/durable-values.ts";
-import { openFileLog } from "./store/file-log.ts";
+import { wrongArgument } from "../checks/arguments.ts";
+import { absolutePathOf } from "../io/durable-file.ts";
+import type { Store } from "../plexus/kept/store.ts";
+import { DurableValues } from "./durable-values.ts";
+import { openFileLog } from "./file-log.ts";
 
 /**
  * Returns a store for the `store` option of a plexus. The plexus creates the directory if needed,
@@ -22,11 +21,10 @@ import { openFileLog } from "./store/file-log.ts";
  */
 export function fileStore(directory: string | URL): Store {
   const isUrl = directory instanceof URL && directory.protocol === "file:";
-  const path = isUrl ? fileURLToPath(directory) : directory;
-  if (typeof path !== "string" || path === "") {
+  if (!isUrl && (typeof directory !== "string" || directory === "")) {
     throw wrongArgument("the directory given to fileStore", directory, 'a path, such as "./state"');
   }
-  const location = resolve(path);
+  const location = absolutePathOf(directory);
   return {
     location,
     open: (host) => {
