@@ -456,7 +456,8 @@ export class Plexus extends PlexusBase {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));
-    await this.confirmWithdrawals(settleAll([this.localStore?.close(), ...closes]));
+    // The store closes last, so that it learns which changes the servers have confirmed.
+    await this.confirmWithdrawals(settleAll(closes).finally(() => this.localStore?.close()));
   }
 
   override ref(): void {

@@ -5,7 +5,8 @@ import type { Impulse } from "../impulse.ts";
 export interface StoreWatcher {
   /** @param impulse Has the id and the metadata of the original message, and owns its bytes. */
   stored(key: string, impulse: Impulse, storedAt: Date): void;
-  deleted(key: string): void;
+  /** @param isWithdrawal False if the server has lost its data. */
+  deleted(key: string, isWithdrawal: boolean): void;
 }
 
 /** @internal */

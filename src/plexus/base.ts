@@ -395,6 +395,7 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
       junction: () => this.junction,
       outermost: () =>
         this.junction instanceof PlexusBase ? this.junction.#host.outermost() : this.#host,
+      nested: () => this.#nested.map((each) => each.#host),
       isClosing: () => this.isClosing,
       checkOpen: () => this.checkOpen(),
       closedError: () => this.closedError(),
@@ -470,6 +471,7 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
       if (isObservable && !this.isClosing) this.activity.start();
     }
     this.#control.gangliaChanged();
+    this.#cache?.resendUnconfirmed();
     this.#control.loadIfNeeded(this.#isPublisher);
     this.#requests.service?.gangliaChanged();
   }

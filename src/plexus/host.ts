@@ -14,6 +14,8 @@ export interface PlexusHost extends CallHost {
   readonly senderName: string | undefined;
   /** The outermost plexus around this one, or this one. Only it knows all transports. */
   outermost(): PlexusHost;
+  /** The plexuses among its ganglia. */
+  nested(): readonly PlexusHost[];
   isClosing(): boolean;
   /** @throws {ClosedError} */
   checkOpen(): void;

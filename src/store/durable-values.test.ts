@@ -7,11 +7,11 @@ import { z } from "zod";
 import { incidentsOf } from "../../test/support/pairs.ts";
 import { quietPlexus, untilStatus, wire } from "../../test/support/wired.ts";
 import { jsonCodec } from "../codec/json.ts";
-import { StoreError } from "../errors.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 import { Plexus } from "../plexus.ts";
+import { untilChanged } from "../testing/ganglion/until-changed.ts";
 import { fileStore } from "./index.ts";
 
 const brewery = new Namespace("dev.brewery");
@@ -145,10 +145,6 @@ test("a value that is transmitted on an in-process ganglion is stored too", asyn
 
 test("a plexus that cannot be created releases its store", async () => {
   const store = await usedStore();
-  expect(() => new Plexus({ store, kept: { keysMax: 1 } })).toThrow(StoreError);
-  expect(() => new Plexus({ store, kept: { keysMax: 1 } })).toThrow(
-    /cannot be restored: .*raise kept.keysMax/,
-  );
   expect(() => new Plexus({ store, ganglia: ["multicast://"] })).toThrow(/ganglion/);
   expect(await keysIn(store)).toEqual(["A", "B"]);
 });
@@ -165,4 +161,56 @@ test("durable without a store is an error for the sender, and nothing is sent", 
 test("a wrong store or directory is explained", () => {
   expect(() => new Plexus({ store: {} })).toThrow(/fileStore\(".\/state"\)/);
   expect(() => fileStore("")).toThrow(/directory given to fileStore/);
+});
+
+test("all values are restored even beyond the limits, which then refuse new keys", async () => {
+  const run = async (plexus) => {
+    expect(plexus.state(SetPoint).size).toBe(2);
+    await expect(plexus.transmit(SetPoint, { tank: "C" })).rejects.toThrow(/kept.keysMax/);
+    await plexus.transmit(SetPoint, { tank: "A", celsius: 1 });
+  };
+  await inRun(await usedStore(), run, { kept: { keysMax: 1 } });
+});
+
+test("of values that get the same key, the newest is used, and a withdrawal removes all", async () => {
+  const store = await usedStore();
+  await new Promise((resolve) => setTimeout(resolve, 5));
+  await inRun(store, (plexus) => plexus.transmit(SetPoint, { tank: "A", celsius: 13 }));
+  const Single = neuronWith({ keep: () => "all" });
+  await inRun(store, (plexus) => {
+    incidentsOf(plexus);
+    expect(plexus.state(Single).get("all").celsius).toBe(13);
+  });
+  expect(await keysIn(store)).toEqual(["A", "B"]);
+  await inRun(store, (plexus) => {
+    incidentsOf(plexus);
+    plexus.withdraw(Single, "all");
+  });
+  expect(await keysIn(store)).toEqual([]);
+});
+
+test("a restored value does not expire by a staleAfterMs that its neuron has lost", async () => {
+  const store = await usedStore(neuronWith({ staleAfterMs: 1 }));
+  await new Promise((resolve) => setTimeout(resolve, 5));
+  await inRun(store, async (plexus) => {
+    const state = plexus.state(SetPoint);
+    await state.ready;
+    expect(state.entry("A").isStale).toBe(false);
+  });
+});
+
+test("a subscriber learns of a withdrawal that a restarted sender made before it was connected", async () => {
+  const store = await usedStore();
+  const panel = quietPlexus();
+  const state = panel.state(SetPoint);
+  await inRun(store, async (controller) => {
+    await wire(controller, panel);
+    await untilStatus(state, "B", "fresh");
+  });
+  await inRun(store, async (controller) => {
+    controller.withdraw(SetPoint, "B");
+    await wire(controller, panel);
+    await untilChanged(state, () => state.get("B") === undefined);
+    expect(state.entry("A").isStale).toBe(false);
+  });
 });

@@ -163,7 +163,10 @@ class FileLog implements ValueLog {
   async #write(changes: readonly Change[], changeBytes: number): Promise<void> {
     const file = this.#file;
     if (!this.#lock.isHeld()) {
-      throw new Error("its lock was removed, so another process may use it; restart this program");
+      throw new Error(
+        "its directory or its lock was removed, so another process may use it. Save the values that " +
+          "you need, because a restart finds only what is on disk, and then restart this program",
+      );
     }
     if (this.#needsRewrite || file.isUnreliable) return this.#rewrite();
     const markOffset = file.size + changeBytes;

@@ -35,6 +35,10 @@ export class ControlChannel implements Channel {
     return this.control.isDisconnected === true;
   }
 
+  get hasStrangers(): boolean {
+    return [...(this.control.strangers ?? [])].length > 0;
+  }
+
   get isShared(): boolean {
     return this.control.isShared;
   }

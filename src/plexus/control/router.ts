@@ -9,7 +9,12 @@ import { systemClock } from "../../io/clock.ts";
 import { StallAwareClock } from "../../io/stall-aware-clock.ts";
 import type { Route } from "../../protocol/kept/channel.ts";
 import { decodeKeptMessage, senderNameLengthMax } from "../../protocol/kept/control-codec.ts";
-import type { KeptMessage, PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
+import type {
+  KeptMessage,
+  KeptValue,
+  PlexusId,
+  ReceivedValue,
+} from "../../protocol/kept/control-messages.ts";
 import type { KeptOutput, ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts";
@@ -35,7 +40,7 @@ export interface ControlHandler {
   /** A snapshot has delivered a value, which is still encoded. */
   valueReceived?(topic: string, sender: PlexusId, value: ReceivedValue): void;
   /** A part of a snapshot for this plexus has been processed. */
-  snapshotReceived?(topic: string, sender: PlexusId): void;
+  snapshotReceived?(topic: string, sender: PlexusId, values: readonly KeptValue[]): void;
   /** All publishers have replied to a new subscription, or the wait for some has timed out. */
   initialSyncEnded?(output: ReadyOutput): void;
   /** @throws {PeerError} if the content is malformed; the router reports that. */
@@ -244,7 +249,8 @@ export class ControlRouter implements ClosingRouter {
       driver === this.#perConnection ? this.#neighbours.channelTo(channel, peer) : channel;
     driver.receive({ message: onlyPermitted(message, isAllowed), route: { channel: line, peer } });
     if (message.kind !== "told" || !message.to.includes(this.#id)) return;
-    for (const handler of this.#handlers) handler.snapshotReceived?.(message.topic, message.from);
+    for (const handler of this.#handlers)
+      handler.snapshotReceived?.(message.topic, message.from, message.values);
   }
 
   /** Acknowledges a new subscription to a filtered topic, because the subscriber waits for a reply. */

@@ -4,11 +4,11 @@ import { ClosedError } from "../../errors.ts";
 import { metadataOf } from "../../impulse/metadata-fields.ts";
 import { Impulse } from "../../impulse.ts";
 import { type Label, originOfText, textOfOrigin } from "../../impulse-id.ts";
-import { failureIncident } from "../../incident.ts";
+import { type FailureIncident, failureIncident } from "../../incident.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Neuron } from "../../neuron.ts";
 import { decodeFields, type MessageFields } from "../../protocol/compact/fields.ts";
-import type { PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
+import type { KeptValue, PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { Receptor } from "../../receptor.ts";
@@ -19,6 +19,7 @@ import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
 import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
 import { Replica, type ValueListener } from "./replica.ts";
+import { serverStoresOf } from "./server-stores.ts";
 import { type PendingValue, SnapshotReplay } from "./snapshot-replay.ts";
 import { durableIdOf } from "./store.ts";
 
@@ -73,7 +74,11 @@ export class KeptValues implements ControlHandler {
     const { name: topic } = neuron;
     const replica = new Replica(neuron, this.#host.synapseOf(neuron), {
       covers: (id) => this.#subscriberOf(topic)?.covers(id) ?? false,
-      failed: (cause) => this.#reportFailure(topic, "a stored value cannot be read", cause),
+      failed: (key, cause) => {
+        const which = key === "" ? "" : ` with the key ${JSON.stringify(key)}`;
+        const what = `a server's stored value${which} cannot be read`;
+        this.#reportFailure(topic, what, cause, "store-failed");
+      },
       unused: () => {
         subscription?.unsubscribe();
         this.#replicas.delete(topic);
@@ -105,6 +110,9 @@ export class KeptValues implements ControlHandler {
     const { neuron } = replica;
     const { name: topic } = neuron;
     const { label } = impulse;
+    // A stream has messages whose values were withdrawn since. Its server knows which are current.
+    const isHistory = impulse.isReplayed && serverStoresOf(this.#host, topic).length > 0;
+    if (isHistory && replica.stored.takeReplayed(impulse)) return;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
     this.#router.driverOf(topic).act((protocol, nowMs) => {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs);
@@ -150,8 +158,15 @@ export class KeptValues implements ControlHandler {
     if (isNews) replica.valueReceived(value, impulse);
   }
 
-  snapshotReceived(topic: string, sender: PlexusId): void {
-    this.#replicas.get(topic)?.stored.snapshotReceived(sender);
+  snapshotReceived(topic: string, sender: PlexusId, values: readonly KeptValue[]): void {
+    const replica = this.#replicas.get(topic);
+    if (replica === undefined) return;
+    replica.stored.snapshotReceived(sender);
+    const nowMs = systemClock.nowMs();
+    for (const { sequence, ageMs = 0 } of values) {
+      const key = replica.view.backdate(sender, sequence, nowMs - ageMs);
+      if (key !== undefined) replica.expiry.added(key);
+    }
   }
 
   initialSyncEnded(output: ReadyOutput): void {
@@ -167,7 +182,8 @@ export class KeptValues implements ControlHandler {
   /** Reads the servers only after the senders have replied, because their values take precedence. */
   async #readServers({ neuron, isSynced, stored }: Replica): Promise<void> {
     if (!isSynced || isReserved(neuron.name)) return;
-    await stored.read(this.#router.channelsFor(neuron.name).map(({ control }) => control));
+    const carriers = this.#router.channelsFor(neuron.name).map(({ control }) => control);
+    await stored.read(serverStoresOf(this.#host, neuron.name), carriers);
   }
 
   async #becameReady(replica: Replica, output: ReadyOutput): Promise<void> {
@@ -199,12 +215,12 @@ export class KeptValues implements ControlHandler {
       replica.view.all(key).some(({ details, sender, sequence }) => {
         return (details?.durableId ?? durableIdOf(sender, sequence)) === durableId;
       });
-    const staleAfterMs = neuron.staleAfterMs ?? impulse.staleAfterMs;
-    const expiresAtMs = staleAfterMs && systemClock.nowMs() + staleAfterMs - ageMs;
-    const details = { sentAtMs: impulse.sentAtMs, expiresAtMs, markedAgoMs, durableId };
+    const staleAfterMs = neuron.staleAfterMs ?? (impulse.staleAfterMs || undefined);
+    const keptAtMs = staleAfterMs && systemClock.nowMs() - ageMs;
+    const details = { sentAtMs: impulse.sentAtMs, keptAtMs, staleAfterMs, markedAgoMs, durableId };
     const result = this.#subscriberOf(neuron.name)?.put(key, value, id, details);
     if (result === "full") replica.droppedAsFull();
-    if (result === "taken" && expiresAtMs !== undefined) replica.expiry.added(key);
+    if (result === "taken" && staleAfterMs !== undefined) replica.expiry.added(key);
     return result === "taken" && !isRepeat;
   }
 
@@ -223,8 +239,13 @@ export class KeptValues implements ControlHandler {
     this.#replicas.clear();
   }
 
-  #reportFailure(topic: string, what: string, cause: unknown): void {
-    const incident = failureIncident("reactant-failed", what, cause);
+  #reportFailure(
+    topic: string,
+    what: string,
+    cause: unknown,
+    kind: FailureIncident["kind"] = "reactant-failed",
+  ): void {
+    const incident = failureIncident(kind, what, cause);
     this.#host.report({ topic, ganglion: this.#host.plexus.name, ...incident });
   }
 }

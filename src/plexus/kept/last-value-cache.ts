@@ -6,7 +6,7 @@
 import { UsageError } from "../../errors.ts";
 import type { ServerStore } from "../../ganglion/server-store.ts";
 import { fieldsOf, metadataOf } from "../../impulse/metadata-fields.ts";
-import { Impulse } from "../../impulse.ts";
+import { type ArrivalMetadata, Impulse } from "../../impulse.ts";
 import { failureIncident } from "../../incident.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Neuron } from "../../neuron.ts";
@@ -23,6 +23,7 @@ import { joinWaits, type Wait } from "../../waiting/wait.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { OwnValues } from "./pending-source.ts";
+import { serverStoresOf } from "./server-stores.ts";
 import { durableIdOf, type OpenStore, type Store, type StoredMessage } from "./store.ts";
 
 /** Notified of changes. */
@@ -47,6 +48,8 @@ export class LastValueCache {
   readonly #topics = new Map<string, TopicCache>();
   /** Why a server has not stored a durable withdrawal. Replaced once a caller has got the error. */
   #failedWithdrawal: { error?: Error } = {};
+  /** The keys that an earlier run has changed without a server's confirmation. */
+  #unconfirmed: ReturnType<OpenStore["unconfirmed"]> = [];
 
   constructor(host: PlexusHost, limits: KeptLimits) {
     this.#host = host;
@@ -74,6 +77,8 @@ export class LastValueCache {
         this.#host.report({ ganglion: plexus.name, ...(topic && { topic }), ...incident });
       },
     });
+    this.store.restore();
+    this.#unconfirmed = this.store.unconfirmed();
   }
 
   /**
@@ -95,7 +100,7 @@ export class LastValueCache {
     addMetadata(impulse, neuron, key);
     // A copy, because the bytes may be a part of a larger buffer.
     const message = { payload: impulse.bytes.slice(), fields: fieldsOf(impulse) ?? noFields };
-    this.#add(synapse, key, message, 0);
+    this.#add(synapse, key, message);
     const { origin } = this.#host;
     impulse.label = origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
@@ -106,44 +111,64 @@ export class LastValueCache {
       this.store?.delete(topic, key);
       return undefined;
     }
+    if (this.store === undefined) return onServers.reduce<Wait>(joinWaits, undefined);
     // With a local store, an unreachable server does not block the sender.
-    const onDisk = this.store?.put(topic, key, message, durableIdOf(origin.text, sequence));
-    return onDisk ?? onServers.reduce<Wait>(joinWaits, undefined);
+    this.#noteUntilConfirmed(topic, key, onServers);
+    return this.store.put(topic, key, message, durableIdOf(origin.text, sequence));
   }
 
-  #add(synapse: PlexusSynapse, key: string, message: StoredMessage, ageMs: number): void {
+  #add(synapse: PlexusSynapse, key: string, message: StoredMessage, restoredAgeMs?: number): void {
     const { topic, sequence } = synapse;
     const known = this.#topics.get(topic);
     const topicCache = known ?? new TopicCache(topic, this.#space, () => systemClock.nowMs());
     const { payload, fields } = message;
-    topicCache.keep(key, { sequence, payload, fields, keptAtMs: systemClock.nowMs() - ageMs });
+    const keptAtMs = systemClock.nowMs() - (restoredAgeMs ?? 0);
+    const isRestored = restoredAgeMs !== undefined;
+    topicCache.keep(key, { sequence, payload, fields, keptAtMs }, isRestored);
+    if (isRestored || synapse.kept?.isDurable) topicCache.storeId = this.store?.id;
     synapse.sequence += 1;
     if (known !== undefined) return;
     this.#topics.set(topic, topicCache);
     this.watcher?.topicAdded(topic, topicCache);
   }
 
-  /** The servers that store the values of a neuron. None may see the keys of an encrypted type. */
-  #serversFor(neuron: Neuron): ServerStore[] {
-    const servers: ServerStore[] = [];
-    if (neuron.hasKeys && neuron.codec.isSecret === true) return servers;
-    const outermost = this.#host.outermost();
-    for (const host of outermost === this.#host ? [outermost] : [this.#host, outermost]) {
-      for (const { control, ganglion } of host.ganglia()) {
-        if (control?.store && ganglion.capable(neuron.name)) servers.push(control.store);
-      }
-    }
-    return servers;
+  /** None may see the keys of an encrypted type. */
+  #serversFor({ name, hasKeys, codec }: Neuron): ServerStore[] {
+    return hasKeys && codec.isSecret === true ? [] : serverStoresOf(this.#host, name);
+  }
+
+  /** Lets the next run repeat a change, unless the servers confirm it before. */
+  #noteUntilConfirmed(topic: string, key: string, confirmations: readonly Wait[]): void {
+    const all = confirmations.reduce<Wait>(joinWaits, undefined);
+    if (all !== undefined) this.store?.noteUntilConfirmed(topic, key, all);
+  }
+
+  /** Sends servers the changes that an earlier run has stored only locally. */
+  resendUnconfirmed(): void {
+    if (this.#unconfirmed.length === 0) return;
+    this.#unconfirmed = this.#unconfirmed.filter(([topic, key]) => {
+      const servers = serverStoresOf(this.#host, topic);
+      const value = this.#topics.get(topic)?.byKey.get(key);
+      const label = value && this.#host.origin.label(value.sequence);
+      const impulse =
+        value && Impulse.ofBytes(topic, value.payload, undefined, label, metadataIn(value));
+      const send = (server: ServerStore): Wait =>
+        impulse ? server.put(topic, key, impulse) : server.delete(topic, key);
+      this.#noteUntilConfirmed(topic, key, servers.map(send));
+      return servers.length === 0;
+    });
   }
 
   /** Removes the value of a key here and from the stores. Returns false if it is not kept here. */
   withdraw(synapse: PlexusSynapse, neuron: Neuron, key: string): boolean {
     this.store?.delete(synapse.topic, key);
-    for (const server of this.#serversFor(neuron)) {
-      const deleted = server.delete(synapse.topic, key);
-      // As for a value, the local store is the one that counts.
-      if (!neuron.isDurable || this.store !== undefined) continue;
-      deleted.catch((error: Error) => (this.#failedWithdrawal.error ??= error));
+    const deletions = this.#serversFor(neuron).map((server) => server.delete(synapse.topic, key));
+    // As for a value, the local store is the one that counts.
+    if (neuron.isDurable && this.store !== undefined) {
+      this.#noteUntilConfirmed(synapse.topic, key, deletions);
+    } else if (neuron.isDurable) {
+      for (const each of deletions)
+        each.catch((error: Error) => (this.#failedWithdrawal.error ??= error));
     }
     return this.#remove(synapse, key);
   }
@@ -198,8 +223,7 @@ export class LastValueCache {
           // A copy, because the value may share its bytes.
           const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
           const stale = stalenessOf(kept, neuron);
-          const details =
-            kept.fields.length > 0 ? metadataOf(decodeFields(kept.fields)) : undefined;
+          const details = metadataIn(kept);
           const sender = this.#host.origin.text;
           return { key, value, sender, isStale: stale !== undefined, stale, details };
         } catch {
@@ -218,6 +242,10 @@ function addMetadata(impulse: Impulse, neuron: Neuron, key: string): void {
   if (!sendsKey && !isDurable && staleAfterMs === undefined) return;
   const { trace, call, sentAtMs = isDurable ? Date.now() : undefined } = impulse;
   impulse.mark({ trace, call, sentAtMs, key: sendsKey ? key : undefined, staleAfterMs });
+}
+
+function metadataIn({ fields }: CachedValue): ArrivalMetadata | undefined {
+  return fields.length > 0 ? metadataOf(decodeFields(fields)) : undefined;
 }
 
 function stalenessOf(

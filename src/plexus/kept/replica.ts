@@ -73,8 +73,8 @@ export class Replica {
       ...owner,
       neuron,
       view: this.view,
-      hasRoom: () => {
-        const hasRoom = this.#keyCount < replicaValuesMax;
+      hasRoom: (reservedCount = 0) => {
+        const hasRoom = this.#keyCount + reservedCount < replicaValuesMax;
         if (!hasRoom) this.droppedAsFull();
         return hasRoom;
       },

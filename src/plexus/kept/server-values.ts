@@ -25,10 +25,10 @@ export interface ServerValuesOwner {
   /** See `TopicSubscriber.covers`. */
   covers(id: MessageId): boolean;
   /** Returns false, and counts the drop, if the replica is full. */
-  hasRoom(): boolean;
+  hasRoom(reservedCount?: number): boolean;
   added(value: ServerValue): void;
   removed(key: string): void;
-  failed(cause: unknown): void;
+  failed(key: string, cause: unknown): void;
 }
 
 export class ServerValues {
@@ -37,20 +37,41 @@ export class ServerValues {
   readonly #watches = new Map<ServerStore, StoreWatch>();
   /** True once there has been a value. A server's last message is not fetched after that. */
   #hasHadValue = false;
+  /** Whether the stores have delivered their values; undefined until that is known. */
+  #areServersRead: boolean | undefined;
+  /** The last replayed message of each key, until then. */
+  readonly #replayed = new Map<string, Impulse>();
   #isClosed = false;
 
   constructor(owner: ServerValuesOwner) {
     this.#owner = owner;
   }
 
-  /** Reads what these transports have stored. Resolves when the existing values have arrived. */
-  async read(carriers: readonly Talk[]): Promise<void> {
+  /** Reads what servers have stored. Resolves when the existing values have arrived. */
+  async read(stores: readonly ServerStore[], carriers: readonly Talk[]): Promise<void> {
     if (this.#isClosed) return;
-    await Promise.all(
-      carriers.map(async (carrier) => {
-        await (carrier.store ? this.#watch(carrier.store).ready : this.#fetchLast(carrier));
-      }),
-    );
+    const watches = Promise.all(stores.map((store) => this.#watch(store).ready));
+    await Promise.all(carriers.flatMap((each) => (each.store ? [] : this.#fetchLast(each))));
+    this.#areServersRead = (await watches).every(Boolean);
+    for (const impulse of this.#replayed.values()) this.takeReplayed(impulse);
+    this.#replayed.clear();
+  }
+
+  /**
+   * Handles a message that a stream replays. If its sender has also stored it by key, it counts only
+   * as a substitute for a store that cannot be read.
+   * @returns False if the stream is its only record, as for bridges and earlier versions of plexo.
+   */
+  takeReplayed(impulse: Impulse): boolean {
+    const { key = this.#owner.neuron.hasKeys ? undefined : "", label } = impulse;
+    if (key === undefined || (key !== "" && label?.hops !== 1)) return false;
+    if (this.#areServersRead === false) {
+      this.#stored(key, impulse, impulse.delivery?.storedAt ?? new Date(), false);
+    } else if (this.#areServersRead === undefined) {
+      if (this.#replayed.has(key) || this.#owner.hasRoom(this.#replayed.size))
+        this.#replayed.set(key, impulse);
+    }
+    return true;
   }
 
   #watch(store: ServerStore): StoreWatch {
@@ -60,12 +81,12 @@ export class ServerValues {
     let isUpToDate = false;
     const watch = store.watch(this.#owner.neuron.name, {
       stored: (key, impulse, storedAt) => this.#stored(key, impulse, storedAt, isUpToDate),
-      deleted: (key) => {
-        if (isUpToDate) this.#owner.view.supersede(key);
+      deleted: (key, isWithdrawal) => {
+        if (isUpToDate && isWithdrawal) this.#owner.view.supersede(key);
         if (this.byKey.delete(key)) this.#owner.removed(key);
       },
     });
-    void watch.ready.then((isComplete) => (isUpToDate = isComplete));
+    void watch.ready.then(() => (isUpToDate = true));
     this.#watches.set(store, watch);
     return watch;
   }
@@ -112,7 +133,7 @@ export class ServerValues {
         { details: { topic: neuron.name, key } },
       );
     } catch (cause) {
-      this.#owner.failed(cause);
+      this.#owner.failed(key, cause);
       return undefined;
     }
   }

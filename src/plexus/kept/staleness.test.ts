@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { openPair } from "../../../test/support/joined.ts";
 import { quietPlexus, untilStatus, wire } from "../../../test/support/wired.ts";
 import { bytesCodec } from "../../codec/bytes.ts";
 import { jsonCodec } from "../../codec/json.ts";
@@ -172,4 +173,21 @@ test.each([
   [{ keep: true, staleAfterMs: 0 }, /staleAfterMs is 0; give a whole number from 1/],
 ])("a neuron refuses %o", (options, message) => {
   expect(() => new Neuron("Door", home, jsonCodec(), options)).toThrow(message);
+});
+
+test("a message that has waited in the queue of a pair expires by its true age", async () => {
+  const Brief = new Neuron("Door", home, jsonCodec(), { keep, staleAfterMs: 600_000 });
+  const [hall, panel] = [quietPlexus(), quietPlexus()];
+  const [near, far] = await openPair();
+  hall.infuse(near);
+  const doors = panel.state(Brief);
+  await doors.ready;
+  // The message is sent eleven minutes ago, by the clock that measures ages.
+  const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now() - 660_000);
+  const sent = hall.transmit(Brief, { name: "front" });
+  clock.mockRestore();
+  panel.infuse(far);
+  await sent;
+  await untilStatus(doors, "front", "expired");
+  expect(doors.entry("front").stale.since.getTime()).toBeLessThan(Date.now() - 50_000);
 });

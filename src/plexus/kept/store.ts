@@ -6,7 +6,7 @@ import type { KeptValue } from "../../protocol/kept/control-messages.ts";
 export interface Store {
   /** Where the values are, such as the path of a directory. */
   readonly location: string;
-  /** @internal Restores all values before it returns. @throws {StoreError | UsageError} */
+  /** @internal @throws {StoreError} */
   open(host: StoreHost): OpenStore;
 }
 
@@ -17,10 +17,7 @@ export type StoredMessage = Pick<KeptValue, "payload" | "fields">;
 export interface StoreHost {
   /** False if the plexus's filters exclude the topic. */
   carries(topic: string): boolean;
-  /**
-   * Makes the plexus the sender of a value, without sending a message.
-   * @throws {UsageError} if the last-value cache is full.
-   */
+  /** Makes the plexus the sender of a value, without sending a message, even beyond its limits. */
   restore(topic: string, key: string, message: StoredMessage, ageMs: number): void;
   /** Undoes `restore`. */
   remove(topic: string, key: string): void;
@@ -29,12 +26,20 @@ export interface StoreHost {
 
 /** @internal A failed write is reported, and rejects a promise that the caller need not handle. */
 export interface OpenStore {
+  /** The same in every run, so that subscribers recognise a restarted sender. */
+  readonly id: string;
+  /** Passes all values to `StoreHost.restore`. @throws {StoreError} */
+  restore(): void;
   /**
    * Resolves when the value is stored.
    * @param id The id of its message, which identifies the value across restarts.
    */
   put(topic: string, key: string, message: StoredMessage, id: string): Promise<void>;
   delete(topic: string, key: string): void;
+  /** Stores that a server lacks the last change to a key, until the promise resolves. */
+  noteUntilConfirmed(topic: string, key: string, confirmation: Promise<void>): void;
+  /** The keys whose last change no server has confirmed. */
+  unconfirmed(): readonly (readonly [topic: string, key: string])[];
   /** Checks the restored values of a topic against its neuron, once that is known. */
   check(neuron: Neuron): void;
   flush(): Promise<void>;

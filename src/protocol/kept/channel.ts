@@ -14,6 +14,8 @@ export interface Channel {
   readonly isOpening: boolean;
   /** True while a channel that cannot list its peers has no connection to its server. */
   readonly isDisconnected?: boolean | undefined;
+  /** True if a connected peer does not support control messages. */
+  readonly hasStrangers?: boolean | undefined;
   /** True if a broadcast costs no more than a unicast. */
   readonly isShared: boolean;
   /** True if unicasts reach all peers, although only the addressee processes them. */

@@ -16,15 +16,24 @@
 import { PeerError } from "../../errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
-import type { KeptMessage, KeptValue, PlexusId, Snapshot, StaleMark } from "./control-messages.ts";
+import type {
+  KeptMessage,
+  KeptValue,
+  PlexusId,
+  SenderInfo,
+  Snapshot,
+  StaleMark,
+} from "./control-messages.ts";
 
 // Kind 0 is reserved: on a connection it begins an introduction (see `src/ganglion/wire/`).
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7 } as const;
 
 const followFlags = { isNew: 1 } as const;
-const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, name: 16 } as const;
+const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8 } as const;
 const followAckFlags = { isSure: 1 } as const;
-const snapshotFlags = { isLast: 1, alive: 2, details: 4, name: 8 } as const;
+const snapshotFlags = { isLast: 1, alive: 2, details: 4 } as const;
+/** Further flags of both `beat` and `told`. */
+const senderFlags = { name: 16, storeId: 32 } as const;
 
 /** More names than a plexus can have. Further names are not sent. */
 const namesMax = 10_000;
@@ -53,13 +62,13 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
           (message.seeks ? beatFlags.seeks : 0) |
           (message.isForAll ? beatFlags.isForAll : 0) |
           (message.marked === undefined ? 0 : beatFlags.marked) |
-          (message.name === undefined ? 0 : beatFlags.name),
+          senderFlagsOf(message),
       );
       writer.varint(message.latest + 1);
       writer.varint(message.intervalMs);
       if (message.withdrawn !== undefined) writer.varint(message.withdrawn);
       if (message.marked !== undefined) writer.varint(message.marked);
-      if (message.name !== undefined) writer.text(message.name);
+      writeSenderInfo(writer, message);
       break;
     case "here":
       writer.byte(message.isSure ? followAckFlags.isSure : 0);
@@ -110,8 +119,8 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const isForAll = (flags & beatFlags.isForAll) !== 0;
       const marked = (flags & beatFlags.marked) === 0 ? undefined : reader.varint();
       const change = { latest, withdrawn, marked };
-      const name = (flags & beatFlags.name) === 0 ? undefined : readSenderName(reader);
-      return { kind: "beat", ...head, number, ...change, intervalMs, seeks, isForAll, name };
+      const sender = readSenderInfo(reader, flags);
+      return { kind: "beat", ...head, number, ...change, intervalMs, seeks, isForAll, ...sender };
     }
     case kinds.here: {
       const to = readIds(reader);
@@ -136,15 +145,13 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
   }
 }
 
-function writeSnapshot(
-  writer: ByteWriter,
-  { values, after, upTo, latest, isLast, alive, marks, name }: Snapshot,
-): void {
+function writeSnapshot(writer: ByteWriter, snapshot: Snapshot): void {
+  const { values, after, upTo, latest, isLast, alive, marks } = snapshot;
   writer.byte(
     (isLast ? snapshotFlags.isLast : 0) |
       (alive ? snapshotFlags.alive : 0) |
       (marks ? snapshotFlags.details : 0) |
-      (marks && name !== undefined ? snapshotFlags.name : 0),
+      (marks ? senderFlagsOf(snapshot) : 0),
   );
   writer.varint(after + 1);
   writer.varint(upTo + 1);
@@ -163,7 +170,7 @@ function writeSnapshot(
     writer.varint(sequence);
     writer.varint(agoMs);
   }
-  if (name !== undefined) writer.text(name);
+  writeSenderInfo(writer, snapshot);
 }
 
 function readSnapshot(
@@ -189,12 +196,23 @@ function readSnapshot(
   for (let left = reader.varint(); left > 0; left--) {
     marks.push({ sequence: reader.varint(), agoMs: reader.varint() });
   }
-  const name = (flags & snapshotFlags.name) === 0 ? undefined : readSenderName(reader);
-  return { values: aged, ...range, marks, name };
+  return { values: aged, ...range, marks, ...readSenderInfo(reader, flags) };
 }
 
-function readSenderName(reader: ByteReader): string {
-  return reader.text().slice(0, senderNameLengthMax);
+function senderFlagsOf({ name, storeId }: SenderInfo): number {
+  return (
+    (name === undefined ? 0 : senderFlags.name) | (storeId === undefined ? 0 : senderFlags.storeId)
+  );
+}
+
+function writeSenderInfo(writer: ByteWriter, { name, storeId }: SenderInfo): void {
+  for (const text of [name, storeId]) if (text !== undefined) writer.text(text);
+}
+
+function readSenderInfo(reader: ByteReader, flags: number): SenderInfo {
+  const textIf = (flag: number): string | undefined =>
+    (flags & flag) === 0 ? undefined : reader.text().slice(0, senderNameLengthMax);
+  return { name: textIf(senderFlags.name), storeId: textIf(senderFlags.storeId) };
 }
 
 function writeAscending(writer: ByteWriter, numbers: readonly number[]): void {

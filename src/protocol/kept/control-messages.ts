@@ -22,6 +22,14 @@ interface Flooded extends Head {
   readonly number: number;
 }
 
+/** What a sender says about itself. */
+export interface SenderInfo {
+  /** Its human-readable name. */
+  readonly name?: string | undefined;
+  /** Identifies the store of its durable values. After a restart, the sender has the same one. */
+  readonly storeId?: string | undefined;
+}
+
 /** Starts, renews or ends a subscription to the topic's kept values. */
 export interface Follow extends Flooded {
   readonly kind: "follow";
@@ -32,7 +40,7 @@ export interface Follow extends Flooded {
 }
 
 /** A heartbeat, with the number of the sender's last change. It goes only to subscribers. */
-export interface Heartbeat extends Flooded {
+export interface Heartbeat extends Flooded, SenderInfo {
   readonly kind: "beat";
   /** The number of the sender's last message or withdrawal; -1 if there was none. */
   readonly latest: number;
@@ -42,8 +50,6 @@ export interface Heartbeat extends Flooded {
   readonly withdrawn: number | undefined;
   /** The number of the message just marked as stale. The mark itself has the number `latest`. */
   readonly marked?: number | undefined;
-  /** The sender's human-readable name. */
-  readonly name?: string | undefined;
   /**
    * True if the sender may not know all subscribers. Subscribers, or plexuses that know them, reply
    * with `follow`.
@@ -96,7 +102,7 @@ export interface Resync extends Addressed {
 }
 
 /** One part of a snapshot: the values still kept from a range of sequence numbers. */
-export interface Snapshot extends Addressed {
+export interface Snapshot extends Addressed, SenderInfo {
   readonly kind: "told";
   readonly values: readonly KeptValue[];
   /** The start of the range, exclusive. */
@@ -114,8 +120,6 @@ export interface Snapshot extends Addressed {
   readonly alive: readonly number[] | undefined;
   /** The marks on the values of this part, and the marks that were set within its range. */
   readonly marks?: readonly StaleMark[] | undefined;
-  /** The sender's human-readable name. */
-  readonly name?: string | undefined;
 }
 
 /** The sender has marked a message as stale. Only a newer message makes its key fresh again. */

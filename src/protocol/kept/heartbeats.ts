@@ -125,6 +125,7 @@ export class Heartbeats {
     const latest = this.#cache?.latest ?? -1;
     const head = { kind: "beat", topic: this.#topic, from, hops: 0, number } as const;
     const flags = { withdrawn: undefined, seeks: false, isForAll: false };
-    return { ...head, latest, intervalMs, ...flags, name: this.#owner.nameFor(this.#topic) };
+    const sender = { name: this.#owner.nameFor(this.#topic), storeId: this.#cache?.storeId };
+    return { ...head, latest, intervalMs, ...flags, ...sender };
   }
 }

@@ -23,12 +23,14 @@ function subscriberWith(otherPeers, { hasHeartbeat = true, ...options } = {}) {
   let probe;
   return {
     protocol,
+    channel,
     receive,
     reason: () => view.current("front").stale?.reason,
     disconnect: () => {
       peers.delete("sender");
       protocol.peersChanged(1_000);
-      probe = protocol.drain().findLast(({ message }) => message?.kind === "follow").message.number;
+      probe = protocol.drain().findLast(({ message }) => message?.kind === "follow")
+        ?.message.number;
     },
     acknowledge: (from, more = {}) => {
       const ack = { kind: "here", from, to: [own], isSure: true, latest: -1, others: [] };
@@ -91,4 +93,19 @@ test("only the neighbour on the sender's route can report it as lost", () => {
   expect(protocol.drain()).toEqual([]);
   receive("sender", { kind: "lost", from: sender });
   expect(protocol.drain()).toMatchObject([{ message: { kind: "follow", isNew: true } }]);
+});
+
+test("a message that was still queued does not revive a sender", () => {
+  const { protocol, disconnect, reason } = subscriberWith([]);
+  disconnect();
+  protocol.handleMessage(topic, { sender, sequence: 1 }, 1_000);
+  protocol.subscriberOf(topic).put("front", "shut", { sender, sequence: 1 });
+  expect(reason()).toBe("connection-lost");
+});
+
+test("a new sender is not probed while a peer could not reply", () => {
+  const { channel, disconnect, reason } = subscriberWith([], { hasHeartbeat: false });
+  channel.hasStrangers = true;
+  disconnect();
+  expect(reason()).toBeUndefined();
 });

@@ -14,8 +14,10 @@ export interface ViewedStaleness {
 export interface ValueDetails {
   /** By the sender's clock, in milliseconds since 1970. */
   readonly sentAtMs?: number | undefined;
-  /** When the value becomes stale, by the clock of `expire`. */
-  readonly expiresAtMs?: number | undefined;
+  /** When it was sent, at the latest, by the clock of `expire`. */
+  readonly keptAtMs?: number | undefined;
+  /** The age at which it becomes stale. */
+  readonly staleAfterMs?: number | undefined;
   /** The time since its sender marked it as stale. */
   readonly markedAgoMs?: number | undefined;
   /** The id of the original message, if a restarted sender has restored the value. */
@@ -50,6 +52,7 @@ export type PutResult = "taken" | "old" | "full";
 interface StoredValue<T> extends ViewedValue<T> {
   isStale: boolean;
   stale: ViewedStaleness | undefined;
+  details: ValueDetails | undefined;
   /** Increases with each value that arrives. */
   readonly arrival: number;
   /** Set while its sender is stale. Only such a value can be evicted. */
@@ -176,6 +179,20 @@ export class SubscriberView<T> {
   }
 
   /**
+   * Corrects when a value was sent, because its message has waited in a queue.
+   * @returns Its key, if the value now expires earlier.
+   */
+  backdate(sender: PlexusId, sequence: number, keptAtMs: number): string | undefined {
+    const stored = this.#bySender.get(sender)?.get(sequence);
+    const { details } = stored ?? {};
+    if (!stored || details?.staleAfterMs === undefined || keptAtMs >= (details.keptAtMs ?? 0)) {
+      return undefined;
+    }
+    stored.details = { ...details, keptAtMs };
+    return stored.key;
+  }
+
+  /**
    * Marks the values whose time has come as expired.
    * @param key Checks only this key.
    * @returns When the next of the checked values expires.
@@ -184,8 +201,9 @@ export class SubscriberView<T> {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const values of key === undefined ? this.#byKey.values() : [this.#byKey.get(key) ?? []]) {
       for (const stored of values) {
-        const atMs = stored.details?.expiresAtMs;
-        if (atMs === undefined || stored.ownStale !== undefined) continue;
+        const { keptAtMs = 0, staleAfterMs } = stored.details ?? {};
+        if (staleAfterMs === undefined || stored.ownStale !== undefined) continue;
+        const atMs = keptAtMs + staleAfterMs;
         if (atMs <= nowMs) this.#setOwnStale(stored, "expired", nowMs - atMs);
         else nextMs = Math.min(nextMs, atMs);
       }
@@ -275,6 +293,18 @@ export class SubscriberView<T> {
     const count = this.#count;
     this.#evictStale(key);
     if (this.#count < count) this.#changed(key);
+  }
+
+  staleSendersWithValues(): PlexusId[] {
+    return [...this.#staleSenders.keys()].flatMap((id) => (id && this.hasValuesOf(id) ? id : []));
+  }
+
+  /** Removes the values of a stale sender. It sends them again if it comes back. */
+  evictSender(sender: PlexusId): void {
+    for (const stored of [...(this.#bySender.get(sender)?.values() ?? [])]) {
+      this.#evict(stored);
+      this.#changed(stored.key);
+    }
   }
 
   #makeRoom(): boolean {

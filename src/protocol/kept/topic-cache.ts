@@ -20,13 +20,14 @@ export class CacheBudget {
 
   /**
    * Reserves space, or releases it if the counts are negative.
+   * @param mayExceed True for a value that was accepted before, and must not be lost.
    * @throws {UsageError} if a limit would be exceeded. Nothing changes in that case.
    */
-  take(keyCount: number, byteCount: number, topic: string): void {
+  take(keyCount: number, byteCount: number, topic: string, mayExceed = false): void {
     const { keysMax, bytesMax } = this.#limits;
     const lacksKeys = this.#keyCount + keyCount > keysMax;
     const isFull = lacksKeys || this.#byteCount + byteCount > bytesMax;
-    if (isFull && (keyCount > 0 || byteCount > 0)) {
+    if (isFull && !mayExceed && (keyCount > 0 || byteCount > 0)) {
       const why = lacksKeys
         ? `has a new key, but this plexus keeps at most ${keysMax} values`
         : `needs ${byteCount} bytes more, but this plexus keeps ${this.#byteCount} of at most ${bytesMax}`;
@@ -74,6 +75,8 @@ export interface CachedValue extends Omit<KeptValue, "ageMs"> {
 }
 
 export class TopicCache {
+  /** Identifies the store that holds these values across restarts, if there is one. */
+  storeId: string | undefined;
   readonly #topic: string;
   readonly #budget: CacheBudget;
   readonly #values = new Map<string, CachedValue>();
@@ -128,12 +131,12 @@ export class TopicCache {
 
   /**
    * Stores a value, replacing the key's previous one.
-   * @throws {UsageError} if the plexus is full.
+   * @throws {UsageError} if the plexus is full, unless `mayExceed`.
    */
-  keep(key: string, value: CachedValue): void {
+  keep(key: string, value: CachedValue, mayExceed = false): void {
     const before = this.#values.get(key);
     const byteCount = byteCountOf(key, value) - (before ? byteCountOf(key, before) : 0);
-    this.#budget.take(before ? 0 : 1, byteCount, this.#topic);
+    this.#budget.take(before ? 0 : 1, byteCount, this.#topic, mayExceed);
     this.#byteCount += byteCount;
     this.#values.set(key, value);
     this.#latest = Math.max(this.#latest, value.sequence);
@@ -196,7 +199,7 @@ export class TopicCache {
       );
       const marks = marksOf(new Set([...values, ...inRange]), nowMs);
       const aged = values.map((value) => receivedValueOf(value, nowMs));
-      return { values: aged, after, upTo, latest, isLast, alive, marks };
+      return { values: aged, after, upTo, latest, isLast, alive, marks, storeId: this.storeId };
     };
     let byteCount = 0;
     let sentUpTo = sequence;
@@ -222,7 +225,7 @@ export class TopicCache {
 /** The fields of a `Snapshot` that the cache provides. */
 export type SnapshotPart = Pick<
   Snapshot,
-  "values" | "after" | "upTo" | "latest" | "isLast" | "alive" | "marks"
+  "values" | "after" | "upTo" | "latest" | "isLast" | "alive" | "marks" | "storeId"
 >;
 
 function receivedValueOf(value: CachedValue, nowMs: number | undefined): ReceivedValue {

@@ -259,6 +259,8 @@ export class TopicProtocol<T> {
     if (channel.isShared || this.#owner.isInternal(this.topic)) return;
     // Ordinary messages do not show their route, so it may have been the connection that has closed.
     const newSenders = this.#subscriber.newSenders(nowMs);
+    // A sender with plexo 0.1 would not reply.
+    if (newSenders.length === 0 || this.#channels.some(({ hasStrangers }) => hasStrangers)) return;
     this.#probe(
       newSenders.filter((id) => this.#peerTable.get(id)?.isReachableSender !== true),
       nowMs,

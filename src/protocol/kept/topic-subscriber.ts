@@ -102,6 +102,8 @@ class Sender {
   latestBefore = -1;
   /** Messages that were withdrawn or marked as stale before they arrived. */
   earlyChanges: Map<number, Change> | undefined;
+  /** See `SenderInfo.storeId`. */
+  storeId: string | undefined;
   /** When it was first seen. */
   firstSeenMs: number | undefined;
   /** True if its connection has closed, and it has not been seen since. */
@@ -184,7 +186,9 @@ export class TopicSubscriber<T> {
     const sender = this.#senderOf(id);
     // `put` will return "full".
     if (sender === undefined) return true;
-    if (!sender.isGone) this.#markAlive(id, sender, nowMs);
+    // After a lost connection, messages still come from local queues. Only a heartbeat is proof of life.
+    const mayBeQueued = sender.isCutOff && (sender.sendsHeartbeats || sender.hasSnapshot);
+    if (!sender.isGone && !mayBeQueued) this.#markAlive(id, sender, nowMs);
     const isUnseen = sequence > sender.lateUpTo && sender.received.add(sequence);
     if (this.#initialSync?.reached(id, sender.received.upTo) === true)
       this.#checkInitialSync(nowMs);
@@ -206,6 +210,7 @@ export class TopicSubscriber<T> {
     const sender = this.#senderOf(from);
     if (sender === undefined) return;
     this.view.setName(from, name);
+    sender.storeId = message.storeId;
     if (intervalMs === 0) {
       sender.isGone = true;
       sender.timeoutAtMs = nowMs;
@@ -229,7 +234,10 @@ export class TopicSubscriber<T> {
     }
     if (this.#initialSync?.reached(from, sender.received.upTo) === true)
       this.#checkInitialSync(nowMs);
-    if (sender.hasSnapshot && sender.received.upTo >= latest) this.#confirm(from, sender);
+    if (sender.hasSnapshot && sender.received.upTo >= latest) {
+      this.#confirm(from, sender);
+      this.#evictPredecessors(sender);
+    }
     this.#resyncIfNeeded(from, sender, latest, nowMs);
     sender.latestBefore = latest;
   }
@@ -241,6 +249,7 @@ export class TopicSubscriber<T> {
     if (sender === undefined || admitted === undefined) return;
     const { from, values, after, upTo, latest, isLast, alive, marks = [], name } = admitted;
     this.view.setName(from, name);
+    sender.storeId = admitted.storeId;
     if (!sender.isGone) this.#markAlive(from, sender, nowMs);
     const hadSnapshot = sender.hasSnapshot;
     const knownUpTo = sender.received.upTo;
@@ -424,6 +433,14 @@ export class TopicSubscriber<T> {
     if (!sender.isBack) return;
     sender.isBack = false;
     this.view.setStale(id, false);
+  }
+
+  /** A restarted sender has sent all that its store holds, so it has withdrawn any other value. */
+  #evictPredecessors({ storeId }: Sender): void {
+    if (storeId === undefined) return;
+    for (const id of this.view.staleSendersWithValues()) {
+      if (this.#senders.get(id)?.storeId === storeId) this.view.evictSender(id);
+    }
   }
 
   #markStale(id: PlexusId, sender: Sender, reason: SenderStaleReason): void {

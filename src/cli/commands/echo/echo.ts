@@ -69,6 +69,11 @@ export async function echo(
     }
     const places = describeTransports(await joinAsListener(plexus, via), via);
     await keptTopics?.start();
+    if (kept && topics.some(isPattern) && via.some((url) => /[?&]stream=/.test(url))) {
+      notify(
+        "a pattern finds the types of running programs; name a topic for what only the server has",
+      );
+    }
     silence = reportSilence(
       { topics, places, isSilent: () => printer.received === 0 },
       options,

@@ -187,11 +187,16 @@ export class KeptTopic {
       shown.senderName = entry?.senderName ?? shown.senderName;
       const { id, key, senderName } = shown;
       const about = { topic: this.topic, id, key, sender, senderName };
+      // The end of a predecessor is no news while its successor has a fresh value.
+      const isSuperseded =
+        shown.key !== undefined && entries.some((each) => each !== entry && !each.isStale);
       if (entry === undefined) {
         this.#forget(stateKey, sender);
         // A stale value also disappears when another sender replaces it.
         const isReplaced = shown.stale !== undefined && entries.length > 0;
         if (!isReplaced) events.push({ event: "withdrawn", ...about });
+      } else if (isSuperseded && entry.isStale) {
+        this.#forget(stateKey, sender);
       } else if (entry.value === shown.value && entry.stale?.reason !== shown.stale?.reason) {
         shown.stale = entry.stale;
         events.push({ event: entry.isStale ? "stale" : "fresh", ...about, stale: entry.stale });

@@ -43,6 +43,8 @@ export class BucketWatch implements StoreWatch {
   #reader: BucketReader | undefined;
   #previousReader: BucketReader | undefined;
   #hasRead = false;
+  /** Identifies the bucket that was read last. */
+  #bucketCreatedMs: Bucket["createdMs"] | undefined;
   #resolveReady: ((isComplete: boolean) => void) | undefined;
   readonly #readyTimeout = new Alarm(systemClock, () => this.#settleReady(false));
   readonly #backOff = new BackOff(retryDelays);
@@ -155,10 +157,13 @@ export class BucketWatch implements StoreWatch {
     }
     const mayBeInStream = last === "unknown" && !this.#fallback.isWithdrawn;
     const reader = this.#reader;
+    const { createdMs } = this.#parts.bucket;
+    const isSameBucket = createdMs === this.#bucketCreatedMs;
+    this.#bucketCreatedMs = createdMs;
     // The watcher may close this watch at any call.
     for (const key of [...this.#known.keys()]) {
       const isGone = !snapshot.has(key) && !(key === "" && mayBeInStream);
-      if (isGone && reader === this.#reader) this.#passDeletion(key);
+      if (isGone && reader === this.#reader) this.#passDeletion(key, isSameBucket);
     }
     for (const [key, value] of snapshot) {
       if (reader === this.#reader) this.#passIfNew(key, value);
@@ -215,9 +220,9 @@ export class BucketWatch implements StoreWatch {
     this.#parts.watcher.stored(key, value.impulse, new Date(value.storedAtMs));
   }
 
-  #passDeletion(key: string): void {
+  #passDeletion(key: string, isWithdrawal = true): void {
     this.#known.delete(key);
-    this.#parts.watcher.deleted(key);
+    this.#parts.watcher.deleted(key, isWithdrawal);
   }
 
   #settleReady(isComplete: boolean): void {
