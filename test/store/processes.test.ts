@@ -26,7 +26,10 @@ beforeAll(() => {
 afterAll(() => built.remove());
 
 function argumentsFor({ directory }: StoreFolder): string[] {
-  return [...["index.js", "codec/json.js", "store.js"].map((name) => built.file(name)), directory];
+  return [
+    ...["index.js", "codec/json.js", "store/index.js"].map((name) => built.file(name)),
+    directory,
+  ];
 }
 
 class Program {
