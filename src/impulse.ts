@@ -38,6 +38,8 @@ export interface ArrivalMetadata extends SenderMetadata {
   readonly isRequest?: boolean | undefined;
   /** True if a stream stored the message before the subscription began. */
   readonly isReplayed?: boolean | undefined;
+  /** True if it was waiting in a stream when this program began to read, as for a restarted service. */
+  readonly isBacklog?: boolean | undefined;
 }
 
 /**
@@ -182,6 +184,11 @@ export class Impulse<T = unknown> {
 
   /** @internal True if a stream stored the message before the subscription began. */
   get isReplayed(): boolean {
+    return false;
+  }
+
+  /** @internal True if it was waiting in a stream when this program began to read. */
+  get isBacklog(): boolean {
     return false;
   }
 
@@ -354,6 +361,10 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
 
   override get isReplayed(): boolean {
     return this.#metadata.isReplayed === true;
+  }
+
+  override get isBacklog(): boolean {
+    return this.#metadata.isBacklog === true;
   }
 
   override get delivery(): Delivery | undefined {

@@ -33,20 +33,26 @@ async function setBoth(plexus) {
   await plexus.flush();
 }
 
-test("a stream that replays a withdrawn value does not put it into a state", async () => {
-  const server = await startServer({ jetstream: true });
-  const controller = await program(server);
-  await setBoth(controller);
-  controller.withdraw(SetPoint, "B");
-  await controller.close();
-  const panel = await program(server, {}, { from: "all" });
-  const state = panel.state(SetPoint);
-  const replayed = [];
-  panel.react(SetPoint, ({ tank }) => void replayed.push(tank));
-  await expect.poll(() => replayed).toEqual(["A", "B"]);
-  await state.ready;
-  expect([...state.entries()]).toMatchObject([{ key: "A", stale: { reason: "restored" } }]);
-});
+test.each([{ from: "all" }, { service: "panel" }])(
+  "a withdrawn value that a stream delivers by %o is not in a state",
+  async (stream) => {
+    const server = await startServer({ jetstream: true });
+    const earlier = await program(server, {}, stream);
+    await earlier.react(SetPoint, () => {}).ready;
+    await earlier.close();
+    const controller = await program(server);
+    await setBoth(controller);
+    controller.withdraw(SetPoint, "B");
+    await controller.close();
+    const panel = await program(server, {}, stream);
+    const state = panel.state(SetPoint);
+    const replayed = [];
+    panel.react(SetPoint, ({ tank }) => void replayed.push(tank));
+    await expect.poll(() => replayed).toEqual(["A", "B"]);
+    await state.ready;
+    expect([...state.entries()]).toMatchObject([{ key: "A", stale: { reason: "restored" } }]);
+  },
+);
 
 test("changes that only the file has reach the server after a restart", async () => {
   const server = await startServer({ jetstream: true });

@@ -370,7 +370,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       return;
     }
     try {
-      this.#enqueue(synapse, message, consumer.isReplay(message));
+      this.#enqueue(synapse, message, consumer);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       synapse.dropped("malformed", 1, cause);
@@ -392,7 +392,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   /** @throws {PeerError} if the id is invalid. */
-  #enqueue(synapse: NatsSynapse, message: JsMsg, isReplayed: boolean): void {
+  #enqueue(synapse: NatsSynapse, message: JsMsg, consumer: StreamConsumer): void {
     const { bytes, label, notes } = arrivalOf(message, synapse.topicHash);
     const { headers, info } = message;
     const storedAt = new Date(info.timestampNanos / nsPerMs);
@@ -422,7 +422,8 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
         ...notes,
         delivery: { ...delivery, messageId, attempt: receipt.attempt },
         receipt,
-        isReplayed,
+        isReplayed: consumer.isReplay(message),
+        isBacklog: consumer.isBacklog(message),
       },
     });
   }

@@ -110,14 +110,26 @@ export class KeptValues implements ControlHandler {
     const { neuron } = replica;
     const { name: topic } = neuron;
     const { label } = impulse;
-    // A stream has messages whose values were withdrawn since. Its server knows which are current.
-    const isHistory = impulse.isReplayed && serverStoresOf(this.#host, topic).length > 0;
-    if (isHistory && replica.stored.takeReplayed(impulse)) return;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
+    if (this.#isHistory(topic, impulse, id) && replica.stored.takeReplayed(impulse)) return;
     this.#router.driverOf(topic).act((protocol, nowMs) => {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs);
       if (isNew) this.#put(replica, detached(neuron, value, impulse), impulse, id);
     });
+  }
+
+  /**
+   * Whether a stream delivers a message whose value may have been withdrawn since. A live sender
+   * corrects that itself; otherwise only the server knows which values are current.
+   */
+  #isHistory(
+    topic: string,
+    { isReplayed, isBacklog }: Impulse,
+    id: MessageId | undefined,
+  ): boolean {
+    if (!isReplayed && !isBacklog) return false;
+    const isCovered = id !== undefined && this.#subscriberOf(topic)?.covers(id) === true;
+    return !isCovered && serverStoresOf(this.#host, topic).length > 0;
   }
 
   /** Caches the last sender, because nearly all messages have the same sender as the one before. */

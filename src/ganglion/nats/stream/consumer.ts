@@ -245,6 +245,13 @@ export class StreamConsumer {
     return this.#info !== undefined && time.getTime() < Date.parse(this.#info.created);
   }
 
+  /** True if the message was waiting in the stream when this program began to read. */
+  isBacklog({ info }: JsMsg): boolean {
+    if (this.#info === undefined) return false;
+    const { delivered, num_pending: waiting, num_ack_pending: unacknowledged } = this.#info;
+    return info.deliverySequence <= delivered.consumer_seq + waiting + unacknowledged;
+  }
+
   #limits(): Pick<ConsumerConfig, "ack_wait" | "max_ack_pending"> {
     const { ackWaitMs, inFlightMax } = this.#options;
     return { ack_wait: ackWaitMs * nsPerMs, max_ack_pending: inFlightMax };
