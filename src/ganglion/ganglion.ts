@@ -11,6 +11,7 @@ import type { Counts, Stats } from "../stats.ts";
 import type { Subscription } from "../subscription.ts";
 import type { TopicPattern } from "../topic.ts";
 import type { Wait } from "../waiting/wait.ts";
+import type { LocalSender } from "./local-sender.ts";
 import type { Requests } from "./native-requests.ts";
 import type { Talk } from "./talk.ts";
 
@@ -275,6 +276,8 @@ export interface Junction {
   heard?(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): unknown;
   /** Signals that `peers` or `isOpening` of the ganglion's `Talk` has changed. */
   talkersChanged?(from: Ganglion): void;
+  /** @internal Lets the ganglion send values in the name of the plexus. */
+  senderFor?(from: Ganglion): LocalSender;
 }
 
 /** The interface through which a plexus calls a ganglion that it contains. */

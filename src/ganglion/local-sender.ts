@@ -1,0 +1,20 @@
+/** The interface through which a ganglion acts as a part of the program, such as for MQTT devices. */
+import type { Neuron } from "../neuron.ts";
+import type { Subscription } from "../subscription.ts";
+import type { Wait } from "../waiting/wait.ts";
+
+/** @internal The plexus is the sender of these values. They are not routed back to the ganglion. */
+export interface LocalSender {
+  /** @throws {CodecError | UsageError | ClosedError} as `transmit` rejects. */
+  transmit<T>(neuron: Neuron<T>, value: T): Wait;
+  /**
+   * Keeps a value that a broker has replayed. It reaches states, as `isStored`, and handlers with
+   * `kept` while it is fresh. It is no message. Call it again to make a stale value fresh.
+   * @throws as `transmit` does.
+   */
+  keepStored<T>(neuron: Neuron<T>, value: T, isStale: boolean): void;
+  withdraw(neuron: Neuron, key?: string): boolean;
+  markStale(neuron: Neuron, key?: string): boolean;
+  /** Subscribes to the messages of this program and of all its transports. */
+  react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown): Subscription;
+}

@@ -1,0 +1,51 @@
+/** The interfaces between the MQTT ganglion and the code that adapts devices' own topics. */
+import type { DropReason, Incident } from "../../incident.ts";
+import type { LocalSender } from "../local-sender.ts";
+
+export interface BrokerMessage {
+  readonly topic: string;
+  /** Owns its bytes. */
+  readonly payload: Uint8Array;
+  /** True if the broker has replayed it for a new subscription. False for live messages. */
+  readonly isReplay: boolean;
+}
+
+export interface BrokerSubscription {
+  /** Resolves at the first SUBACK, or when the subscription is refused or closed. */
+  readonly ready: Promise<void>;
+  close(): void;
+}
+
+/** Plain MQTT topics on a connection that is restored by itself. Works with 3.1.1 too. */
+export interface Broker {
+  readonly isConnected: boolean;
+  /**
+   * Subscribes at QoS 0, now and after each reconnect, and so gets the retained messages each time.
+   * A listener gets each message once, even if filters overlap. It must not throw.
+   */
+  subscribe(filter: string, listener: (message: BrokerMessage) => void): BrokerSubscription;
+  /**
+   * Publishes at QoS 1, and resolves at the broker's acknowledgement. The queue is bounded.
+   * @throws {TransportError} (rejects) if the broker refuses, is not connected, or the queue is full.
+   */
+  publish(topic: string, payload: Uint8Array, options?: { readonly retain?: boolean }): Promise<void>;
+  /** Calls the listener when the connection is made or lost. Returns a function that ends this. */
+  onConnection(listener: (isConnected: boolean) => void): () => void;
+}
+
+export interface DeviceHost {
+  readonly broker: Broker;
+  readonly sender: LocalSender;
+  /** Counts a device's message in the ganglion's statistics. With a cause, also reports an incident. */
+  dropped(reason: DropReason, cause?: Error): void;
+  report(incident: Incident): void;
+}
+
+/** Started when the ganglion joins a plexus, and stopped when it leaves or closes. */
+export type DeviceAdapter = (host: DeviceHost) => RunningAdapter;
+
+export interface RunningAdapter {
+  /** Resolves when its first subscriptions are in effect. */
+  readonly ready: Promise<void>;
+  close(): void;
+}
