@@ -3,6 +3,7 @@
 import { checkFunction, wrongArgument } from "./checks/arguments.ts";
 import { UsageError } from "./errors.ts";
 import type { Neuron } from "./neuron.ts";
+import type { MessageFields } from "./protocol/compact/fields.ts";
 import type { Subscription } from "./subscription.ts";
 import { stoppable } from "./waiting/stoppable-generator.ts";
 
@@ -50,7 +51,8 @@ export interface StateEntry<T> {
   readonly sender: string | undefined;
   /**
    * True if the value comes from a NATS server and its sender has not been seen, so the sender may
-   * be gone. Such a value is always stale.
+   * be gone. Such a value is stale. Also true for a device's retained message from an MQTT broker,
+   * which is stale until the device is known to be online.
    */
   readonly isStored: boolean;
 }
@@ -89,7 +91,7 @@ export type KeyedNeuron = Pick<Neuron, "name" | "hasKeys">;
 export interface SourceEntry<T>
   extends Pick<StateEntry<T>, "key" | "value" | "isStale" | "sender"> {
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
-  readonly details?: { readonly sentAtMs?: number | undefined } | undefined;
+  readonly details?: Pick<MessageFields, "sentAtMs" | "isStored"> | undefined;
 }
 
 /** @internal The interface through which a state reads from its plexus. */
@@ -263,7 +265,7 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
       value,
       isStale,
       sender,
-      isStored: stale?.reason === "restored",
+      isStored: stale?.reason === "restored" || details?.isStored === true,
       ...(stale && { stale: { reason: stale.reason, since: new Date(stale.sinceMs) } }),
       ...(sentAtMs !== undefined && { sentAt: new Date(sentAtMs) }),
       ...(senderName !== undefined && { senderName }),

@@ -280,3 +280,20 @@ Examples:
   npx plexo schema ./dist/types.js
   npx plexo schema ./dist/types.js#Temperature
   npx plexo schema --need backward ./old/types.js#Door ./dist/types.js#Door`;
+
+export const bridgeHelp: string = `
+"plexo help" lists the URLs of the transports. The bridge does not decode
+messages, so it needs no types. Duplicates and loops are detected by message id.
+
+With an MQTT broker, ?discover adds the devices that announce themselves to Home
+Assistant, and --routes adds devices with topics of their own. The routes apply
+to the first MQTT URL. The bridge is then the sender of the devices' values.
+
+On a terminal, a status line shows the rates and losses of each transport. On
+Ctrl-C or SIGTERM, the bridge sends what is queued for up to two seconds, prints
+its totals, and exits with 0.
+
+Examples:
+  npx plexo bridge multicast:// nats://127.0.0.1 --topic "dev.brewery.>"
+  npx plexo bridge "mqtt://127.0.0.1?discover" multicast://
+  npx plexo bridge mqtt://127.0.0.1 multicast:// --routes routes.js`;

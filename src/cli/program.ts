@@ -3,6 +3,7 @@ import { Argument, Command, CommanderError, Option } from "commander";
 import { version } from "../version.ts";
 import { addAnswer } from "./commands/answer/command.ts";
 import { addAsk } from "./commands/ask/command.ts";
+import { addBridge } from "./commands/bridge/command.ts";
 import { PathArgument } from "./commands/completion/command-words.ts";
 import { completionOf, type ShellName, shells } from "./commands/completion/completion.ts";
 import { addDoctor } from "./commands/doctor/command.ts";
@@ -130,6 +131,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     });
   addAsk(program, shell, finish);
   addAnswer(program, shell, finish);
+  addBridge(program, shell, finish);
   addListCommands(program, shell, finish);
   program
     .command("hz")

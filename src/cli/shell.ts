@@ -34,3 +34,11 @@ export class Interruption extends Error {
 export function report(shell: Shell, message: string): void {
   shell.stderr.write(`plexo: ${onOneLine(message)}\n`);
 }
+
+/** Resolves when the signal aborts. */
+export async function interrupted(signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return;
+  await new Promise<void>((resolve) => {
+    signal.addEventListener("abort", () => resolve(), { once: true });
+  });
+}

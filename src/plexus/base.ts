@@ -7,6 +7,7 @@ import { checkChoice } from "../checks/choice.ts";
 import { evictOldest } from "../collections/evict-oldest.ts";
 import { GanglionBase } from "../ganglion/base.ts";
 import type { Ganglion, ReadyOptions } from "../ganglion/ganglion.ts";
+import type { LocalSender } from "../ganglion/local-sender.ts";
 import type { Talk } from "../ganglion/talk.ts";
 import type { Impulse } from "../impulse.ts";
 import { Origin } from "../impulse-id.ts";
@@ -29,11 +30,12 @@ import type * as controlCode from "./control-services.ts";
 import type { PlexusHost } from "./host.ts";
 import { checkKept, checkStore, differentKeepError } from "./kept/checks.ts";
 import type { EarlyMessage } from "./kept/kept-values.ts";
-import { LastValueCache } from "./kept/last-value-cache.ts";
+import { LastValueCache, type Replay } from "./kept/last-value-cache.ts";
 import { completeKeptOptions } from "./kept/options.ts";
 import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
 import { PendingSource } from "./kept/pending-source.ts";
 import type { OpenStore, Store } from "./kept/store.ts";
+import { localSenderOf, type SendingPlexus } from "./local-sender.ts";
 import { ActivitySampler } from "./network/activity-sampler.ts";
 import type { NodeSources, PendingReady, WantedPattern } from "./network/node-info.ts";
 import { TroubleLog } from "./network/trouble-log.ts";
@@ -261,9 +263,9 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
    * Stores a message of a kept topic in the last-value cache.
    * @returns A promise until a durable value is stored. @throws as `transmit` does.
    */
-  protected keepImpulse(synapse: PlexusSynapse, impulse: Impulse): Wait {
+  protected keepImpulse(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
     const wasPublisher = this.#isPublisher;
-    const wait = this.#obtainCache().keep(synapse, impulse);
+    const wait = this.#obtainCache().keep(synapse, impulse, replay);
     if (!wasPublisher && this.#isPublisher) this.#control.loadIfNeeded(true);
     return wait;
   }
@@ -409,7 +411,7 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
         if (this.#stamper === undefined) impulse.mark(marks);
         else this.#stamper.stamp(impulse, marks.call);
       },
-      keep: (synapse, impulse) => void this.keepImpulse(synapse, impulse),
+      keep: (synapse, impulse, replay) => void this.keepImpulse(synapse, impulse, replay),
       transmit: (synapse, impulse) => this.conduct(synapse, impulse, patience),
       report: (incident) => this.report(incident),
     };
@@ -446,6 +448,11 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   /** @internal */
   heard(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): unknown {
     return this.#control.receive(message, from, peer, topic);
+  }
+
+  /** @internal */
+  senderFor(this: PlexusBase & SendingPlexus, from: Ganglion): LocalSender {
+    return localSenderOf(this, this.#host, from);
   }
 
   /** Called by the ganglia of this plexus when their peers have changed. */

@@ -34,6 +34,7 @@ export class ControlServices {
     router.register(this.kept);
     cache.watcher = {
       topicAdded: (topic, topicCache) => router.publish(topic, topicCache),
+      keptSilently: (topic, after) => router.publishChanges(topic, after),
       changed: (topic, change) => router.announce(topic, change),
     };
     for (const [topic, topicCache] of cache.topics) router.publish(topic, topicCache);

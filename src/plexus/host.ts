@@ -5,6 +5,7 @@ import type { Receptor } from "../receptor.ts";
 import type { Subscription } from "../subscription.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { CallHost } from "./calls/call-host.ts";
+import type { Replay } from "./kept/last-value-cache.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
 
 export interface PlexusHost extends CallHost {
@@ -27,7 +28,7 @@ export interface PlexusHost extends CallHost {
   /** Sets the metadata of a request or reply, and adds the trace context and the time. */
   stampCall(impulse: Impulse, marks: ArrivalMetadata): void;
   /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */
-  keep(synapse: PlexusSynapse, impulse: Impulse): void;
+  keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): void;
   /** Sends a message to all its subscribers. @throws as `transmit` does. */
   transmit(synapse: PlexusSynapse, impulse: Impulse): Wait;
 }

@@ -102,7 +102,7 @@ export class ControlRouter implements ClosingRouter {
     this.driverOf(topic).act((protocol, nowMs) => protocol.serve(topic, cache, nowMs, hasMessages));
   }
 
-  /** Sends what has changed in a reserved topic's cache after the sequence number `after`. */
+  /** Sends what has changed after the sequence number `after`, if no messages carry that. */
   publishChanges(topic: string, after: number): void {
     this.driverOf(topic).act((protocol, nowMs) => protocol.pushChanges(topic, after, nowMs));
   }

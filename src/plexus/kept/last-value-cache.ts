@@ -10,7 +10,7 @@ import { type ArrivalMetadata, Impulse } from "../../impulse.ts";
 import { failureIncident } from "../../incident.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Neuron } from "../../neuron.ts";
-import { decodeFields } from "../../protocol/compact/fields.ts";
+import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
 import {
   CacheBudget,
   type CacheChange,
@@ -20,6 +20,7 @@ import {
 } from "../../protocol/kept/topic-cache.ts";
 import type { SourceEntry } from "../../state.ts";
 import { joinWaits, type Wait } from "../../waiting/wait.ts";
+import { defer } from "../defer.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { OwnValues } from "./pending-source.ts";
@@ -32,6 +33,13 @@ export interface CacheWatcher {
   topicAdded(topic: string, topicCache: TopicCache): void;
   /** A message has been withdrawn, or marked as stale. */
   changed(topic: string, change: CacheChange): void;
+  /** Values after this sequence number were kept without a message. */
+  keptSilently(topic: string, after: number): void;
+}
+
+/** Describes a value that a broker has replayed. It is kept, but is no message. */
+export interface Replay {
+  readonly isStale: boolean;
 }
 
 const noFields = new Uint8Array(0);
@@ -46,6 +54,8 @@ export class LastValueCache {
   readonly #host: PlexusHost;
   readonly #space: CacheBudget;
   readonly #topics = new Map<string, TopicCache>();
+  /** The topics with replayed values that subscribers have not been sent yet. */
+  readonly #replaying = new Set<string>();
   /** Why a server has not stored a durable withdrawal. Replaced once a caller has got the error. */
   #failedWithdrawal: { error?: Error } = {};
   /** The keys that an earlier run has changed without a server's confirmation. */
@@ -87,7 +97,7 @@ export class LastValueCache {
    * @throws {CodecError} if it cannot be encoded.
    * @throws {UsageError} if it has no key, the cache is full, or a durable value has no store.
    */
-  keep(synapse: PlexusSynapse, impulse: Impulse): Wait {
+  keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
     const { topic, sequence, kept: neuron } = synapse;
     // A message with an id comes from a nested plexus, which keeps it.
     if (neuron === undefined || impulse.label !== undefined) return undefined;
@@ -98,9 +108,14 @@ export class LastValueCache {
     synapse.encode(impulse);
     const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
     addMetadata(impulse, neuron, key);
+    const { key: sentKey, sentAtMs, staleAfterMs } = impulse;
+    const fields = replay
+      ? encodeFields({ key: sentKey, sentAtMs, staleAfterMs, isStored: true })
+      : (fieldsOf(impulse) ?? noFields);
     // A copy, because the bytes may be a part of a larger buffer.
-    const message = { payload: impulse.bytes.slice(), fields: fieldsOf(impulse) ?? noFields };
+    const message = { payload: impulse.bytes.slice(), fields };
     this.#add(synapse, key, message);
+    if (replay !== undefined) this.#announceReplay(synapse, key, replay);
     const { origin } = this.#host;
     impulse.label = origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
@@ -130,6 +145,22 @@ export class LastValueCache {
     if (known !== undefined) return;
     this.#topics.set(topic, topicCache);
     this.watcher?.topicAdded(topic, topicCache);
+  }
+
+  /** Replays come in bursts, so those of one tick share a snapshot. */
+  #announceReplay(synapse: PlexusSynapse, key: string, { isStale }: Replay): void {
+    const { topic } = synapse;
+    const topicCache = this.#topics.get(topic);
+    const value = topicCache?.byKey.get(key);
+    if (topicCache === undefined || value === undefined) return;
+    if (isStale) topicCache.markStale(key, value, synapse.sequence++);
+    synapse.othersCount += isStale ? 2 : 1;
+    if (this.#replaying.has(topic)) return;
+    this.#replaying.add(topic);
+    defer(() => {
+      this.#replaying.delete(topic);
+      this.watcher?.keptSilently(topic, value.sequence - 1);
+    });
   }
 
   /** None may see the keys of an encrypted type. */
@@ -223,7 +254,7 @@ export class LastValueCache {
           // A copy, because the value may share its bytes.
           const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
           const stale = stalenessOf(kept, neuron);
-          const details = metadataIn(kept);
+          const details = kept.fields.length > 0 ? decodeFields(kept.fields) : undefined;
           const sender = this.#host.origin.text;
           return { key, value, sender, isStale: stale !== undefined, stale, details };
         } catch {

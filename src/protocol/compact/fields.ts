@@ -20,6 +20,8 @@ export interface MessageFields {
   readonly staleAfterMs?: number | undefined;
   /** Identifies a durable value across restarts of its sender, in ASCII. Only snapshots have it. */
   readonly durableId?: string | undefined;
+  /** True for a kept value that a broker has replayed. Only snapshots have it. */
+  readonly isStored?: boolean | undefined;
 }
 
 const fieldKeys = {
@@ -30,6 +32,7 @@ const fieldKeys = {
   key: 5,
   staleAfter: 6,
   durableId: 7,
+  stored: 8,
 } as const;
 
 /** The version, both ids and the flags of a traceparent, without the dashes between them. */
@@ -50,6 +53,7 @@ export function encodeFields(given: MessageFields): Uint8Array {
   if (key !== undefined) add(fieldKeys.key, encodeUtf8(key));
   if (staleAfterMs !== undefined) add(fieldKeys.staleAfter, varintOf(staleAfterMs));
   if (durableId !== undefined) add(fieldKeys.durableId, asciiBytes(durableId));
+  if (given.isStored) add(fieldKeys.stored, new Uint8Array(0));
   const all = joinBytes(...fields);
   return joinBytes(varintOf(all.length), all);
 }
@@ -82,6 +86,7 @@ export function readFields(bytes: Uint8Array): MessageFields {
     else if (key === fieldKeys.key) fields.key = textOf(value);
     else if (key === fieldKeys.staleAfter) fields.staleAfterMs = new ByteReader(value).varint();
     else if (key === fieldKeys.durableId) fields.durableId = asciiText(value);
+    else if (key === fieldKeys.stored) fields.isStored = true;
     else if (key === fieldKeys.tracestate) fields.tracestate = asciiText(value);
     else if (key === fieldKeys.traceparent && value.length >= traceBytesMin) {
       fields.traceparent = traceparentOf(value);

@@ -189,8 +189,8 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   }
 
   /**
-   * Immediately sends subscribers all changes after a message. Only for topics without ordinary
-   * messages, which would otherwise carry the changes.
+   * Immediately sends subscribers all changes after a message. Only for changes that no
+   * ordinary message carries.
    */
   pushChanges(topic: string, after: number, nowMs: number): void {
     this.#topics.get(topic)?.pushChanges(after, nowMs);

@@ -22,6 +22,8 @@ export interface ValueDetails {
   readonly markedAgoMs?: number | undefined;
   /** The id of the original message, if a restarted sender has restored the value. */
   readonly durableId?: string | undefined;
+  /** True if a broker has replayed the value to its sender. */
+  readonly isStored?: boolean | undefined;
 }
 
 /** A value as a subscriber stores it. */

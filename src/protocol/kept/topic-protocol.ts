@@ -101,7 +101,7 @@ export class TopicProtocol<T> {
       this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs), change);
   }
 
-  /** Immediately sends all changes after a message, for a topic that has no ordinary messages. */
+  /** Immediately sends all changes after a message, if no ordinary messages carry them. */
   pushChanges(after: number, nowMs: number): void {
     for (const part of this.#heartbeats.cache?.since(after) ?? []) {
       if (this.#subscriber !== undefined) {
@@ -118,6 +118,7 @@ export class TopicProtocol<T> {
           ...this.#header(),
           to: [to],
           ...part,
+          name: this.#owner.nameFor(this.topic),
         });
       }
     }

@@ -6,7 +6,7 @@ import { reportIncidents } from "../../output/incidents.ts";
 import { makeDecoder } from "../../payload/decoder.ts";
 import { codecNameOf, lineOfPayload, payloadReaderOf } from "../../payload/payload-text.ts";
 import { defaultReplyTopic, rawQuestion } from "../../payload/raw-question.ts";
-import { exitCodes, report, type Shell } from "../../shell.ts";
+import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { runCommand } from "./run-command.ts";
 
 export interface AnswerOptions {
@@ -70,11 +70,4 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
     await plexus.close();
   }
   return exitCodes.done;
-}
-
-async function interrupted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  await new Promise<void>((resolve) => {
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
 }

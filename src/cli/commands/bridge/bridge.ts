@@ -1,0 +1,77 @@
+/** `plexo bridge`: forwards messages between transports until it is interrupted. */
+import { type Ganglion, type OpenOptions, Plexus, UsageError } from "plexo";
+import { describeTransports } from "../../connect/listen.ts";
+import { joinAll, withLoginHidden } from "../../connect/via.ts";
+import { reportIncidents } from "../../output/incidents.ts";
+import { Screen } from "../../output/screen.ts";
+import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
+import { loadRoutes } from "./routes-module.ts";
+import { BridgeStatus } from "./status.ts";
+
+export interface BridgeOptions {
+  /** The topics and patterns to forward. */
+  readonly topics: readonly string[];
+  readonly ignored: readonly string[];
+  /** The module with the routes for the first MQTT transport. */
+  readonly routesFile: string | undefined;
+  readonly name: string;
+  readonly quiet: boolean;
+}
+
+/** The bridge keeps the values of all devices: as many as a subscriber holds of one type. */
+const kept = { keysMax: 100_000, bytesMax: 128 * 1024 * 1024 };
+const statusMs = 1_000;
+
+/**
+ * Runs until the user or the system interrupts the command, which is a normal exit.
+ * @returns The exit code.
+ * @throws {UsageError} if a URL, a pattern or the module is wrong. @throws {TransportError}
+ */
+export async function bridge(urls: readonly string[], options: BridgeOptions, shell: Shell): Promise<number> {
+  const { topics, ignored, routesFile, name, quiet } = options;
+  checkUrls(urls);
+  const brokerUrl = urls.find((url) => /^mqtts?:/i.test(url));
+  if (routesFile !== undefined && brokerUrl === undefined) {
+    throw new UsageError("--routes is for MQTT devices; add a URL such as mqtt://127.0.0.1");
+  }
+  const routes = routesFile === undefined ? undefined : await loadRoutes(routesFile);
+  const screen = shell.stdout.isTTY === true && !quiet ? new Screen(shell) : undefined;
+  const shown = screen?.canReplace ? { ...shell, stderr: screen.stderr } : shell;
+  const plexus = new Plexus({ name, kept });
+  const stopReports = reportIncidents(plexus, shown, options);
+  let timer: NodeJS.Timeout | undefined;
+  let status: BridgeStatus | undefined;
+  try {
+    for (const topic of topics) await plexus.adapt(topic);
+    const ganglia: Ganglion[] = [];
+    for (const url of urls) {
+      // "as": only an MQTT transport has the option `routes`.
+      const own = url === brokerUrl && routes ? ({ routes } as OpenOptions) : {};
+      ganglia.push(...(await joinAll(plexus, [url], { relevant: topics, ignored, ...own })));
+    }
+    const places = ganglia.map((each, index) => describeTransports([each], urls.slice(index)));
+    const running = new BridgeStatus(ganglia, places);
+    status = running;
+    if (!quiet) report(shown, `forwarding ${topics.join(", ")} between ${places.join(" and ")}; Ctrl-C ends it`);
+    if (screen?.canReplace) timer = setInterval(() => screen.replace(running.lines()), statusMs);
+    await interrupted(shell.interruption);
+  } finally {
+    clearInterval(timer);
+    screen?.replace([]);
+    // Messages that are dropped during the shutdown are still reported.
+    await plexus.close().finally(stopReports);
+  }
+  if (!quiet) for (const line of status.totals()) report(shell, line);
+  return exitCodes.done;
+}
+
+/** @throws {UsageError} */
+function checkUrls(urls: readonly string[]): void {
+  if (urls.length < 2) {
+    throw new UsageError("a bridge needs at least two URLs, as in: plexo bridge mqtt://127.0.0.1 multicast://");
+  }
+  const repeated = urls.find((url, index) => urls.indexOf(url) !== index);
+  if (repeated !== undefined) {
+    throw new UsageError(`${withLoginHidden(repeated)} is given twice; name each network once`);
+  }
+}

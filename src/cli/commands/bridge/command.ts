@@ -1,0 +1,35 @@
+/** The command line of `plexo bridge`. */
+import type { Command } from "commander";
+import { bridgeHelp } from "../../help.ts";
+import { quietOption } from "../../options.ts";
+import type { Shell } from "../../shell.ts";
+
+interface BridgeFlags {
+  readonly topic?: readonly string[];
+  readonly ignore?: readonly string[];
+  readonly routes?: string;
+  readonly name: string;
+  readonly quiet?: boolean;
+}
+
+/** @param finish Called with the exit code when the command has ended. */
+export function addBridge(program: Command, shell: Shell, finish: (exitCode: number) => void): void {
+  const append = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
+  program
+    .command("bridge")
+    .summary("forward messages between transports")
+    .description("Join two or more transports, and forward messages, state and requests between them.")
+    .argument("<url...>", "the transports")
+    .option("--topic <pattern>", "forward only these topics; repeatable (default: all)", append)
+    .option("--ignore <pattern>", "do not forward these topics; repeatable", append)
+    .option("--routes <file>", "a module whose default export is an array of MQTT routes")
+    .option("--name <name>", "the name that other programs see", "plexo bridge")
+    .addOption(quietOption())
+    .addHelpText("after", bridgeHelp)
+    .action(async (urls: readonly string[], flags: BridgeFlags) => {
+      const { topic: topics = [">"], ignore: ignored = [], routes, name, quiet = false } = flags;
+      // Loaded lazily, so that other commands start faster.
+      const { bridge } = await import("./bridge.ts");
+      finish(await bridge(urls, { topics, ignored, routesFile: routes, name, quiet }, shell));
+    });
+}
