@@ -26,6 +26,19 @@ test("an interface that comes later is known soon", () => {
   expect(networks.isElsewhere("10.0.1.9")).toBe(true);
 });
 
+test("senders on the interface's own network cause few listings of the interfaces", () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  pretendInterfaces({ eth0: "10.0.0.1/16", eth1: "10.0.1.1/24" });
+  const networks = new InterfaceFilter(via);
+  expect(networks.isElsewhere("10.0.1.9")).toBe(false);
+  pretendInterfaces({ eth0: "10.0.0.1/24", eth1: "10.0.1.1/24" });
+  vi.advanceTimersByTime(29_000);
+  expect(networks.isElsewhere("10.0.1.9")).toBe(false);
+  vi.advanceTimersByTime(1_000);
+  expect(networks.isElsewhere("10.0.1.9")).toBe(true);
+});
+
 test("on Windows, an IPv6 address names its interface by number", () => {
   const address = { netmask: "", mac: "", internal: false, cidr: null } as const;
   const addresses = [

@@ -16,6 +16,12 @@ import type { MulticastInterface } from "./multicast-interface.ts";
  */
 const cacheMs = 2_000;
 
+/**
+ * The same for a sender on the interface's own network, which no other interface can change. Listing
+ * the interfaces costs more than receiving several datagrams.
+ */
+const ownCacheMs = 30_000;
+
 /** How many senders are cached. */
 const sendersMax = 1_024;
 
@@ -26,6 +32,8 @@ export class InterfaceFilter {
   readonly #otherScopes = new Set<string>();
   /** Cached results of `isElsewhere`, by sender address. */
   readonly #cache = new Map<string, boolean>();
+  /** The cached senders that are on the interface's own network. */
+  readonly #ownSenders = new Set<string>();
   #ignoredCount = 0;
   #readMs = systemClock.nowMs();
 
@@ -52,25 +60,34 @@ export class InterfaceFilter {
    * belongs to none.
    */
   isElsewhere(from: string): boolean {
-    this.#refresh();
+    this.#refresh(this.#ownSenders.has(from) ? ownCacheMs : cacheMs);
     const known = this.#cache.get(from);
     if (known !== undefined) return known;
     const isElsewhere = this.#find(from);
-    if (this.#cache.size >= sendersMax) this.#cache.clear();
+    if (this.#cache.size >= sendersMax) this.#forgetSenders();
     this.#cache.set(from, isElsewhere);
+    if (this.#isOwn(from)) this.#ownSenders.add(from);
     return isElsewhere;
   }
 
   #find(from: string): boolean {
     const [address = "", scope] = from.split("%");
     if (scope !== undefined) return this.#otherScopes.has(scope);
-    const type = typeOf(this.#via.family);
-    return this.#others.check(address, type) && !this.#own.check(address, type);
+    return this.#others.check(address, typeOf(this.#via.family)) && !this.#isOwn(address);
   }
 
-  #refresh(): void {
+  #isOwn(from: string): boolean {
+    return !from.includes("%") && this.#own.check(from, typeOf(this.#via.family));
+  }
+
+  #forgetSenders(): void {
+    this.#cache.clear();
+    this.#ownSenders.clear();
+  }
+
+  #refresh(ageMsMax: number): void {
     const nowMs = systemClock.nowMs();
-    if (nowMs < this.#readMs + cacheMs) return;
+    if (nowMs < this.#readMs + ageMsMax) return;
     this.#readMs = nowMs;
     try {
       this.#read();
@@ -86,7 +103,7 @@ export class InterfaceFilter {
     this.#own = new BlockList();
     this.#others = new BlockList();
     this.#otherScopes.clear();
-    this.#cache.clear();
+    this.#forgetSenders();
     for (const [name, addresses] of all) {
       const isOwn = deviceOf(name) === own;
       const networks = isOwn ? this.#own : this.#others;

@@ -61,7 +61,7 @@ export class InterfaceWatch {
   }
 
   async #poll(): Promise<void> {
-    if (canList()) await this.#compare();
+    await this.#compare();
     this.#schedulePoll();
   }
 
@@ -71,6 +71,7 @@ export class InterfaceWatch {
     try {
       via = await this.#options.find(this.#lastExternal);
     } catch (cause) {
+      if (!canList()) return;
       this.#via = undefined;
       if (before !== undefined && !this.#isOver) this.#options.gone(cause);
       return;
