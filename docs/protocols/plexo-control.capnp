@@ -26,6 +26,7 @@ struct PlexoHeartbeat @0xca4c0d91830944a6 {
   # Bit 4: it has joined the group where plexuses talk to each other.
   # Bit 5: it calls others there that have something to say about the network.
   # Bit 6: it only watches, so that nobody need wait for it.
+  # Bit 7: it requests an SPM when a periodic message is overdue.
   intervalMs @2 :UInt64;
   # Between its heartbeats.
   digest @3 :UInt64;

@@ -145,6 +145,17 @@ export class ChannelSource {
     return this.#queue.offer(parts, patience);
   }
 
+  /**
+   * Sends a periodic message; see `EpgmSource.send`.
+   * @returns False if the message would have to wait, and was not accepted.
+   */
+  sendPeriodic(parts: readonly Uint8Array[]): boolean {
+    if (!this.hasRoom) return false;
+    this.#source?.send(parts, true);
+    this.#turn.schedule();
+    return true;
+  }
+
   /** Handles a NAK or an SPM request from a receiver. */
   receive(datagram: IncomingDatagram): void {
     this.#sending?.receive(datagram);

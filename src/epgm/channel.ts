@@ -198,6 +198,20 @@ export class EpgmChannel {
     return this.#source.offer(parts, patience);
   }
 
+  /**
+   * @internal Sends a message without news that a timer repeats. No quick SPMs follow it, so all
+   *   receivers must have called `expectPeriodic`.
+   * @returns False if the message would have to wait; use `send` then.
+   */
+  sendPeriodic(parts: readonly Uint8Array[]): boolean {
+    return this.#source.sendPeriodic(parts);
+  }
+
+  /** @internal Lets this channel detect the loss of periodic messages. Call it right after `join`. */
+  expectPeriodic(): void {
+    this.#receiver.expectPeriodic();
+  }
+
   /** Announces the channel as a source before it sends anything. */
   openSource(): Promise<void> {
     return this.#source.open();

@@ -40,6 +40,7 @@ export const controlMessages: fc.Arbitrary<ControlMessage> = fc.oneof(
       talks: fc.boolean(),
       calls: fc.boolean(),
       watches: fc.boolean(),
+      probes: fc.boolean(),
       intervalMs: fc.oneof(fc.constant(0), fc.nat(3_600_000)),
       digest: uint64s,
       listeningDigest: epochs,

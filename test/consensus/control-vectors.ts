@@ -143,6 +143,7 @@ function heartbeatOf(fields: Fields): ControlMessage {
     talks: (flags & 16) !== 0,
     calls: (flags & 32) !== 0,
     watches: (flags & 64) !== 0,
+    probes: (flags & 128) !== 0,
     intervalMs: Number(integerOf(fields, "intervalMs")),
     digest: integerOf(fields, "digest"),
     listeningDigest: integerOf(fields, "listeningDigest"),

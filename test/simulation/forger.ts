@@ -30,6 +30,7 @@ export function forgedMessage(random: Random, space: AddressSpace): ControlMessa
         talks: false,
         calls: false,
         watches: false,
+        probes: false,
         digest: random.uint64(),
         listeningDigest: random.uint64(),
         listeningCount: 1 + random.below(1_000),

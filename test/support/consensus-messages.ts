@@ -38,6 +38,7 @@ export function heartbeat(instanceId: bigint, parts: Partial<Heartbeat> = {}): H
     talks: false,
     calls: false,
     watches: false,
+    probes: false,
     digest: 0n,
     listeningDigest: 0n,
     listeningCount: 0,

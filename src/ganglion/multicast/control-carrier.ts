@@ -19,6 +19,7 @@ import { MulticastCallCarrier, type MulticastCallCarrierParts } from "./call-car
 import { closeNoticeGraceMs } from "./control-plane.ts";
 import type { IncidentReporter } from "./incident-reporter.ts";
 import type { NodeSockets } from "./node-sockets.ts";
+import { PeriodicMessages } from "./periodic-messages.ts";
 
 /** The most that a control message adds to the longest payload. */
 const headBytesMax = 256 * 1024;
@@ -62,6 +63,7 @@ export class MulticastControlCarrier implements Talk {
   readonly calls: MulticastCallCarrier;
   readonly #parts: ControlCarrierParts;
   readonly #frames: BroadcastFrames;
+  readonly #periodic = new PeriodicMessages();
   #isWanted = false;
   /** True if this node joins the group as soon as another node asks it to. */
   #isExpected = false;
@@ -136,7 +138,7 @@ export class MulticastControlCarrier implements Talk {
     return systemClock.nowMs() < this.#asksUntilMs;
   }
 
-  say(_topic: string, message: Uint8Array, peer: string | undefined): Wait {
+  say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
     const channel = this.#channel;
     if (channel === undefined) return undefined;
     if (channel.sourceCount !== this.#sourceCount) {
@@ -144,6 +146,11 @@ export class MulticastControlCarrier implements Talk {
       channel.introduce();
     }
     const frames = [this.#frames.frame(message, peer)];
+    const isPeriodic =
+      peer === undefined && this.#periodic.isPeriodic(topic, message, systemClock.nowMs());
+    if (isPeriodic && this.#parts.control.allPeersProbe && channel.sendPeriodic(frames)) {
+      return undefined;
+    }
     if (channel.hasRoom) return channel.offer(frames);
     // The message is dropped only if the channel closes.
     return channel.send(frames).catch(() => {});
@@ -243,6 +250,7 @@ export class MulticastControlCarrier implements Talk {
     const channel = await node.join(space.textAt(controlGroupOffset), listener, {
       messageBytesMax: messageBytesMax + headBytesMax,
     });
+    channel.expectPeriodic();
     try {
       await channel.openSource();
     } catch (cause) {

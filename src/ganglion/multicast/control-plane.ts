@@ -26,8 +26,10 @@ import type {
   IncidentOutput,
   RecordOutput,
   RouteOutput,
+  SendOutput,
 } from "../../protocol/consensus/output.ts";
 import type { Use } from "../../protocol/consensus/routes.ts";
+import { encodeUtf8 } from "../../protocol/utf8.ts";
 import { matches } from "../../topic.ts";
 import type { OwnTraffic } from "./loopback-check.ts";
 import { isSameBytes } from "./same-bytes.ts";
@@ -40,6 +42,9 @@ export const closeNoticeGraceMs = 100;
 
 /** Older messages are not NAKed after an interruption: the agreement repeats what still matters. */
 const staleMs = 2_000;
+
+/** With a shorter interval, a node would expire before its peers have probed for lost heartbeats. */
+const periodicIntervalMsMin = 1_000;
 
 /** What the control plane needs of its ganglion. */
 export interface ControlPlaneOwner {
@@ -107,6 +112,8 @@ export class ControlPlane {
   #isAskedToJoin = false;
   /** The `controlPeersVersion` for which `#isAskedToJoin` was computed. */
   #askedVersion = 0;
+  /** The digest of the records in the last heartbeat that was sent. */
+  #sentDigest = 0n;
 
   constructor(
     space: AddressSpace,
@@ -147,6 +154,12 @@ export class ControlPlane {
   /** Whether there are other nodes, and all of them read messages in the compact form. */
   get isCompact(): boolean {
     return this.#agreement.isCompact;
+  }
+
+  /** Whether all other nodes detect the loss of periodic messages without quick SPMs. */
+  get allPeersProbe(): boolean {
+    for (const { probes } of this.#agreement.nodes) if (!probes) return false;
+    return true;
   }
 
   /** True until this node has discovered the other nodes. */
@@ -301,8 +314,9 @@ export class ControlPlane {
     const joined = await node.join(this.#space.textAt(channel.offset), listener, {
       staleMs,
       // The application's message size limit does not apply here.
-      messageBytesMax: utf8.encode(channel.topic).length + controlLimits.messageBytesMax,
+      messageBytesMax: topicBytesOf(channel).length + controlLimits.messageBytesMax,
     });
+    if (channel.kind === "heartbeat") joined.expectPeriodic();
     joined.setForeign(this.#isForeign);
     this.#channels.set(channel, joined);
     await joined.openSource();
@@ -343,7 +357,7 @@ export class ControlPlane {
   #perform(output: AgreementOutput): void {
     switch (output.kind) {
       case "send":
-        this.#sendAfterJoins(output.message);
+        this.#sendAfterJoins(output);
         break;
       case "route":
         this.#route(output);
@@ -367,9 +381,9 @@ export class ControlPlane {
   /**
    * Sends a message once pending groups are joined: a node that learns of a record may send at once.
    */
-  #sendAfterJoins(message: ControlMessage): void {
+  #sendAfterJoins({ message, isPeriodic }: SendOutput): void {
     const changeCount = this.#receivingChangeCount;
-    if (this.#pending === undefined) this.#send(message);
+    if (this.#pending === undefined) this.#send(message, isPeriodic);
     else this.#setPending(this.#pending.then(() => this.#sendIfCurrent(message, changeCount)));
   }
 
@@ -383,16 +397,26 @@ export class ControlPlane {
     if (isCurrent || (message.kind === "heartbeat" && message.leaving)) this.#send(message);
   }
 
-  #send(message: ControlMessage): void {
+  #send(message: ControlMessage, isPeriodic = false): void {
     const channel = channelOf(message.kind);
-    const topic = utf8.encode(channel.topic);
-    const sending = this.#channels.get(channel)?.send([topic, this.#codec.encode(message)]);
-    sending?.catch((cause: unknown) => {
-      if (cause instanceof TransportError) this.#owner.failed(cause);
-      // After `close`, the message is no longer needed.
-      else if (!(cause instanceof ClosedError)) throw cause;
-    });
-    if (message.kind === "heartbeat") this.#owner.changed(message.listening);
+    const joined = this.#channels.get(channel);
+    const frames = [topicBytesOf(channel), this.#codec.encode(message)];
+    const isSent = isPeriodic && this.#needsNoQuickRepair(message) && joined?.sendPeriodic(frames);
+    if (!isSent) joined?.send(frames).catch((cause: unknown) => this.#sendFailed(cause));
+    if (message.kind !== "heartbeat") return;
+    this.#sentDigest = message.digest;
+    this.#owner.changed(message.listening);
+  }
+
+  #needsNoQuickRepair(message: ControlMessage): boolean {
+    if (message.kind !== "heartbeat" || message.digest !== this.#sentDigest) return false;
+    return message.intervalMs >= periodicIntervalMsMin && this.allPeersProbe;
+  }
+
+  #sendFailed(cause: unknown): void {
+    if (cause instanceof TransportError) this.#owner.failed(cause);
+    // After `close`, the message is no longer needed.
+    else if (!(cause instanceof ClosedError)) throw cause;
   }
 
   #route(route: RouteOutput): void {
@@ -410,18 +434,24 @@ export class ControlPlane {
 }
 
 /** @throws {PeerError} if the frames are not a message of the channel. */
-function bodyOf({ topic }: AgreementChannel, frames: readonly Uint8Array[]): Uint8Array {
+function bodyOf(channel: AgreementChannel, frames: readonly Uint8Array[]): Uint8Array {
   const [given, body] = frames;
   if (given === undefined || body === undefined || frames.length > 2) {
     throw new PeerError(`a control message of ${frames.length} frames instead of 2`, {
       details: { frameCount: frames.length },
     });
   }
-  if (isSameBytes(given, utf8.encode(topic))) return body;
+  if (isSameBytes(given, topicBytesOf(channel))) return body;
+  const { topic } = channel;
   throw new PeerError(`a message of another topic among those of ${topic}`, { details: { topic } });
 }
 
-const utf8 = new TextEncoder();
+const topicsBytes = agreementChannels.map(({ topic }) => encodeUtf8(topic));
+
+function topicBytesOf({ offset }: AgreementChannel): Uint8Array {
+  // "as": a channel's offset is its index.
+  return topicsBytes[offset] as Uint8Array;
+}
 
 /** 64 random bits, other than 0. */
 function randomInstanceId(): bigint {

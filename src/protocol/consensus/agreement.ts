@@ -382,8 +382,9 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
 
   #sendHeartbeat(nowMs: number, leaving: boolean): void {
     const nodeCount = this.#membership.size + 1;
+    const isPeriodic = this.#heartbeats.isPeriodic && !leaving;
     const hello = this.#heartbeats.sent(nowMs, nodeCount);
-    this.#send({
+    const message: Heartbeat = {
       ...this.#listened.nextAnnouncement(),
       kind: "heartbeat",
       instanceId: this.#instanceId,
@@ -395,8 +396,10 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
       talks: this.#isInControlGroup,
       calls: this.#invitesPeers,
       watches: this.#isPassive(),
+      probes: true,
       digest: this.#listened.isAnnouncingUnreceivable ? 0n : this.#table.digest,
-    });
+    };
+    this.#outputs.push({ kind: "send", message, isPeriodic });
     if (this.#listened.isAnnouncing) this.#heartbeats.sendSoon(nowMs);
   }
 

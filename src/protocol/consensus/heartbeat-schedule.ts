@@ -25,6 +25,7 @@ export class HeartbeatSchedule {
   #sentMs = Number.NEGATIVE_INFINITY;
   /** When the remaining hellos are due. */
   #hellosMs: readonly number[] = [];
+  #hasNews = false;
 
   constructor(intervalMs: number, random: () => number) {
     this.#intervalMs = intervalMs;
@@ -33,6 +34,11 @@ export class HeartbeatSchedule {
 
   get deadlineMs(): number {
     return this.#dueMs;
+  }
+
+  /** True if only the interval makes the next heartbeat due, and neither a change nor a hello. */
+  get isPeriodic(): boolean {
+    return !this.#hasNews && this.#hellosMs.length === 0;
   }
 
   /** The interval that this node announces if there are `nodeCount` nodes. */
@@ -52,6 +58,7 @@ export class HeartbeatSchedule {
   sendSoon(nowMs: number, withinMs = 0): void {
     const dueMs = Math.max(nowMs + this.#random() * withinMs, this.#sentMs + pauseMs);
     this.#dueMs = Math.min(this.#dueMs, dueMs);
+    this.#hasNews = true;
   }
 
   /**
@@ -60,6 +67,7 @@ export class HeartbeatSchedule {
    */
   sent(nowMs: number, nodeCount: number): boolean {
     this.#sentMs = nowMs;
+    this.#hasNews = false;
     const hellosMs = this.#hellosMs.filter((dueMs) => dueMs > nowMs);
     const isHello = hellosMs.length < this.#hellosMs.length;
     this.#hellosMs = hellosMs;

@@ -39,6 +39,8 @@ export interface Node {
   calls: boolean;
   /** Whether the node is passive, so that senders need not wait for it. */
   watches: boolean;
+  /** Whether the node detects the loss of periodic messages without quick SPMs. */
+  probes: boolean;
   intervalMs: number;
   digest: bigint;
   /** The number of its last heartbeat with a digest other than 0; see `Membership.heartbeatCount`. */
@@ -245,6 +247,7 @@ export class Membership {
       talks: false,
       calls: false,
       watches: false,
+      probes: false,
       intervalMs: legacyIntervalMs,
       digest: 0n,
       lastHeartbeat: 0,
@@ -272,6 +275,7 @@ export class Membership {
     node.calls = heartbeat.calls;
     if (node.watches !== heartbeat.watches) this.#listeningVersion += 1;
     node.watches = heartbeat.watches;
+    node.probes = heartbeat.probes;
     if (node.voter === heartbeat.voter) return;
     node.voter = heartbeat.voter;
     this.#setVoter(node.instanceId, node.voter);

@@ -12,9 +12,11 @@ export type AgreementOutput =
   | IncidentOutput;
 
 /** A message for all nodes. */
-interface SendOutput {
+export interface SendOutput {
   readonly kind: "send";
   readonly message: ControlMessage;
+  /** True for a heartbeat that is due only because the interval has passed. */
+  readonly isPeriodic?: boolean;
 }
 
 /** This node has a record that it did not have before. */

@@ -105,7 +105,7 @@ export class NakSender {
 
   /** @returns The highest sequence number that is given up, if any. */
   wake(nowMs: number): number | undefined {
-    if (this.#spmrDueMs <= nowMs) this.#sendSpmr();
+    if (this.#spmrDueMs <= nowMs) this.sendSpmr();
     const { requested, exhausted } = this.#missing.takeDue(nowMs);
     if (requested.length > 0) this.#unansweredRounds += 1;
     for (let at = 0; at < requested.length; at += sequencesPerNak) {
@@ -126,7 +126,7 @@ export class NakSender {
     if (!this.#isPlexoSource || this.#unansweredRounds > groupRoundsMax) send(nak, this.#nla);
   }
 
-  #sendSpmr(): void {
+  sendSpmr(): void {
     const { tsi, port, send } = this.#options;
     this.#spmrDueMs = Number.POSITIVE_INFINITY;
     send(writeSpmr({ kind: "spmr", tsi, port }), this.#isPlexoSource ? "group" : this.#nla);

@@ -70,6 +70,7 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
   #ownCount = 0;
   #misdirectedCount = 0;
   #isClosed = false;
+  #probes = false;
   /** A lower bound of the time when the next session is due. */
   #deadlineMs = Number.POSITIVE_INFINITY;
 
@@ -103,6 +104,11 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
   /** The bytes of incomplete messages and waiting packets, with an allowance for missing ones. */
   get heldBytes(): number {
     return this.#heldBytes;
+  }
+
+  /** Requests SPMs from new sources whenever they fall silent; see `SilenceProbe`. */
+  expectPeriodic(): void {
+    this.#probes = true;
   }
 
   receive({ bytes, from }: IncomingDatagram, nowMs: number): void {
@@ -191,6 +197,7 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
         group,
         random,
         limits,
+        probes: this.#probes,
         send: (bytes, to) => outputs.push({ kind: "send", bytes, to }),
         message: (of, parts) => outputs.push({ kind: "message", tsi: of, parts }),
         gap: (of, reason, packetCount) =>

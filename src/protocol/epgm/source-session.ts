@@ -9,6 +9,7 @@ import type { Data, Nak, PgmPacket, Spm } from "./packet.ts";
 import { type ReceiveLimits, ReceiveWindow } from "./receive-window.ts";
 import { type Claim, ResyncGuard } from "./resync-guard.ts";
 import { distance, plus } from "./sequence.ts";
+import { SilenceProbe } from "./silence-probe.ts";
 import { SpmFilter } from "./spm-filter.ts";
 import { type StreamLimits, StreamReader } from "./stream-reader.ts";
 import { isPlexoSource, type Tsi } from "./tsi.ts";
@@ -62,6 +63,8 @@ export type GapReason =
 export interface SessionOptions extends NakSenderOptions {
   readonly limits: SessionLimits;
   readonly random: () => number;
+  /** Whether to request SPMs from a plexo source that falls silent; see `SilenceProbe`. */
+  readonly probes: boolean;
   readonly message: (tsi: Tsi, parts: Uint8Array[]) => void;
   /**
    * @param packetCount The number of missing packets; 0 if a message was cut for another reason, if
@@ -78,6 +81,7 @@ export class SourceSession {
   readonly #resyncGuard: ResyncGuard;
   readonly #spmFilter = new SpmFilter();
   readonly #nakSender: NakSender;
+  readonly #probe: SilenceProbe | undefined;
   /** Undefined until the first packet determines the starting sequence number. */
   #window: ReceiveWindow | undefined;
   #lastReceivedMs: number;
@@ -100,6 +104,7 @@ export class SourceSession {
     this.#staleMs = (isPlexoSource(tsi) ? limits.staleMs : undefined) ?? Number.POSITIVE_INFINITY;
     this.#missing = new MissingPackets(repairTimesOf(tsi, this.#staleMs), random);
     this.#nakSender = new NakSender(options, this.#missing, from);
+    this.#probe = options.probes && isPlexoSource(tsi) ? new SilenceProbe(random) : undefined;
     this.#resyncGuard = new ResyncGuard(options.limits.packetsMax);
     this.#reader = new StreamReader(
       options.limits,
@@ -141,7 +146,8 @@ export class SourceSession {
   }
 
   get deadlineMs(): number {
-    return Math.min(this.#nakSender.deadlineMs, this.#lastReceivedMs + expiryMs);
+    const probeMs = this.#probe?.deadlineMs ?? Number.POSITIVE_INFINITY;
+    return Math.min(this.#nakSender.deadlineMs, probeMs, this.#lastReceivedMs + expiryMs);
   }
 
   isExpired(nowMs: number): boolean {
@@ -166,6 +172,7 @@ export class SourceSession {
         break;
       case "spmr":
         this.#nakSender.cancelSpmr();
+        this.#probe?.suppress(nowMs);
         break;
       default:
         packet satisfies never;
@@ -173,6 +180,7 @@ export class SourceSession {
   }
 
   wake(nowMs: number): void {
+    if (this.#probe?.wake(nowMs) === true) this.#nakSender.sendSpmr();
     const exhausted = this.#nakSender.wake(nowMs);
     if (exhausted !== undefined) this.#giveUpBefore(plus(exhausted, 1), "unanswered");
   }
@@ -220,6 +228,7 @@ export class SourceSession {
     if (!this.#spmFilter.accepts(spm.sequence)) return;
     this.#markReceived(nowMs);
     this.#nakSender.handleSpm(spm.nla, from);
+    this.#probe?.handleSpm(spm.fin, nowMs);
     if (!hasWindow) return;
     // A receiver that joins late does not request earlier packets.
     this.#window ??= new ReceiveWindow(end, this.#options.limits);
@@ -297,6 +306,7 @@ export class SourceSession {
   #accept(window: ReceiveWindow, sequence: number, payload: Uint8Array, nowMs: number): void {
     this.#markReceived(nowMs);
     this.#nakSender.handleData();
+    this.#probe?.handleData(nowMs);
     if (!this.#missing.delete(sequence)) this.#markMissing(window, sequence, nowMs);
     if (window.add(sequence, payload) === "next") this.#reader.push(payload);
     this.#advance(window);

@@ -93,6 +93,8 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   #isForeign = false;
   #hasNewcomers = false;
   #prefersData = false;
+  /** True if all queued messages are periodic. */
+  #isPeriodic = false;
   /** True while packets wait for `flush`, not for the rate. */
   #isHeld = false;
   #graceMs: number;
@@ -162,10 +164,13 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
   /**
    * Queues a message of one or more parts for `flush`. Long parts are read when they are sent, perhaps
    * much later, so never change them.
+   * @param isPeriodic True for a message without news that a timer repeats, such as a heartbeat. It
+   *   is as reliable as others, but no quick SPMs follow it, so receivers detect its loss later.
    * @returns false if the queue is full. An output `room` follows when it has room again.
    */
-  send(parts: readonly Uint8Array[]): boolean {
+  send(parts: readonly Uint8Array[], isPeriodic = false): boolean {
     if (!this.hasRoom()) return false;
+    this.#isPeriodic = isPeriodic && (this.#isPeriodic || this.#writer.isEmpty);
     this.#writer.push(parts);
     return true;
   }
@@ -297,7 +302,8 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
     writeDataHead(packet, { kind: "odata", tsi, port, sequence, trail: this.#window.trail });
     this.#window.add(packet, nowMs);
     this.#counts.packets += 1;
-    this.#schedule.beginSeries(nowMs);
+    if (this.#isPeriodic) this.#schedule.beginSlowSeries(nowMs);
+    else this.#schedule.beginSeries(nowMs);
     this.#toGroup(packet);
   }
 

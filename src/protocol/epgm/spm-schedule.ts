@@ -7,6 +7,9 @@
 /** The times after the last data packet, as in libzmq's own heartbeats (OpenPGM 5.3.128). */
 const heartbeatsMs = [100, 200, 300, 400, 500, 1_800, 8_800, 24_800] as const;
 
+/** How many of those SPMs come in quick succession. */
+const quickCount = 5;
+
 const ambientMs = 30_000;
 
 /** The minimum pause before an SPM that responds to a request. */
@@ -34,6 +37,16 @@ export class SpmSchedule {
   beginSeries(nowMs: number): void {
     this.#beganMs = nowMs;
     this.#heartbeatCount = 0;
+  }
+
+  /**
+   * Restarts the series without its quick SPMs, because a periodic message was sent. The next such
+   * message reveals a loss as an SPM would. The quick SPMs of earlier data stay scheduled.
+   */
+  beginSlowSeries(nowMs: number): void {
+    if (this.#beganMs <= nowMs && this.#heartbeatCount < quickCount) return;
+    this.#beganMs = nowMs;
+    this.#heartbeatCount = quickCount;
   }
 
   /** Schedules an SPM that a receiver has requested. */

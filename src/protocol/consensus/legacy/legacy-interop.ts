@@ -134,6 +134,7 @@ export function legacyHeartbeat(instanceId: bigint): Heartbeat {
     talks: false,
     calls: false,
     watches: false,
+    probes: false,
     digest: 0n,
     listeningDigest: 0n,
     listeningCount: 0,

@@ -16,6 +16,7 @@ const flagBits = {
   talks: 16n,
   calls: 32n,
   watches: 64n,
+  probes: 128n,
 } as const;
 
 export function readHeartbeat(root: CapnpStruct, bytes: Uint8Array): Heartbeat {
@@ -30,6 +31,7 @@ export function readHeartbeat(root: CapnpStruct, bytes: Uint8Array): Heartbeat {
     talks: (flags & flagBits.talks) !== 0n,
     calls: (flags & flagBits.calls) !== 0n,
     watches: (flags & flagBits.watches) !== 0n,
+    probes: (flags & flagBits.probes) !== 0n,
     intervalMs: Number(root.uint64(2)),
     digest: root.uint64(3),
     listeningDigest: root.uint64(4),
@@ -46,7 +48,8 @@ export function writeHeartbeat(heartbeat: Heartbeat): CapnpWriter {
     (heartbeat.compact ? flagBits.compact : 0n) |
     (heartbeat.talks ? flagBits.talks : 0n) |
     (heartbeat.calls ? flagBits.calls : 0n) |
-    (heartbeat.watches ? flagBits.watches : 0n);
+    (heartbeat.watches ? flagBits.watches : 0n) |
+    (heartbeat.probes ? flagBits.probes : 0n);
   const data = [
     heartbeat.instanceId,
     flags,

@@ -31,6 +31,7 @@ const heartbeat: Heartbeat = {
   compact: false,
   talks: false,
   watches: false,
+  probes: false,
   calls: false,
   digest: 0n,
   listeningDigest: 0n,

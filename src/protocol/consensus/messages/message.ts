@@ -28,6 +28,8 @@ export interface Heartbeat {
   readonly calls: boolean;
   /** The sender is passive, so peers need not wait for it. */
   readonly watches: boolean;
+  /** The sender requests SPMs when periodic messages are overdue, and so needs no quick ones. */
+  readonly probes: boolean;
   /** The digest of all the sender's records; see `record-table.ts`. */
   readonly digest: bigint;
   /** The digest of the names of all types that the sender listens to; see `listened-types.ts`. */
