@@ -1,13 +1,15 @@
 /**
  * `npm run bench:multicast`: the multicast transport on the loopback interface of Linux. Measures its
- * throughput compared with pub/sub over TCP, its traffic at rest, and the time until many types are
- * ready. Replaces the tables of this benchmark in bench/RESULTS.md; with `-- --quick` it only prints
- * them. `-- throughput`, `-- rest` or `-- ready` runs only that part.
+ * throughput compared with pub/sub over TCP, its traffic at rest, the cost of idle programs, and the
+ * time until many types are ready. Replaces the tables of this benchmark in bench/RESULTS.md; with
+ * `-- --quick` it only prints them. `-- throughput`, `-- rest`, `-- quiet` or `-- ready` runs only that
+ * part.
  */
 import process from "node:process";
 import { machine } from "./machine.ts";
 import { atRestSections } from "./multicast/at-rest.ts";
 import { readinessSection } from "./multicast/readiness.ts";
+import { quietSections } from "./multicast-quiet/quiet.ts";
 import { multicastEntrants } from "./pubsub/entrants.ts";
 import { runJob } from "./pubsub/run-job.ts";
 import type { Section } from "./report.ts";
@@ -27,6 +29,11 @@ const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
       made,
       isQuick ? { settleMs: 1_000, countMs: 2_000 } : { settleMs: 25_000, countMs: 30_000 },
     ),
+  quiet: () =>
+    quietSections(made, {
+      ...(isQuick ? { settleMs: 2_000, countMs: 5_000 } : { settleMs: 20_000, countMs: 30_000 }),
+      rounds,
+    }),
   ready: async () => [await readinessSection(`${made} ${rounds} rounds.`, rounds)],
 };
 const named = Object.keys(parts).filter((name) => process.argv.includes(name));
