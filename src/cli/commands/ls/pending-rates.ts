@@ -2,7 +2,10 @@
  * Tracks the types whose senders have not reported a rate yet. Senders measure it for half a
  * second.
  */
-import type { Network } from "plexo/network";
+import type { Network, TypeSender } from "plexo/network";
+
+/** A sender that has been idle this long is unlikely to send enough for a rate while `ls` waits. */
+const idleMs = 3_000;
 
 export class PendingRates {
   readonly #network: Network;
@@ -21,9 +24,19 @@ export class PendingRates {
   get isEmpty(): boolean {
     for (let topic = this.#topics.at(-1); topic !== undefined; topic = this.#topics.at(-1)) {
       const { senders = [], perSecond } = this.#network.type(topic) ?? {};
-      if (senders.length > 0 && perSecond === undefined) return false;
+      if (perSecond === undefined && this.#isActive(topic, senders)) return false;
       this.#topics.pop();
     }
     return true;
+  }
+
+  /** True if one of the senders has sent the type recently, or does not report when it last did. */
+  #isActive(topic: string, senders: readonly TypeSender[]): boolean {
+    const samples = this.#network.samplesOf(topic);
+    return senders.some(({ node }) => {
+      const lastMs = samples.get(node)?.at(-1)?.value.activity?.sent?.lastMs;
+      const nowMs = this.#network.clockOf(node);
+      return lastMs === undefined || nowMs === undefined || nowMs < lastMs + idleMs;
+    });
   }
 }
