@@ -7,6 +7,9 @@ import { renewalMs } from "../../protocol/kept/peer-table.ts";
 
 const kinds = { follow: 1, beat: 2 } as const;
 
+/** The heartbeat ends with the sender's name. Every other flag marks news, such as a withdrawal. */
+const beatNameFlag = 16;
+
 /**
  * A `follow` this long after the previous one counts as a renewal. If it is in fact a reply to a new
  * sender, the renewal comes within a second, and is then sent as news.
@@ -26,12 +29,11 @@ export class PeriodicMessages {
     reader.skip(10);
     reader.skip(reader.varint());
     reader.varint();
-    // Every flag marks news, such as a withdrawal or a new subscriber.
     const flags = reader.byte();
     if (kind === kinds.follow) return this.#isRenewal(topic, reader.varint(), nowMs) && flags === 0;
     // The last change, and then the interval, which is 0 in a close notice.
     reader.varint();
-    return flags === 0 && reader.varint() > 0;
+    return (flags & ~beatNameFlag) === 0 && reader.varint() > 0;
   }
 
   #isRenewal(topic: string, leaseMs: number, nowMs: number): boolean {
