@@ -2,11 +2,11 @@
 
 import { checkCount, checkMilliseconds } from "../checks/ranges.ts";
 import { DatagramSocket } from "../io/datagram-socket.ts";
-import { CoalescedImmediate } from "../io/immediate.ts";
+import { nextImmediate } from "../io/immediate.ts";
 import type { InterfaceFilter } from "../io/interface-filter.ts";
 import type { MulticastInterface } from "../io/multicast-interface.ts";
 import { Driver } from "../io/protocol-driver.ts";
-import type { IncomingDatagram } from "../protocol/epgm/datagram.ts";
+import type { IncomingDatagram, SendDatagram } from "../protocol/epgm/datagram.ts";
 import { packetTypes } from "../protocol/epgm/packet.ts";
 import { dataPayloadAt } from "../protocol/epgm/packet-writer.ts";
 import { EpgmReceiver, type ReceiverOutput } from "../protocol/epgm/receiver.ts";
@@ -28,6 +28,9 @@ import { type ChannelCloseOptions, checkClose, type EpgmChannelOptions } from ".
 
 /** A full socket buffer is read within this many event-loop ticks. */
 const drainTicksMax = 128;
+
+/** Node.js reads at most this many datagrams from a socket in one tick. */
+const readsPerTickMax = 32;
 
 /** What a channel needs from its node. */
 export interface ChannelContext extends SourceContext {
@@ -52,6 +55,7 @@ export class EpgmChannel {
   readonly #seal: PacketSeal | undefined;
   readonly #refused = { unsealed: 0, forged: 0, sealed: 0 };
   #readCount = 0;
+  #expectsPeriodic = false;
   #socket: DatagramSocket | undefined;
   #closing: Promise<void> | undefined;
 
@@ -209,6 +213,7 @@ export class EpgmChannel {
 
   /** @internal Lets this channel detect the loss of periodic messages. Call it right after `join`. */
   expectPeriodic(): void {
+    this.#expectsPeriodic = true;
     this.#receiver.expectPeriodic();
   }
 
@@ -301,7 +306,8 @@ export class EpgmChannel {
   #performReceived(output: ReceiverOutput): void {
     switch (output.kind) {
       case "send":
-        this.#send(output.bytes, output.to);
+        if (this.#isProbe(output)) void this.#probeUnlessBehind(output.bytes);
+        else this.#send(output.bytes, output.to);
         break;
       case "message":
         this.#listener.message?.(output.parts, formatTsi(output.tsi));
@@ -322,6 +328,20 @@ export class EpgmChannel {
     }
   }
 
+  #isProbe({ bytes, to }: SendDatagram): boolean {
+    return this.#expectsPeriodic && to === "group" && bytes[4] === packetTypes.spmr;
+  }
+
+  /**
+   * With a receive backlog, all sources seem silent. Probes would not help then, and those of many
+   * overloaded nodes would keep each other overloaded.
+   */
+  async #probeUnlessBehind(bytes: Uint8Array): Promise<void> {
+    const before = this.#readCount;
+    await nextImmediate();
+    if (this.#readCount - before < readsPerTickMax) this.#send(bytes, "group");
+  }
+
   #send(bytes: Uint8Array, to: Uint8Array | "group"): void {
     const { sender, options } = this.#context;
     const sent = this.#seal?.seal(bytes) ?? bytes;
@@ -333,7 +353,7 @@ export class EpgmChannel {
     let quietCount = 0;
     for (let tick = 0; tick < drainTicksMax && quietCount < 2; tick += 1) {
       const before = this.#readCount;
-      await new Promise<void>((resolve) => new CoalescedImmediate(resolve).schedule());
+      await nextImmediate();
       quietCount = this.#readCount === before ? quietCount + 1 : 0;
     }
   }

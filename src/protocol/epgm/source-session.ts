@@ -322,7 +322,8 @@ export class SourceSession {
   /** Starts the window at the first ODATA. Earlier repairs are for other receivers. */
   #begin({ kind, sequence }: Data, nowMs: number): ReceiveWindow | undefined {
     if (kind === "rdata") return undefined;
-    this.#nakSender.scheduleSpmr(nowMs);
+    // NAKs to a plexo source need no SPM, and one from every node for each newcomer is costly.
+    if (this.#probe === undefined) this.#nakSender.scheduleSpmr(nowMs);
     this.#window = new ReceiveWindow(sequence, this.#options.limits);
     return this.#window;
   }
