@@ -149,6 +149,7 @@ export class MulticastControlCarrier implements Talk {
     const isPeriodic =
       peer === undefined && this.#periodic.isPeriodic(topic, message, systemClock.nowMs());
     if (isPeriodic && this.#parts.control.allPeersProbe && channel.sendPeriodic(frames)) {
+      this.#parts.control.alignHeartbeat();
       return undefined;
     }
     if (channel.hasRoom) return channel.offer(frames);

@@ -281,6 +281,12 @@ export class ControlPlane {
     this.#driver.performOutputs();
   }
 
+  /** Lets the next heartbeat accompany a periodic message that is being sent, if it is nearly due. */
+  alignHeartbeat(): void {
+    this.#agreement.alignHeartbeat(this.#clock.nowMs());
+    this.#driver.performOutputs();
+  }
+
   release(topic: string): void {
     this.#agreement.release(topic, this.#clock.nowMs());
     this.#driver.performOutputs();

@@ -27,8 +27,8 @@ import type {
 import { type AgreementOptions, withDefaults } from "./options.ts";
 import type { AgreementOutput } from "./output.ts";
 import type { AddressRecord } from "./record.ts";
-import { RecordExchange } from "./record-exchange.ts";
-import { bucketCount, RecordTable } from "./record-table.ts";
+import { hasValidBuckets, RecordExchange } from "./record-exchange.ts";
+import { RecordTable } from "./record-table.ts";
 import { RefusalCounts } from "./refusal-counts.ts";
 import { Routes, type Use } from "./routes.ts";
 import { TokenBucket } from "./token-bucket.ts";
@@ -172,9 +172,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return this.#table.records();
   }
 
-  /**
-   * A version string that changes whenever a node may start listening, or move to another address.
-   */
+  /** A version that changes whenever a node may start listening, or move to another address. */
   get audience(): string {
     return this.#membership.audience;
   }
@@ -282,6 +280,12 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#invitesPeers = invitesPeers;
     this.#heartbeats.sendSoon(nowMs);
     this.wake(nowMs);
+  }
+
+  /** Sends the next heartbeat now if it is nearly due; see `HeartbeatSchedule.align`. */
+  alignHeartbeat(nowMs: number): void {
+    this.#heartbeats.align(nowMs, this.#membership.size + 1);
+    if (this.#heartbeats.deadlineMs <= nowMs) this.wake(nowMs);
   }
 
   /** Records that this node no longer uses the type. The decision about its address stays. */
@@ -468,8 +472,8 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   }
 
   #applyMembershipChanges(nowMs: number): void {
+    if (this.#membership.version === this.#membershipVersion) return;
     const { version, view, legacyCount } = this.#membership;
-    if (version === this.#membershipVersion) return;
     this.#membershipVersion = version;
     if (legacyCount === 0) this.#legacy.forget(nowMs);
     this.#routes.viewChanged(nowMs);
@@ -491,9 +495,4 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   #send(message: ControlMessage): void {
     this.#outputs.push({ kind: "send", message });
   }
-}
-
-function hasValidBuckets({ firstBucket, bucketCount: count, bucketDigests }: Assignment): boolean {
-  const isWithin = firstBucket >= 0 && count >= 0 && firstBucket + count <= bucketCount;
-  return isWithin && (bucketDigests.length === 0 || bucketDigests.length === bucketCount);
 }

@@ -41,6 +41,32 @@ describe("R2: when heartbeats are due", () => {
     expect(pulse.deadlineMs).toBe(300);
   });
 
+  test("only a heartbeat without news or a hello is periodic", () => {
+    const pulse = new HeartbeatSchedule(1_000, middle);
+    pulse.start(0);
+    expect(pulse.isPeriodic).toBe(false);
+    pulse.sent(100, 1);
+    expect(pulse.isPeriodic).toBe(true);
+    pulse.sendSoon(999, 30);
+    expect(pulse.isPeriodic).toBe(false);
+  });
+
+  test.each([
+    [1_050, [0, 900, 1_800, 2_700, 3_600, 4_200, 5_250, 6_300]],
+    [200, [0, 600, 1_400, 2_200, 3_000, 3_800, 4_600, 5_400, 6_200]],
+  ])("they move to the time of another message that is sent every %i ms", (periodMs, expected) => {
+    const pulse = new HeartbeatSchedule(1_000, middle);
+    pulse.sent(0, 1);
+    const sentMs = [0];
+    for (let nowMs = 50; nowMs <= 6_300; nowMs += 50) {
+      if (nowMs % periodMs === 0) pulse.align(nowMs, 1);
+      if (pulse.deadlineMs > nowMs) continue;
+      pulse.sent(nowMs, 1);
+      sentMs.push(nowMs);
+    }
+    expect(sentMs).toEqual(expected);
+  });
+
   test("L2: over 100 nodes send 100 heartbeats a second together, however many they are", () => {
     const pulse = new HeartbeatSchedule(1_000, middle);
     expect([1, 100, 101, 1_000].map((count) => pulse.intervalMs(count))).toEqual([

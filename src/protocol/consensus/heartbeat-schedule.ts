@@ -15,6 +15,12 @@ const pauseMs = 20;
  */
 const jitter = 0.2;
 
+/**
+ * After a heartbeat that accompanied another message, the next one is late by up to this fraction of
+ * the interval, so that it can accompany the next such message.
+ */
+const alignedLateness = 0.1;
+
 /** With many nodes the interval grows, so that all together send at most 100 heartbeats a second. */
 const msPerNode = 10;
 
@@ -26,6 +32,9 @@ export class HeartbeatSchedule {
   /** When the remaining hellos are due. */
   #hellosMs: readonly number[] = [];
   #hasNews = false;
+  /** Whether the next heartbeat, and the last one, accompany another message. */
+  #isAligned = false;
+  #wasAligned = false;
 
   constructor(intervalMs: number, random: () => number) {
     this.#intervalMs = intervalMs;
@@ -62,6 +71,17 @@ export class HeartbeatSchedule {
   }
 
   /**
+   * Makes the next heartbeat due now if that is not much too early, because another periodic message
+   * is being sent. Peers then wake up once for both.
+   */
+  align(nowMs: number, nodeCount: number): void {
+    const earliestMs = this.intervalMs(nodeCount) * (this.#wasAligned ? 1 - jitter : 0.5);
+    if (nowMs < this.#sentMs + earliestMs) return;
+    this.#dueMs = Math.min(this.#dueMs, nowMs);
+    this.#isAligned = true;
+  }
+
+  /**
    * Records that a heartbeat is sent.
    * @returns Whether it must be a hello.
    */
@@ -71,7 +91,10 @@ export class HeartbeatSchedule {
     const hellosMs = this.#hellosMs.filter((dueMs) => dueMs > nowMs);
     const isHello = hellosMs.length < this.#hellosMs.length;
     this.#hellosMs = hellosMs;
-    const regularMs = this.intervalMs(nodeCount) * (1 - this.#random() * jitter);
+    const fraction = this.#isAligned ? 1 + alignedLateness : 1 - this.#random() * jitter;
+    const regularMs = this.intervalMs(nodeCount) * fraction;
+    this.#wasAligned = this.#isAligned;
+    this.#isAligned = false;
     this.#dueMs = Math.min(nowMs + regularMs, ...hellosMs);
     return isHello;
   }

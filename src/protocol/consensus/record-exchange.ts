@@ -274,3 +274,13 @@ function earliest(due: ReadonlyMap<unknown, number>): number {
   for (const dueMs of due.values()) earliestMs = Math.min(earliestMs, dueMs);
   return earliestMs;
 }
+
+/** Whether the buckets that a peer's message names exist. */
+export function hasValidBuckets({
+  firstBucket,
+  bucketCount: count,
+  bucketDigests,
+}: Assignment): boolean {
+  const isWithin = firstBucket >= 0 && count >= 0 && firstBucket + count <= bucketCount;
+  return isWithin && (bucketDigests.length === 0 || bucketDigests.length === bucketCount);
+}

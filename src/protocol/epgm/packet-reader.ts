@@ -67,9 +67,11 @@ function readData(bytes: Uint8Array, kind: "odata" | "rdata"): PgmPacket | Malfo
     start += optionsBytes(bytes, start);
   }
   if (bytes.length - start !== readUint16(bytes, 14)) return malformed("length");
+  const { tsi, port } = downstreamPorts(bytes);
   return {
     kind,
-    ...downstreamPorts(bytes),
+    tsi,
+    port,
     sequence: readUint32(bytes, headerBytes),
     trail: readUint32(bytes, headerBytes + 4),
     payload: bytes.subarray(start),
@@ -82,9 +84,11 @@ function readSpm(bytes: Uint8Array): PgmPacket | Malformed {
   if (nla === undefined) return malformed(bytes.length < addressAt ? "short" : "address");
   const options = readOptionsIfAny(bytes, addressAt + addressHeadBytes + nla.length);
   if (options === undefined) return malformed("options");
+  const { tsi, port } = downstreamPorts(bytes);
   return {
     kind: "spm",
-    ...downstreamPorts(bytes),
+    tsi,
+    port,
     sequence: readUint32(bytes, headerBytes),
     trail: readUint32(bytes, headerBytes + 4),
     lead: readUint32(bytes, headerBytes + 8),
