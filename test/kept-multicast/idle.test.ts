@@ -1,4 +1,5 @@
 /** Idle programs that share a state, on real sockets but in virtual time. */
+import assert from "node:assert/strict";
 import { Socket } from "node:dgram";
 import { setImmediate as nextTick } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -68,7 +69,7 @@ class Network {
   async startAll(count: number): Promise<void> {
     for (let index = 0; index < count; index++) await this.start();
     await this.run(3_000);
-    expect(this.states.map(({ size }) => size)).toEqual(this.states.map(() => this.states.length));
+    for (const { size } of this.states) assert.equal(size, this.states.length);
     this.sent = [];
   }
 
