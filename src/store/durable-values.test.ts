@@ -12,7 +12,7 @@ import { InprocGanglion } from "../ganglion/inproc.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 import { Plexus } from "../plexus.ts";
-import { fileStore } from "../store.ts";
+import { fileStore } from "./index.ts";
 
 const brewery = new Namespace("dev.brewery");
 const neuronWith = (options, codec = jsonCodec()) =>
@@ -41,7 +41,7 @@ async function inRun(store, run, options = {}) {
 }
 
 const keysIn = (store, neuron = SetPoint) =>
-  inRun(store, (plexus) => [...plexus.state(neuron).keys()].sort());
+  inRun(store, (plexus) => [...plexus.state(neuron).keys()].map(String).sort());
 
 test("values are there at once after a restart, fresh and with their original time", async () => {
   const before = Date.now();
