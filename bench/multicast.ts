@@ -31,7 +31,7 @@ const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
     ),
   quiet: () =>
     quietSections(made, {
-      ...(isQuick ? { settleMs: 2_000, countMs: 5_000 } : { settleMs: 20_000, countMs: 30_000 }),
+      ...(isQuick ? { settleMs: 2_000, countMs: 5_000 } : { settleMs: 15_000, countMs: 20_000 }),
       rounds,
     }),
   ready: async () => [await readinessSection(`${made} ${rounds} rounds.`, rounds)],

@@ -18,6 +18,8 @@ export interface QuietOptions extends Times {
 
 const idleCount = 10;
 const listedCount = 40;
+/** How many of the further programs start together. */
+const batchCount = 5;
 const patienceMs = 300_000;
 /** Long enough for the SPMs that follow a program's start, or a run of `ls`. */
 const pauseMs = 2_000;
@@ -42,8 +44,9 @@ export async function quietSections(made: string, options: QuietOptions): Promis
       measure(bare, barePrograms, barePort, options),
     ]);
     await Promise.all(barePrograms.map((program) => program.kill()));
-    for (let index = idleCount; index < listedCount; index++) {
-      await start(programs, { role: "plexo", port, index });
+    while (programs.length < listedCount) {
+      const indexes = Array.from({ length: batchCount }, (_, offset) => programs.length + offset);
+      await Promise.all(indexes.map((index) => start(programs, { role: "plexo", port, index })));
     }
     return [...costSections(made, costs, options), await lsSection(made, port, options)];
   } finally {
