@@ -13,6 +13,7 @@ function isPeriodic(message, nowMs = 0, messages = new PeriodicMessages()) {
 
 test("an ordinary heartbeat is periodic, also if a bridge forwards it", () => {
   expect([isPeriodic(beat), isPeriodic({ ...beat, hops: 1 })]).toEqual([true, true]);
+  expect(isPeriodic({ ...beat, name: "hall", storeId: "ab" })).toBe(true);
 });
 
 test.each([

@@ -3,12 +3,13 @@
  * news: ordinary heartbeats and lease renewals. They need no quick repair; see `EpgmSource.send`.
  */
 import { ByteReader } from "../../protocol/byte-reader.ts";
+import { senderFlags } from "../../protocol/kept/control-codec.ts";
 import { renewalMs } from "../../protocol/kept/peer-table.ts";
 
 const kinds = { follow: 1, beat: 2 } as const;
 
-/** The heartbeat ends with the sender's name. Every other flag marks news, such as a withdrawal. */
-const beatNameFlag = 16;
+/** The flags of a heartbeat that only describe its sender. */
+const senderInfoFlags = senderFlags.name | senderFlags.storeId;
 
 /**
  * A `follow` this long after the previous one counts as a renewal. If it is in fact a reply to a new
@@ -33,7 +34,7 @@ export class PeriodicMessages {
     if (kind === kinds.follow) return this.#isRenewal(topic, reader.varint(), nowMs) && flags === 0;
     // The last change, and then the interval, which is 0 in a close notice.
     reader.varint();
-    return (flags & ~beatNameFlag) === 0 && reader.varint() > 0;
+    return (flags & ~senderInfoFlags) === 0 && reader.varint() > 0;
   }
 
   #isRenewal(topic: string, leaseMs: number, nowMs: number): boolean {

@@ -33,7 +33,7 @@ const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8 } as const;
 const followAckFlags = { isSure: 1 } as const;
 const snapshotFlags = { isLast: 1, alive: 2, details: 4 } as const;
 /** Further flags of both `beat` and `told`. */
-const senderFlags = { name: 16, storeId: 32 } as const;
+export const senderFlags = { name: 16, storeId: 32 } as const;
 
 /** More names than a plexus can have. Further names are not sent. */
 const namesMax = 10_000;
