@@ -73,7 +73,12 @@ async function compare(kilobitsPerSecond: number, kinds: readonly Kind[]): Promi
           const figures = await measured({
             ...{ kind, kilobitsPerSecond, byteCount, receiverCount, lossPercent },
           });
-          const cells = [sizeNames[index], receiverCount, `${lossPercent} %`, kind];
+          const cells = [
+            sizeNames[index],
+            receiverCount,
+            `${lossPercent} %`,
+            kind === "ours" ? "plexo" : kind,
+          ];
           lines.push(`| ${[...cells, ...cellsOf(figures)].join(" | ")} |`);
         }
       }

@@ -25,6 +25,8 @@ const headline: readonly Comparison[] = [
   ["through NATS, messages/s", "NATS, one way, 64 B", "plexo raw, NATS", "nats.js"],
   ["into JetStream, messages/s", "JetStream, publish, 64 B", "plexo raw, stream", "nats.js"],
   ["1,000 retained values, ms", newcomer, "plexo, pub/sub", "MQTT"],
+  ["durable updates/s", "Durable values, updates", "plexo", "mosquitto"],
+  ["", "Durable values, updates", "plexo", "NATS bucket"],
   ["a killed publisher is noticed, ms", killed, "plexo, pub/sub", "MQTT"],
 ];
 
@@ -78,12 +80,23 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "1 kB, 3 receivers": "Multicast, 3 receivers, 1024 B",
     }),
     ready: read.matrix("types", { ms: "Multicast, until types are ready" }),
+    quiet: read.matrix("program", {
+      "packets/s": "Multicast, idle programs with a state, packets",
+      "CPU time, ms/s": "Multicast, idle programs with a state, CPU time",
+    }),
+    ls: read.matrix("network", { "`plexo ls`, ms": "Multicast, plexo ls" }),
     epgm: epgm.filter((row, index) => index < 2 || row.includes("B | 3 |")).join("\n"),
     state: read.matrix("transport", {
       "snapshot, from the start": newcomer,
       "snapshot, once connected": "Kept values, a newcomer, connected",
       killed,
       blocked: "Kept values, until a halted sender's are stale",
+    }),
+    durable: read.matrix("store", {
+      "updates/s": "Durable values, updates",
+      "ready to serve, ms": "Durable values, opening",
+      "all decoded, ms": "Durable values, restoring",
+      "size over live data": "Durable values, size on disk",
     }),
     formats: read.text("Formats: a small reading"),
     validation: read.matrix("decoder", { ns: "JSON decode with schema validation" }),
