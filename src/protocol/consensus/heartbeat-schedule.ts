@@ -15,6 +15,12 @@ const pauseMs = 20;
  */
 const jitter = 0.2;
 
+/**
+ * After a heartbeat that accompanied another message, the next one is late by up to this fraction of
+ * the interval, so that it can accompany the next such message.
+ */
+const alignedLateness = 0.1;
+
 /** With many nodes the interval grows, so that all together send at most 100 heartbeats a second. */
 const msPerNode = 10;
 
@@ -25,6 +31,10 @@ export class HeartbeatSchedule {
   #sentMs = Number.NEGATIVE_INFINITY;
   /** When the remaining hellos are due. */
   #hellosMs: readonly number[] = [];
+  #hasNews = false;
+  /** Whether the next heartbeat, and the last one, accompany another message. */
+  #isAligned = false;
+  #wasAligned = false;
 
   constructor(intervalMs: number, random: () => number) {
     this.#intervalMs = intervalMs;
@@ -33,6 +43,11 @@ export class HeartbeatSchedule {
 
   get deadlineMs(): number {
     return this.#dueMs;
+  }
+
+  /** True if only the interval makes the next heartbeat due, and neither a change nor a hello. */
+  get isPeriodic(): boolean {
+    return !this.#hasNews && this.#hellosMs.length === 0;
   }
 
   /** The interval that this node announces if there are `nodeCount` nodes. */
@@ -52,6 +67,18 @@ export class HeartbeatSchedule {
   sendSoon(nowMs: number, withinMs = 0): void {
     const dueMs = Math.max(nowMs + this.#random() * withinMs, this.#sentMs + pauseMs);
     this.#dueMs = Math.min(this.#dueMs, dueMs);
+    this.#hasNews = true;
+  }
+
+  /**
+   * Makes the next heartbeat due now if that is not much too early, because another periodic message
+   * is being sent. Peers then wake up once for both.
+   */
+  align(nowMs: number, nodeCount: number): void {
+    const earliestMs = this.intervalMs(nodeCount) * (this.#wasAligned ? 1 - jitter : 0.5);
+    if (nowMs < this.#sentMs + earliestMs) return;
+    this.#dueMs = Math.min(this.#dueMs, nowMs);
+    this.#isAligned = true;
   }
 
   /**
@@ -60,10 +87,14 @@ export class HeartbeatSchedule {
    */
   sent(nowMs: number, nodeCount: number): boolean {
     this.#sentMs = nowMs;
+    this.#hasNews = false;
     const hellosMs = this.#hellosMs.filter((dueMs) => dueMs > nowMs);
     const isHello = hellosMs.length < this.#hellosMs.length;
     this.#hellosMs = hellosMs;
-    const regularMs = this.intervalMs(nodeCount) * (1 - this.#random() * jitter);
+    const fraction = this.#isAligned ? 1 + alignedLateness : 1 - this.#random() * jitter;
+    const regularMs = this.intervalMs(nodeCount) * fraction;
+    this.#wasAligned = this.#isAligned;
+    this.#isAligned = false;
     this.#dueMs = Math.min(nowMs + regularMs, ...hellosMs);
     return isHello;
   }
