@@ -5,7 +5,7 @@ import type { Receptor } from "../receptor.ts";
 import type { Subscription } from "../subscription.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { CallHost } from "./calls/call-host.ts";
-import type { Replay } from "./kept/last-value-cache.ts";
+import type { Replay } from "./kept/replay.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
 
 export interface PlexusHost extends CallHost {

@@ -5,7 +5,9 @@ import { InprocGanglion } from "../ganglion/inproc.ts";
 import { Namespace } from "../namespace.ts";
 import { Neuron } from "../neuron.ts";
 
-const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: ({ name }) => name });
+const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), {
+  keep: ({ name }) => name,
+});
 
 async function gatewayAndPanel() {
   const devices = new InprocGanglion();

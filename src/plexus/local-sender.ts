@@ -10,7 +10,11 @@ export type SendingPlexus = Pick<Junction, "arrive"> &
   Pick<Ganglion, "react"> &
   Pick<LocalSender, "withdraw" | "markStale">;
 
-export function localSenderOf(plexus: SendingPlexus, host: PlexusHost, from: Ganglion): LocalSender {
+export function localSenderOf(
+  plexus: SendingPlexus,
+  host: PlexusHost,
+  from: Ganglion,
+): LocalSender {
   return {
     transmit<T>(neuron: Neuron<T>, value: T) {
       const impulse = Impulse.ofValue(neuron, value);

@@ -28,7 +28,11 @@ export interface Broker {
    * Publishes at QoS 1, and resolves at the broker's acknowledgement. The queue is bounded.
    * @throws {TransportError} (rejects) if the broker refuses, is not connected, or the queue is full.
    */
-  publish(topic: string, payload: Uint8Array, options?: { readonly retain?: boolean }): Promise<void>;
+  publish(
+    topic: string,
+    payload: Uint8Array,
+    options?: { readonly retain?: boolean },
+  ): Promise<void>;
   /** Calls the listener when the connection is made or lost. Returns a function that ends this. */
   onConnection(listener: (isConnected: boolean) => void): () => void;
 }

@@ -30,7 +30,8 @@ export interface EarlyMessage {
 }
 
 /** What only a snapshot says about a value. */
-type ValueHistory = Pick<ReceivedValue, "ageMs" | "markedAgoMs"> & Pick<MessageFields, "durableId" | "isStored">;
+type ValueHistory = Pick<ReceivedValue, "ageMs" | "markedAgoMs"> &
+  Pick<MessageFields, "durableId" | "isStored">;
 
 export class KeptValues implements ControlHandler {
   readonly #host: PlexusHost;
@@ -165,7 +166,12 @@ export class KeptValues implements ControlHandler {
       replica.recorder.unreadable(impulse, cause);
       return;
     }
-    const history = { ageMs, markedAgoMs, durableId: fields?.durableId, isStored: fields?.isStored };
+    const history = {
+      ageMs,
+      markedAgoMs,
+      durableId: fields?.durableId,
+      isStored: fields?.isStored,
+    };
     const isNews = this.#put(replica, value, impulse, { sender, sequence }, history);
     if (isNews) replica.valueReceived(value, impulse);
   }
@@ -229,7 +235,14 @@ export class KeptValues implements ControlHandler {
       });
     const staleAfterMs = neuron.staleAfterMs ?? (impulse.staleAfterMs || undefined);
     const keptAtMs = staleAfterMs && systemClock.nowMs() - ageMs;
-    const details = { sentAtMs: impulse.sentAtMs, keptAtMs, staleAfterMs, markedAgoMs, durableId, isStored };
+    const details = {
+      sentAtMs: impulse.sentAtMs,
+      keptAtMs,
+      staleAfterMs,
+      markedAgoMs,
+      durableId,
+      isStored,
+    };
     const result = this.#subscriberOf(neuron.name)?.put(key, value, id, details);
     if (result === "full") replica.droppedAsFull();
     if (result === "taken" && staleAfterMs !== undefined) replica.expiry.added(key);

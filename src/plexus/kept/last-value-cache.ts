@@ -24,6 +24,7 @@ import { defer } from "../defer.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { OwnValues } from "./pending-source.ts";
+import type { Replay } from "./replay.ts";
 import { serverStoresOf } from "./server-stores.ts";
 import { durableIdOf, type OpenStore, type Store, type StoredMessage } from "./store.ts";
 
@@ -35,11 +36,6 @@ export interface CacheWatcher {
   changed(topic: string, change: CacheChange): void;
   /** Values after this sequence number were kept without a message. */
   keptSilently(topic: string, after: number): void;
-}
-
-/** Describes a value that a broker has replayed. It is kept, but is no message. */
-export interface Replay {
-  readonly isStale: boolean;
 }
 
 const noFields = new Uint8Array(0);

@@ -27,7 +27,11 @@ const statusMs = 1_000;
  * @returns The exit code.
  * @throws {UsageError} if a URL, a pattern or the module is wrong. @throws {TransportError}
  */
-export async function bridge(urls: readonly string[], options: BridgeOptions, shell: Shell): Promise<number> {
+export async function bridge(
+  urls: readonly string[],
+  options: BridgeOptions,
+  shell: Shell,
+): Promise<number> {
   const { topics, ignored, routesFile, name, quiet } = options;
   checkUrls(urls);
   const brokerUrl = urls.find((url) => /^mqtts?:/i.test(url));
@@ -52,7 +56,11 @@ export async function bridge(urls: readonly string[], options: BridgeOptions, sh
     const places = ganglia.map((each, index) => describeTransports([each], urls.slice(index)));
     const running = new BridgeStatus(ganglia, places);
     status = running;
-    if (!quiet) report(shown, `forwarding ${topics.join(", ")} between ${places.join(" and ")}; Ctrl-C ends it`);
+    if (!quiet)
+      report(
+        shown,
+        `forwarding ${topics.join(", ")} between ${places.join(" and ")}; Ctrl-C ends it`,
+      );
     if (screen?.canReplace) timer = setInterval(() => screen.replace(running.lines()), statusMs);
     await interrupted(shell.interruption);
   } finally {
@@ -68,7 +76,9 @@ export async function bridge(urls: readonly string[], options: BridgeOptions, sh
 /** @throws {UsageError} */
 function checkUrls(urls: readonly string[]): void {
   if (urls.length < 2) {
-    throw new UsageError("a bridge needs at least two URLs, as in: plexo bridge mqtt://127.0.0.1 multicast://");
+    throw new UsageError(
+      "a bridge needs at least two URLs, as in: plexo bridge mqtt://127.0.0.1 multicast://",
+    );
   }
   const repeated = urls.find((url, index) => urls.indexOf(url) !== index);
   if (repeated !== undefined) {

@@ -13,12 +13,21 @@ interface BridgeFlags {
 }
 
 /** @param finish Called with the exit code when the command has ended. */
-export function addBridge(program: Command, shell: Shell, finish: (exitCode: number) => void): void {
-  const append = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
+export function addBridge(
+  program: Command,
+  shell: Shell,
+  finish: (exitCode: number) => void,
+): void {
+  const append = (value: string, earlier: readonly string[] = []): readonly string[] => [
+    ...earlier,
+    value,
+  ];
   program
     .command("bridge")
     .summary("forward messages between transports")
-    .description("Join two or more transports, and forward messages, state and requests between them.")
+    .description(
+      "Join two or more transports, and forward messages, state and requests between them.",
+    )
     .argument("<url...>", "the transports")
     .option("--topic <pattern>", "forward only these topics; repeatable (default: all)", append)
     .option("--ignore <pattern>", "do not forward these topics; repeatable", append)
