@@ -1,7 +1,7 @@
 /**
  * `npm run bench:kept`: kept values. Measures how soon a newcomer has them, how soon those of a sender that
  * has gone are stale, what their control messages cost, and how fast durable ones are written and restored.
- * Replaces the tables of this benchmark in bench/RESULTS.md; with `-- --quick` it only prints them.
+ * With `-- --quick` the runs are short, and their results are not saved.
  * `-- newcomer`, `-- stale`, `-- durable` or `-- traffic` runs only that part.
  */
 import process from "node:process";

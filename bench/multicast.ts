@@ -1,8 +1,8 @@
 /**
  * `npm run bench:multicast`: the multicast transport on the loopback interface of Linux. Measures its
  * throughput compared with pub/sub over TCP, its traffic at rest, the cost of idle programs, and the
- * time until many types are ready. Replaces the tables of this benchmark in bench/RESULTS.md; with
- * `-- --quick` it only prints them. `-- throughput`, `-- rest`, `-- quiet` or `-- ready` runs only that
+ * time until many types are ready. With `-- --quick` the runs are short, and their results are not
+ * saved. `-- throughput`, `-- rest`, `-- quiet` or `-- ready` runs only that
  * part.
  */
 import process from "node:process";

@@ -1,7 +1,7 @@
 /**
  * `npm run bench:network`: what it costs that programs tell what they send and listen to, and how soon
- * somebody who looks knows it. Replaces the tables of this benchmark in bench/RESULTS.md; with `-- --quick`
- * it only prints them. `-- watched`, `-- crowd` or `-- message` runs only that part.
+ * somebody who looks knows it. With `-- --quick` the runs are short, and their results are not
+ * saved. `-- watched`, `-- crowd` or `-- message` runs only that part.
  */
 import process from "node:process";
 import { machine } from "./machine.ts";
