@@ -36,6 +36,7 @@ export type {
 export { InprocGanglion } from "./ganglion/inproc.ts";
 export { type OpenOptions, openGanglion } from "./ganglion/open.ts";
 export type {
+  OpenMqttOptions,
   OpenMulticastOptions,
   OpenNatsOptions,
   OpenPairOptions,

@@ -26,13 +26,15 @@ import { BucketStore } from "./nats/bucket/store.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
 import { ConnectionSetup } from "./nats/connection-setup.ts";
-import { NatsControlCarrier } from "./nats/control-carrier.ts";
+import { BrokeredControl } from "./brokered/control-carrier.ts";
+import { controlMediumOf } from "./nats/control-medium.ts";
 import { CoreDataPlane } from "./nats/core-data-plane.ts";
 import type { DataPlane, DataPlaneOwner } from "./nats/data-plane.ts";
-import { marksByteCount, withoutKeptMarks } from "./nats/headers.ts";
+import { withoutKeptMarks } from "./brokered/marks.ts";
+import { marksByteCount } from "./nats/headers.ts";
 import { NatsLink } from "./nats/link.ts";
 import { type NatsOptions, natsOptionTable } from "./nats/options.ts";
-import { OutgoingTraces } from "./nats/outgoing-traces.ts";
+import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
 import { ReplyInbox } from "./nats/reply-inbox.ts";
 import { requestsOf } from "./nats/request-reply.ts";
 import { completeStreamOptions } from "./nats/stream/options.ts";
@@ -74,7 +76,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly #dataPlane: DataPlane;
   readonly #outbox: Outbox<NatsSynapse>;
   readonly #traces: OutgoingTraces;
-  readonly #control: NatsControlCarrier;
+  readonly #control: BrokeredControl;
   readonly #calls: NatsCallCarrier;
   readonly #replies: ReplyInbox;
   readonly #hasStream: boolean;
@@ -186,8 +188,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
   }
 
-  #makeControl(): NatsControlCarrier {
-    return new NatsControlCarrier(this.#link, this.#subjects, {
+  #makeControl(): BrokeredControl {
+    return new BrokeredControl(controlMediumOf(this.#link, this.#subjects), {
       isOpening: () => !this.#hasAttempted,
       // Pass the topic: permission to publish on one topic does not extend to others.
       received: (message, peer, topic) => this.junction?.heard?.(message, this, peer, topic),
@@ -348,7 +350,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     if (this.#dataPlane.refused(subject, cause) || isDiscoverySubject(subject)) return;
     if (this.#store?.denied(subject, cause) === true) return;
     if (isControlSubject(subject)) {
-      this.#control.refused(subject);
+      this.#control.refused(this.#subjects.topicOfControl(subject));
       return;
     }
     const topic = this.#subjects.topicIn(subject);

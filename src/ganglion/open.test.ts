@@ -19,7 +19,7 @@ test.each([
   "[::1]:1",
   "//h:1",
 ])("%j has an unknown scheme, and the error names the known ones", async (url) => {
-  const known = "multicast://, nats://, pair://, pair+ipc://, pubsub://, pubsub+ipc://";
+  const known = "multicast://, mqtt://, mqtts://, nats://, pair://, pair+ipc://, pubsub://, pubsub+ipc://";
   await expect(openGanglion(url)).rejects.toThrow(
     `"${url}" is not the URL of a ganglion: it must begin with one of ${known}`,
   );
@@ -30,7 +30,7 @@ test("white space around a URL, and capitals in its scheme, do not matter", asyn
   expect(ganglion).toBeInstanceOf(PairGanglion);
 });
 
-test.each(["nats", "pair", "pubsub", "amqp"])(
+test.each(["mqtt", "nats", "pair", "pubsub", "amqp"])(
   "a password in a %s URL appears in no error",
   async (scheme) => {
     const opening = openGanglion(`${scheme}://brewer:s3cret@h:1`);

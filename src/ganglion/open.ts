@@ -45,6 +45,10 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  *   `multicast://239.255.0.0/16:PORT?interface=ADDRESS&key=FILE`. The default port is 5560. The
  *   interface is a name or an address. The file contains the group key in hexadecimal, and must be
  *   readable only by its owner.
+ * - `mqtt://HOST:PORT`, `mqtts://HOST:PORT`: connects to an MQTT broker; see `MqttGanglion`. The default
+ *   ports are 1883 and 8883. Parameters: `prefix=TOPIC`, `group=NAME` (a shared subscription), `qos=1`,
+ *   `user=NAME&passwordFile=FILE`, `ca=FILE`, `cert=FILE&key=FILE`, `waitForServer`, and `discover`,
+ *   which reads the devices that announce themselves to Home Assistant.
  * - `nats://HOST:PORT,HOST:PORT`: connects to one of these NATS servers; see `NatsGanglion`. The
  *   default port is 4222. Parameters: `prefix=SUBJECT` is prepended to all topics. Ganglia with the
  *   same `group=NAME` form a queue group and share the messages. `credentials=FILE` and `nkey=FILE`

@@ -1,12 +1,14 @@
 /**
  * The table of transports that `openGanglion` can open by URL, and that the `plexo` command offers.
  */
+import { mqttUrls } from "./mqtt/url.ts";
 import { multicastUrls } from "./multicast/url.ts";
 import { natsUrls } from "./nats/url.ts";
 import { pairUrls } from "./pair/url.ts";
 import { pubSubUrls } from "./pubsub/url.ts";
 import { schemeOf, type UrlTraits } from "./url.ts";
 
+export type { OpenMqttOptions } from "./mqtt/url.ts";
 export type { OpenMulticastOptions } from "./multicast/url.ts";
 export type { OpenNatsOptions } from "./nats/url.ts";
 export type { OpenPairOptions } from "./pair/url.ts";
@@ -16,10 +18,11 @@ export { type UrlListener, withoutParameter } from "./url.ts";
 /** The URL support of each transport. */
 export const openable: readonly [
   typeof multicastUrls,
+  typeof mqttUrls,
   typeof natsUrls,
   typeof pairUrls,
   typeof pubSubUrls,
-] = [multicastUrls, natsUrls, pairUrls, pubSubUrls];
+] = [multicastUrls, mqttUrls, natsUrls, pairUrls, pubSubUrls];
 
 /** The traits of the transport that has the scheme of `url`; none for an unknown scheme. */
 export function traitsOf(url: string): UrlTraits {

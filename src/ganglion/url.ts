@@ -274,3 +274,11 @@ export function listenAddressOf(
 export function withPort(place: string, portDefault: number): string {
   return /:\d+$/.test(place) ? place : `${place}:${portDefault}`;
 }
+
+/** Undefined if the URL lacks the parameter. */
+export function flagOf(url: string, parameters: URLSearchParams, name: string): boolean | undefined {
+  const value = parameters.get(name);
+  if (value === null) return undefined;
+  if (value === "" || value === "true" || value === "false") return value !== "false";
+  throw urlError(url, `its ${name} is ${value}; write it without a value, or true or false`);
+}

@@ -1,125 +1,32 @@
-/**
- * Carries request/reply frames over NATS. A request is published on the subject of its type, with
- * the frame head in a header, so that the server's permissions apply to it. All other frames go to
- * the control subject of the target peer.
- */
-
+/** Publishes and receives the request frames of `BrokeredCalls` as NATS messages. */
 import { PeerError } from "../../errors.ts";
-import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../impulse.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
-import { callKinds, isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
-import {
-  type CallTarget,
-  callRoles,
-  encodeCallMark,
-  frameOf,
-  headsFor,
-  signedHead,
-} from "../../protocol/requests/call-mark.ts";
-import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
-import type { Wait } from "../../waiting/wait.ts";
-import {
-  type CallCarrier,
-  type CarrierHost,
-  checkFrameLength,
-  type OutgoingFrame,
-  withCallMark,
-} from "../call-carrier.ts";
-import type { Outbox } from "../wire/outbox.ts";
-import type { NatsControlCarrier } from "./control-carrier.ts";
-import {
-  arrivalOf,
-  HeaderWriter,
-  type Marks,
-  publishOptionsOf,
-  withoutKeptMarks,
-} from "./headers.ts";
+import { BrokeredCalls, type BrokeredCallsParts } from "../brokered/call-carrier.ts";
+import type { Marks } from "../brokered/marks.ts";
+import { controlMediumOf } from "./control-medium.ts";
+import { arrivalOf, HeaderWriter, publishOptionsOf } from "./headers.ts";
 import type { NatsLink } from "./link.ts";
-import type { OutgoingTraces } from "./outgoing-traces.ts";
 import type { ReplyInbox } from "./reply-inbox.ts";
 import type { Subjects } from "./subjects.ts";
 import type { NatsSynapse } from "./synapse.ts";
 
-export interface NatsCallCarrierParts {
-  readonly host: CarrierHost<NatsSynapse>;
+export interface NatsCallCarrierParts extends Omit<BrokeredCallsParts<NatsSynapse>, "link"> {
   readonly link: NatsLink;
-  readonly control: NatsControlCarrier;
-  readonly outbox: Outbox<NatsSynapse>;
   readonly subjects: Subjects;
-  readonly traces: OutgoingTraces;
   readonly replies: ReplyInbox;
-  readonly hasStream: boolean;
-  readonly hasGroup: boolean;
-  frameReceived(frame: Uint8Array, peer: string, topic: string): void;
 }
 
-/** The frames of one request. With `askAll` there are several, which share one message. */
-interface PendingRequest {
-  readonly impulse: Impulse;
-  readonly marks: Marks | undefined;
-  readonly targets: CallTarget[];
-  byteCount: number;
-}
-
-/** Room for the id, the send time, the header names, and the names of two peers. */
-const headersBytesMax = 256;
-
-export class NatsCallCarrier implements CallCarrier {
+export class NatsCallCarrier extends BrokeredCalls<NatsSynapse> {
   readonly #parts: NatsCallCarrierParts;
   readonly #writer = new HeaderWriter();
-  readonly #subscribedTopics = new Set<string>();
-  #pending: PendingRequest | undefined;
-  /** The outbox's backpressure for the most recently queued request. */
-  #wait: Wait;
 
   constructor(parts: NatsCallCarrierParts) {
+    super({ ...parts, link: controlMediumOf(parts.link, parts.subjects) });
     this.#parts = parts;
   }
 
-  reaches(): boolean {
-    return this.#parts.link.isConnected;
-  }
-
-  check(frame: OutgoingFrame): void {
-    if (frame.impulse !== undefined) this.#parts.host.checkSize(frame.impulse);
-    const bytesMax = this.#parts.link.messageBytesMax - overheadOf(frame);
-    checkFrameLength(frame, bytesMax, "max_payload of the NATS server");
-  }
-
-  send(frame: OutgoingFrame): Wait {
-    const { host, control, outbox } = this.#parts;
-    const { peer, topic, head, impulse } = frame;
-    if (impulse !== undefined) host.sent(impulse);
-    if (impulse !== undefined && head[0] === callKinds.request) return this.#add(frame, impulse);
-    this.#flush();
-    if (isOrderedFrame(head)) return outbox.after(() => void control.say(topic, head, peer), 0);
-    return control.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer);
-  }
-
-  /** Always publishes a copy of a reply: the server does not report whether it has subscribers. */
-  publish(impulse: Impulse, peers: readonly string[]): void {
-    const role = impulse.call?.[0] ?? callRoles.request;
-    // A request frame already is an ordinary message, which subscribers receive.
-    if (role !== callRoles.reply && peers.length > 0) return;
-    const targets = peers.map((peer) => ({ peer }));
-    this.#parts.host.offer(withCallMark(impulse, encodeCallMark(role, targets)));
-  }
-
-  received(impulse: Impulse): Wait {
-    return this.#parts.host.received(impulse);
-  }
-
-  attend(topic: string, kind: "requests" | "forwarded" | "replies"): void {
-    const { control, hasStream, hasGroup } = this.#parts;
-    // A responder already subscribes outside its queue group.
-    const isShared = hasStream || (hasGroup && kind === "forwarded");
-    if (kind === "replies") control.pin(topic);
-    else if (isShared && !this.#subscribedTopics.has(topic)) this.#subscribe(topic);
-  }
-
-  /** Requests bypass queue groups and stream consumers, which share, delay or replay messages. */
-  #subscribe(topic: string): void {
-    this.#subscribedTopics.add(topic);
+  protected override subscribe(topic: string): void {
     const topicHash = topicHashOf(topic);
     this.#parts.link.subscribe({
       subject: this.#parts.subjects.of(topic),
@@ -137,63 +44,19 @@ export class NatsCallCarrier implements CallCarrier {
     });
   }
 
-  /**
-   * Extracts the frames addressed to this peer from a received message, and passes them on.
-   * @throws {PeerError} if the call mark is malformed.
-   */
-  receive(topic: string, payload: Uint8Array, { call }: ArrivalMetadata): void {
-    if (call?.[0] !== callRoles.request) return;
-    for (const head of headsFor(call, this.#parts.control.name)) {
-      const [frame, sender] = frameOf(head, payload);
-      // Validate the sender's name, because it becomes part of a subject.
-      if (/^[0-9a-f]{16}$/.test(sender)) this.#parts.frameReceived(frame, sender, topic);
-    }
-  }
-
-  #add(frame: OutgoingFrame, impulse: Impulse): Wait {
-    const { link, control, traces } = this.#parts;
-    const byteCount = frame.head.length + overheadOf(frame);
-    const { impulse: before, byteCount: beforeByteCount = 0 } = this.#pending ?? {};
-    if (before !== impulse || beforeByteCount + byteCount > link.messageBytesMax) this.#flush();
-    if (this.#pending === undefined) {
-      traces.capture(impulse);
-      const marks = traces.marksOf(impulse);
-      this.#pending = { impulse, marks, targets: [], byteCount: impulse.bytes.length };
-      queueMicrotask(() => this.#flush());
-    }
-    this.#pending.targets.push({ peer: frame.peer, head: signedHead(control.name, frame.head) });
-    this.#pending.byteCount += byteCount;
-    return this.#wait;
-  }
-
-  #flush(): void {
-    if (this.#pending === undefined) return;
-    const { impulse, marks, targets, byteCount } = this.#pending;
-    this.#pending = undefined;
-    const { host, link, outbox, replies } = this.#parts;
-    const call = encodeCallMark(callRoles.request, targets);
-    const { topicHash } = host.synapseOf(impulse);
-    const headers = this.#writer.write({
-      label: impulse.label,
-      topicHash,
-      marks: withoutKeptMarks({ ...marks, call }),
-    });
-    const options = publishOptionsOf(headers, replies.subjectFor(impulse.topic, impulse.label));
-    const publish = (): void => {
+  protected override prepare(
+    synapse: NatsSynapse,
+    { topic, label, bytes }: Impulse,
+    marks: Marks,
+    byteCount: number,
+  ): () => void {
+    const { link, replies } = this.#parts;
+    const headers = this.#writer.write({ label, topicHash: synapse.topicHash, marks });
+    const options = publishOptionsOf(headers, replies.subjectFor(topic, label));
+    return () => {
       // A trace header may not fit, or the current server may have a lower limit.
-      if (headers.length + impulse.bytes.length > link.messageBytesMax) {
-        host.synapseOf(impulse).dropped("unsendable");
-      } else link.publish(host.synapseOf(impulse).subject, impulse.bytes, options, byteCount);
+      if (headers.length + bytes.length > link.messageBytesMax) synapse.dropped("unsendable");
+      else link.publish(synapse.subject, bytes, options, byteCount);
     };
-    const wait = outbox.after(publish, byteCount);
-    this.#wait = wait;
-    void wait?.then(() => {
-      if (this.#wait === wait) this.#wait = undefined;
-    });
   }
-}
-
-/** The bytes that NATS adds to head and payload. A header takes two hex digits per byte. */
-function overheadOf({ head, impulse }: OutgoingFrame): number {
-  return headersBytesMax + (impulse === undefined ? 0 : head.length);
 }

@@ -8,18 +8,12 @@ import type { DropReason } from "../../incident.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
 import { isPattern, type TopicPattern } from "../../topic.ts";
 import type { DataPlane, DataPlaneOwner } from "./data-plane.ts";
-import {
-  arrivalOf,
-  HeaderWriter,
-  type Marks,
-  marksByteCount,
-  publishOptionsOf,
-  type ReceivedMessage,
-} from "./headers.ts";
+import { type Marks } from "../brokered/marks.ts";
+import { arrivalOf, HeaderWriter, marksByteCount, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import { interceptParser } from "./library-internals.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
-import { MinimalSubscriptions } from "./minimal-subscriptions.ts";
-import { OverlapFilter } from "./overlap-filter.ts";
+import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
+import { OverlapFilter } from "../brokered/overlap-filter.ts";
 import { ShortMessageParser } from "./short-message-parser.ts";
 import type { Subjects } from "./subjects.ts";
 import type { NatsSynapse } from "./synapse.ts";

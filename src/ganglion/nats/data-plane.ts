@@ -3,7 +3,7 @@ import type { NatsConnection } from "@nats-io/transport-node";
 import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
 import type { DropReason } from "../../incident.ts";
 import type { TopicPattern } from "../../topic.ts";
-import type { Marks } from "./headers.ts";
+import type { Marks } from "../brokered/marks.ts";
 import type { NatsSynapse } from "./synapse.ts";
 
 export interface DataPlane {

@@ -2,29 +2,19 @@
 import type { DeliveryInfo } from "@nats-io/jetstream";
 import type { Match, MsgHdrs, PublishOptions } from "@nats-io/transport-node";
 import type { Delivery } from "../../delivery.ts";
-import type { ArrivalMetadata } from "../../impulse.ts";
 import { arrivedLabel, type Label } from "../../impulse-id.ts";
 import {
   type BoundId,
   bareIdBlockByteCount,
   idBlockByteCount,
-  idFromText,
   idHeaderName,
   idTextOf,
   topicHashHeaderName,
   topicHashTextOf,
   writeIdBlock,
 } from "../../protocol/nats-headers.ts";
-import { traceContextOf } from "../../trace-context.ts";
 import type { NatsArrival } from "./arrival.ts";
-import {
-  keyFrom,
-  keyHeaderName,
-  keyText,
-  staleAfterFrom,
-  staleAfterHeaderName,
-} from "./kept-headers.ts";
-import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
+import { headersOf, type Marks, readArrival, withoutKeptMarks } from "../brokered/marks.ts";
 
 const utf8 = new TextEncoder();
 /**
@@ -33,17 +23,6 @@ const utf8 = new TextEncoder();
  */
 const messageIdLineByteCount = 13 + 32 + 1 + 2;
 const slabBytes = 256 * idBlockByteCount;
-
-/** Optional headers, which few messages have. */
-export type Marks = Pick<ArrivalMetadata, "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs">;
-
-/** Omits the headers of a kept value, which are the first to go if a message is too long. */
-export function withoutKeptMarks({ trace, sentAtMs, call }: Marks): Marks {
-  return { trace, sentAtMs, call };
-}
-
-/** Carries the call mark of a request or a reply, in hexadecimal. */
-const callHeaderName = "Plexo-Call";
 
 /** Writes header blocks. Most contain only an id, and need no string or headers object. */
 export class HeaderWriter {
@@ -106,36 +85,8 @@ function textOf({ label, topicHash, marks, messageId, line }: Headers): string {
   return `${lines.join("\r\n")}\r\n\r\n`;
 }
 
-function linesOf({ trace, sentAtMs, call, key, staleAfterMs }: Marks): string[] {
-  const lines: string[] = [];
-  if (trace !== undefined) lines.push(`traceparent: ${trace.traceparent}`);
-  if (trace?.tracestate !== undefined) lines.push(`tracestate: ${trace.tracestate}`);
-  if (sentAtMs !== undefined) lines.push(`${sentAtHeaderName}: ${sentAtText(sentAtMs)}`);
-  if (call !== undefined) lines.push(`${callHeaderName}: ${hexOf(call)}`);
-  if (key !== undefined) lines.push(`${keyHeaderName}: ${keyText(key)}`);
-  if (staleAfterMs !== undefined) lines.push(`${staleAfterHeaderName}: ${staleAfterMs}`);
-  return lines;
-}
-
-const hexPairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
-
-function hexOf(bytes: Uint8Array): string {
-  let text = "";
-  for (const byte of bytes) text += hexPairs[byte];
-  return text;
-}
-
-/** Reads the call mark; undefined if the header is missing or not hexadecimal. */
-function callIn(headers: MsgHdrs | undefined): Uint8Array | undefined {
-  const text = headerIn(headers, callHeaderName);
-  if (text.length % 2 !== 0 || !/^[0-9a-f]+$/.test(text)) return undefined;
-  const digitAt = (index: number): number => {
-    const code = text.charCodeAt(index);
-    return code < 0x61 ? code - 0x30 : code - 0x57;
-  };
-  const bytes = new Uint8Array(text.length / 2);
-  for (let at = 0; at < bytes.length; at++) bytes[at] = digitAt(2 * at) * 16 + digitAt(2 * at + 1);
-  return bytes;
+function linesOf(marks: Marks): string[] {
+  return headersOf(marks).map(([name, value]) => `${name}: ${value}`);
 }
 
 /** The length of the optional headers in bytes, including their names. */
@@ -243,18 +194,6 @@ export function arrivalOf(
   if (headers === undefined) {
     return { bytes, label: undefined, notes: isRequest ? { isRequest } : undefined };
   }
-  const own = isCopied(headers, topicHash) ? undefined : headers;
-  const text = headerIn(own, idHeaderName);
-  const trace = traceContextOf(headerIn(headers, "traceparent"), traceStateIn(headers));
-  const sentAtMs = sentAtFrom(headerIn(own, sentAtHeaderName));
-  const call = callIn(own);
-  // Not `headerIn`: an empty header is the empty key.
-  const key = keyFrom(own?.values(keyHeaderName, anyCase)[0]);
-  const staleAfterMs = staleAfterFrom(headerIn(own, staleAfterHeaderName));
-  const isPlain = (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined && !isRequest;
-  return {
-    bytes,
-    label: text === "" ? undefined : arrivedLabel(idFromText(text)),
-    notes: isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs, isRequest },
-  };
+  const valuesOf = (name: string): string[] => headers.values(name, anyCase);
+  return readArrival(bytes, valuesOf, isCopied(headers, topicHash), isRequest);
 }

@@ -21,7 +21,7 @@ import type { ReceivedMessage } from "./headers.ts";
 import { discardSocket, holdProcess, rawSenderOf } from "./library-internals.ts";
 import type { NatsLibrary } from "./load-library.ts";
 import { parsePermissionViolation } from "./permission-violation.ts";
-import { SendWindow } from "./send-window.ts";
+import { SendWindow } from "../brokered/send-window.ts";
 import { explain, isAuthRejection } from "./server-errors.ts";
 import { ShortMessageWriter, type ShortTopic, shortByteCountMax } from "./short-message-writer.ts";
 import { isControlSubject, isDiscoverySubject } from "./subjects.ts";

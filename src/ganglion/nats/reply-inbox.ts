@@ -8,13 +8,8 @@ import {
   refusalHeaderName,
 } from "../../protocol/nats-services.ts";
 import type { ReplyHandler } from "../native-requests.ts";
-import {
-  HeaderWriter,
-  headerIn,
-  type Marks,
-  publishOptionsOf,
-  type ReceivedMessage,
-} from "./headers.ts";
+import { type Marks } from "../brokered/marks.ts";
+import { HeaderWriter, headerIn, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import { inboxPrefixDefault } from "./subjects.ts";
 

@@ -15,17 +15,11 @@ import { type Label, Origin } from "../../impulse-id.ts";
 import { BackOff } from "../../io/back-off.ts";
 import { matches, type TopicPattern } from "../../topic.ts";
 import type { DataPlane, DataPlaneOwner } from "./data-plane.ts";
-import {
-  arrivalOf,
-  deliveryOf,
-  HeaderWriter,
-  idHeadersByteCount,
-  type Marks,
-  messageIdOf,
-} from "./headers.ts";
+import { type Marks } from "../brokered/marks.ts";
+import { arrivalOf, deliveryOf, HeaderWriter, idHeadersByteCount, messageIdOf } from "./headers.ts";
 import type { NatsLink } from "./link.ts";
 import { loadJetStream } from "./load-library.ts";
-import { MinimalSubscriptions } from "./minimal-subscriptions.ts";
+import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { classifyError, explain } from "./server-errors.ts";
 import { type ConsumerOwner, type JetStream, StreamConsumer } from "./stream/consumer.ts";
 import { consumerNameOf } from "./stream/consumer-name.ts";

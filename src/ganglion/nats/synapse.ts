@@ -9,7 +9,7 @@ import type { Wait } from "../../waiting/wait.ts";
 import { WireSynapse } from "../transport.ts";
 import { Backlog } from "../wire/backlog.ts";
 import type { NatsArrival } from "./arrival.ts";
-import type { TopicRoute } from "./minimal-subscriptions.ts";
+import type { TopicRoute } from "../brokered/minimal-subscriptions.ts";
 import { headOf } from "./short-message-writer.ts";
 
 /** What a synapse needs from its ganglion. */

@@ -3,6 +3,7 @@ import { checkOptions } from "../../checks/options.ts";
 import type { NatsGanglion } from "../nats.ts";
 import {
   checkParameters,
+  flagOf,
   type GanglionUrls,
   type SegmentOfUrl,
   segmentOf,
@@ -104,14 +105,6 @@ export function readNatsUrl(url: string): NatsUrl {
     segmentOf(url, parameters),
   ) as NatsUrl["options"]; // what the table above gives
   return { options, isTlsOff: tls === false };
-}
-
-/** Undefined if the URL lacks the parameter. */
-function flagOf(url: string, parameters: URLSearchParams, name: string): boolean | undefined {
-  const value = parameters.get(name);
-  if (value === null) return undefined;
-  if (value === "" || value === "true" || value === "false") return value !== "false";
-  throw urlError(url, `its ${name} is ${value}; write it without a value, or true or false`);
 }
 
 const streamParameters = ["stream", "service", "from", "domain"];

@@ -11,7 +11,7 @@ import { systemClock } from "../../../io/clock.ts";
 import { bucketNameOf, entryPrefixOf } from "../../../protocol/nats-bucket.ts";
 import { because } from "../../../text/failure-reason.ts";
 import type { NatsLink } from "../link.ts";
-import { covers } from "../minimal-subscriptions.ts";
+import { covers } from "../../brokered/minimal-subscriptions.ts";
 import {
   bytesMaxRequired,
   classifyError,

@@ -12,7 +12,7 @@ import {
 } from "../../../protocol/nats-headers.ts";
 import { onOneLine } from "../../../text/one-line.ts";
 import { headerIn, isCopied, traceStateIn } from "../headers.ts";
-import { sentAtHeaderName } from "../sent-at-header.ts";
+import { sentAtHeaderName } from "../../brokered/sent-at-header.ts";
 
 const causeBytesMax = 1_024;
 const begin = "NATS/1.0\r\n";

@@ -10,7 +10,7 @@ import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstr
 import { TransportError, UsageError } from "../../../errors.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
-import { covers } from "../minimal-subscriptions.ts";
+import { covers } from "../../brokered/minimal-subscriptions.ts";
 import { classifyError, explain, isServerError, streamNotFound } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
 import { consumerNameOf } from "./consumer-name.ts";

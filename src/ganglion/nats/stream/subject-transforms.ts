@@ -4,7 +4,7 @@
  * gets nothing. Source: NATS ADR-30 and ADR-36.
  */
 import type { StreamConfig, SubjectTransformConfig } from "@nats-io/jetstream";
-import { covers, overlaps } from "../minimal-subscriptions.ts";
+import { covers, overlaps } from "../../brokered/minimal-subscriptions.ts";
 
 export type SubjectRules = Partial<
   Pick<StreamConfig, "subjects" | "subject_transform" | "sources">

@@ -3,7 +3,7 @@
  * one and matches the options.
  */
 import type { ConsumerConfig, StreamConfig } from "@nats-io/jetstream";
-import { covers } from "../minimal-subscriptions.ts";
+import { covers } from "../../brokered/minimal-subscriptions.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 
 /** Marks a stream that plexo may change. */

@@ -1,7 +1,7 @@
 /**
- * Carries control messages over NATS on their own subjects, bypassing streams and queue groups; see
- * `Subjects.controlSubjectOf`. A plexus without permission for these subjects exchanges no control
- * messages, but otherwise works.
+ * Carries control messages through a broker (NATS or MQTT), on a control topic for each topic. They
+ * bypass streams and queue groups. A plexus without permission for the control topics exchanges no
+ * control messages, but otherwise works.
  */
 
 import { PeerError, UsageError } from "../../errors.ts";
@@ -13,20 +13,33 @@ import type { CallCarrier } from "../call-carrier.ts";
 import { BroadcastFrames } from "../control/broadcast-frames.ts";
 import type { ServerStore } from "../server-store.ts";
 import type { Talk } from "../talk.ts";
-import type { ReceivedMessage } from "./headers.ts";
-import type { NatsLink, NatsSubscription } from "./link.ts";
-import type { Subjects } from "./subjects.ts";
 
 /** After sending this many bytes, the carrier waits for the server to catch up. */
 const aheadBytesMax = 1024 * 1024;
 /** How many topics with an oversized value are remembered. Beyond that, reports may repeat. */
 const reportedMax = 1_000;
 
-/** The suffix of a unicast subject: the name of the target peer. */
+/** The suffix of a unicast topic: the name of the target peer. */
 const unicastSuffix = /\.[0-9a-f]{16}$/;
 
+/** The connection to the broker. It maps each topic to a control topic. */
+export interface ControlMedium {
+  readonly isConnected: boolean;
+  /** False if no message can be sent now. */
+  readonly isOpen: boolean;
+  readonly messageBytesMax: number;
+  /** For errors: `the NATS server`, and the name of its size limit. */
+  readonly names: { readonly server: string; readonly limit: string };
+  readonly prefix: string | undefined;
+  /** @returns A function that unsubscribes. */
+  subscribe(target: TopicPattern, receive: (topic: string, frame: Uint8Array) => void): () => void;
+  publish(topic: string, frame: Uint8Array): void;
+  /** Resolves when the broker has all earlier messages. Rejects if the connection breaks. */
+  flushed(): Promise<void>;
+}
+
 /** What the carrier needs from its ganglion. */
-export interface NatsControlOwner {
+export interface ControlOwner {
   /** True until there is a connection, or the first attempt has failed. */
   isOpening(): boolean;
   received(message: Uint8Array, peer: string, topic: string): void;
@@ -37,7 +50,7 @@ export interface NatsControlOwner {
   readonly store: ServerStore | undefined;
 }
 
-export class NatsControlCarrier implements Talk {
+export class BrokeredControl implements Talk {
   readonly peers = undefined;
   readonly isShared = true;
   readonly isOverheard = false;
@@ -49,12 +62,11 @@ export class NatsControlCarrier implements Talk {
   calls: CallCarrier | undefined;
   readonly #frames = new BroadcastFrames(new Origin().text);
   readonly #headByteCount = this.#frames.frame(new Uint8Array(0), undefined).length;
-  readonly #link: NatsLink;
-  readonly #subjects: Subjects;
-  readonly #owner: NatsControlOwner;
-  /** For each target, the subscriptions to its broadcast and unicast control subjects. */
-  readonly #subscriptions = new Map<TopicPattern, readonly NatsSubscription[]>();
-  /** The subjects that the server has denied on this connection. */
+  readonly #link: ControlMedium;
+  readonly #owner: ControlOwner;
+  /** For each target, the functions that end its broadcast and unicast subscriptions. */
+  readonly #subscriptions = new Map<TopicPattern, readonly (() => void)[]>();
+  /** The topics whose control messages the server has denied on this connection. */
   readonly #refused = new Set<string>();
   /** The topics with a message that was too long. */
   readonly #reported = new Set<string>();
@@ -62,12 +74,11 @@ export class NatsControlCarrier implements Talk {
   readonly #pinned = new Set<string>();
   #aheadBytes = 0;
 
-  constructor(link: NatsLink, subjects: Subjects, owner: NatsControlOwner) {
+  constructor(link: ControlMedium, owner: ControlOwner) {
     this.#link = link;
-    this.#subjects = subjects;
     this.#owner = owner;
     this.store = owner.store;
-    if (subjects.prefix !== undefined) this.realm = `prefix ${subjects.prefix}`;
+    if (link.prefix !== undefined) this.realm = `prefix ${link.prefix}`;
   }
 
   get name(): string {
@@ -91,16 +102,14 @@ export class NatsControlCarrier implements Talk {
     if (wanted === (known !== undefined) || (!wanted && this.#pinned.has(target))) return;
     if (known !== undefined) {
       this.#subscriptions.delete(target);
-      for (const subscription of known) void this.#link.unsubscribe(subscription);
+      for (const unsubscribe of known) unsubscribe();
       return;
     }
-    const subject = this.#subjects.controlSubjectOf(target);
-    // A pattern matches both subjects. Unicasts have their own subject: otherwise each of a hundred
+    // A pattern matches both topics. Unicasts have their own topic: otherwise each of a hundred
     // nodes that start together would receive the snapshots for all the others.
-    const subjects = isPattern(target) ? [subject] : [subject, `${subject}.${this.name}`];
-    const subscriptions = subjects.map((each) => this.#subscriptionTo(each, target));
-    this.#subscriptions.set(target, subscriptions);
-    for (const subscription of subscriptions) this.#link.subscribe(subscription);
+    const targets = isPattern(target) ? [target] : [target, `${target}.${this.name}`];
+    const receive = (topic: string, frame: Uint8Array): void => this.#receive(target, topic, frame);
+    this.#subscriptions.set(target, targets.map((each) => this.#link.subscribe(each, receive)));
   }
 
   expect(topic: string): void {
@@ -113,16 +122,6 @@ export class NatsControlCarrier implements Talk {
     this.attend(topic, true);
   }
 
-  #subscriptionTo(subject: string, target: TopicPattern): NatsSubscription {
-    return {
-      subject,
-      queue: undefined,
-      callback: (error, message) => {
-        if (error === null) this.#receive(target, message);
-      },
-    };
-  }
-
   /** Ends all subscriptions, because the plexus has detached. */
   leave(): void {
     this.#pinned.clear();
@@ -130,18 +129,14 @@ export class NatsControlCarrier implements Talk {
   }
 
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
-    const broadcastSubject = this.#subjects.controlSubjectOf(topic);
-    const subject = peer === undefined ? broadcastSubject : `${broadcastSubject}.${peer}`;
-    if (!this.#link.isConnected || this.#link.isClosing || this.#refused.has(broadcastSubject)) {
-      return undefined;
-    }
+    if (!this.#link.isOpen || this.#refused.has(topic)) return undefined;
     const frame = this.#frames.frame(message, peer);
     const bytesMax = this.#link.messageBytesMax;
     if (frame.length > bytesMax) {
       this.#tooLong(topic, frame.length, bytesMax);
       return undefined;
     }
-    this.#link.publishUncounted(subject, frame, {});
+    this.#link.publish(peer === undefined ? topic : `${topic}.${peer}`, frame);
     this.#aheadBytes += frame.length;
     if (this.#aheadBytes < aheadBytesMax) return undefined;
     this.#aheadBytes = 0;
@@ -154,19 +149,19 @@ export class NatsControlCarrier implements Talk {
     this.#refused.clear();
   }
 
-  /** Records that the server does not permit publishing to the subject. */
-  refused(subject: string): void {
-    this.#refused.add(subject.replace(unicastSuffix, ""));
+  /** Records that the server does not permit publishing to the control topic. */
+  refused(topic: string): void {
+    this.#refused.add(topic.replace(unicastSuffix, ""));
   }
 
-  #receive(target: TopicPattern, { subject, data }: ReceivedMessage): void {
-    let topic = isPattern(target) ? this.#subjects.topicOfControl(subject) : target;
+  #receive(target: TopicPattern, arrivedOn: string, data: Uint8Array): void {
+    let topic = isPattern(target) ? arrivedOn : target;
     try {
       const frame = this.#frames.read(data);
       if (frame?.isUnicast === true && isPattern(target)) topic = topic.replace(unicastSuffix, "");
       // The server sends a copy per subscription; use the one from the topic's own subscription.
       if (isPattern(target) && this.#subscriptions.has(topic)) return;
-      // Ignore requests: they must use their type's subject, where the server checks permissions.
+      // Ignore requests: they must use their type's topic, where the server checks permissions.
       if (frame === undefined || frame.message[0] === callKinds.request) return;
       this.#owner.received(frame.message, frame.from, topic);
     } catch (cause) {
@@ -179,9 +174,10 @@ export class NatsControlCarrier implements Talk {
     if (this.#reported.has(topic)) return;
     if (this.#reported.size === reportedMax) this.#reported.clear();
     this.#reported.add(topic);
+    const { server, limit } = this.#link.names;
     const cause = new UsageError(
       `late subscribers do not get a kept value of ${topic}: with its metadata, it has ` +
-        `${byteCount} bytes, and the NATS server takes ${bytesMax} at most; raise max_payload there, or ` +
+        `${byteCount} bytes, and ${server} takes ${bytesMax} at most; raise ${limit} there, or ` +
         "keep shorter values",
       { details: { topic, byteCount, bytesMax } },
     );

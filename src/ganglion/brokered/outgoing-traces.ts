@@ -1,7 +1,7 @@
 /** Finds the optional headers of an outgoing message: trace context, send time and so on. */
 import type { Impulse } from "../../impulse.ts";
 import { currentTrace, type TraceContext } from "../../trace-context.ts";
-import type { Marks } from "./headers.ts";
+import type { Marks } from "./marks.ts";
 
 export class OutgoingTraces {
   readonly #current: (() => Partial<TraceContext> | undefined) | undefined;

@@ -1,0 +1,164 @@
+/**
+ * Carries request/reply frames through a broker (NATS or MQTT). A request is published on the topic
+ * of its type, with the frame head in a header, so that the permissions of that topic apply to it.
+ * All other frames go to the control topic of the target peer.
+ */
+
+import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
+import { callKinds, isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
+import {
+  type CallTarget,
+  callRoles,
+  encodeCallMark,
+  frameOf,
+  headsFor,
+  signedHead,
+} from "../../protocol/requests/call-mark.ts";
+import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import {
+  type CallCarrier,
+  type CarrierHost,
+  checkFrameLength,
+  type OutgoingFrame,
+  withCallMark,
+} from "../call-carrier.ts";
+import type { WireSynapse } from "../transport.ts";
+import type { Outbox } from "../wire/outbox.ts";
+import type { BrokeredControl, ControlMedium } from "./control-carrier.ts";
+import { type Marks, withoutKeptMarks } from "./marks.ts";
+import type { OutgoingTraces } from "./outgoing-traces.ts";
+
+export interface BrokeredCallsParts<S extends WireSynapse> {
+  readonly host: CarrierHost<S>;
+  readonly link: Pick<ControlMedium, "isConnected" | "messageBytesMax" | "names">;
+  readonly control: BrokeredControl;
+  readonly outbox: Outbox<S>;
+  readonly traces: OutgoingTraces;
+  readonly hasStream: boolean;
+  readonly hasGroup: boolean;
+  frameReceived(frame: Uint8Array, peer: string, topic: string): void;
+}
+
+/** The frames of one request. With `askAll` there are several, which share one message. */
+interface PendingRequest {
+  readonly impulse: Impulse;
+  readonly marks: Marks | undefined;
+  readonly targets: CallTarget[];
+  byteCount: number;
+}
+
+/** Room for the id, the send time, the header names, and the names of two peers. */
+const headersBytesMax = 256;
+
+/** @typeParam S The transport's per-topic state. */
+export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrier {
+  readonly #parts: BrokeredCallsParts<S>;
+  readonly #subscribedTopics = new Set<string>();
+  #pending: PendingRequest | undefined;
+  /** The outbox's backpressure for the most recently queued request. */
+  #wait: Wait;
+
+  constructor(parts: BrokeredCallsParts<S>) {
+    this.#parts = parts;
+  }
+
+  /** Subscribes to a topic outside any queue group, and passes its messages to `receive`. */
+  protected abstract subscribe(topic: string): void;
+  /** Returns a function that publishes the request. It is called when the outbox has room. */
+  protected abstract prepare(synapse: S, impulse: Impulse, marks: Marks, byteCount: number): () => void;
+
+  reaches(): boolean {
+    return this.#parts.link.isConnected;
+  }
+
+  check(frame: OutgoingFrame): void {
+    if (frame.impulse !== undefined) this.#parts.host.checkSize(frame.impulse);
+    const bytesMax = this.#parts.link.messageBytesMax - overheadOf(frame);
+    const { server, limit } = this.#parts.link.names;
+    checkFrameLength(frame, bytesMax, `${limit} of ${server}`);
+  }
+
+  send(frame: OutgoingFrame): Wait {
+    const { host, control, outbox } = this.#parts;
+    const { peer, topic, head, impulse } = frame;
+    if (impulse !== undefined) host.sent(impulse);
+    if (impulse !== undefined && head[0] === callKinds.request) return this.#add(frame, impulse);
+    this.#flush();
+    if (isOrderedFrame(head)) return outbox.after(() => void control.say(topic, head, peer), 0);
+    return control.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer);
+  }
+
+  /** Always publishes a copy of a reply: the server does not report whether it has subscribers. */
+  publish(impulse: Impulse, peers: readonly string[]): void {
+    const role = impulse.call?.[0] ?? callRoles.request;
+    // A request frame already is an ordinary message, which subscribers receive.
+    if (role !== callRoles.reply && peers.length > 0) return;
+    const targets = peers.map((peer) => ({ peer }));
+    this.#parts.host.offer(withCallMark(impulse, encodeCallMark(role, targets)));
+  }
+
+  received(impulse: Impulse): Wait {
+    return this.#parts.host.received(impulse);
+  }
+
+  attend(topic: string, kind: "requests" | "forwarded" | "replies"): void {
+    const { control, hasStream, hasGroup } = this.#parts;
+    // A responder already subscribes outside its queue group.
+    const isShared = hasStream || (hasGroup && kind === "forwarded");
+    if (kind === "replies") control.pin(topic);
+    else if (isShared && !this.#subscribedTopics.has(topic)) {
+      // Requests bypass queue groups and stream consumers, which share, delay or replay messages.
+      this.#subscribedTopics.add(topic);
+      this.subscribe(topic);
+    }
+  }
+
+  /**
+   * Extracts the frames addressed to this peer from a received message, and passes them on.
+   * @throws {PeerError} if the call mark is malformed.
+   */
+  receive(topic: string, payload: Uint8Array, { call }: ArrivalMetadata): void {
+    if (call?.[0] !== callRoles.request) return;
+    for (const head of headsFor(call, this.#parts.control.name)) {
+      const [frame, sender] = frameOf(head, payload);
+      // Validate the sender's name, because it becomes part of a topic.
+      if (/^[0-9a-f]{16}$/.test(sender)) this.#parts.frameReceived(frame, sender, topic);
+    }
+  }
+
+  #add(frame: OutgoingFrame, impulse: Impulse): Wait {
+    const { link, control, traces } = this.#parts;
+    const byteCount = frame.head.length + overheadOf(frame);
+    const { impulse: before, byteCount: beforeByteCount = 0 } = this.#pending ?? {};
+    if (before !== impulse || beforeByteCount + byteCount > link.messageBytesMax) this.#flush();
+    if (this.#pending === undefined) {
+      traces.capture(impulse);
+      const marks = traces.marksOf(impulse);
+      this.#pending = { impulse, marks, targets: [], byteCount: impulse.bytes.length };
+      queueMicrotask(() => this.#flush());
+    }
+    this.#pending.targets.push({ peer: frame.peer, head: signedHead(control.name, frame.head) });
+    this.#pending.byteCount += byteCount;
+    return this.#wait;
+  }
+
+  #flush(): void {
+    if (this.#pending === undefined) return;
+    const { impulse, marks, targets, byteCount } = this.#pending;
+    this.#pending = undefined;
+    const { host, outbox } = this.#parts;
+    const call = encodeCallMark(callRoles.request, targets);
+    const publish = this.prepare(host.synapseOf(impulse), impulse, withoutKeptMarks({ ...marks, call }), byteCount);
+    const wait = outbox.after(publish, byteCount);
+    this.#wait = wait;
+    void wait?.then(() => {
+      if (this.#wait === wait) this.#wait = undefined;
+    });
+  }
+}
+
+/** The bytes that the transport adds to head and payload. A header takes two hex digits per byte. */
+function overheadOf({ head, impulse }: OutgoingFrame): number {
+  return headersBytesMax + (impulse === undefined ? 0 : head.length);
+}

@@ -1,0 +1,94 @@
+/** Writes and reads a message's metadata as text fields: NATS headers, or MQTT user properties. */
+import type { ArrivalMetadata } from "../../impulse.ts";
+import { arrivedLabel, type Label } from "../../impulse-id.ts";
+import { idFromText, idHeaderName } from "../../protocol/nats-headers.ts";
+import { traceContextOf } from "../../trace-context.ts";
+import {
+  keyFrom,
+  keyHeaderName,
+  keyText,
+  staleAfterFrom,
+  staleAfterHeaderName,
+} from "./kept-headers.ts";
+import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
+
+/** Optional headers, which few messages have. */
+export type Marks = Pick<ArrivalMetadata, "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs">;
+
+/** Omits the headers of a kept value, which are the first to go if a message is too long. */
+export function withoutKeptMarks({ trace, sentAtMs, call }: Marks): Marks {
+  return { trace, sentAtMs, call };
+}
+
+/** Carries the call mark of a request or a reply, in hexadecimal. */
+const callHeaderName = "Plexo-Call";
+
+/** Names and values, all in ASCII. */
+export function headersOf({ trace, sentAtMs, call, key, staleAfterMs }: Marks): [string, string][] {
+  const headers: [string, string][] = [];
+  if (trace !== undefined) headers.push(["traceparent", trace.traceparent]);
+  if (trace?.tracestate !== undefined) headers.push(["tracestate", trace.tracestate]);
+  if (sentAtMs !== undefined) headers.push([sentAtHeaderName, sentAtText(sentAtMs)]);
+  if (call !== undefined) headers.push([callHeaderName, hexOf(call)]);
+  if (key !== undefined) headers.push([keyHeaderName, keyText(key)]);
+  if (staleAfterMs !== undefined) headers.push([staleAfterHeaderName, `${staleAfterMs}`]);
+  return headers;
+}
+
+/** A received message. */
+export interface Arrival {
+  readonly bytes: Uint8Array;
+  readonly label: Label | undefined;
+  readonly notes: ArrivalMetadata | undefined;
+}
+
+/**
+ * Reads a message's headers.
+ * @param valuesOf Returns all values of a header.
+ * @param isCopied True if a client copied the headers from a message of another topic. Only the
+ *   trace context is used then.
+ * @param isRequest True if the sender expects a reply.
+ * @throws {PeerError} if the id is invalid.
+ */
+export function readArrival(
+  bytes: Uint8Array,
+  valuesOf: (name: string) => readonly string[],
+  isCopied: boolean,
+  isRequest: boolean,
+): Arrival {
+  const own = (name: string): string | undefined => (isCopied ? undefined : valuesOf(name)[0]);
+  const text = own(idHeaderName) ?? "";
+  // Repeated `tracestate` headers form one list. Source: W3C Trace Context, 3.3.
+  const trace = traceContextOf(valuesOf("traceparent")[0], valuesOf("tracestate").join(","));
+  const sentAtMs = sentAtFrom(own(sentAtHeaderName) ?? "");
+  const call = callFrom(own(callHeaderName) ?? "");
+  // An empty header is the empty key.
+  const key = keyFrom(own(keyHeaderName));
+  const staleAfterMs = staleAfterFrom(own(staleAfterHeaderName) ?? "");
+  const isPlain = (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined && !isRequest;
+  return {
+    bytes,
+    label: text === "" ? undefined : arrivedLabel(idFromText(text)),
+    notes: isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs, isRequest },
+  };
+}
+
+const hexPairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
+function hexOf(bytes: Uint8Array): string {
+  let text = "";
+  for (const byte of bytes) text += hexPairs[byte];
+  return text;
+}
+
+/** Reads the call mark; undefined if the text is empty or not hexadecimal. */
+function callFrom(text: string): Uint8Array | undefined {
+  if (text.length % 2 !== 0 || !/^[0-9a-f]+$/.test(text)) return undefined;
+  const digitAt = (index: number): number => {
+    const code = text.charCodeAt(index);
+    return code < 0x61 ? code - 0x30 : code - 0x57;
+  };
+  const bytes = new Uint8Array(text.length / 2);
+  for (let at = 0; at < bytes.length; at++) bytes[at] = digitAt(2 * at) * 16 + digitAt(2 * at + 1);
+  return bytes;
+}

@@ -1,0 +1,381 @@
+/**
+ * "plexo/mqtt": MqttGanglion, which connects programs and devices through an MQTT broker.
+ *
+ * The parts of a topic are the levels of an MQTT topic, and a message is the bare payload, so the
+ * peer can be any MQTT client. User properties carry the message id and other metadata. Routes and
+ * discovery translate the topics that devices have chosen for themselves.
+ */
+
+import { checkOptions } from "../checks/options.ts";
+import { checkCount } from "../checks/ranges.ts";
+import { ClosedError, type PlexoError, TransportError, UsageError } from "../errors.ts";
+import type { Impulse } from "../impulse.ts";
+import { dropIncident, failureIncident, type Incident } from "../incident.ts";
+import type { Neuron } from "../neuron.ts";
+import type { Patience } from "../queue.ts";
+import { because } from "../text/failure-reason.ts";
+import type { TopicPattern } from "../topic.ts";
+import type { Wait } from "../waiting/wait.ts";
+import { BrokeredControl } from "./brokered/control-carrier.ts";
+import type { Arrival } from "./brokered/marks.ts";
+import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
+import { closeWithin } from "./linger.ts";
+import { DeviceAdapters } from "./mqtt/adapters.ts";
+import { controlMediumOf, MqttCalls } from "./mqtt/carriers.ts";
+import { linkOptionsOf } from "./mqtt/client-options.ts";
+import { versionError } from "./mqtt/connect-error.ts";
+import type { MqttConnection } from "./mqtt/connection.ts";
+import { MqttLink } from "./mqtt/link.ts";
+import { LinkBroker } from "./mqtt/link-broker.ts";
+import { type MqttOptions, mqttOptionTable } from "./mqtt/options.ts";
+import { MqttReceiver } from "./mqtt/receiver.ts";
+import { MqttRequests } from "./mqtt/requests.ts";
+import { MqttSender } from "./mqtt/sender.ts";
+import { MqttSynapse } from "./mqtt/synapse.ts";
+import { isTopicName, MqttTopics, topicErrorOf } from "./mqtt/topics.ts";
+import type { Requests } from "./native-requests.ts";
+import type { Talk } from "./talk.ts";
+import { TransportGanglion } from "./transport.ts";
+import { Outbox } from "./wire/outbox.ts";
+
+export * from "./mqtt/discovery/types.ts";
+export type { MqttConnectionOptions, MqttOptions, MqttTlsOptions } from "./mqtt/options.ts";
+export * from "./mqtt/routes/index.ts";
+
+const queueBytesMaxDefault = 64 * 1024 * 1024;
+
+/**
+ * The MQTT transport: a client of an MQTT broker. It connects automatically. `opened` resolves when
+ * it is connected, and rejects if the broker refuses the credentials, or if it cannot be reached and
+ * `waitForServer` is not set.
+ */
+export class MqttGanglion extends TransportGanglion<MqttSynapse> {
+  /** @internal For its synapses. */
+  readonly backlogBytesMax: number;
+  readonly #address: string;
+  readonly #hasGroup: boolean;
+  readonly #topics: MqttTopics;
+  readonly #link: MqttLink;
+  readonly #broker: LinkBroker;
+  readonly #adapters: DeviceAdapters;
+  readonly #outbox: Outbox<MqttSynapse>;
+  readonly #traces: OutgoingTraces;
+  readonly #sender: MqttSender;
+  readonly #receiver: MqttReceiver;
+  readonly #requests: MqttRequests;
+  readonly #control: BrokeredControl;
+  readonly #calls: MqttCalls;
+  /** True after the first connection, or the first failed attempt. */
+  #hasAttempted = false;
+  /** True if the broker supports only MQTT 3.1.1. */
+  #isForDevicesOnly = false;
+
+  /** @throws {UsageError} if an option is invalid. */
+  constructor(options: MqttOptions = {}) {
+    checkOptions("MqttGanglion", options, mqttOptionTable);
+    const linkOptions = linkOptionsOf(options);
+    super(options, `${options.tls === undefined ? "mqtt" : "mqtts"}://${linkOptions.address}`);
+    const { group, qos = 0, queueBytesMax = queueBytesMaxDefault } = options;
+    checkDelivery(group, qos);
+    this.backlogBytesMax = checkCount("queueBytesMax", queueBytesMax);
+    this.#address = linkOptions.address;
+    const hasGroup = (this.#hasGroup = group !== undefined);
+    const topics = (this.#topics = new MqttTopics(options.prefix));
+    this.#adapters = new DeviceAdapters(options, () => this.#stateChanged());
+    this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
+    const traces = (this.#traces = new OutgoingTraces(options.traceContext, (cause) => {
+      const what = "a message goes without its trace: traceContext has failed";
+      this.#report(failureIncident("connection-failed", what, cause));
+    }));
+    const link = (this.#link = new MqttLink(linkOptions, {
+      check: (connection) => this.#check(connection),
+      connected: () => this.#connected(),
+      disconnected: (count) => this.#disconnected(count),
+      writable: () => {
+        this.#broker.flush();
+        this.#outbox.flush();
+      },
+      report: (incident) => {
+        this.#report(incident);
+        if (!this.#hasAttempted) this.#attemptFinished();
+      },
+    }));
+    this.#broker = new LinkBroker(link, (incident) => this.#report(incident));
+    this.#receiver = this.#makeReceiver(group, qos);
+    const malformed = (topic: string, cause: PlexoError): void => this.droppedElsewhere("malformed", topic, cause);
+    this.#requests = new MqttRequests(link, topics, (topic) => this.#receiver.hearAll(topic), malformed);
+    this.#sender = new MqttSender({ link, traces, requests: this.#requests, qos, hasGroup });
+    const medium = controlMediumOf(link, topics);
+    // Pass the topic: permission to publish on one topic does not extend to others.
+    const heard = (message: Uint8Array, peer: string, topic: string): unknown =>
+      this.junction?.heard?.(message, this, peer, topic);
+    this.#control = new BrokeredControl(medium, {
+      isOpening: () => !this.#hasAttempted || (!this.#adapters.isReady && medium.isConnected),
+      received: heard,
+      malformed,
+      tooLong: (topic, cause) => this.#report({ topic, ...dropIncident("unsendable", 1, cause) }),
+      store: undefined,
+    });
+    this.#calls = new MqttCalls({
+      host: this.carrierHost,
+      link: medium,
+      subscriptions: link.subscriptions,
+      control: this.#control,
+      outbox: this.#outbox,
+      topics,
+      traces,
+      hasStream: false,
+      hasGroup,
+      frameReceived: heard,
+      publish: (synapse, impulse, marks) => this.#sender.publish(synapse, impulse, marks),
+    });
+    this.#control.calls = this.#calls;
+    this.opening.begin(this.#open());
+  }
+
+  #makeReceiver(group: string | undefined, qos: 0 | 1): MqttReceiver {
+    return new MqttReceiver({
+      link: this.#link,
+      topics: this.#topics,
+      group,
+      qos,
+      hasDevices: this.#adapters.isUsed,
+      synapseFor: (topic) => this.#synapseFor(topic),
+      deliversLocally: () => this.junction !== undefined,
+      received: (synapse, arrival) => {
+        const { bytes, notes } = arrival;
+        if (notes?.call !== undefined) this.#calls.receive(synapse.topic, bytes, notes);
+        synapse.backlog.take(arrival);
+      },
+      refused: (topic, cause) => {
+        this.#report({ topic, ...failureIncident("connection-failed", "a subscription failed", cause) });
+      },
+    });
+  }
+
+  #report(incident: Incident): void {
+    this.report({ ganglion: this.name, ...incident });
+  }
+
+  // The connection.
+
+  async #open(): Promise<void> {
+    try {
+      await this.#adapters.load();
+      await this.#link.open();
+    } catch (cause) {
+      // "as": only errors are thrown here.
+      this.#outbox.close(cause as Error);
+      this.#attemptFinished();
+      throw cause;
+    }
+  }
+
+  #check(connection: MqttConnection | "3.1.1"): PlexoError | undefined {
+    if (connection === "3.1.1") return this.#adapters.isUsed ? undefined : versionError(this.#address);
+    if (!this.#hasGroup || connection.hasSharedSubscriptions) return undefined;
+    return new TransportError(
+      `the MQTT broker at ${this.#address} has no shared subscriptions; leave out the group`,
+      { details: { isRefused: true } },
+    );
+  }
+
+  #connected(): void {
+    const isForDevicesOnly = this.#link.connection?.isVersion5 === false;
+    if (isForDevicesOnly !== this.#isForDevicesOnly) {
+      this.#isForDevicesOnly = isForDevicesOnly;
+      this.junction?.changed(this);
+      if (isForDevicesOnly) this.#report({ kind: "peer-refused", message: versionError(this.#address).message });
+    }
+    this.#outbox.connect(this.#sender);
+    this.#broker.connectionChanged();
+    this.#attemptFinished();
+  }
+
+  #attemptFinished(): void {
+    this.#hasAttempted = true;
+    this.#stateChanged();
+  }
+
+  #stateChanged(): void {
+    this.readinessChanged();
+    if (!this.isClosing) this.junction?.talkersChanged?.(this);
+  }
+
+  #disconnected(unconfirmedCount: number): void {
+    this.#outbox.connect(undefined);
+    this.#broker.connectionChanged();
+    this.#stateChanged();
+    const count = unconfirmedCount + this.#sender.takeUnconfirmedCount();
+    if (count === 0) return;
+    this.otherCounters.countDropped("unconfirmed", count);
+    const why = `the connection to the MQTT broker at ${this.#address} ended; messages sent before may not have arrived`;
+    this.#report(dropIncident("unconfirmed", count, new TransportError(why)));
+  }
+
+  // Sending.
+
+  protected override makeWireSynapse(topic: string, neuron: Neuron | undefined): MqttSynapse {
+    return new MqttSynapse(topic, neuron, this, this.#topics.of(topic));
+  }
+
+  protected override checkCapable(topic: string): void {
+    super.checkCapable(topic);
+    const error = topicErrorOf(topic);
+    if (error !== undefined) throw error;
+  }
+
+  protected override get sends(): boolean {
+    return !this.#isForDevicesOnly;
+  }
+
+  protected override checkSends(): void {
+    super.checkSends();
+    if (this.#isForDevicesOnly) throw versionError(this.#address);
+  }
+
+  protected override checkSize(synapse: MqttSynapse, byteCount: number): void {
+    const error = this.#sender.sizeErrorFor(synapse, byteCount);
+    if (error !== undefined) throw error;
+  }
+
+  protected override offer(synapse: MqttSynapse, impulse: Impulse, patience: Patience | undefined): Wait {
+    this.#traces.capture(impulse);
+    return this.#outbox.offer(synapse, impulse, patience);
+  }
+
+  /**
+   * Resolves when the broker has received all earlier messages. Messages lost with an earlier
+   * connection do not fail the call; they are counted as `unconfirmed`.
+   * @throws {TransportError} (rejects) if the connection breaks meanwhile, or cannot be made.
+   * @throws {ClosedError} (rejects) if the ganglion is closed first.
+   */
+  protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
+    this.opening.check();
+    await this.#outbox.passed(signal);
+    await this.#broker.passed(signal);
+    try {
+      await this.#link.connection?.flushed();
+    } catch (cause) {
+      if (this.isClosing) throw new ClosedError("the ganglion was closed before the broker had confirmed all messages");
+      throw new TransportError(because(`the connection of ${this.name} broke`, cause), { cause });
+    }
+  }
+
+  // The plexus.
+
+  protected override get plexusTalk(): Talk {
+    return this.#control;
+  }
+
+  protected override get requests(): Requests | undefined {
+    return this.#requests;
+  }
+
+  protected override joined(): void {
+    const sender = this.#adapters.isUsed ? this.junction?.senderFor?.(this) : undefined;
+    if (sender === undefined) return;
+    this.#adapters.start({
+      broker: this.#broker,
+      sender,
+      dropped: (reason, cause) => {
+        this.otherCounters.countDropped(reason, 1);
+        if (cause !== undefined) this.#report(dropIncident(reason, 1, cause));
+      },
+      report: (incident) => this.#report(incident),
+    });
+  }
+
+  protected override junctionChanged(): void {
+    super.junctionChanged();
+    if (this.junction !== undefined) return;
+    this.#adapters.stop();
+    this.#control.leave();
+  }
+
+  // Receiving.
+
+  protected override interestChanged(target: TopicPattern, wanted: boolean): void {
+    if (!wanted) {
+      this.#receiver.unwant(target);
+      return;
+    }
+    for (const synapse of this.synapses.matching(target)) synapse.forgetSenders();
+    this.#receiver.want(target);
+  }
+
+  /** @throws {PlexoError} (rejects) if the broker refuses the subscription, or MQTT cannot express it. */
+  protected override async inEffect(target: TopicPattern): Promise<void> {
+    let connection: MqttConnection | undefined;
+    do {
+      await this.untilReady(() => {
+        this.opening.check();
+        return this.isClosing || (this.#link.connection !== undefined && this.#adapters.isReady);
+      });
+      connection = this.#link.connection;
+      await this.#link.subscriptions.settled();
+      // If the connection has broken, the next one sends all subscriptions again.
+    } while (!this.isClosing && (connection === undefined || connection !== this.#link.connection));
+    const refusal = this.#receiver.refusalOf(target);
+    if (refusal !== undefined) throw refusal;
+  }
+
+  #synapseFor(topic: string | undefined): MqttSynapse | undefined {
+    const synapse = topic === undefined ? "malformed" : this.synapseForArrival(topic);
+    if (typeof synapse === "object") return synapse;
+    // No incident: a pattern also matches the topics of other clients, which may have any name.
+    if (synapse === "malformed") this.otherCounters.countDropped(synapse, 1);
+    else this.droppedElsewhere(synapse, topic);
+    return undefined;
+  }
+
+  /** @internal For its synapses. */
+  deliver(synapse: MqttSynapse, { bytes, label, notes }: Arrival): Wait {
+    return this.arrivedAt(synapse, bytes, label, notes);
+  }
+
+  // Readiness and lifecycle.
+
+  /** A broker does not report its subscribers. */
+  protected override receivers(): undefined {
+    return undefined;
+  }
+
+  protected override isReady(topic: string, receivers: number | undefined): boolean {
+    this.opening.check();
+    if (receivers === undefined) return this.#link.connection !== undefined;
+    throw new UsageError(`${this.name} cannot count the receivers of ${topic}; MQTT does not report them`, {
+      details: { topic, receivers },
+    });
+  }
+
+  protected override async shut(endsMs: number): Promise<void> {
+    this.#adapters.stop();
+    await closeWithin(endsMs, async (lingerOver) => {
+      // A ganglion without a connection waits for one only if it has messages to send.
+      await Promise.race([Promise.all([this.#outbox.empty(), this.#broker.passed()]), lingerOver]);
+      this.#outbox.close(new ClosedError("the ganglion was closed while the message waited"));
+      await this.#link.close(lingerOver);
+      await Promise.all([...this.synapses.values()].map((synapse) => synapse.close(lingerOver)));
+    });
+  }
+
+  override ref(): void {
+    this.#outbox.ref();
+    this.#link.hold(true);
+  }
+
+  override unref(): void {
+    this.#outbox.unref();
+    this.#link.hold(false);
+  }
+}
+
+/** @throws {UsageError} */
+function checkDelivery(group: string | undefined, qos: number): void {
+  if (qos !== 0 && qos !== 1) throw new UsageError(`qos must be 0 or 1, but is ${qos}`);
+  if (group === undefined || (isTopicName(group) && !group.includes("/"))) return;
+  throw new UsageError(`group ${JSON.stringify(group)} must be a name without /, + or #`, {
+    details: { group },
+  });
+}

@@ -1,0 +1,63 @@
+/** Loads the device adapters of a ganglion, and runs them while the ganglion is in a plexus. */
+import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
+import type { MqttOptions } from "./options.ts";
+import { routesAdapter } from "./routes/adapter.ts";
+
+export class DeviceAdapters {
+  /** True if the options ask for routes or discovery. */
+  readonly isUsed: boolean;
+  readonly #adapters: DeviceAdapter[] = [];
+  readonly #discover: MqttOptions["discover"];
+  readonly #changed: () => void;
+  #host: DeviceHost | undefined;
+  readonly #running: RunningAdapter[] = [];
+  #startingCount = 0;
+
+  /**
+   * @param changed Called when `isReady` may have changed.
+   * @throws {UsageError} if a route is invalid.
+   */
+  constructor({ routes = [], discover = false }: MqttOptions, changed: () => void) {
+    if (routes.length > 0) this.#adapters.push(routesAdapter(routes));
+    this.isUsed = routes.length > 0 || discover !== false;
+    this.#discover = discover;
+    this.#changed = changed;
+  }
+
+  /** False until the first subscriptions of all running adapters are in effect. */
+  get isReady(): boolean {
+    return this.#startingCount === 0;
+  }
+
+  async load(): Promise<void> {
+    if (this.#discover === false) return;
+    const { discoveryAdapter } = await import("./discovery/adapter.ts");
+    const prefix = typeof this.#discover === "string" ? this.#discover : "homeassistant";
+    const adapter = discoveryAdapter({ prefix });
+    this.#adapters.push(adapter);
+    if (this.#host !== undefined) this.#run(adapter, this.#host);
+  }
+
+  start(host: DeviceHost): void {
+    this.#host = host;
+    for (const adapter of this.#adapters) this.#run(adapter, host);
+  }
+
+  #run(adapter: DeviceAdapter, host: DeviceHost): void {
+    const running = adapter(host);
+    this.#running.push(running);
+    this.#startingCount += 1;
+    const started = (): void => {
+      if (!this.#running.includes(running)) return;
+      this.#startingCount -= 1;
+      this.#changed();
+    };
+    running.ready.then(started, started);
+  }
+
+  stop(): void {
+    this.#host = undefined;
+    this.#startingCount = 0;
+    for (const running of this.#running.splice(0)) running.close();
+  }
+}

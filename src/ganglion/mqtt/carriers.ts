@@ -1,0 +1,84 @@
+/** Connects the shared carriers of control messages and call frames to an MQTT link. */
+import { PeerError } from "../../errors.ts";
+import type { Impulse } from "../../impulse.ts";
+import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
+import { topicBytesMax } from "../../topic.ts";
+import { BrokeredCalls, type BrokeredCallsParts } from "../brokered/call-carrier.ts";
+import type { ControlMedium } from "../brokered/control-carrier.ts";
+import type { Marks } from "../brokered/marks.ts";
+import type { MqttLink } from "./link.ts";
+import { arrivalOf, bytesOf, overheadOf } from "./properties.ts";
+import type { Subscriber } from "./subscription-table.ts";
+import type { MqttSynapse } from "./synapse.ts";
+import { type MqttTopics, topicErrorOf } from "./topics.ts";
+
+export function controlMediumOf(link: MqttLink, topics: MqttTopics): ControlMedium {
+  // The longest control topic ends in a topic and the name of a peer.
+  const overheadBytes = overheadOf(topics.controlOf("0".repeat(topicBytesMax + 17)) ?? "", undefined);
+  return {
+    names: { server: "the MQTT broker", limit: "max_packet_size" },
+    prefix: topics.prefix,
+    get isConnected() {
+      return link.connection !== undefined;
+    },
+    get isOpen() {
+      return link.connection?.isVersion5 === true;
+    },
+    get messageBytesMax() {
+      return link.packetBytesMax - overheadBytes;
+    },
+    subscribe(target, receive) {
+      const filter = topics.controlOf(target);
+      if (filter === undefined) return () => {};
+      const subscriber: Subscriber = {
+        kind: "plexo",
+        filter,
+        receive: (message) => receive(topics.topicOfControl(message.topic), bytesOf(message)),
+      };
+      link.subscriptions.add(subscriber);
+      return () => void link.subscriptions.remove(subscriber);
+    },
+    publish(topic, frame) {
+      const name = topics.controlOf(topic);
+      if (name !== undefined && !/[*>]/.test(topic)) link.connection?.publish(name, frame);
+    },
+    flushed: () => link.flushed(),
+  };
+}
+
+export interface MqttCallsParts extends BrokeredCallsParts<MqttSynapse> {
+  readonly subscriptions: MqttLink["subscriptions"];
+  readonly topics: MqttTopics;
+  publish(synapse: MqttSynapse, impulse: Impulse, marks: Marks): void;
+}
+
+export class MqttCalls extends BrokeredCalls<MqttSynapse> {
+  readonly #parts: MqttCallsParts;
+
+  constructor(parts: MqttCallsParts) {
+    super(parts);
+    this.#parts = parts;
+  }
+
+  protected override subscribe(topic: string): void {
+    if (topicErrorOf(topic) !== undefined) return;
+    const hashText = topicHashTextOf(topicHashOf(topic));
+    this.#parts.subscriptions.add({
+      kind: "plexo",
+      filter: this.#parts.topics.of(topic),
+      receive: (message) => {
+        try {
+          const { bytes, notes } = arrivalOf(message, hashText);
+          if (notes !== undefined) this.receive(topic, bytes, notes);
+        } catch (cause) {
+          // The regular subscription receives the same message, and reports the error.
+          if (!(cause instanceof PeerError)) throw cause;
+        }
+      },
+    });
+  }
+
+  protected override prepare(synapse: MqttSynapse, impulse: Impulse, marks: Marks): () => void {
+    return () => this.#parts.publish(synapse, impulse, marks);
+  }
+}

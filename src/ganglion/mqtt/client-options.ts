@@ -1,0 +1,86 @@
+/** Checks the connection options, and converts them for MQTT.js. */
+import type { IClientOptions } from "mqtt";
+import { checkMilliseconds } from "../../checks/ranges.ts";
+import { loadOptional } from "../../codec/optional-package.ts";
+import { UsageError } from "../../errors.ts";
+import { formatAddress, portMax } from "../../io/address.ts";
+import { completeBackOff } from "../../io/back-off.ts";
+import { readCertificateFile, readCredentialsFile } from "../../io/credentials-file.ts";
+import { asBuffer } from "../../io/node-buffer.ts";
+import type { MqttOptions } from "./options.ts";
+
+/** What the package `mqtt` exports. */
+export type MqttLibrary = typeof import("mqtt");
+
+/** @throws {UsageError} if it is not installed. */
+export function loadMqtt(): MqttLibrary {
+  // "as": the package's own types declare this shape.
+  return loadOptional({ name: "mqtt", version: "5", neededBy: "MqttGanglion" }) as MqttLibrary;
+}
+
+/** The message that the broker publishes when the connection ends without a DISCONNECT. */
+export interface Will {
+  readonly topic: string;
+  readonly payload: Uint8Array;
+  readonly retain?: boolean | undefined;
+}
+
+export interface LinkOptions {
+  /** `HOST:PORT` */
+  readonly address: string;
+  readonly waitForServer: boolean;
+  readonly retryMinMs: number;
+  readonly retryMaxMs: number;
+  readonly heartbeatMs: number;
+  /** Called for each connection. @throws {TransportError} if a file cannot be read. */
+  readonly clientOptions: () => IClientOptions;
+}
+
+/** The broker closes a silent connection after 1.5 times this many heartbeats. */
+const heartbeatsPerKeepAlive = 6;
+const keepAliveSecondsMax = 65_535;
+
+/** @throws {UsageError} if an option is invalid. */
+export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
+  const { tls, user, password, passwordFile, host = "127.0.0.1" } = options;
+  const { port = tls === undefined ? 1883 : 8883 } = options;
+  if (host === "" || !Number.isInteger(port) || port < 1 || port > portMax) {
+    throw new UsageError(`"${host}:${port}" is not a broker's address; give a host, and a port from 1 to ${portMax}`);
+  }
+  if (password !== undefined && passwordFile !== undefined) {
+    throw new UsageError("password and passwordFile are both given; give only one");
+  }
+  if (user === undefined && (password ?? passwordFile) !== undefined) {
+    throw new UsageError("a password is given without a user; give both");
+  }
+  const heartbeatMs = checkMilliseconds("heartbeatMs", options.heartbeatMs ?? 5_000);
+  const connectTimeout = checkMilliseconds("connectTimeoutMs", options.connectTimeoutMs ?? 10_000);
+  if (heartbeatMs === 0) throw new UsageError("heartbeatMs must be above 0");
+  const keepAliveSeconds = Math.ceil((heartbeatMs * heartbeatsPerKeepAlive) / 1_000);
+  return {
+    address: formatAddress({ host, port }),
+    waitForServer: options.waitForServer === true,
+    ...completeBackOff(options),
+    heartbeatMs,
+    clientOptions: () => ({
+      protocol: tls === undefined ? "mqtt" : "mqtts",
+      host,
+      port,
+      connectTimeout: Math.min(connectTimeout, 2 ** 31 - 1),
+      keepalive: Math.min(keepAliveSeconds, keepAliveSecondsMax),
+      ...(user !== undefined && { username: user }),
+      ...(password !== undefined && { password }),
+      ...(passwordFile !== undefined && { password: passwordIn(passwordFile) }),
+      ...(tls?.caFile !== undefined && { ca: readCertificateFile(tls.caFile) }),
+      ...(tls?.certFile !== undefined && { cert: readCertificateFile(tls.certFile) }),
+      ...(tls?.keyFile !== undefined && { key: readCertificateFile(tls.keyFile) }),
+      ...(will && {
+        will: { topic: will.topic, payload: asBuffer(will.payload), retain: will.retain === true, qos: 1 },
+      }),
+    }),
+  };
+}
+
+function passwordIn(path: string): string {
+  return new TextDecoder().decode(readCredentialsFile(path)).replace(/\r?\n$/, "");
+}

@@ -1,0 +1,48 @@
+/** Builds the error for a failed MQTT connection. It names a remedy and contains no credentials. */
+import { PlexoError, TransportError } from "../../errors.ts";
+import { explainSystemError } from "../../io/system-error.ts";
+import { reasonOf } from "../../text/failure-reason.ts";
+
+/** The CONNACK codes of 3.1.1 and 5.0 for a wrong login, a missing permission and a ban. */
+const loginCodes: readonly unknown[] = [4, 5, 0x86, 0x87, 0x8a, 0x8c];
+/** The same for an unsupported version. 0x81 is how MQTT.js reports a CONNACK that it cannot parse. */
+const versionCodes: readonly unknown[] = [1, 0x84, 0x81];
+
+function codeOf(cause: unknown): unknown {
+  // "as": reading a member of any value is safe here.
+  return (cause as { readonly code?: unknown } | undefined)?.code;
+}
+
+export function isVersionRefusal(cause: unknown): boolean {
+  return versionCodes.includes(codeOf(cause));
+}
+
+/** `details.isRefused` is true if another attempt would fail too. */
+export function connectError(address: string, cause: unknown): PlexoError {
+  if (cause instanceof PlexoError) return cause;
+  const code = codeOf(cause);
+  const broker = `the MQTT broker at ${address}`;
+  const error = (message: string, isRefused: boolean): TransportError =>
+    new TransportError(message, { cause, details: { address, isRefused } });
+  if (loginCodes.includes(code)) {
+    const remedy = "give a user and a password that the broker knows";
+    return error(`${broker} rejected the credentials: ${reasonOf(cause)}; ${remedy}`, true);
+  }
+  if (typeof code === "number") return error(`${broker} refused: ${reasonOf(cause)}`, false);
+  if (typeof code === "string" && /CERT|SIGNATURE/.test(code) && !code.includes("ALERT")) {
+    const remedy = "name its authority with ?ca=FILE, and connect to a host in the certificate";
+    return error(`the certificate of ${broker} is not trusted: ${reasonOf(cause)}; ${remedy}`, false);
+  }
+  const isSystemError = typeof code === "string" && /^E[A-Z]+$/.test(code);
+  const reason = isSystemError ? explainSystemError("connect", cause).text : reasonOf(cause);
+  const remedy = "is one running there, and is TLS the same at both ends?";
+  return error(`no MQTT broker can be reached at ${address}: ${reason}; ${remedy}`, false);
+}
+
+export function versionError(address: string): TransportError {
+  return new TransportError(
+    `the MQTT broker at ${address} supports only MQTT 3.1.1, which has no room for message ids; ` +
+      "plexo topics need MQTT 5 (mosquitto 1.6 or later), and only routes and discovery work without it",
+    { details: { address, isRefused: true } },
+  );
+}

@@ -1,0 +1,271 @@
+/**
+ * One network connection to a broker, with an MQTT.js client of its own.
+ *
+ * The client never reconnects: it would queue without limit while offline, and resend refused
+ * messages. It also ignores the broker's receive maximum, so this class limits what is in flight.
+ */
+import type { IClientOptions, IClientPublishOptions, IConnackPacket, MqttClient, Packet } from "mqtt";
+import { TransportError } from "../../errors.ts";
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { asBuffer } from "../../io/node-buffer.ts";
+import { CountWaiters } from "../../waiting/count-waiters.ts";
+import { makeLatch } from "../../waiting/latch.ts";
+import { SendWindow } from "../brokered/send-window.ts";
+import type { MqttLibrary } from "./client-options.ts";
+import type { MqttMessage, Properties } from "./properties.ts";
+
+/** What a connection needs from its link. */
+export interface ConnectionOwner {
+  received(message: MqttMessage): void;
+  /** There is room for messages again. */
+  writable(): void;
+}
+
+/** The outcome of a message at QoS 1. With `unheard`, the broker accepted it, but had no subscriber. */
+export type Outcome = "accepted" | "unheard" | "unconfirmed" | TransportError;
+
+export interface SubscribeOptions {
+  readonly id: number;
+  readonly qos: 0 | 1;
+  readonly noLocal: boolean;
+  readonly wantsReplay: boolean;
+}
+
+/** The members of Node's sockets that the library's stream type omits. */
+interface Socket {
+  setNoDelay?(isOn: boolean): void;
+  ref?(): void;
+  unref?(): void;
+}
+
+/** The largest packet that MQTT can frame. */
+export const packetBytesMaxOfMqtt = 268_435_455;
+/** The limit for unconfirmed bytes, at each QoS. */
+const windowBytes = 1024 * 1024;
+const inFlightMax = 1_000;
+const missedHeartbeatsMax = 3;
+/** The reason code of a PUBACK. Source: MQTT 5.0, 3.4.2.1. */
+const noSubscribersCode = 0x10;
+
+export class MqttConnection {
+  readonly isVersion5: boolean;
+  /** Resolves at the CONNACK. Rejects with the library's error. */
+  readonly opened: Promise<void>;
+  /** Resolves with the reason, if one is known. */
+  readonly closed: Promise<unknown>;
+  readonly #client: MqttClient;
+  readonly #owner: ConnectionOwner;
+  readonly #window: SendWindow;
+  /** The callers of `ping`, by the number of their PINGREQ. */
+  readonly #pings = new CountWaiters();
+  #pingCount = 0;
+  #pongCount = 0;
+  /** The callbacks of the messages that await a PUBACK. */
+  readonly #inFlight = new Set<(outcome: Outcome) => void>();
+  #inFlightBytes = 0;
+  readonly #acks = new CountWaiters();
+  #ackCount = 0;
+  #lastAckCode: number | undefined;
+  #limits: NonNullable<IConnackPacket["properties"]> = {};
+  #heartbeat: ClockTimer | undefined;
+  #missedCount = 0;
+  #isReferenced = true;
+  #isClosed = false;
+  #cause: unknown;
+
+  constructor(library: MqttLibrary, options: IClientOptions, heartbeatMs: number, owner: ConnectionOwner) {
+    this.#owner = owner;
+    this.isVersion5 = options.protocolVersion === 5;
+    this.#window = new SendWindow(windowBytes, () => this.#ping(), () => owner.writable());
+    const client = library.connect({ ...options, clean: true, reconnectPeriod: 0, resubscribe: false });
+    this.#client = client;
+    // The CONNECT is written. Stop the library's own heartbeat, whose timer would hold the process.
+    client.options.keepalive = 0;
+    this.#socket.setNoDelay?.(true);
+    client.on("error", (cause) => this.destroy(cause));
+    client.on("packetreceive", (packet) => this.#receive(packet));
+    // "as": a received payload is always a Buffer.
+    client.on("message", (_topic, _payload, packet) => owner.received(packet as MqttMessage));
+    this.closed = new Promise((resolve) => {
+      client.once("close", () => {
+        this.#end();
+        resolve(this.#cause);
+      });
+    });
+    this.opened = new Promise((resolve, reject) => {
+      client.once("connect", ({ properties = {} }) => {
+        this.#limits = properties;
+        // A broker may demand a shorter keep-alive, in seconds.
+        this.#beat(Math.min(heartbeatMs, (properties.serverKeepAlive || Infinity) * 500));
+        resolve();
+      });
+      void this.closed.then((cause) => reject(cause ?? new Error("the connection was closed")));
+    });
+  }
+
+  get #socket(): Socket {
+    // "as": the stream is a TCP or TLS socket.
+    return this.#client.stream as Socket;
+  }
+
+  get packetBytesMax(): number {
+    return this.#limits.maximumPacketSize ?? packetBytesMaxOfMqtt;
+  }
+
+  get hasSubscriptionIds(): boolean {
+    return this.isVersion5 && this.#limits.subscriptionIdentifiersAvailable !== false;
+  }
+
+  get hasSharedSubscriptions(): boolean {
+    return this.isVersion5 && this.#limits.sharedSubscriptionAvailable !== false;
+  }
+
+  get isWritable(): boolean {
+    return (
+      !this.#isClosed &&
+      this.#window.hasRoom &&
+      this.#inFlightBytes < windowBytes &&
+      this.#inFlight.size < Math.min(this.#limits.receiveMaximum ?? inFlightMax, inFlightMax)
+    );
+  }
+
+  /** How many messages were given to `publish` with `byteCount`, and may not have arrived. */
+  get unconfirmedCount(): number {
+    return this.#window.unconfirmedCount;
+  }
+
+  #receive(packet: Packet): void {
+    this.#missedCount = 0;
+    if (packet.cmd === "puback") this.#lastAckCode = packet.reasonCode;
+    else if (packet.cmd === "pingresp" && this.#pongCount < this.#pingCount) {
+      this.#pings.reached(++this.#pongCount);
+    } else if (packet.cmd === "disconnect") {
+      const code = (packet.reasonCode ?? 0).toString(16);
+      this.destroy(new TransportError(`the broker disconnected with reason code 0x${code}`));
+    }
+  }
+
+  /** Counts heartbeats instead of time, so that a blocked process does not blame the broker. */
+  #beat(intervalMs: number): void {
+    if (this.#isClosed || intervalMs === Infinity) return;
+    this.#heartbeat = systemClock.startTimer(intervalMs, () => {
+      if (this.#missedCount++ === missedHeartbeatsMax) {
+        this.destroy(new TransportError(`the broker missed ${missedHeartbeatsMax} heartbeats`));
+        return;
+      }
+      this.#window.flushed().catch(() => {});
+      this.#beat(intervalMs);
+    });
+    this.#heartbeat.unref();
+  }
+
+  /** A broker handles packets in order, so its PINGRESP confirms everything sent before. */
+  async #ping(): Promise<void> {
+    const number = ++this.#pingCount;
+    if (!this.#isClosed) {
+      const answered = this.#pings.wait(number);
+      this.#client.sendPing();
+      await answered;
+    }
+    if (this.#pongCount < number) throw new TransportError("it was lost");
+  }
+
+  /** Resolves when the broker has everything sent before. Rejects if the connection breaks. */
+  async flushed(): Promise<void> {
+    const count = this.#ackCount + this.#inFlight.size;
+    await this.#window.flushed();
+    if (this.#ackCount < count && !this.#isClosed) await this.#acks.wait(count);
+    if (this.#ackCount < count) throw new TransportError("it was lost");
+  }
+
+  /**
+   * Publishes at QoS 0. The packet must fit `packetBytesMax`.
+   * @param byteCount The size of the packet. Undefined for a message whose loss is not counted.
+   */
+  publish(topic: string, payload: Uint8Array, properties?: Properties, byteCount?: number): void {
+    this.#client.publish(topic, asBuffer(payload), optionsOf(0, false, properties));
+    if (byteCount !== undefined) this.#window.add(byteCount);
+  }
+
+  /** Publishes at QoS 1, if the broker supports it. Call it only while `isWritable`. */
+  publishConfirmed(
+    topic: string,
+    payload: Uint8Array,
+    properties: Properties | undefined,
+    retain: boolean,
+    settled: (outcome: Outcome) => void,
+  ): void {
+    const settle = (outcome: Outcome): void => {
+      if (!this.#inFlight.delete(settle)) return;
+      this.#inFlightBytes -= payload.length;
+      settled(outcome);
+      if (outcome === "unconfirmed") return;
+      this.#acks.reached(++this.#ackCount);
+      this.#owner.writable();
+    };
+    this.#inFlight.add(settle);
+    this.#inFlightBytes += payload.length;
+    const qos = this.#limits.maximumQoS === 0 ? 0 : 1;
+    this.#client.publish(topic, asBuffer(payload), optionsOf(qos, retain, properties), (cause) => {
+      if (cause?.message === "Connection closed") settle("unconfirmed");
+      else if (cause) settle(new TransportError(`the MQTT broker refused a message to ${topic}: ${cause.message}`, { cause }));
+      else if (qos === 1) settle(this.#lastAckCode === noSubscribersCode ? "unheard" : "accepted");
+      else this.#ping().then(() => settle("accepted"), () => {});
+    });
+  }
+
+  /** @param settled Gets the error if the broker refuses. Not called if the connection breaks. */
+  subscribe(filter: string, options: SubscribeOptions, settled: (refusal?: Error) => void): void {
+    const { id, noLocal, wantsReplay } = options;
+    const qos = this.#limits.maximumQoS === 0 ? 0 : options.qos;
+    const properties = this.hasSubscriptionIds ? { properties: { subscriptionIdentifier: id } } : {};
+    const all = { qos, nl: noLocal, rh: wantsReplay ? 0 : 2, ...properties } as const;
+    this.#client.subscribe(filter, all, (cause) => {
+      if (cause?.message !== "Connection closed") settled(cause ?? undefined);
+    });
+  }
+
+  /** Resolves when the subscription's last message has arrived, or the connection has broken. */
+  unsubscribe(filter: string): Promise<void> {
+    const done = makeLatch();
+    if (this.#isClosed) done.open();
+    else this.#client.unsubscribe(filter, () => done.open());
+    return done.opened;
+  }
+
+  /** Sets whether the connection keeps the process alive. */
+  hold(isReferenced: boolean): void {
+    if (isReferenced === this.#isReferenced) return;
+    this.#isReferenced = isReferenced;
+    if (isReferenced) this.#socket.ref?.();
+    else this.#socket.unref?.();
+  }
+
+  /** Sends a DISCONNECT, after which the broker discards the will. */
+  disconnect(): void {
+    if (!this.#isClosed) this.#client.end();
+  }
+
+  destroy(cause?: unknown): void {
+    this.#cause ??= cause;
+    this.#client.stream.destroy();
+  }
+
+  #end(): void {
+    this.#isClosed = true;
+    this.#heartbeat?.cancel();
+    for (const settle of [...this.#inFlight]) settle("unconfirmed");
+    this.#pings.reached(Infinity);
+    this.#acks.reached(Infinity);
+  }
+}
+
+function optionsOf(qos: 0 | 1, retain: boolean, given: Properties | undefined): IClientPublishOptions {
+  if (given === undefined) return { qos, retain };
+  const { userProperties, responseTopic, correlationData } = given;
+  const properties: IClientPublishOptions["properties"] = {};
+  if (userProperties !== undefined) properties.userProperties = userProperties;
+  if (responseTopic !== undefined) properties.responseTopic = responseTopic;
+  if (correlationData !== undefined) properties.correlationData = asBuffer(correlationData);
+  return { qos, retain, properties };
+}

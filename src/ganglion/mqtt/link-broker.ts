@@ -1,0 +1,128 @@
+/** Implements `Broker`, plain MQTT topics for device adapters, on a link. */
+import { TransportError } from "../../errors.ts";
+import { failureIncident, type Incident } from "../../incident.ts";
+import { BoundedQueue } from "../../queue.ts";
+import { callSafely } from "../../waiting/call-safely.ts";
+import { makeLatch } from "../../waiting/latch.ts";
+import type { Outcome } from "./connection.ts";
+import type { Broker, BrokerMessage, BrokerSubscription } from "./devices.ts";
+import type { MqttLink } from "./link.ts";
+import { overheadOf } from "./properties.ts";
+import type { Subscriber } from "./subscription-table.ts";
+import { isTopicName } from "./topics.ts";
+
+interface Publication {
+  readonly topic: string;
+  readonly payload: Uint8Array;
+  readonly retain: boolean;
+  readonly settle: (outcome: Outcome) => void;
+}
+
+const queueLimit = 65_536;
+const queueBytesMax = 64 * 1024 * 1024;
+
+export class LinkBroker implements Broker {
+  readonly #link: MqttLink;
+  readonly #report: (incident: Incident) => void;
+  readonly #listeners = new Set<{ readonly listener: (isConnected: boolean) => void }>();
+  readonly #queue = new BoundedQueue<Publication>({
+    what: "messages for devices",
+    limit: queueLimit,
+    policy: "drop-newest",
+    bytes: { max: queueBytesMax, countOf: ({ payload }) => payload.length },
+    dropped: ({ topic, settle }) =>
+      settle(new TransportError(`too many messages wait for the MQTT broker to publish to ${topic}`)),
+  });
+
+  constructor(link: MqttLink, report: (incident: Incident) => void) {
+    this.#link = link;
+    this.#report = report;
+  }
+
+  get isConnected(): boolean {
+    return this.#link.connection !== undefined;
+  }
+
+  subscribe(filter: string, listener: (message: BrokerMessage) => void): BrokerSubscription {
+    const ready = makeLatch();
+    let isClosed = false;
+    const subscriber: Subscriber = {
+      filter,
+      kind: "device",
+      receive: ({ topic, payload, retain }) => {
+        if (isClosed) return;
+        this.#call(() => listener({ topic, payload: new Uint8Array(payload), isReplay: retain }));
+      },
+      settled: (refusal) => {
+        ready.open();
+        if (refusal === undefined) return;
+        this.#report(failureIncident("connection-failed", "a subscription failed", refusal));
+      },
+    };
+    this.#link.subscriptions.add(subscriber);
+    return {
+      ready: ready.opened,
+      close: () => {
+        isClosed = true;
+        ready.open();
+        void this.#link.subscriptions.remove(subscriber);
+      },
+    };
+  }
+
+  publish(topic: string, payload: Uint8Array, options?: { readonly retain?: boolean }): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const name = JSON.stringify(topic.slice(0, 300));
+      const fail = (why: string): void =>
+        reject(new TransportError(`cannot publish to ${name}: ${why}`, { details: { topic } }));
+      const bytesMax = this.#link.packetBytesMax - overheadOf(topic, undefined);
+      if (!isTopicName(topic)) return fail("it is not a valid MQTT topic name");
+      if (!this.isConnected) return fail("there is no connection to the MQTT broker");
+      if (payload.length > bytesMax) {
+        return fail(`the payload has ${payload.length} bytes, and the broker takes ${bytesMax} at most`);
+      }
+      const settle = (outcome: Outcome): void => {
+        if (outcome === "unconfirmed") fail("the connection was lost before the broker confirmed it");
+        else if (typeof outcome === "string") resolve();
+        else reject(outcome);
+      };
+      void this.#queue.offer({ topic, payload, retain: options?.retain === true, settle });
+      this.flush();
+    });
+  }
+
+  /** Sends queued messages while the connection has room. */
+  flush(): void {
+    const { connection } = this.#link;
+    while (connection?.isWritable === true) {
+      const next = this.#queue.shift();
+      if (next === undefined) return;
+      connection.publishConfirmed(next.topic, next.payload, undefined, next.retain, next.settle);
+    }
+  }
+
+  /** Resolves when all messages that are queued now have been sent or have failed. */
+  passed(signal?: AbortSignal): Promise<void> {
+    return this.#queue.drained(signal);
+  }
+
+  onConnection(listener: (isConnected: boolean) => void): () => void {
+    const entry = { listener };
+    this.#listeners.add(entry);
+    return () => void this.#listeners.delete(entry);
+  }
+
+  connectionChanged(): void {
+    const { isConnected } = this;
+    // A command must not be delivered long after it was given.
+    while (!isConnected && this.#queue.depth > 0) this.#queue.shift()?.settle("unconfirmed");
+    for (const { listener } of [...this.#listeners]) this.#call(() => listener(isConnected));
+  }
+
+  /** An exception would stop the client library from reading. */
+  #call(listener: () => void): void {
+    callSafely(listener, (cause) => {
+      this.#report(failureIncident("reactant-failed", "a device adapter failed", cause));
+    });
+  }
+}

@@ -1,0 +1,93 @@
+/** The options of an MQTT ganglion. They have their own file because `mqtt.ts` loads socket modules. */
+import type { OptionTable } from "../../checks/options.ts";
+import { type QueueOptions, queueOptionTable } from "../../queue.ts";
+import type { TraceContext } from "../../trace-context.ts";
+import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
+import type { Route } from "./routes/index.ts";
+
+/** Paths of PEM files, which are read for each connection. */
+export interface MqttTlsOptions {
+  /** The authority that signed the broker's certificate, unless the system already trusts it. */
+  readonly caFile?: string | undefined;
+  /** The client certificate and its key, for a broker that asks for them. */
+  readonly certFile?: string | undefined;
+  readonly keyFile?: string | undefined;
+}
+
+/** How to connect to an MQTT broker. */
+export interface MqttConnectionOptions {
+  readonly user?: string | undefined;
+  readonly password?: string | undefined;
+  /** A file that contains the password. It is read for each connection. */
+  readonly passwordFile?: string | undefined;
+  /** Connects with TLS, even if this is an empty object. */
+  readonly tls?: MqttTlsOptions | undefined;
+  /** Keeps trying if the broker cannot be reached at first. Default: opening fails. */
+  readonly waitForServer?: boolean | undefined;
+  /** How long the broker may take to accept the connection. Default: 10,000. */
+  readonly connectTimeoutMs?: number | undefined;
+  /** Initial and maximum delay before reconnecting. Default: 100 and 5,000 ms. */
+  readonly retryMinMs?: number | undefined;
+  readonly retryMaxMs?: number | undefined;
+  /** Interval between heartbeats. The connection is dropped after three missed ones. Default: 5,000. */
+  readonly heartbeatMs?: number | undefined;
+}
+
+/** Options of an MQTT ganglion. */
+export interface MqttOptions extends GanglionOptions, MqttConnectionOptions {
+  /** Default: `127.0.0.1`. */
+  readonly host?: string | undefined;
+  /** Default: 1883, or 8883 with `tls`. */
+  readonly port?: number | undefined;
+  /** The first levels of every plexo topic: `plant7` or `eu/plant7`. Routes and discovery ignore it. */
+  readonly prefix?: string | undefined;
+  /** The name of a shared subscription: each message goes to one ganglion of the group. */
+  readonly group?: string | undefined;
+  /** With 1, the broker acknowledges or refuses each message. Default: 0. */
+  readonly qos?: 0 | 1 | undefined;
+  /** Holds messages while the broker is slow or offline. Default: 1000 messages, policy `block`. */
+  readonly queue?: QueueOptions | undefined;
+  /** Maximum number of bytes in `queue`, and in the backlog of each topic. Default: 64 MiB. */
+  readonly queueBytesMax?: number | undefined;
+  /** Returns the trace context of the message that this process is transmitting. */
+  readonly traceContext?: (() => Partial<TraceContext> | undefined) | undefined;
+  /** Translates devices' own topics to neurons and back; see `routeIn` and `routeOut`. */
+  readonly routes?: readonly Route[] | undefined;
+  /**
+   * Reads the devices that announce themselves to Home Assistant. A string is the discovery prefix,
+   * `true` stands for `homeassistant`.
+   */
+  readonly discover?: boolean | string | undefined;
+}
+
+export const connectionOptionTable: OptionTable<MqttConnectionOptions> = {
+  user: "a string",
+  password: "a secret",
+  passwordFile: "a string",
+  tls: { caFile: "a string", certFile: "a string", keyFile: "a string" },
+  waitForServer: "a boolean",
+  connectTimeoutMs: "a number",
+  retryMinMs: "a number",
+  retryMaxMs: "a number",
+  heartbeatMs: "a number",
+};
+
+/** All options but the address. */
+export const mqttLimitTable: OptionTable<Omit<MqttOptions, "host" | "port">> = {
+  ...ganglionOptionTable,
+  ...connectionOptionTable,
+  prefix: "a string",
+  group: "a string",
+  qos: "a number",
+  queue: queueOptionTable,
+  queueBytesMax: "a number",
+  traceContext: "a function",
+  routes: "an array",
+  discover: "a boolean or a string",
+};
+
+export const mqttOptionTable: OptionTable<MqttOptions> = {
+  ...mqttLimitTable,
+  host: "a string",
+  port: "a number",
+};

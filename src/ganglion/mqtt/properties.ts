@@ -1,0 +1,89 @@
+/** Writes and reads the MQTT 5 properties of a message. They have the names of the NATS headers. */
+import type { Label } from "../../impulse-id.ts";
+import { utf8Length } from "../../io/node-buffer.ts";
+import { idHeaderName, idTextOf, topicHashHeaderName } from "../../protocol/nats-headers.ts";
+import { type Arrival, headersOf, type Marks, readArrival } from "../brokered/marks.ts";
+
+export type UserProperties = Record<string, string | string[]>;
+
+export interface Properties {
+  readonly userProperties?: UserProperties | undefined;
+  readonly responseTopic?: string | undefined;
+  readonly correlationData?: Uint8Array | undefined;
+}
+
+/** A received PUBLISH packet. */
+export interface MqttMessage {
+  readonly topic: string;
+  readonly payload: Uint8Array;
+  /** True if the broker has replayed it for a new subscription. */
+  readonly retain: boolean;
+  readonly properties?:
+    | (Properties & { readonly subscriptionIdentifier?: number | readonly number[] })
+    | undefined;
+}
+
+/** Names the publishing client in a shared subscription, where a broker cannot suppress echoes. */
+export const clientPropertyName = "Plexo-Client";
+
+/** @param hashText The hash of the message's topic. */
+export function userPropertiesOf(
+  label: Label | undefined,
+  hashText: string,
+  marks: Marks | undefined,
+): UserProperties {
+  const properties: UserProperties = {};
+  if (label !== undefined) properties[idHeaderName] = idTextOf(label);
+  properties[topicHashHeaderName] = hashText;
+  if (marks === undefined) return properties;
+  // A tab is valid in `tracestate`, but not in an MQTT string.
+  for (const [name, value] of headersOf(marks)) properties[name] = value.replaceAll("\t", " ");
+  return properties;
+}
+
+/** The fixed header, two lengths and a packet identifier, at their longest. */
+const packetOverheadBytes = 5 + 2 + 4 + 2;
+
+/** An upper bound of a PUBLISH packet's size without its payload. */
+export function overheadOf(topic: string, properties: Properties | undefined): number {
+  const { userProperties = {}, responseTopic, correlationData } = properties ?? {};
+  let byteCount = packetOverheadBytes + utf8Length(topic);
+  if (responseTopic !== undefined) byteCount += 3 + utf8Length(responseTopic);
+  if (correlationData !== undefined) byteCount += 3 + correlationData.length;
+  for (const [name, value] of Object.entries(userProperties)) {
+    byteCount += 5 + name.length + utf8Length(String(value));
+  }
+  return byteCount;
+}
+
+/** The first value of a user property. */
+export function propertyIn({ properties }: MqttMessage, name: string): string | undefined {
+  const value = properties?.userProperties?.[name];
+  return typeof value === "string" ? value : value?.[0];
+}
+
+/** Node-RED repeats the response topic in its replies, which are no requests. */
+export function isRequest({ topic, properties }: MqttMessage): boolean {
+  return properties?.responseTopic !== undefined && properties.responseTopic !== topic;
+}
+
+/** Whether a client copied plexo's properties from a message of another topic. */
+export function isCopied(message: MqttMessage, hashText: string): boolean {
+  return (propertyIn(message, topicHashHeaderName) ?? hashText) !== hashText;
+}
+
+/** The payload as a plain `Uint8Array`, whose `slice` copies, unlike that of a `Buffer`. */
+export function bytesOf({ payload }: MqttMessage): Uint8Array {
+  return new Uint8Array(payload.buffer, payload.byteOffset, payload.length);
+}
+
+const none: readonly string[] = [];
+
+/** @throws {PeerError} if the message's id is invalid. */
+export function arrivalOf(message: MqttMessage, hashText: string): Arrival {
+  const valuesOf = (name: string): readonly string[] => {
+    const value = message.properties?.userProperties?.[name] ?? none;
+    return typeof value === "string" ? [value] : value;
+  };
+  return readArrival(bytesOf(message), valuesOf, isCopied(message, hashText), isRequest(message));
+}

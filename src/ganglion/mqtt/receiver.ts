@@ -1,0 +1,152 @@
+/** Subscribes to the wanted topics, and passes each of their messages to its synapse once. */
+import { PeerError, type PlexoError, type TransportError } from "../../errors.ts";
+import { idHeaderName } from "../../protocol/nats-headers.ts";
+import { isPattern, type TopicPattern } from "../../topic.ts";
+import type { Arrival } from "../brokered/marks.ts";
+import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
+import { OverlapFilter } from "../brokered/overlap-filter.ts";
+import type { MqttLink } from "./link.ts";
+import { arrivalOf, clientPropertyName, isCopied, type MqttMessage, propertyIn } from "./properties.ts";
+import type { Subscriber } from "./subscription-table.ts";
+import type { MqttSynapse } from "./synapse.ts";
+import { type MqttTopics, topicErrorOf } from "./topics.ts";
+
+export interface ReceiverParts {
+  readonly link: MqttLink;
+  readonly topics: MqttTopics;
+  readonly group: string | undefined;
+  readonly qos: 0 | 1;
+  /** True if routes or discovery subscribe on the same connection. */
+  readonly hasDevices: boolean;
+  /** The synapse of a topic. Counts the drop and returns undefined if there is none. */
+  synapseFor(topic: string | undefined): MqttSynapse | undefined;
+  /** True if local reactants have already got the messages that this ganglion sends. */
+  deliversLocally(): boolean;
+  /** @throws {PeerError} */
+  received(synapse: MqttSynapse, arrival: Arrival): void;
+  refused(target: TopicPattern, cause: PlexoError): void;
+}
+
+interface TopicSubscriber extends Subscriber {
+  /** True while the subscription drains: it is no longer wanted, but still accepts messages. */
+  isEnding: boolean;
+  isInEffect: boolean;
+  refusal: TransportError | undefined;
+}
+
+export class MqttReceiver {
+  readonly #parts: ReceiverParts;
+  readonly #subscriptions: MinimalSubscriptions<TopicSubscriber>;
+  readonly #overlapFilter = new OverlapFilter();
+  /** The topics that are received in full, although the ganglion has a group. */
+  readonly #ungrouped = new Map<string, { readonly subscriber: TopicSubscriber; userCount: number }>();
+
+  constructor(parts: ReceiverParts) {
+    this.#parts = parts;
+    this.#subscriptions = new MinimalSubscriptions(
+      (target) => this.#subscribe(target, parts.group),
+      (subscriber, isReplaced) => {
+        subscriber.isEnding = true;
+        if (isReplaced) void this.#overlapFilter.during(this.#replace(subscriber));
+        else void parts.link.subscriptions.remove(subscriber);
+      },
+    );
+  }
+
+  /** Subscribes to a topic or pattern. Calls are reference-counted. */
+  want(target: TopicPattern): void {
+    const error = topicErrorOf(target);
+    if (error === undefined) this.#subscriptions.want(target);
+    else this.#parts.refused(target, error);
+  }
+
+  unwant(target: TopicPattern): void {
+    this.#subscriptions.unwant(target);
+  }
+
+  /** The reason why no message of `target` can arrive, if there is one. */
+  refusalOf(target: TopicPattern): PlexoError | undefined {
+    return topicErrorOf(target) ?? this.#subscriptions.firstFor(target)?.refusal;
+  }
+
+  /** See `Requests.hearAll`. */
+  hearAll(topic: string): () => void {
+    const { group, link } = this.#parts;
+    if (group === undefined || topicErrorOf(topic) !== undefined) return () => {};
+    const ungrouped = this.#ungrouped.get(topic) ?? { subscriber: this.#subscribe(topic, undefined), userCount: 0 };
+    this.#ungrouped.set(topic, ungrouped);
+    ungrouped.userCount += 1;
+    void this.#overlapFilter.during(link.subscriptions.settled());
+    return () => {
+      if (--ungrouped.userCount > 0) return;
+      this.#ungrouped.delete(topic);
+      void link.subscriptions.remove(ungrouped.subscriber);
+    };
+  }
+
+  /** Ends a subscription once those that replace it are in effect. */
+  async #replace(subscriber: TopicSubscriber): Promise<void> {
+    const { subscriptions } = this.#parts.link;
+    await subscriptions.settled();
+    await subscriptions.remove(subscriber);
+  }
+
+  #subscribe(target: TopicPattern, group: string | undefined): TopicSubscriber {
+    const { link, topics, qos } = this.#parts;
+    const topic = isPattern(target) ? undefined : target;
+    const subscriber: TopicSubscriber = {
+      kind: "plexo",
+      filter: topics.of(target),
+      group,
+      qos,
+      isEnding: false,
+      isInEffect: false,
+      refusal: undefined,
+      receive: (message) => this.#receive(topic, subscriber, message),
+      settled: (refusal) => {
+        subscriber.isInEffect = true;
+        subscriber.refusal = refusal;
+        if (refusal !== undefined) this.#parts.refused(target, refusal);
+      },
+    };
+    link.subscriptions.add(subscriber);
+    return subscriber;
+  }
+
+  /** @param topic Undefined if the subscription is a pattern. */
+  #receive(topic: string | undefined, subscriber: TopicSubscriber, message: MqttMessage): void {
+    const parts = this.#parts;
+    if (topic === undefined && parts.topics.isInternal(message.topic)) return;
+    if (parts.hasDevices && this.#isOfDevice(message)) return;
+    const synapse = parts.synapseFor(topic ?? parts.topics.topicOf(message.topic));
+    if (synapse === undefined || !this.#accepts(synapse, subscriber)) return;
+    if (subscriber.group !== undefined && this.#isEcho(message, synapse)) return;
+    try {
+      const arrival = arrivalOf(message, synapse.hashText);
+      if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscriber)) return;
+      if (parts.group === undefined) synapse.countGap(arrival);
+      parts.received(synapse, arrival);
+    } catch (cause) {
+      if (!(cause instanceof PeerError)) throw cause;
+      synapse.dropped("malformed", 1, cause);
+    }
+  }
+
+  #isOfDevice(message: MqttMessage): boolean {
+    const { subscriptions } = this.#parts.link;
+    return propertyIn(message, idHeaderName) === undefined && subscriptions.isOfDevice(message.topic);
+  }
+
+  #isEcho(message: MqttMessage, { hashText }: MqttSynapse): boolean {
+    const isOwn = propertyIn(message, clientPropertyName) === this.#parts.link.clientId;
+    return isOwn && !isCopied(message, hashText) && this.#parts.deliversLocally();
+  }
+
+  /** Whether to accept a message from this subscription. Others may deliver it too. */
+  #accepts(synapse: MqttSynapse, subscriber: TopicSubscriber): boolean {
+    const ungrouped = this.#ungrouped.get(synapse.topic)?.subscriber;
+    if (ungrouped === subscriber) return true;
+    if (ungrouped?.isInEffect === true) return false;
+    return subscriber.isEnding || this.#subscriptions.isFirst(subscriber, synapse);
+  }
+}

@@ -1,0 +1,89 @@
+/** Publishes the messages of a ganglion's outbox, with their metadata as user properties. */
+import { UsageError } from "../../errors.ts";
+import type { Impulse } from "../../impulse.ts";
+import { type Marks, withoutKeptMarks } from "../brokered/marks.ts";
+import type { OutgoingTraces } from "../brokered/outgoing-traces.ts";
+import type { Carrier } from "../wire/outbox.ts";
+import type { MqttLink } from "./link.ts";
+import { clientPropertyName, overheadOf, type Properties, userPropertiesOf } from "./properties.ts";
+import type { MqttRequests } from "./requests.ts";
+import type { MqttSynapse } from "./synapse.ts";
+
+export interface SenderParts {
+  readonly link: MqttLink;
+  readonly traces: OutgoingTraces;
+  readonly requests: MqttRequests;
+  readonly qos: 0 | 1;
+  readonly hasGroup: boolean;
+}
+
+export class MqttSender implements Carrier<MqttSynapse> {
+  readonly #parts: SenderParts;
+  #unconfirmedCount = 0;
+
+  constructor(parts: SenderParts) {
+    this.#parts = parts;
+  }
+
+  get isWritable(): boolean {
+    return this.#parts.link.connection?.isWritable === true;
+  }
+
+  /** Returns how many messages at QoS 1 were lost with the connection, and resets the count. */
+  takeUnconfirmedCount(): number {
+    const count = this.#unconfirmedCount;
+    this.#unconfirmedCount = 0;
+    return count;
+  }
+
+  sizeErrorFor({ topic, overheadBytes, topicError }: MqttSynapse, byteCount: number): UsageError | undefined {
+    const bytesMax = this.#parts.link.packetBytesMax - overheadBytes;
+    if (byteCount <= bytesMax) return topicError;
+    return new UsageError(
+      `a message of ${byteCount} bytes of ${topic} is too long: the MQTT broker takes ${bytesMax} at most; ` +
+        "raise max_packet_size there, or send it in parts",
+      { details: { topic, byteCount, bytesMax } },
+    );
+  }
+
+  carry(synapse: MqttSynapse, impulse: Impulse): void {
+    this.publish(synapse, impulse, this.#parts.traces.marksOf(impulse));
+  }
+
+  /** Call it only while `isWritable`. */
+  publish(synapse: MqttSynapse, impulse: Impulse, marks: Marks | undefined): void {
+    const { link, requests, qos, hasGroup } = this.#parts;
+    const { connection } = link;
+    const { bytes, label } = impulse;
+    const { mqttTopic } = synapse;
+    if (connection?.isVersion5 !== true) {
+      synapse.dropped("unsendable", 1, new UsageError("plexo topics need a broker with MQTT 5"));
+      return;
+    }
+    const expected = requests.expectedFor(synapse.topic, label);
+    const userProperties = userPropertiesOf(label, synapse.hashText, marks);
+    if (hasGroup) userProperties[clientPropertyName] = link.clientId;
+    const properties: Properties = expected ? { ...expected.properties, userProperties } : { userProperties };
+    const isPlain = marks === undefined && expected === undefined;
+    const byteCount = bytes.length + (isPlain ? synapse.overheadBytes : overheadOf(mqttTopic, properties));
+    if (byteCount > link.packetBytesMax) this.#publishWithLess(synapse, impulse, marks);
+    else if (qos === 0 && expected === undefined) connection.publish(mqttTopic, bytes, properties, byteCount);
+    else {
+      // A request goes at QoS 1, because the PUBACK says whether it had a subscriber.
+      connection.publishConfirmed(mqttTopic, bytes, properties, false, (outcome) => {
+        if (outcome === "unconfirmed") this.#unconfirmedCount += 1;
+        else if (outcome === "unheard") requests.expectedFor(synapse.topic, label)?.handler.foundNobody();
+        else if (outcome !== "accepted") synapse.dropped("refused", 1, outcome);
+      });
+    }
+  }
+
+  /** Omits optional properties that do not fit, so that the message can still be sent. */
+  #publishWithLess(synapse: MqttSynapse, impulse: Impulse, marks: Marks | undefined): void {
+    if (marks !== undefined && (marks.key ?? marks.staleAfterMs) !== undefined) {
+      this.publish(synapse, impulse, withoutKeptMarks(marks));
+    } else if (marks !== undefined && marks.call === undefined) this.publish(synapse, impulse, undefined);
+    // Without its call mark, every responder would execute the copy of a request.
+    else synapse.dropped("unsendable");
+  }
+}

@@ -1,0 +1,200 @@
+/**
+ * The subscriptions of one client. It renews them on each connection, and passes each message to
+ * its subscribers once.
+ *
+ * A broker knows one subscription per filter, and may send a copy of a message for each matching
+ * filter. The subscription identifier says which filter a copy is for.
+ */
+import { TransportError } from "../../errors.ts";
+import { systemClock } from "../../io/clock.ts";
+import { utf8Length } from "../../io/node-buffer.ts";
+import { because } from "../../text/failure-reason.ts";
+import { makeLatch } from "../../waiting/latch.ts";
+import type { MqttConnection } from "./connection.ts";
+import type { MqttMessage } from "./properties.ts";
+import { filterMatches, hasWildcard, isFilter } from "./topics.ts";
+
+export interface Subscriber {
+  readonly filter: string;
+  /** The name of a shared subscription. A broker without them gets an ordinary one. */
+  readonly group?: string | undefined;
+  /** A `device` gets retained messages and its client's own, and works with MQTT 3.1.1. */
+  readonly kind: "device" | "plexo";
+  readonly qos?: 0 | 1;
+  receive(message: MqttMessage): void;
+  /** Called on each connection, at the SUBACK. */
+  settled?(refusal: TransportError | undefined): void;
+}
+
+interface Entry {
+  readonly key: string;
+  readonly filter: string;
+  readonly group: string | undefined;
+  readonly levels: readonly string[];
+  readonly number: number;
+  /** Each subscriber with the identifier of the SUBSCRIBE that was sent for it. */
+  readonly subscribers: Map<Subscriber, number>;
+  subscribeCount: number;
+}
+
+/** An identifier is an entry's number, followed by these bits, which count its SUBSCRIBE packets. */
+const countBits = 8;
+const numberMax = 2 ** (28 - countBits) - 1;
+/** Without identifiers, equal messages that follow each other this closely count as copies. */
+const copyGapMsMax = 50;
+const subscribeOverheadBytes = 24;
+
+export class SubscriptionTable {
+  readonly #byKey = new Map<string, Entry>();
+  /** Includes the entries that await their UNSUBACK. */
+  readonly #byNumber = new Map<number, Entry>();
+  /** The entries that a lookup by topic name does not find. */
+  readonly #scanned = new Set<Entry>();
+  #lastNumber = 0;
+  #connection: MqttConnection | undefined;
+  #pendingCount = 0;
+  #allSettled = makeLatch();
+  #last: { readonly message: MqttMessage; readonly atMs: number; copiesLeft: number } | undefined;
+
+  /** Sends all subscriptions on a new connection. Pass undefined when it is lost. */
+  connect(connection: MqttConnection | undefined): void {
+    this.#connection = connection;
+    this.#pendingCount = 0;
+    this.#allSettled.open();
+    for (const entry of [...this.#byKey.values()]) this.#send(entry, [...entry.subscribers.keys()]);
+  }
+
+  /** Resolves when the broker has answered all subscriptions, or the connection is lost. */
+  settled(): Promise<void> {
+    return this.#pendingCount === 0 ? Promise.resolve() : this.#allSettled.opened;
+  }
+
+  add(subscriber: Subscriber): void {
+    const { filter, group } = subscriber;
+    const key = keyOf(subscriber);
+    let entry = this.#byKey.get(key);
+    if (entry === undefined) {
+      do this.#lastNumber = (this.#lastNumber % numberMax) + 1;
+      while (this.#byNumber.has(this.#lastNumber));
+      const [number, levels] = [this.#lastNumber, filter.split("/")];
+      entry = { key, filter, group, levels, number, subscribers: new Map(), subscribeCount: 0 };
+      this.#byKey.set(key, entry);
+      this.#byNumber.set(number, entry);
+      if (group !== undefined || hasWildcard(filter)) this.#scanned.add(entry);
+    }
+    entry.subscribers.set(subscriber, 0);
+    this.#send(entry, [subscriber]);
+  }
+
+  /** Resolves when the subscriber has got the messages that were in flight. */
+  async remove(subscriber: Subscriber): Promise<void> {
+    const entry = this.#byKey.get(keyOf(subscriber));
+    if (entry?.subscribers.has(subscriber) !== true) return;
+    if (entry.subscribers.size > 1) {
+      entry.subscribers.delete(subscriber);
+      return;
+    }
+    this.#byKey.delete(entry.key);
+    this.#scanned.delete(entry);
+    const filter = this.#sentFilterOf(entry);
+    if (this.#isSendable(filter)) await this.#connection?.unsubscribe(filter);
+    this.#byNumber.delete(entry.number);
+  }
+
+  /** Whether a device subscriber gets the messages of this topic name. */
+  isOfDevice(name: string): boolean {
+    return this.#matching(name).some(({ subscribers }) =>
+      [...subscribers.keys()].some(({ kind }) => kind === "device"),
+    );
+  }
+
+  receive(message: MqttMessage): void {
+    const ids = message.properties?.subscriptionIdentifier;
+    if (typeof ids === "number") this.#deliverById(ids, message);
+    else if (ids !== undefined) for (const id of ids) this.#deliverById(id, message);
+    else {
+      const entries = this.#matching(message.topic);
+      if (this.#isCopy(message, entries.length)) return;
+      for (const entry of entries) deliver(entry, message, undefined);
+    }
+  }
+
+  #deliverById(id: number, message: MqttMessage): void {
+    const entry = this.#byNumber.get(id >> countBits);
+    if (entry !== undefined) deliver(entry, message, id);
+  }
+
+  #matching(name: string): Entry[] {
+    const levels = name.split("/");
+    const entries = [...this.#scanned].filter((entry) => filterMatches(entry.levels, levels));
+    const exact = this.#byKey.get(name);
+    return exact === undefined ? entries : [exact, ...entries];
+  }
+
+  #isCopy(message: MqttMessage, filterCount: number): boolean {
+    const last = this.#last;
+    // A replay is sent for one filter only.
+    const hasCopies = filterCount > 1 && !message.retain;
+    const atMs = hasCopies ? systemClock.nowMs() : 0;
+    const isClose = hasCopies && last !== undefined && atMs - last.atMs < copyGapMsMax;
+    if (isClose && isEqual(message, last.message) && last.copiesLeft-- > 0) return true;
+    this.#last = hasCopies ? { message, atMs, copiesLeft: filterCount - 1 } : undefined;
+    return false;
+  }
+
+  #sentFilterOf({ key, filter }: Entry): string {
+    return this.#connection?.hasSharedSubscriptions === true ? key : filter;
+  }
+
+  /** A broker closes the connection at an invalid or oversized filter. */
+  #isSendable(filter: string): boolean {
+    const bytesMax = this.#connection?.packetBytesMax ?? Infinity;
+    return isFilter(filter) && utf8Length(filter) + subscribeOverheadBytes <= bytesMax;
+  }
+
+  /** Subscribing again to a filter makes the broker replay its retained messages. */
+  #send(entry: Entry, added: readonly Subscriber[]): void {
+    const connection = this.#connection;
+    const wantsReplay = added.some(({ kind }) => kind === "device");
+    if (connection === undefined || !(connection.isVersion5 || wantsReplay)) return;
+    const filter = this.#sentFilterOf(entry);
+    const settle = (cause: unknown): void => {
+      const what = `the MQTT broker does not let this client subscribe to ${JSON.stringify(filter.slice(0, 300))}`;
+      const refusal = cause === undefined ? undefined : new TransportError(because(what, cause), { cause });
+      for (const each of added) each.settled?.(refusal);
+    };
+    if (!this.#isSendable(filter)) {
+      settle(new Error("the filter is invalid or too long"));
+      return;
+    }
+    const id = (entry.number << countBits) + (entry.subscribeCount++ % 2 ** countBits);
+    for (const each of added) entry.subscribers.set(each, id);
+    const all = [...entry.subscribers.keys()];
+    const qos = all.some((each) => each.qos === 1) ? 1 : 0;
+    // "No local" is a protocol error in a shared subscription.
+    const noLocal = filter === entry.filter && all.every(({ kind }) => kind === "plexo");
+    if (this.#pendingCount++ === 0) this.#allSettled = makeLatch();
+    connection.subscribe(filter, { id, qos, noLocal, wantsReplay }, (cause) => {
+      if (connection !== this.#connection) return;
+      settle(cause);
+      if (--this.#pendingCount === 0) this.#allSettled.open();
+    });
+  }
+}
+
+function keyOf({ filter, group }: Subscriber): string {
+  return group === undefined ? filter : `$share/${group}/${filter}`;
+}
+
+/** A replay goes only to the device subscribers for which it was requested. */
+function deliver({ subscribers }: Entry, message: MqttMessage, id: number | undefined): void {
+  for (const [subscriber, ownId] of subscribers) {
+    if (message.retain && (subscriber.kind !== "device" || (id ?? ownId) !== ownId)) continue;
+    subscriber.receive(message);
+  }
+}
+
+function isEqual({ topic, payload }: MqttMessage, other: MqttMessage): boolean {
+  if (topic !== other.topic || payload.length !== other.payload.length) return false;
+  return payload.every((byte, index) => byte === other.payload[index]);
+}

@@ -1,0 +1,33 @@
+/** Maps control messages to their NATS subjects; see `Subjects.controlSubjectOf`. */
+import type { ControlMedium } from "../brokered/control-carrier.ts";
+import type { NatsLink, NatsSubscription } from "./link.ts";
+import type { Subjects } from "./subjects.ts";
+
+export function controlMediumOf(link: NatsLink, subjects: Subjects): ControlMedium {
+  return {
+    names: { server: "the NATS server", limit: "max_payload" },
+    prefix: subjects.prefix,
+    get isConnected() {
+      return link.isConnected;
+    },
+    get isOpen() {
+      return link.isConnected && !link.isClosing;
+    },
+    get messageBytesMax() {
+      return link.messageBytesMax;
+    },
+    subscribe(target, receive) {
+      const subscription: NatsSubscription = {
+        subject: subjects.controlSubjectOf(target),
+        queue: undefined,
+        callback: (error, message) => {
+          if (error === null) receive(subjects.topicOfControl(message.subject), message.data);
+        },
+      };
+      link.subscribe(subscription);
+      return () => void link.unsubscribe(subscription);
+    },
+    publish: (topic, frame) => link.publishUncounted(subjects.controlSubjectOf(topic), frame, {}),
+    flushed: () => link.flushed(),
+  };
+}
