@@ -1,0 +1,220 @@
+/** Tracks the kept values that routes have produced, and makes single keys stale or fresh. */
+import type { Clock, ClockTimer } from "../../../io/clock.ts";
+import type { Neuron } from "../../../neuron.ts";
+import type { Wait } from "../../../waiting/wait.ts";
+import type { LocalSender } from "../../local-sender.ts";
+
+/** A kept value, and where it came from. */
+export interface RoutedValue {
+  readonly neuron: Neuron;
+  readonly value: unknown;
+  readonly byteCount: number;
+  /** Identifies the route and the MQTT topic. */
+  readonly source: string;
+  /** Identifies the presence topic, if the route has one. */
+  readonly device: string | undefined;
+  readonly isReplay: boolean;
+  readonly staleAfterMs: number | undefined;
+}
+
+interface Entry extends Pick<RoutedValue, "neuron" | "source" | "device" | "staleAfterMs"> {
+  readonly id: string;
+  readonly key: string;
+  readonly byteCount: number;
+  /** A value that the current connection has replayed. It is fresh while its device is online. */
+  replay: { readonly value: unknown } | undefined;
+  /** True if a live message on the current connection has set the value. */
+  isLive: boolean;
+  timer: ClockTimer | undefined;
+}
+
+/** Half of what a plexus keeps by default, so that devices leave room for the program's values. */
+const bytesMax = 8 * 1024 * 1024;
+const devicesMax = 10_000;
+
+/** The table is shared by all routes, because several topics may report the same key. */
+export class RoutedKeys {
+  readonly #sender: LocalSender;
+  readonly #clock: Clock;
+  readonly #evicted: () => void;
+  readonly #entries = new Map<string, Entry>();
+  readonly #bySource = new Index();
+  readonly #byDevice = new Index();
+  /** Longest stale first. */
+  readonly #stale = new Set<Entry>();
+  readonly #online = new Set<string>();
+  #byteCount = 0;
+
+  /** @param evicted Called when a stale key or a device's presence makes room for a new one. */
+  constructor(sender: LocalSender, clock: Clock, evicted: () => void) {
+    this.#sender = sender;
+    this.#clock = clock;
+    this.#evicted = evicted;
+  }
+
+  /**
+   * Transmits a live value, or stores a replayed one. Returns false if there is no room.
+   * @throws as the sender does.
+   */
+  set(routed: RoutedValue, keysMax: number): Wait | false {
+    const { neuron, value, source, device, isReplay, staleAfterMs } = routed;
+    const key = neuron.keyOf(value);
+    const id = idOf(neuron, key);
+    const old = this.#entries.get(id);
+    // Each new subscription replays again, and a retained message may be older than a live one.
+    if (isReplay && old?.isLive) return undefined;
+    const byteCount = routed.byteCount + key.length;
+    if (!this.#makeRoom(old, byteCount, keysMax)) return false;
+
+    const isFresh = !isReplay || (device !== undefined && this.#online.has(device));
+    let wait: Wait;
+    if (isReplay) this.#sender.keepStored(neuron, value, !isFresh);
+    else wait = this.#sender.transmit(neuron, value);
+
+    if (old !== undefined) this.#forget(old);
+    const entry: Entry = {
+      id,
+      neuron,
+      key,
+      source,
+      device,
+      staleAfterMs,
+      byteCount,
+      replay: isReplay ? { value } : undefined,
+      isLive: !isReplay,
+      timer: undefined,
+    };
+    this.#entries.set(id, entry);
+    this.#bySource.add(source, entry);
+    this.#byDevice.add(device, entry);
+    this.#byteCount += byteCount;
+    if (isFresh) this.#startTimer(entry);
+    else this.#stale.add(entry);
+    return wait;
+  }
+
+  /** The sensor behind one key has no reading. */
+  invalidateKey(neuron: Neuron, key: string, isReplay: boolean): void {
+    const entry = this.#entries.get(idOf(neuron, key));
+    if (entry !== undefined && !(isReplay && entry.isLive)) this.#invalidate(entry);
+  }
+
+  /** The sensor behind a topic has no reading. */
+  invalidateSource(source: string, isReplay: boolean): void {
+    for (const entry of this.#bySource.get(source)) {
+      if (!(isReplay && entry.isLive)) this.#invalidate(entry);
+    }
+  }
+
+  /** The connection has ended. Any message may be missed now, including a last will. */
+  invalidateAll(): void {
+    this.#online.clear();
+    for (const entry of [...this.#entries.values()]) {
+      entry.isLive = false;
+      this.#invalidate(entry);
+    }
+  }
+
+  /** Withdraws the values of a topic. Returns false if it has none. */
+  withdrawSource(source: string): boolean {
+    const entries = this.#bySource.get(source);
+    for (const entry of entries) this.#withdraw(entry);
+    return entries.length > 0;
+  }
+
+  /** A live value from before an outage stays stale: the device may have a newer one by now. */
+  setOnline(device: string): void {
+    this.#online.delete(device);
+    this.#online.add(device);
+    for (const oldest of this.#online) {
+      if (this.#online.size <= devicesMax) break;
+      this.#online.delete(oldest);
+      this.#evicted();
+    }
+    for (const entry of this.#byDevice.get(device)) {
+      if (entry.replay === undefined || !this.#stale.has(entry)) continue;
+      this.#sender.keepStored(entry.neuron, entry.replay.value, false);
+      this.#stale.delete(entry);
+      this.#startTimer(entry);
+    }
+  }
+
+  setOffline(device: string): void {
+    this.#online.delete(device);
+    for (const entry of this.#byDevice.get(device)) this.#markStale(entry);
+  }
+
+  #makeRoom(old: Entry | undefined, byteCount: number, keysMax: number): boolean {
+    const roomBytes = Math.max(bytesMax, keysMax * 1_024) + (old?.byteCount ?? 0) - byteCount;
+    const fits = (): boolean =>
+      this.#byteCount <= roomBytes && (old !== undefined || this.#entries.size < keysMax);
+    for (const entry of this.#stale) {
+      if (fits()) break;
+      if (entry === old) continue;
+      this.#withdraw(entry);
+      this.#evicted();
+    }
+    return fits();
+  }
+
+  #startTimer(entry: Entry): void {
+    if (entry.staleAfterMs === undefined) return;
+    entry.timer = this.#clock.startTimer(entry.staleAfterMs, () => this.#invalidate(entry));
+    entry.timer.unref();
+  }
+
+  /** Makes the key stale until its next message, whatever its device's presence says. */
+  #invalidate(entry: Entry): void {
+    entry.replay = undefined;
+    this.#markStale(entry);
+  }
+
+  #markStale(entry: Entry): void {
+    if (this.#stale.has(entry)) return;
+    entry.timer?.cancel();
+    this.#stale.add(entry);
+    try {
+      this.#sender.markStale(entry.neuron, entry.key);
+    } catch {
+      // The plexus has closed, which makes all its values stale.
+    }
+  }
+
+  #withdraw(entry: Entry): void {
+    this.#forget(entry);
+    this.#sender.withdraw(entry.neuron, entry.key);
+  }
+
+  #forget(entry: Entry): void {
+    entry.timer?.cancel();
+    this.#entries.delete(entry.id);
+    this.#bySource.delete(entry.source, entry);
+    this.#byDevice.delete(entry.device, entry);
+    this.#stale.delete(entry);
+    this.#byteCount -= entry.byteCount;
+  }
+}
+
+function idOf(neuron: Neuron, key: string): string {
+  return `${neuron.name} ${key}`;
+}
+
+/** Groups entries by a name. */
+class Index {
+  readonly #groups = new Map<string, Set<Entry>>();
+
+  get(name: string): readonly Entry[] {
+    return [...(this.#groups.get(name) ?? [])];
+  }
+
+  add(name: string | undefined, entry: Entry): void {
+    if (name === undefined) return;
+    this.#groups.set(name, (this.#groups.get(name) ?? new Set<Entry>()).add(entry));
+  }
+
+  delete(name: string | undefined, entry: Entry): void {
+    if (name === undefined) return;
+    const group = this.#groups.get(name);
+    if (group?.delete(entry) && group.size === 0) this.#groups.delete(name);
+  }
+}
