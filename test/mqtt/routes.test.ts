@@ -79,7 +79,9 @@ test("a later program on another transport finds the samples in its state", asyn
   plexus.on("incident", ({ message }) => void incidents.push(message));
   const { send } = await connectDevice(broker);
   // All at once, so that the iSpindel's burst is not split on a busy machine.
-  await Promise.all(samplesOf("").map(({ topic, payload, retain }) => send(topic, payload, retain)));
+  await Promise.all(
+    samplesOf("").map(({ topic, payload, retain }) => send(topic, payload, retain)),
+  );
   await expectState(plexus, ISpindelReading).toHaveProperty("iSpindel001");
 
   const later = quietPlexus();

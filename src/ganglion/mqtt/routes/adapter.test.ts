@@ -48,7 +48,9 @@ describe("payloads", () => {
   });
 
   test("an empty payload withdraws the values of its topic only", async () => {
-    const { send, values } = start({ read: (celsius, { tank }) => ({ tank: `${tank}!`, celsius }) });
+    const { send, values } = start({
+      read: (celsius, { tank }) => ({ tank: `${tank}!`, celsius }),
+    });
     send("t/A/c", "1");
     send("t/B/c", "2");
     send("t/A/c", "");

@@ -36,7 +36,10 @@ export class Bursts<Origin extends { readonly source: string; readonly isReplay:
     let burst = this.#open.get(origin.source);
     // A repeated part begins the next burst, so that a device that is never quiet gets through.
     // Retained parts never join live ones, or they would pass as news.
-    if (burst !== undefined && (burst.parts.has(part) || burst.origin.isReplay !== origin.isReplay)) {
+    if (
+      burst !== undefined &&
+      (burst.parts.has(part) || burst.origin.isReplay !== origin.isReplay)
+    ) {
       this.#end(burst);
       burst = undefined;
     }

@@ -269,7 +269,11 @@ function presenceTemplate(presence: RoutePresence, names: readonly string[]): To
   const template = new TopicTemplate(topic, what);
   if (template.hasWildcard || template.names.some((name) => !names.includes(name))) {
     const captures = names.map((name) => `{${name}}`).join(", ") || "none";
-    throw wrongArgument(what, topic, `a topic without +, and with the route's captures: ${captures}`);
+    throw wrongArgument(
+      what,
+      topic,
+      `a topic without +, and with the route's captures: ${captures}`,
+    );
   }
   if (!["string", "number", "boolean", "function"].includes(typeof online)) {
     throw wrongArgument("presence.online", online, 'a payload such as "Online", or a function');

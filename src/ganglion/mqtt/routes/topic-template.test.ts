@@ -28,12 +28,20 @@ test.each([
   expect(template(text).match(topic)).toBeUndefined();
 });
 
-test.each(["", "a/#", "a/b+", "a/{b", "a/{}", "{a}{b}", "{a}/{a}", "x{...a}", "{...a}/{...b}", "a\0"])(
-  "the template %j is refused",
-  (text) => {
-    expect(() => template(text)).toThrow(UsageError);
-  },
-);
+test.each([
+  "",
+  "a/#",
+  "a/b+",
+  "a/{b",
+  "a/{}",
+  "{a}{b}",
+  "{a}/{a}",
+  "x{...a}",
+  "{...a}/{...b}",
+  "a\0",
+])("the template %j is refused", (text) => {
+  expect(() => template(text)).toThrow(UsageError);
+});
 
 test.each(["a/b", "+", "#", "", "a\0", "\ud800", "$SYS", "x".repeat(2_000), undefined, Number.NaN])(
   "the field %j is refused for publishing",
