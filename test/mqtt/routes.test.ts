@@ -19,7 +19,7 @@ import {
 } from "../../src/ganglion/mqtt.ts";
 import { Namespace, Neuron, openGanglion } from "../../src/index.ts";
 import { endWithUs } from "../support/end-with-us.ts";
-import { contentsOf, samplesOf } from "../support/routed.ts";
+import { contentsOf } from "../support/routed.ts";
 import { setUpMicroPython } from "../support/set-up/micropython.ts";
 import { MissingPeer, peersArePromised } from "../support/set-up/missing-peer.ts";
 import { quietPlexus, wire } from "../support/wired.ts";
@@ -35,6 +35,8 @@ const probes = routeIn("probes/{tank}/celsius", Temperature, {
   presence: { topic: "probes/{tank}/status", online: "online" },
 });
 
+const { devices } = JSON.parse(readFileSync("test/golden/mqtt-devices.json", "utf8"));
+const samples = devices.flatMap(({ messages }) => messages);
 const patience = { timeout: 20_000, interval: 10 };
 
 async function startGateway({ url }, routes) {
@@ -79,9 +81,7 @@ test("a later program on another transport finds the samples in its state", asyn
   plexus.on("incident", ({ message }) => void incidents.push(message));
   const { send } = await connectDevice(broker);
   // All at once, so that the iSpindel's burst is not split on a busy machine.
-  await Promise.all(
-    samplesOf("").map(({ topic, payload, retain }) => send(topic, payload, retain)),
-  );
+  await Promise.all(samples.map(({ topic, payload, retain }) => send(topic, payload, retain)));
   await expectState(plexus, ISpindelReading).toHaveProperty("iSpindel001");
 
   const later = quietPlexus();
@@ -171,8 +171,10 @@ test("a command from another transport reaches the device once, and is not retai
   const listen = async () => {
     const device = await connectDevice(broker);
     const received = [];
-    device.client.on("message", (topic, payload) => received.push(`${topic} ${payload}`));
-    await device.client.subscribeAsync(["cmnd/#", "devices/tasmota/Relay/#"]);
+    device.client.on("message", (topic, payload) =>
+      received.push(`${topic} ${payload.toString()}`),
+    );
+    await device.client.subscribeAsync(["cmnd/#", "plexo/devices/tasmota/Relay/#"]);
     return { ...device, received };
   };
   const chiller = await listen();

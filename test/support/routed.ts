@@ -1,37 +1,38 @@
 /** Routes in a real plexus, with a clock and a broker connection that the test controls. */
-import { readFileSync } from "node:fs";
 import { InprocGanglion } from "../../src/ganglion/inproc.ts";
+import type { Broker, BrokerMessage } from "../../src/ganglion/mqtt/devices.ts";
 import { routesAdapter } from "../../src/ganglion/mqtt/routes/adapter.ts";
+import type { Route } from "../../src/ganglion/mqtt/routes/index.ts";
+import type { Neuron } from "../../src/neuron.ts";
+import type { PlexusOptions } from "../../src/plexus.ts";
+import type { State, StateEntry } from "../../src/state.ts";
 import { ManualClock } from "../zmtp/manual-clock.ts";
 import { quietPlexus } from "./wired.ts";
 
-/** The sample messages of the devices whose names begin with `name`. */
-export function samplesOf(name) {
-  const { devices } = JSON.parse(readFileSync("test/golden/mqtt-devices.json", "utf8"));
-  return devices.filter((each) => each.name.startsWith(name)).flatMap(({ messages }) => messages);
-}
-
 /** The values of a state by key. A stale one is wrapped, as `{ stale: value }`. */
-export function contentsOf(state, pick = (value) => value) {
-  const shown = ({ value, isStale }) => (isStale ? { stale: pick(value) } : pick(value));
+export function contentsOf<T>(state: State<T>, pick = (value: T): unknown => value) {
+  const shown = ({ value, isStale }: StateEntry<T>) =>
+    isStale ? { stale: pick(value) } : pick(value);
   return Object.fromEntries([...state.entries()].map((entry) => [entry.key, shown(entry)]));
 }
 
-function matches(filter, topic) {
+function matches(filter: string, topic: string): boolean {
   const [wanted, levels] = [filter.split("/"), topic.split("/")];
   if (wanted.at(-1) === "#") wanted.pop();
   else if (levels.length > wanted.length) return false;
   return wanted.every((level, at) => at < levels.length && ["+", levels[at]].includes(level));
 }
 
-export function startRoutes(routes, options = {}) {
+export function startRoutes(routes: readonly Route[], options: PlexusOptions = {}) {
   const ganglion = new InprocGanglion();
   const plexus = quietPlexus({ ganglia: [ganglion], ...options });
   const clock = new ManualClock();
-  const subscriptions = new Set();
-  const watchers = new Set();
-  const [published, incidents, dropped] = [[], [], {}];
-  const broker = {
+  const subscriptions = new Set<{ filter: string; listener: (message: BrokerMessage) => void }>();
+  const watchers = new Set<(isConnected: boolean) => void>();
+  const published: [topic: string, payload: string][] = [];
+  const incidents: string[] = [];
+  const dropped: Record<string, number> = {};
+  const broker: Broker & { isConnected: boolean } = {
     isConnected: true,
     subscribe(filter, listener) {
       const subscription = { filter, listener };
@@ -59,7 +60,7 @@ export function startRoutes(routes, options = {}) {
     },
     report: ({ message }) => incidents.push(message),
   });
-  const deliver = (topic, given, isReplay) => {
+  const deliver = (topic: string, given: unknown, isReplay: boolean) => {
     const isRaw = typeof given === "string" || given instanceof Uint8Array;
     const payload = Buffer.from(isRaw ? given : JSON.stringify(given));
     for (const { filter, listener } of subscriptions) {
@@ -73,14 +74,14 @@ export function startRoutes(routes, options = {}) {
     published,
     incidents,
     dropped,
-    send: (topic, payload) => deliver(topic, payload, false),
-    replay: (topic, payload) => deliver(topic, payload, true),
-    setConnected(isConnected) {
+    send: (topic: string, payload: unknown) => deliver(topic, payload, false),
+    replay: (topic: string, payload: unknown) => deliver(topic, payload, true),
+    setConnected: (isConnected: boolean) => {
       broker.isConnected = isConnected;
       for (const watcher of watchers) watcher(isConnected);
     },
     /** What a new state of the neuron holds. */
-    async kept(neuron, pick) {
+    kept: async <T>(neuron: Neuron<T>, pick?: (value: T) => unknown) => {
       const state = plexus.state(neuron);
       await state.ready;
       const contents = contentsOf(state, pick);

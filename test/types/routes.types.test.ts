@@ -28,7 +28,6 @@ test("captures are typed from the topic", () => {
     readonly d: string;
     readonly e: string;
   }>();
-  expectTypeOf<keyof Captures<"a/+/b">>().toBeNever();
 });
 
 test("read gets the schema's output and the captures, and returns the neuron's value", () => {

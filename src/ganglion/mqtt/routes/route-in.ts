@@ -223,9 +223,9 @@ function checkValues(values: unknown): readonly unknown[] {
 }
 
 function checkRouteOptions(options: AnyOptions, template: TopicTemplate, neuron: Neuron): void {
-  if (!isRecord(options as unknown)) {
-    throw wrongArgument("what was given to routeIn as options", options, "an object");
-  }
+  const given: unknown = options;
+  if (!isRecord(given))
+    throw wrongArgument("what was given to routeIn as options", given, "an object");
   const { payload, staleAfterMs, presence, gather, quietMs, read, readAll, field } = options;
   // The table allows one type per option. A schema may be a function, and so may `staleAfterMs`.
   const isFunction = typeof staleAfterMs === "function";

@@ -54,7 +54,7 @@ export class OutgoingRoute {
     // "as": the signature of `routeOut` has typed the argument.
     if (write !== undefined) payload = synchronous("write", write(value as never));
     if (payload === undefined) return undefined;
-    return { topic: this.template.fillForPublishing(fields), payload: writePayload(payload) };
+    return { topic: this.template.formatForPublishing(fields), payload: writePayload(payload) };
   }
 }
 

@@ -107,9 +107,9 @@ export class RouteReader {
 
   #originOf(given: string, all: Captures, isReplay: boolean): Origin {
     const { gather, template, presence } = this.route;
-    const topic = gather === undefined ? given : template.fill({ ...all, [gather]: "+" });
+    const topic = gather === undefined ? given : template.format({ ...all, [gather]: "+" });
     const captures = Object.fromEntries(Object.entries(all).filter(([name]) => name !== gather));
-    const device = presence && this.#deviceOf(presence.template.fill(captures));
+    const device = presence && this.#deviceOf(presence.template.format(captures));
     return { topic, source: `${this.#index} ${topic}`, device, captures, isReplay };
   }
 

@@ -46,10 +46,10 @@ test.each([
 test.each(["a/b", "+", "#", "", "a\0", "\ud800", "$SYS", "x".repeat(2_000), undefined, Number.NaN])(
   "the field %j is refused for publishing",
   (name) => {
-    expect(() => template("{name}/set").fillForPublishing({ name })).toThrow(UsageError);
+    expect(() => template("{name}/set").formatForPublishing({ name })).toThrow(UsageError);
   },
 );
 
 test("numbers fill a level, and a spanning capture may contain slashes", () => {
-  expect(template("{...a}/POWER{n}").fillForPublishing({ a: "x/y", n: 2 })).toBe("x/y/POWER2");
+  expect(template("{...a}/POWER{n}").formatForPublishing({ a: "x/y", n: 2 })).toBe("x/y/POWER2");
 });

@@ -77,14 +77,14 @@ export class TopicTemplate {
   }
 
   /** Inserts the fields without checking them. */
-  fill(fields: Readonly<Record<string, unknown>>): string {
+  format(fields: Readonly<Record<string, unknown>>): string {
     const fillLevel = ({ texts, names }: Level): string =>
       names.reduce((text, name, at) => text + String(fields[name]) + texts[at + 1], texts[0] ?? "");
     return this.#levels.map(fillLevel).join("/");
   }
 
   /** @throws {UsageError} if a field would change the topic's levels, or make it invalid. */
-  fillForPublishing(fields: Readonly<Record<string, unknown>>): string {
+  formatForPublishing(fields: Readonly<Record<string, unknown>>): string {
     const spanName = this.#levels[this.#spanIndex]?.names[0];
     for (const name of this.names) {
       const field = fields[name];
@@ -94,7 +94,7 @@ export class TopicTemplate {
       const expected = "a number, or text without +, #, / and control characters";
       throw wrongArgument(`the field ${name}`, field, expected);
     }
-    const topic = this.fill(fields);
+    const topic = this.format(fields);
     if (topic.length > topicLengthMax) {
       throw new UsageError(`the topic is longer than ${topicLengthMax} characters`);
     }

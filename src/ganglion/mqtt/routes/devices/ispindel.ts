@@ -21,7 +21,7 @@ export interface HydrometerReading {
 /** The last report of each iSpindel. */
 export const ISpindelReading: Neuron<HydrometerReading> = new Neuron(
   "Reading",
-  new Namespace("devices.ispindel"),
+  new Namespace("plexo.devices.ispindel"),
   flatCodec<HydrometerReading>({
     device: { type: "string" },
     gravity: { type: "number", isOptional: true },

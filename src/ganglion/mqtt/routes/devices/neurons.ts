@@ -1,8 +1,8 @@
 /** The types that the shipped routes share, and their codecs, which need no schema library. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { Codec } from "../../../../codec/codec.ts";
-import { stepsWith } from "../../../../codec/data/validation-steps.ts";
-import { makeJsonCodec } from "../../../../codec/json/json-text-codec.ts";
+// oxlint-disable-next-line no-restricted-imports -- These are message types, which need a codec.
+import { jsonCodec } from "../../../../codec/json.ts";
 import type { Namespace } from "../../../../namespace.ts";
 import { Neuron } from "../../../../neuron.ts";
 import { isRecord } from "../payload.ts";
@@ -45,7 +45,7 @@ interface Field {
 /** A JSON codec for flat objects. It validates them, and announces their JSON Schema. */
 export function flatCodec<T>(fields: Readonly<Record<keyof T, Field>>): Codec<T> {
   const entries = Object.entries<Field>(fields);
-  const validate = (value: unknown): StandardSchemaV1.Result<unknown> => {
+  const validate = (value: unknown): StandardSchemaV1.Result<object> => {
     if (!isRecord(value)) return { issues: [{ message: "expected an object" }] };
     const issues = entries
       .filter(([name, field]) => !fits(value[name], field))
@@ -61,8 +61,9 @@ export function flatCodec<T>(fields: Readonly<Record<keyof T, Field>>): Codec<T>
     required: entries.filter(([, { isOptional }]) => !isOptional).map(([name]) => name),
   });
   const standard = { version: 1, vendor: "plexo", validate, jsonSchema: { input } } as const;
+  const schema: StandardSchemaV1<object> = { "~standard": standard };
   // "as": `validate` has checked every field of `T`.
-  return makeJsonCodec(stepsWith("flatCodec", { "~standard": standard }, {}), {}) as Codec<T>;
+  return jsonCodec(schema) as Codec<T>;
 }
 
 function fits(value: unknown, { type, isOptional = false }: Field): boolean {

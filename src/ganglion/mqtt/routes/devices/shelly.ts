@@ -17,7 +17,7 @@ import {
 } from "./neurons.ts";
 import { numbersIn, unitOf } from "./numbers.ts";
 
-const shelly = new Namespace("devices.shelly");
+const shelly = new Namespace("plexo.devices.shelly");
 
 /** Each number that a Shelly measures, with keys like `shellyplus1pm-a1/switch:0/apower`. */
 export const ShellyReading: Neuron<SensorReading> = readingNeuron(shelly);

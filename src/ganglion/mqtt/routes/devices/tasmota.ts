@@ -17,7 +17,7 @@ import {
 } from "./neurons.ts";
 import { numbersIn, unitOf } from "./numbers.ts";
 
-const tasmota = new Namespace("devices.tasmota");
+const tasmota = new Namespace("plexo.devices.tasmota");
 
 /** Each number that a Tasmota device measures, with keys like `tank-a/DS18B20/Temperature`. */
 export const TasmotaReading: Neuron<SensorReading> = readingNeuron(tasmota);
