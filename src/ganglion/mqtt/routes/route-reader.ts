@@ -130,6 +130,7 @@ export class RouteReader {
     const { neuron } = route;
     const { keys, losses, sender } = this.#context;
     let reason: "undecodable" | "unsendable" = "undecodable";
+    let isValid = false;
     try {
       if (isRecord(given) && Object.values(given).some((field) => Number.isNaN(field))) {
         if (neuron.isKept) keys.invalidateKey(neuron, neuron.keyOf(given), origin.isReplay);
@@ -138,6 +139,7 @@ export class RouteReader {
       // A message that stays in the process is never encoded, and so would not be validated.
       const bytes = neuron.codec.encode(given);
       const value = neuron.codec.decode(bytes);
+      isValid = true;
       const staleAfterMs = route.staleAfterMsOf(value);
       reason = "unsendable";
       const routed = { ...origin, neuron, value, byteCount: bytes.length, staleAfterMs };
@@ -149,7 +151,7 @@ export class RouteReader {
         losses.dropped("topic-limit", route, origin.topic, why);
       } else wait?.catch((cause: unknown) => losses.transmitFailed(route, origin.topic, cause));
     } catch (cause) {
-      if (reason === "undecodable" && route.isFilteredByCodec) return false;
+      if (!isValid && route.isFilteredByCodec) return false;
       losses.dropped(reason, route, origin.topic, cause);
     }
     return true;
