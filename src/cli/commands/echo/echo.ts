@@ -68,7 +68,7 @@ export async function echo(
       printTopicHints([topic], shell, kept && !isPattern(topic));
     }
     const places = describeTransports(await joinAsListener(plexus, via), via);
-    await keptTopics?.start();
+    await keptTopics?.start(via);
     if (kept && topics.some(isPattern) && via.some((url) => /[?&]stream=/.test(url))) {
       notify(
         "a pattern finds the types of running programs; name a topic for what only the server has",

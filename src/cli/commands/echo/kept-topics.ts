@@ -2,6 +2,7 @@
 import { ClosedError, type Plexus, UsageError } from "plexo";
 import type { Network, NetworkType } from "plexo/network";
 import { isCompleteTopic, isPattern } from "../../payload/raw-neuron.ts";
+import { discoveredTopics } from "./discovered-topics.ts";
 import { eventAsJson, eventAsText, type KeptEvent } from "./kept-event.ts";
 import { KeptTopic } from "./kept-topic.ts";
 import type { MessagePrinter } from "./message-printer.ts";
@@ -41,13 +42,16 @@ export class KeptTopics {
   }
 
   /** Call this once the transports are open, so that their programs are asked. */
-  async start(): Promise<void> {
+  async start(via: readonly string[]): Promise<void> {
     const { plexus, printer } = this.#options;
     for (const kept of this.#named) {
       // Only this subscription applies backpressure, which would delay the snapshots.
       void this.#synced(kept.topic, kept.start()).then(() => printer.add(kept.topic));
     }
     if (this.#patterns.length === 0) return;
+    for (const topic of await discoveredTopics(via, this.#patterns)) {
+      if (!this.#topics.has(topic)) void this.#synced(topic, this.#add(topic).start());
+    }
     const { Network } = await import("plexo/network");
     const network = new Network(plexus);
     this.#network = network;

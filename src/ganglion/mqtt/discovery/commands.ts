@@ -5,7 +5,7 @@ import { reasonOf } from "../../../text/failure-reason.ts";
 import { textLengthMax } from "./limits.ts";
 import type { Value } from "./platforms.ts";
 import type { Registry } from "./registry.ts";
-import { quoted } from "./template/values.ts";
+import { quoted, textOf } from "./template/values.ts";
 import { CommandRefused } from "./types.ts";
 
 export interface AnyCommand {
@@ -19,7 +19,7 @@ const encoder = new TextEncoder();
 export async function execute(registry: Registry, neuron: Neuron, { entity: key, value = null }: AnyCommand): Promise<void> {
   const { host } = registry;
   const refuse = async (reason: string, why: string): Promise<void> => {
-    const entity = key.slice(0, 2 * textLengthMax + 1);
+    const entity = textOf(key).slice(0, 2 * textLengthMax + 1);
     const message = `${neuron.typeName} for ${quoted(entity)} was refused: ${why}`;
     host.dropped("refused", new UsageError(message, { details: { entity, reason } }));
     try {
@@ -39,6 +39,8 @@ export async function execute(registry: Registry, neuron: Neuron, { entity: key,
   if (!entity.isAvailable) return await refuse("unavailable", "its device is not online");
   let payload: string;
   try {
+    // A message from this process has not been through its codec.
+    neuron.codec.encode({ entity: key, value });
     payload = command.payloadOf(value);
   } catch (cause) {
     return await refuse("invalid-value", reasonOf(cause));
