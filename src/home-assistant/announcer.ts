@@ -86,6 +86,7 @@ export class Announcer implements Announcement {
       broker.subscribe(topics.command("+", "+"), (message) => this.#commandReceived(message)),
     ];
     await Promise.all([...subscriptions, ...this.#states].map(({ ready }) => ready));
+    if (sweepAfterMs === 0) this.#publisher.sweep();
     broker.onConnection((isConnected) => {
       this.#goOffline();
       if (isConnected) void this.#goOnline();
