@@ -33,7 +33,8 @@ export function checkField(field: ShownField): void {
   if (kind !== "number") {
     const numeric = ["unit", "stateClass", "min", "max", "step"] as const;
     const option = numeric.find((name) => field[name] !== undefined);
-    if (option) throw new UsageError(`${subject} is not a number, so it cannot have a ${option}`);
+    if (option)
+      throw new UsageError(`${subject} is not a number, so it cannot have the option ${option}`);
   }
   if (stateClass !== undefined) {
     checkChoice(`the stateClass of ${subject}`, stateClass, stateClassesOf(deviceClass));
@@ -42,8 +43,11 @@ export function checkField(field: ShownField): void {
   const classes = deviceClassesFor(field);
   if (!classes.includes(deviceClass)) {
     const meant = nearest(deviceClass, classes);
-    const hint = meant === undefined ? `give one of: ${classes.join(", ")}` : `did you mean ${meant}?`;
-    throw new UsageError(`${subject} (${kind}) cannot have the deviceClass ${deviceClass}; ${hint}`);
+    const hint =
+      meant === undefined ? `give one of: ${classes.join(", ")}` : `did you mean ${meant}?`;
+    throw new UsageError(
+      `${subject} (${kind}) cannot have the deviceClass ${deviceClass}; ${hint}`,
+    );
   }
   const units = kind === "number" ? numberClasses.get(deviceClass) : undefined;
   if (units === undefined || units.includes(unit?.replaceAll("\u00b5", "\u03bc"))) return;
@@ -94,6 +98,7 @@ export interface Control {
 export function controlOf(field: ShownField): Control {
   const { kind, keywords, subject } = field;
   const common = commonOf(field);
+  const read = readerOf(field);
   if (kind === "timestamp" || keywords["instanceOf"] !== undefined) {
     throw new UsageError(`${subject} cannot have a command; use a number, boolean, enum or string`);
   }
@@ -110,15 +115,18 @@ export function controlOf(field: ShownField): Control {
     }
     case "enum": {
       const options = stringsIn(keywords["enum"]);
+      // A command may allow fewer options than the state has. Home Assistant would log the others.
+      const value_template = `{{ ${read} if ${read} in ${JSON.stringify(options)} else None }}`;
       return {
-        component: { platform: "select", ...common, options },
+        component: { platform: "select", ...common, options, value_template },
         expected: `one of: ${options.join(", ")}`,
         parse: (payload) => options.find((option) => option === payload),
       };
     }
     case "string":
       return {
-        component: { platform: "text", ...common },
+        // Unlike the other entities, it would show an absent field as "None".
+        component: { platform: "text", ...common, value_template: `{{ ${read} or "" }}` },
         expected: `at most ${stateLengthMax} characters`,
         parse: (payload) => (Array.from(payload).length <= stateLengthMax ? payload : undefined),
       };

@@ -12,7 +12,9 @@ import { Topics } from "./topics.ts";
 const brewery = new Namespace("dev.brewery");
 const kept = (codec) => new Neuron("Tank", brewery, codec, { keep: true });
 const commandOf = (shape) => new Neuron("Set", brewery, jsonCodec(z.object(shape)));
-const Tank = kept(jsonCodec(z.object({ celsius: z.number(), note: z.string(), isOpen: z.boolean() })));
+const Tank = kept(
+  jsonCodec(z.object({ celsius: z.number(), note: z.string(), isOpen: z.boolean() })),
+);
 
 function componentsOf(options) {
   const config = new DeviceType(options).configOf("", new Topics("cellar", "homeassistant"));
@@ -33,7 +35,11 @@ describe("entities", () => {
       },
     });
     const components = componentsOf({ state: kept(jsonCodec(schema)) });
-    expect(Object.keys(components)).toEqual(["sensor-level", "sensor-mode", "binary_sensor-pump_2eisOn"]);
+    expect(Object.keys(components)).toEqual([
+      "sensor-level",
+      "sensor-mode",
+      "binary_sensor-pump_2eisOn",
+    ]);
     expect(components["sensor-level"]).toMatchObject({ name: "Fill", unit_of_measurement: "L" });
     // Home Assistant does not allow "measurement" for a volume.
     expect(components["sensor-level"]).not.toHaveProperty("state_class");
@@ -47,7 +53,10 @@ describe("entities", () => {
       "binary_sensor-isOn": {},
     });
     expect(new DeviceType({ state: kept(jsonCodec(z.number())) }).stateOf(3)).toBe('{"value":3}');
-    const declared = new DeviceType({ state: kept(jsonCodec()), fields: { "a.b": { type: "number" } } });
+    const declared = new DeviceType({
+      state: kept(jsonCodec()),
+      fields: { "a.b": { type: "number" } },
+    });
     expect(declared.stateOf({ a: { b: 1 }, secret: 2 })).toBe('{"a.b":1}');
   });
 
@@ -63,7 +72,9 @@ describe("entities", () => {
   test("a state has only JSON, and strings of at most 255 code points", () => {
     const schema = z.object({ big: z.bigint(), at: z.date(), fits: z.string(), long: z.string() });
     const value = { big: 5n, at: new Date(0), fits: "🍺".repeat(255), long: "🍺".repeat(256) };
-    expect(JSON.parse(new DeviceType({ state: kept(msgpackCodec(schema)) }).stateOf(value))).toEqual({
+    expect(
+      JSON.parse(new DeviceType({ state: kept(msgpackCodec(schema)) }).stateOf(value)),
+    ).toEqual({
       big: 5,
       at: "1970-01-01T00:00:00.000Z",
       fits: value.fits,
@@ -77,14 +88,20 @@ test.for([
   [{ fields: { celsius: { deviceClass: "temperature" } } }, "has no unit"],
   [{ fields: { celsius: { deviceClass: "temprature" } } }, "did you mean temperature?"],
   [{ fields: { isOpen: { deviceClass: "humidity" } } }, "cannot have the deviceClass"],
-  [{ fields: { celsius: { deviceClass: "energy", stateClass: "measurement" } } }, "total_increasing"],
+  [
+    { fields: { celsius: { deviceClass: "energy", stateClass: "measurement" } } },
+    "total_increasing",
+  ],
   [{ fields: { note: { unit: "m" } } }, "is not a number"],
   [{ fields: { note: { icon: "barrel" } } }, "mdi:barrel"],
   [{ fields: { celcius: {} } }, "did you mean celsius?"],
   [{ fields: { celsius: { units: "K" } } }, "did you mean unit?"],
   [{ fields: { celsius: { step: 0 } }, commands: { celsius: () => {} } }, "at least 0.001"],
   [{ commands: { celsius: commandOf({ celsius: z.string() }) } }, "no top-level field celsius"],
-  [{ commands: { celsius: commandOf({ celsius: z.number(), by: z.string() }) } }, "needs the field by"],
+  [
+    { commands: { celsius: commandOf({ celsius: z.number(), by: z.string() }) } },
+    "needs the field by",
+  ],
   [{ buttons: { flush: "Flush" } }, "give a Neuron"],
   [{ state: commandOf({}) }, "has no keep option"],
   [{ state: kept(jsonCodec()) }, "has no field to announce"],

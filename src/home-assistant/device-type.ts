@@ -104,7 +104,9 @@ function checkState(neuron: Neuron): void {
     throw new UsageError(`${neuron.name} cannot be announced, because it has no keep option`);
   }
   if (neuron.codec.isSecret === true) {
-    throw new UsageError(`${neuron.name} is encrypted, and announce would publish it in clear text`);
+    throw new UsageError(
+      `${neuron.name} is encrypted, and announce would publish it in clear text`,
+    );
   }
 }
 

@@ -10,8 +10,16 @@ import { startMosquitto } from "./broker.ts";
 const brewery = new Namespace("dev.brewery");
 const tank = z.object({ tank: z.string(), celsius: z.number(), isOpen: z.boolean() });
 const Tank = new Neuron("Tank", brewery, jsonCodec(tank), { keep: (value) => value.tank });
-const notThirteen = z.number().min(-2).max(30).refine((celsius) => celsius !== 13);
-const SetPoint = new Neuron("SetPoint", brewery, jsonCodec(z.object({ tank: z.string(), celsius: notThirteen })));
+const notThirteen = z
+  .number()
+  .min(-2)
+  .max(30)
+  .refine((celsius) => celsius !== 13);
+const SetPoint = new Neuron(
+  "SetPoint",
+  brewery,
+  jsonCodec(z.object({ tank: z.string(), celsius: notThirteen })),
+);
 
 const status = "plexo-ha/cellar/status";
 const configOf = (key) => `homeassistant/device/cellar/dev-brewery-Tank--${key}/config`;
@@ -87,7 +95,8 @@ describe("devices", () => {
     const { url } = await startMosquitto();
     const { plexus } = await start(url, ["A"]);
     const { on } = await observe(url);
-    for (let celsius = 1; celsius <= 500; celsius++) await plexus.transmit(Tank, valueOf("A", celsius));
+    for (let celsius = 1; celsius <= 500; celsius++)
+      await plexus.transmit(Tank, valueOf("A", celsius));
     await expect.poll(() => on(topicOf("A", "state")).at(-1)).toContain('"celsius":500');
     plexus.markStale(Tank, "A");
     await expect.poll(() => on(topicOf("A", "availability"))).toEqual(["online", "offline"]);
@@ -134,20 +143,23 @@ describe("restarts", () => {
     expect(on(configOf("B"))).not.toContain("");
   });
 
-  test.for([0, 1])("the sweep after %i ms removes only this announcer's leftovers", async (sweepAfterMs) => {
-    const { url } = await startMosquitto();
-    await start(url, ["B"], {}, { id: "attic" });
-    const first = await start(url, ["A"]);
-    const expected = await retained(url);
-    await first.plexus.transmit(Tank, valueOf("B"));
-    await expect.poll(() => retained(url)).toHaveProperty([configOf("B")]);
-    await first.announcement.close();
-    const { publish } = await observe(url);
-    await publish(configOf("A"), "not JSON", true);
-    await publish(topicOf("C", "state"), "{}", true);
-    await start(url, ["A"], {}, { sweepAfterMs });
-    await expect.poll(() => retained(url)).toEqual(expected);
-  });
+  test.for([0, 1])(
+    "the sweep after %i ms removes only this announcer's leftovers",
+    async (sweepAfterMs) => {
+      const { url } = await startMosquitto();
+      await start(url, ["B"], {}, { id: "attic" });
+      const first = await start(url, ["A"]);
+      const expected = await retained(url);
+      await first.plexus.transmit(Tank, valueOf("B"));
+      await expect.poll(() => retained(url)).toHaveProperty([configOf("B")]);
+      await first.announcement.close();
+      const { publish } = await observe(url);
+      await publish(configOf("A"), "not JSON", true);
+      await publish(topicOf("C", "state"), "{}", true);
+      await start(url, ["A"], {}, { sweepAfterMs });
+      await expect.poll(() => retained(url)).toEqual(expected);
+    },
+  );
 
   test("an entity that an earlier run had is removed explicitly", async () => {
     const { url } = await startMosquitto();
@@ -241,6 +253,8 @@ describe("commands", () => {
     const { publish } = await observe(url);
     const press = () => publish(topicOf("A", "set/button-flush"), "PRESS");
     await Promise.all(Array.from({ length: 110 }, press));
-    await expect.poll(() => announcement.stats()).toMatchObject({ commands: 100, droppedCommands: 10 });
+    await expect
+      .poll(() => announcement.stats())
+      .toMatchObject({ commands: 100, droppedCommands: 10 });
   });
 });
