@@ -5,26 +5,10 @@ import { type DropReason, dropIncident, failureIncident, type Incident } from ".
 import { background, timerMsMax } from "../io/clock.ts";
 import type { Plexus } from "../plexus.ts";
 import type { State } from "../state.ts";
+import type { Announcement, AnnouncementStats } from "./announcement.ts";
 import { DevicePublisher } from "./device-publisher.ts";
 import type { DeviceType } from "./device-type.ts";
 import { deviceIdIn, deviceIdOf, idsInCommand, type Topics } from "./topics.ts";
-
-/** The result of `announce`. It ends when you close it or its plexus. */
-export interface Announcement extends AsyncDisposable {
-  stats(): AnnouncementStats;
-  /** Makes the entities unavailable, and disconnects. The entities stay in Home Assistant. */
-  close(): Promise<void>;
-}
-
-/** The counters of an announcement. */
-export interface AnnouncementStats {
-  /** The number of announced keys. */
-  readonly devices: number;
-  /** The commands that were passed on. */
-  readonly commands: number;
-  /** The commands that were invalid, retained, too many, or for no available device. */
-  readonly droppedCommands: number;
-}
 
 interface Device {
   readonly type: DeviceType;

@@ -37,7 +37,7 @@ export function checkField(field: ShownField): void {
       throw new UsageError(`${subject} is not a number, so it cannot have the option ${option}`);
   }
   if (stateClass !== undefined) {
-    checkChoice(`the stateClass of ${subject}`, stateClass, stateClassesOf(deviceClass));
+    checkChoice<string>(`the stateClass of ${subject}`, stateClass, stateClassesOf(deviceClass));
   }
   if (deviceClass === undefined) return;
   const classes = deviceClassesFor(field);
