@@ -20,6 +20,8 @@ interface Device {
   wanted: DeviceMessages | undefined;
   /** What the broker has acknowledged since everything was last due. */
   sent: Partial<DeviceMessages>;
+  /** False as long as there is nothing to delete. */
+  mayBeRetained?: boolean;
   /** The last config that Home Assistant may have received. */
   known?: string | undefined;
   /** A config to publish first, so that Home Assistant can then remove its entities. */
@@ -62,12 +64,20 @@ export class DevicePublisher {
   }
 
   remove(deviceId: string): void {
-    if (this.#devices.has(deviceId)) this.set(deviceId, removed);
+    if (this.#devices.get(deviceId)?.mayBeRetained === true) {
+      this.set(deviceId, removed);
+      return;
+    }
+    // Keys that come and go while the broker is down must not pile up.
+    this.#devices.delete(deviceId);
+    this.#due.delete(deviceId);
+    this.#awaited.delete(deviceId);
   }
 
   /** Notes a retained message that the broker has replayed. */
   found(deviceId: string, config: string | undefined): void {
     const device = this.#obtain(deviceId);
+    device.mayBeRetained = true;
     device.known ??= config;
     if (this.#isSwept) device.wanted ??= removed;
     this.#schedule(deviceId);
@@ -149,6 +159,7 @@ export class DevicePublisher {
 
   async #publish(deviceId: string, device: Device): Promise<void> {
     const { sent, revived, known } = device;
+    device.mayBeRetained = true;
     const wanted: Partial<DeviceMessages> = device.wanted ?? { availability: "offline" };
     const acknowledgements: Promise<void>[] = [];
     const send = (part: keyof DeviceMessages, payload: string, retain: boolean): void => {
@@ -173,6 +184,9 @@ export class DevicePublisher {
     }
     const results = await Promise.allSettled(acknowledgements);
     const failure = results.find((result) => result.status === "rejected");
+    // A removal is tried again after a reconnect, but not if the broker has refused it.
+    const isSettled = failure === undefined || this.#broker.isConnected;
+    if (config === "" && isSettled && !this.#due.has(deviceId)) this.#devices.delete(deviceId);
     if (failure !== undefined) {
       device.sent = {};
       throw failure.reason;
@@ -180,6 +194,5 @@ export class DevicePublisher {
     Object.assign(sent, wanted);
     if (device.revived === revived) device.revived = undefined;
     if (config !== undefined) device.known = config || undefined;
-    if (config === "" && !this.#due.has(deviceId)) this.#devices.delete(deviceId);
   }
 }

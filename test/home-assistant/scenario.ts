@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, expect, test } from "vitest";
 import {
   binaryClasses,
   numberClasses,
@@ -60,7 +60,7 @@ async function tanks(): Promise<Record<string, string>> {
   return result;
 }
 
-beforeAll(async () => {
+test("broker, programs and Home Assistant start", async () => {
   const others = Object.keys(networkInterfaces()).filter((name) => name !== "lo");
   if (others.length > 0) throw new Error("start this by npm run test:home-assistant");
   broker = await startBroker();
