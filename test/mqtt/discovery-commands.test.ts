@@ -44,7 +44,11 @@ test("commands from another transport reach the devices in order, and are not re
     'set/lamp {"state":"ON"}',
   ]);
   // Only an entity without a state topic takes the value of its command.
-  await eventually(values).toMatchObject({ "switch/plug": null, "switch/blind": false, "number/heat": 21.5 });
+  await eventually(values).toMatchObject({
+    "switch/plug": null,
+    "switch/blind": false,
+    "number/heat": 21.5,
+  });
   expect(get("number/heat")).toMatchObject({ command: "SetNumber", min: 5, max: 30, step: 1 });
   await send("plug", "1");
   await send("lamp", { state: "ON", brightness: 3 });
@@ -100,7 +104,13 @@ test("a command is refused while the broker is gone", async () => {
 test("plexo send commands a device", async () => {
   const { broker, commands } = await startDevices();
   const via = `${broker.url}?discover`;
-  const outcome = await new TestShell().run("send", Press.name, '{"entity":"button/bell"}', "--via", via);
+  const outcome = await new TestShell().run(
+    "send",
+    Press.name,
+    '{"entity":"button/bell"}',
+    "--via",
+    via,
+  );
   expect(outcome.exitCode).toBe(0);
   await eventually(() => commands).toEqual(["set/bell PRESS"]);
 });

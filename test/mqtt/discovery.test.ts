@@ -7,7 +7,9 @@ import { linesOf, TestShell } from "../cli/shell.ts";
 import { quietPlexus, wire } from "../support/wired.ts";
 import { connectDevices, discover, eventually, stale, startHouse } from "./house.ts";
 
-const { devices } = JSON.parse(readFileSync(new URL("../golden/mqtt-devices.json", import.meta.url), "utf8"));
+const { devices } = JSON.parse(
+  readFileSync(new URL("../golden/mqtt-devices.json", import.meta.url), "utf8"),
+);
 const messages = devices.filter((device) => device.home_assistant).flatMap((each) => each.messages);
 const byName = (left, right) => left.name.localeCompare(right.name);
 const shown = devices.flatMap((device) => device.home_assistant ?? []).sort(byName);
@@ -23,10 +25,15 @@ const meter = (more = {}) => ({ name: "Meter", stat_t: "meter", unit_of_meas: "W
 test("the samples have the values that Home Assistant shows, also on another transport", async () => {
   const { broker, send } = await startHouse();
   const { plexus, entries, incidents } = await discover(broker);
-  for (const { topic, payload } of messages.filter((each) => each.retain)) await send(topic, payload, true);
+  for (const { topic, payload } of messages.filter((each) => each.retain))
+    await send(topic, payload, true);
   await eventually(() => entries().length).toBe(shown.length);
   for (const { topic, payload, retain } of messages) await send(topic, payload, retain);
-  const fresh = (all) => all.filter(({ isStale }) => !isStale).map(({ value }) => asHomeAssistantShows(value)).sort(byName);
+  const fresh = (all) =>
+    all
+      .filter(({ isStale }) => !isStale)
+      .map(({ value }) => asHomeAssistantShows(value))
+      .sort(byName);
   await eventually(() => fresh(entries())).toEqual(shown);
   expect(incidents).toEqual([]);
 
@@ -49,8 +56,12 @@ test("plexo echo --kept shows retained values, and then live ones", async () => 
   await send("ispindel/iSpindel001/gravity", "12.9");
   await live;
   shell.interrupt();
-  const lines = linesOf((await running).stdout).filter(({ topic }) => topic.startsWith("plexo.devices."));
-  expect([...new Set(lines.map(({ value }) => value.name))].sort()).toEqual(shown.map(({ name }) => name).sort());
+  const lines = linesOf((await running).stdout).filter(({ topic }) =>
+    topic.startsWith("plexo.devices."),
+  );
+  expect([...new Set(lines.map(({ value }) => value.name))].sort()).toEqual(
+    shown.map(({ name }) => name).sort(),
+  );
   expect(lines.filter(({ key }) => key === "sensor/koji/bed_temperature")).toMatchObject([
     { topic: Reading.name, value: { value: 31.5, unit: "°C", manufacturer: "Espressif" } },
   ]);
@@ -93,7 +104,12 @@ test("a config can change, change its type, and be removed", async () => {
 
 test("components inherit from their device, and are removed one by one", async () => {
   const { broker, send, retain } = await startHouse();
-  const device = { dev: { ids: "d", name: "Kettle" }, stat_t: "k", avty: [{ t: "up" }], pl_avail: "1" };
+  const device = {
+    dev: { ids: "d", name: "Kettle" },
+    stat_t: "k",
+    avty: [{ t: "up" }],
+    pl_avail: "1",
+  };
   const t = { p: "sensor", dev_cla: "temperature", val_tpl: "{{ value_json.t }}" };
   const lid = { p: "binary_sensor", name: null, val_tpl: "{{ value_json.lid }}", pl_on: 1 };
   await retain("my/home/device/n/d/config", { ...device, cmps: { t, lid, bad: 5 } });
@@ -102,11 +118,22 @@ test("components inherit from their device, and are removed one by one", async (
   await retain("my/home/device_automation/click/config", { t: "k" });
   await retain("up", "1");
   const { values, entries, incidents } = await discover(broker, "discover=my/home");
-  await eventually(() => entries().map(({ value }) => value.name).sort()).toEqual(["Kettle", "Kettle Meter", "Kettle Temperature"]);
+  await eventually(() =>
+    entries()
+      .map(({ value }) => value.name)
+      .sort(),
+  ).toEqual(["Kettle", "Kettle Meter", "Kettle Temperature"]);
   expect(incidents).toEqual([expect.stringContaining("device/n/d:bad")]);
   await send("k", { t: 80, lid: 1 });
-  await eventually(values).toEqual({ "device/n/d:t": 80, "device/n/d:lid": true, "sensor/other": null });
-  await retain("my/home/device/n/d/config", { ...device, cmps: { t, lid: { p: "binary_sensor" } } });
+  await eventually(values).toEqual({
+    "device/n/d:t": 80,
+    "device/n/d:lid": true,
+    "sensor/other": null,
+  });
+  await retain("my/home/device/n/d/config", {
+    ...device,
+    cmps: { t, lid: { p: "binary_sensor" } },
+  });
   await eventually(values).toEqual({ "device/n/d:t": 80, "sensor/other": null });
   await retain("my/home/device/n/d/config", "");
   await eventually(values).toEqual({ "sensor/other": null });
@@ -116,7 +143,8 @@ test("availability modes combine their topics", async () => {
   const { broker, announce, send } = await startHouse();
   const availability = [{ topic: "a" }, { topic: "b", payload_available: "up" }];
   const modes = ["all", "any", "latest"];
-  for (const mode of modes) await announce(`sensor/${mode}`, meter({ availability, availability_mode: mode }));
+  for (const mode of modes)
+    await announce(`sensor/${mode}`, meter({ availability, availability_mode: mode }));
   const { values } = await discover(broker);
   const fresh = () => modes.filter((mode) => values()[`sensor/${mode}`] === 1);
   await eventually(() => Object.keys(values())).toHaveLength(3);
@@ -136,11 +164,19 @@ test("expire_after makes a value stale, and off_delay turns a flag off", async (
   await announce("sensor/long", meter({ exp_aft: "3600" }));
   await announce("binary_sensor/motion", { stat_t: "meter", pl_on: "1", off_dly: 1 });
   const { plexus, values } = await discover(broker);
-  await eventually(values).toEqual({ "sensor/short": stale(null), "sensor/long": stale(null), "binary_sensor/motion": null });
+  await eventually(values).toEqual({
+    "sensor/short": stale(null),
+    "sensor/long": stale(null),
+    "binary_sensor/motion": null,
+  });
   const flags = [];
   plexus.react(Flag, ({ value }) => void flags.push(value));
   await send("meter", "1");
-  await eventually(values).toEqual({ "sensor/short": stale(1), "sensor/long": 1, "binary_sensor/motion": false });
+  await eventually(values).toEqual({
+    "sensor/short": stale(1),
+    "sensor/long": 1,
+    "binary_sensor/motion": false,
+  });
   await eventually(() => flags).toEqual([true, false]);
 });
 
@@ -218,13 +254,18 @@ test("malformed and huge messages are counted, and change nothing", async () => 
   await Promise.all(Array.from({ length: 500 }, () => send("meter", "junk")));
   await send("meter", "3");
   await eventually(values).toEqual({ "sensor/a": 3 });
-  expect(ganglion.stats().dropped).toMatchObject({ malformed: configs.length + 2, undecodable: 500 });
+  expect(ganglion.stats().dropped).toMatchObject({
+    malformed: configs.length + 2,
+    undecodable: 500,
+  });
   expect(incidents.filter((message) => message.includes("junk"))).toHaveLength(1);
 });
 
 test("entities beyond the limit are counted, and leave the program its own keys", async () => {
   const { broker, announce } = await startHouse();
-  const cmps = Object.fromEntries(Array.from({ length: 9_010 }, (_, id) => [id, { p: "sensor", name: "n" }]));
+  const cmps = Object.fromEntries(
+    Array.from({ length: 9_010 }, (_, id) => [id, { p: "sensor", name: "n" }]),
+  );
   await announce("device/many", { stat_t: "many", cmps });
   const { ganglion, plexus, entries } = await discover(broker);
   await eventually(() => entries().length).toBe(9_000);

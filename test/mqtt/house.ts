@@ -18,7 +18,10 @@ export async function connectDevices({ url }) {
   onTestFinished(() => client.endAsync(true));
   const send = (topic, payload, retain = false) => {
     const isRaw = typeof payload === "string" || payload instanceof Uint8Array;
-    return client.publishAsync(topic, isRaw ? payload : JSON.stringify(payload), { qos: 1, retain });
+    return client.publishAsync(topic, isRaw ? payload : JSON.stringify(payload), {
+      qos: 1,
+      retain,
+    });
   };
   return {
     send,
@@ -49,7 +52,9 @@ export async function discover({ url }, query = "discover") {
   const entries = () => states.flatMap((state) => [...state.entries()]);
   /** The value of each entity; `stale(…)` marks those that are stale. */
   const values = () =>
-    Object.fromEntries(entries().map(({ key, value: { value }, isStale }) => [key, isStale ? stale(value) : value]));
+    Object.fromEntries(
+      entries().map(({ key, value: { value }, isStale }) => [key, isStale ? stale(value) : value]),
+    );
   const get = (key) => entries().find((entry) => entry.key === key)?.value;
   return { ganglion, plexus, incidents, entries, values, get };
 }

@@ -13,6 +13,7 @@ export async function discoveredTopics(
 
 function matches(pattern: string, topic: string): boolean {
   const [wanted, given] = [pattern.split("."), topic.split(".")];
-  const fits = wanted.at(-1) === ">" ? given.length >= wanted.length : given.length === wanted.length;
+  const fits =
+    wanted.at(-1) === ">" ? given.length >= wanted.length : given.length === wanted.length;
   return fits && wanted.every((part, index) => [given[index], "*", ">"].includes(part));
 }

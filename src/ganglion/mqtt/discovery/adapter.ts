@@ -13,7 +13,9 @@ export interface DiscoveryOptions {
 }
 
 /** The adapter is ready when the plexus has the entities whose configs the broker has retained. */
-export function discoveryAdapter({ prefix = "homeassistant" }: DiscoveryOptions = {}): DeviceAdapter {
+export function discoveryAdapter({
+  prefix = "homeassistant",
+}: DiscoveryOptions = {}): DeviceAdapter {
   return (host) => {
     const { broker, sender } = host;
     const registry = new Registry(host, prefix);
@@ -22,7 +24,9 @@ export function discoveryAdapter({ prefix = "homeassistant" }: DiscoveryOptions 
       const path = message.topic.slice(prefix.length + 1, -"/config".length);
       if (text !== undefined) registry.configure(path, text);
     };
-    const configs = ["+/+", "+/+/+"].map((levels) => broker.subscribe(`${prefix}/${levels}/config`, receive));
+    const configs = ["+/+", "+/+/+"].map((levels) =>
+      broker.subscribe(`${prefix}/${levels}/config`, receive),
+    );
     const ready = Promise.all(configs.map((each) => each.ready))
       .then(() => registry.topics.replayed())
       .then(() => registry.settled());

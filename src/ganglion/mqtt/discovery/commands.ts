@@ -16,14 +16,23 @@ export interface AnyCommand {
 const encoder = new TextEncoder();
 
 /** Never rejects. */
-export async function execute(registry: Registry, neuron: Neuron, { entity: key, value = null }: AnyCommand): Promise<void> {
+export async function execute(
+  registry: Registry,
+  neuron: Neuron,
+  { entity: key, value = null }: AnyCommand,
+): Promise<void> {
   const { host } = registry;
   const refuse = async (reason: string, why: string): Promise<void> => {
     const entity = textOf(key).slice(0, 2 * textLengthMax + 1);
     const message = `${neuron.typeName} for ${quoted(entity)} was refused: ${why}`;
     host.dropped("refused", new UsageError(message, { details: { entity, reason } }));
     try {
-      await host.sender.transmit(CommandRefused, { entity, command: neuron.typeName, reason, message });
+      await host.sender.transmit(CommandRefused, {
+        entity,
+        command: neuron.typeName,
+        reason,
+        message,
+      });
     } catch {
       // The incident has reported the refusal.
     }

@@ -60,10 +60,17 @@ const classNames = new Map(
 );
 
 /** @throws {CodecError} if an option is invalid. */
-export function define(entity: string, platform: string, options: Options, cache: TemplateCache): Definition {
+export function define(
+  entity: string,
+  platform: string,
+  options: Options,
+  cache: TemplateCache,
+): Definition {
   let problem: string | undefined;
   const templates: Templates = (from, source) => {
-    const text = source && ("text" in source ? source.text : from.text(source.option, Number.POSITIVE_INFINITY));
+    const text =
+      source &&
+      ("text" in source ? source.text : from.text(source.option, Number.POSITIVE_INFINITY));
     const template = text ? cache.get(text, entity) : unchanged;
     if (typeof template !== "string") return template;
     problem ??= template;
@@ -74,7 +81,10 @@ export function define(entity: string, platform: string, options: Options, cache
   const topic = rule && options.topic(rule.topicOption, "subscribe");
   if (isSensor && topic === undefined) throw mismatch("state_topic is missing");
   const template = rule && templates(options, rule.template);
-  const state = rule && topic && template ? { topic, read: (input: Input) => rule.read(template(input)) } : undefined;
+  const state =
+    rule && topic && template
+      ? { topic, read: (input: Input) => rule.read(template(input)) }
+      : undefined;
   const isOptimistic = rule !== undefined && (topic === undefined || options.isSet("optimistic"));
   const command = commandRule && commandOf(options, commandRule, isOptimistic, templates);
   const availability = availabilityOf(options, templates);
@@ -86,7 +96,15 @@ export function define(entity: string, platform: string, options: Options, cache
   const name = nameOf(options, platform, deviceClass);
   return {
     neuron,
-    description: { entity, name, ...details, platform, deviceClass, command: command?.neuron.typeName, problem },
+    description: {
+      entity,
+      name,
+      ...details,
+      platform,
+      deviceClass,
+      command: command?.neuron.typeName,
+      problem,
+    },
     device: deviceOf(options),
     state,
     command,
@@ -103,7 +121,8 @@ function millisecondsOf(options: Options, name: string): number {
 
 function nameOf(options: Options, platform: string, deviceClass: string | undefined): string {
   if (options.own("name") !== undefined) return options.text("name") ?? "";
-  const words = (text: string): string => text.replaceAll("_", " ").replace(/^./, (first) => first.toUpperCase());
+  const words = (text: string): string =>
+    text.replaceAll("_", " ").replace(/^./, (first) => first.toUpperCase());
   if (deviceClass === undefined || !namedByClass.has(platform)) return `MQTT ${words(platform)}`;
   return classNames.get(deviceClass) ?? words(deviceClass);
 }
@@ -113,13 +132,19 @@ function deviceOf(options: Options): DeviceInfo {
   const [connection] = device.list("connections");
   return {
     device: device.text("name"),
-    deviceId: device.texts("identifiers")[0] ?? new Options({ connection }, "").texts("connection")[1],
+    deviceId:
+      device.texts("identifiers")[0] ?? new Options({ connection }, "").texts("connection")[1],
     manufacturer: device.text("manufacturer"),
     model: device.text("model") ?? device.text("model_id"),
   };
 }
 
-function commandOf(options: Options, rule: CommandRule, isOptimistic: boolean, templates: Templates): Command | undefined {
+function commandOf(
+  options: Options,
+  rule: CommandRule,
+  isOptimistic: boolean,
+  templates: Templates,
+): Command | undefined {
   const topic = options.topic("command_topic", "publish");
   const template = templates(options, rule.template);
   const offTemplate = rule.offTemplate ? templates(options, rule.offTemplate) : template;
@@ -149,5 +174,7 @@ function availabilityOf(options: Options, templates: Templates): readonly Source
   if (list.length === 0 && options.text("availability_topic")) {
     return [sourceOf(options, "availability_topic", "availability_template")];
   }
-  return list.map((each) => sourceOf(new Options(each, "availability", options), "topic", "value_template"));
+  return list.map((each) =>
+    sourceOf(new Options(each, "availability", options), "topic", "value_template"),
+  );
 }

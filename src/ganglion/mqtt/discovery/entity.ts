@@ -1,9 +1,9 @@
 /** Follows the value and the availability of one entity, and keeps them in the plexus. */
 import { ClosedError, CodecError } from "../../../errors.ts";
+import type { DropReason } from "../../../incident.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { because } from "../../../text/failure-reason.ts";
-import type { DropReason } from "../../../incident.ts";
 import type { DeviceHost } from "../devices.ts";
 import { Availability } from "./availability.ts";
 import type { Definition, DeviceInfo, Source } from "./definition.ts";
@@ -60,7 +60,10 @@ export class TrackedEntity {
     if (this.#isLive) return true;
     // A replayed value may be of any age, unless its device is known to be online.
     const hasTopics = this.#definition.availability.length > 0;
-    return this.#isAnnounced && (hasTopics ? this.#currentAvailability.isAvailable : this.#value === null);
+    return (
+      this.#isAnnounced &&
+      (hasTopics ? this.#currentAvailability.isAvailable : this.#value === null)
+    );
   }
 
   get #expiresMs(): number {
@@ -134,7 +137,8 @@ export class TrackedEntity {
 
   withdraw(): void {
     const { neuron, description } = this.#definition;
-    if (this.#kept) this.#keep(false, () => this.#owner.host.sender.withdraw(neuron, description.entity));
+    if (this.#kept)
+      this.#keep(false, () => this.#owner.host.sender.withdraw(neuron, description.entity));
     this.#kept = undefined;
   }
 
@@ -158,7 +162,10 @@ export class TrackedEntity {
         this.#owner.changed(this);
       }),
     );
-    if (state) added.push(topics.listen(state.topic, (payload, isNews) => this.#receive(state, payload, isNews)));
+    if (state)
+      added.push(
+        topics.listen(state.topic, (payload, isNews) => this.#receive(state, payload, isNews)),
+      );
     this.#unlisten = added;
     // Afterwards, so that a topic of both configs stays subscribed.
     for (const unlisten of old) unlisten();
@@ -225,7 +232,8 @@ export class TrackedEntity {
   }
 
   #setAlarm(): void {
-    const expiresMs = this.#expiresMs > systemClock.nowMs() ? this.#expiresMs : Number.POSITIVE_INFINITY;
+    const expiresMs =
+      this.#expiresMs > systemClock.nowMs() ? this.#expiresMs : Number.POSITIVE_INFINITY;
     const deadlineMs = Math.min(expiresMs, this.#turnsOffMs);
     if (this.#alarm === undefined && Number.isFinite(deadlineMs)) {
       this.#alarm = new Alarm(systemClock, () => this.#wake());
@@ -254,7 +262,10 @@ export class TrackedEntity {
     }
     this.#reported.add(reason);
     const { entity } = this.#definition.description;
-    host.dropped(reason, new CodecError(because(`${entity} ${what}`, cause), { details: { entity } }));
+    host.dropped(
+      reason,
+      new CodecError(because(`${entity} ${what}`, cause), { details: { entity } }),
+    );
   }
 }
 

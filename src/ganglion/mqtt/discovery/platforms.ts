@@ -46,8 +46,8 @@ function stateRule(read: StateRule["read"], option = "value_template"): StateRul
 function readNumber(text: string): number | null | undefined {
   if (text === "") return undefined;
   if (/^(-?nan|-?inf|none|null|unknown|unavailable)$/i.test(text)) return null;
-  const number = numberOf(text);
-  if (number !== undefined && Number.isFinite(number)) return number;
+  const value = numberOf(text);
+  if (value !== undefined && Number.isFinite(value)) return value;
   throw mismatch(`${quoted(text)} is not a number`);
 }
 
@@ -63,17 +63,25 @@ function readChoice(choices: readonly (readonly [string, Value])[]): StateRule["
     if (values.has(text)) return values.get(text);
     if (text === "") return undefined;
     if (/^none$/i.test(text)) return null;
-    throw notAmong(text, choices.map(([payload]) => payload));
+    throw notAmong(
+      text,
+      choices.map(([payload]) => payload),
+    );
   };
 }
 
 function notAmong(text: string, choices: readonly string[]): Error {
   const more = choices.length > 10 ? ", …" : "";
-  return mismatch(`${quoted(text)} is none of ${choices.slice(0, 10).map(quoted).join(", ")}${more}`);
+  return mismatch(
+    `${quoted(text)} is none of ${choices.slice(0, 10).map(quoted).join(", ")}${more}`,
+  );
 }
 
 function readFlag(on: string, off: string): StateRule["read"] {
-  return readChoice([[on, true], [off, false]]);
+  return readChoice([
+    [on, true],
+    [off, false],
+  ]);
 }
 
 function readOption(options: readonly string[]): StateRule["read"] {
@@ -87,7 +95,8 @@ function payloadsOf(options: Options): readonly [string, string] {
 function sensor(config: Options): Behaviour {
   const unit = config.text("unit_of_measurement") || undefined;
   const deviceClass = config.text("device_class") || undefined;
-  const hint = unit ?? deviceClass ?? config.get("state_class") ?? config.get("suggested_display_precision");
+  const hint =
+    unit ?? deviceClass ?? config.get("state_class") ?? config.get("suggested_display_precision");
   if (hint !== undefined && !textClasses.has(deviceClass ?? "")) {
     return { neuron: Reading, details: { unit }, state: stateRule(readNumber) };
   }
@@ -112,7 +121,11 @@ function number(config: Options): Behaviour {
       const value = payload === reset ? null : readNumber(payload);
       return typeof value === "number" ? inRange(value) : value;
     }),
-    command: { neuron: SetNumber, write: (value) => inRange(Number(value)), template: commandTemplate },
+    command: {
+      neuron: SetNumber,
+      write: (value) => inRange(Number(value)),
+      template: commandTemplate,
+    },
   };
 }
 
@@ -138,7 +151,11 @@ function freeText(config: Options): Behaviour {
     if (length >= min && length <= max) return String(value);
     throw mismatch(`the text must have ${min} to ${max} characters`);
   };
-  return { neuron: Text, state: stateRule(readText), command: { neuron: SetText, write, template: commandTemplate } };
+  return {
+    neuron: Text,
+    state: stateRule(readText),
+    command: { neuron: SetText, write, template: commandTemplate },
+  };
 }
 
 function onOff(config: Options, templateOption: string): Behaviour {
@@ -174,19 +191,31 @@ function light(config: Options): Behaviour {
 }
 
 /** Each state has an option `state_NAME` for its payload. */
-function namedStates(config: Options, names: readonly string[], payloadOf: (name: string) => string): Behaviour {
-  const choices = names.map((name) => [config.text(`state_${name}`) ?? payloadOf(name), name] as const);
+function namedStates(
+  config: Options,
+  names: readonly string[],
+  payloadOf: (name: string) => string,
+): Behaviour {
+  const choices = names.map(
+    (name) => [config.text(`state_${name}`) ?? payloadOf(name), name] as const,
+  );
   return { neuron: Text, details: { options: names }, state: stateRule(readChoice(choices)) };
 }
 
 function thermostat(): Behaviour {
-  const rule = stateRule((text) => (text === "" ? undefined : readText(text)), "mode_state_template");
+  const rule = stateRule(
+    (text) => (text === "" ? undefined : readText(text)),
+    "mode_state_template",
+  );
   return { neuron: Text, state: { ...rule, topicOption: "mode_state_topic" } };
 }
 
 function button(config: Options): Behaviour {
   const payload = config.text("payload_press") ?? "PRESS";
-  return { neuron: Entity, command: { neuron: Press, write: () => payload, template: commandTemplate } };
+  return {
+    neuron: Entity,
+    command: { neuron: Press, write: () => payload, template: commandTemplate },
+  };
 }
 
 const lockStates = ["locked", "unlocked", "locking", "unlocking", "open", "opening", "jammed"];
@@ -194,7 +223,10 @@ const coverStates = ["open", "closed", "opening", "closing", "stopped"];
 
 const platforms = new Map(
   Object.entries<(config: Options) => Behaviour>({
-    binary_sensor: (config) => ({ neuron: Flag, state: stateRule(readFlag(...payloadsOf(config))) }),
+    binary_sensor: (config) => ({
+      neuron: Flag,
+      state: stateRule(readFlag(...payloadsOf(config))),
+    }),
     button,
     climate: thermostat,
     cover: (config) => namedStates(config, coverStates, (name) => name),

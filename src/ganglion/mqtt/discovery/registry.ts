@@ -145,7 +145,8 @@ export class Registry implements EntityHost {
       entity = new TrackedEntity(this, definition);
       this.#entities.set(key, entity);
     } else {
-      if (entity.definition.device.deviceId !== definition.device.deviceId) this.#leaveDevice(entity);
+      if (entity.definition.device.deviceId !== definition.device.deviceId)
+        this.#leaveDevice(entity);
       entity.redefine(definition);
     }
     this.#joinDevice(entity);
@@ -153,7 +154,11 @@ export class Registry implements EntityHost {
     return true;
   }
 
-  #exceededLimit({ state, availability }: Definition, isNew: boolean, growth: number): string | undefined {
+  #exceededLimit(
+    { state, availability }: Definition,
+    isNew: boolean,
+    growth: number,
+  ): string | undefined {
     if (isNew && this.#entities.size >= entitiesMax) return `${entitiesMax} entities`;
     if (this.#descriptionsLength + growth > descriptionsLengthMax) {
       return `${descriptionsLengthMax} characters of descriptions`;

@@ -123,13 +123,20 @@ export class Topics {
 }
 
 /** Returns the payload as text, or counts and reports the message. */
-export function textOfMessage(host: DeviceHost, { topic, payload }: BrokerMessage, bytesMax: number): string | undefined {
+export function textOfMessage(
+  host: DeviceHost,
+  { topic, payload }: BrokerMessage,
+  bytesMax: number,
+): string | undefined {
   let problem = `has ${payload.length} bytes, and the limit is ${bytesMax}`;
   try {
     if (payload.length <= bytesMax) return readUtf8(payload, "omit");
   } catch {
     problem = "is not UTF-8 text";
   }
-  host.dropped("malformed", new CodecError(`the payload of ${topic} ${problem}`, { details: { topic } }));
+  host.dropped(
+    "malformed",
+    new CodecError(`the payload of ${topic} ${problem}`, { details: { topic } }),
+  );
   return undefined;
 }

@@ -97,7 +97,12 @@ const entityFields = {
 } as const;
 
 /** Kept: the entities that have no value, such as buttons. */
-export const Entity: Neuron<Entity> = new Neuron("Entity", devices, flatCodec<Entity>(entityFields), byEntity);
+export const Entity: Neuron<Entity> = new Neuron(
+  "Entity",
+  devices,
+  flatCodec<Entity>(entityFields),
+  byEntity,
+);
 
 /** Kept: the numeric entities. */
 export const Reading: Neuron<Reading> = new Neuron(
@@ -115,26 +120,57 @@ export const Reading: Neuron<Reading> = new Neuron(
 );
 
 /** Kept: the entities that are on or off. */
-export const Flag: Neuron<Flag> = new Neuron("Flag", devices, flatCodec<Flag>({ ...entityFields, value: "boolean or null" }), byEntity);
+export const Flag: Neuron<Flag> = new Neuron(
+  "Flag",
+  devices,
+  flatCodec<Flag>({ ...entityFields, value: "boolean or null" }),
+  byEntity,
+);
 
 /** Kept: the entities whose value is text. */
-export const Text: Neuron<Text> = new Neuron("Text", devices, flatCodec<Text>({ ...entityFields, value: "string or null", options: "strings?" }), byEntity);
+export const Text: Neuron<Text> = new Neuron(
+  "Text",
+  devices,
+  flatCodec<Text>({ ...entityFields, value: "string or null", options: "strings?" }),
+  byEntity,
+);
 
 /** The command for buttons. */
-export const Press: Neuron<Press> = new Neuron("Press", devices, flatCodec<Press>({ entity: "string" }));
+export const Press: Neuron<Press> = new Neuron(
+  "Press",
+  devices,
+  flatCodec<Press>({ entity: "string" }),
+);
 
 /** The command for switches, lights and fans. */
-export const SetFlag: Neuron<SetFlag> = new Neuron("SetFlag", devices, flatCodec<SetFlag>({ entity: "string", value: "boolean" }));
+export const SetFlag: Neuron<SetFlag> = new Neuron(
+  "SetFlag",
+  devices,
+  flatCodec<SetFlag>({ entity: "string", value: "boolean" }),
+);
 
 /** The command for numbers. */
-export const SetNumber: Neuron<SetNumber> = new Neuron("SetNumber", devices, flatCodec<SetNumber>({ entity: "string", value: "number" }));
+export const SetNumber: Neuron<SetNumber> = new Neuron(
+  "SetNumber",
+  devices,
+  flatCodec<SetNumber>({ entity: "string", value: "number" }),
+);
 
 /** The command for selects and texts. */
-export const SetText: Neuron<SetText> = new Neuron("SetText", devices, flatCodec<SetText>({ entity: "string", value: "string" }));
+export const SetText: Neuron<SetText> = new Neuron(
+  "SetText",
+  devices,
+  flatCodec<SetText>({ entity: "string", value: "string" }),
+);
 
 /** Sent for each command that was refused. */
 export const CommandRefused: Neuron<CommandRefused> = new Neuron(
   "CommandRefused",
   devices,
-  flatCodec<CommandRefused>({ entity: "string", command: "string", reason: "string", message: "string" }),
+  flatCodec<CommandRefused>({
+    entity: "string",
+    command: "string",
+    reason: "string",
+    message: "string",
+  }),
 );

@@ -2,7 +2,15 @@
  * Parses the expressions of a template: paths into the payload, constants, and the operations of
  * operations.ts. There are no other names, no loops and no assignments.
  */
-import { filters, functions, methods, type Operation, type Operations, operators, tests } from "./operations.ts";
+import {
+  filters,
+  functions,
+  methods,
+  type Operation,
+  type Operations,
+  operators,
+  tests,
+} from "./operations.ts";
 import { isTruthy, memberOf, mismatch, operandOf, quoted } from "./values.ts";
 
 /** What a template reads. */
@@ -15,7 +23,8 @@ export interface Input {
 export type Expression = (input: Input) => unknown;
 
 const depthMax = 32;
-const token = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?<=\.)\d+|\d+(?:\.\d+)?(?:e-?\d+)?|not\s+in\b|\w+|[=!<>]=|\/\/|\S/g;
+const token =
+  /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?<=\.)\d+|\d+(?:\.\d+)?(?:e-?\d+)?|not\s+in\b|\w+|[=!<>]=|\/\/|\S/g;
 const constants = new Map<string, unknown>([
   ["true", true],
   ["True", true],

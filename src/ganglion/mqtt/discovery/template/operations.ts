@@ -1,6 +1,19 @@
 /** All that a template can do to a value. Each operation is pure, and its result is bounded. */
 import { isRecord } from "../flat-codec.ts";
-import { areEqual, checkLength, contains, isTruthy, joined, memberOf, mismatch, numberOf, operandOf, quoted, rounded, textOf } from "./values.ts";
+import {
+  areEqual,
+  checkLength,
+  contains,
+  isTruthy,
+  joined,
+  memberOf,
+  mismatch,
+  numberOf,
+  operandOf,
+  quoted,
+  rounded,
+  textOf,
+} from "./values.ts";
 
 export type Operation = (value: unknown, ...args: unknown[]) => unknown;
 export type Operations = ReadonlyMap<string, Operation>;
@@ -20,7 +33,12 @@ function numeric(value: unknown, fallback: unknown, convert: (number: number) =>
   throw mismatch(`${quoted(textOf(value))} is not a number`);
 }
 
-function round(value: unknown, precision: unknown = 0, method?: unknown, fallback?: unknown): unknown {
+function round(
+  value: unknown,
+  precision: unknown = 0,
+  method?: unknown,
+  fallback?: unknown,
+): unknown {
   const digits = operandOf(precision);
   return numeric(value, fallback, (number) => {
     if (method === "half") return rounded(number * 2, 0) / 2;
@@ -32,10 +50,18 @@ function round(value: unknown, precision: unknown = 0, method?: unknown, fallbac
 function int(value: unknown, fallback?: unknown, base: unknown = 10): unknown {
   const isOtherBase = base !== 10 && typeof value === "string";
   const number = isOtherBase ? Number.parseInt(value, operandOf(base)) : numberOf(value);
-  return Number.isNaN(number) ? (fallback ?? number) : numeric(number ?? value, fallback, Math.trunc);
+  return Number.isNaN(number)
+    ? (fallback ?? number)
+    : numeric(number ?? value, fallback, Math.trunc);
 }
 
-function truncate(value: unknown, length: unknown = 255, cutsWords?: unknown, end: unknown = "...", leeway: unknown = 5): string {
+function truncate(
+  value: unknown,
+  length: unknown = 255,
+  cutsWords?: unknown,
+  end: unknown = "...",
+  leeway: unknown = 5,
+): string {
   const text = textOf(value);
   if (text.length <= operandOf(length) + operandOf(leeway)) return text;
   const start = text.slice(0, operandOf(length) - textOf(end).length);
@@ -84,7 +110,8 @@ export const filters: Operations = table({
     return value;
   },
   lower,
-  multiply: (value, factor, fallback) => numeric(value, fallback, (each) => each * operandOf(factor)),
+  multiply: (value, factor, fallback) =>
+    numeric(value, fallback, (each) => each * operandOf(factor)),
   replace,
   round,
   string: textOf,
@@ -137,7 +164,9 @@ export const operators: readonly Operations[] = [
   }),
   table({
     "+": (left, right) =>
-      typeof left === "string" && typeof right === "string" ? joined(left, right) : operandOf(left) + operandOf(right),
+      typeof left === "string" && typeof right === "string"
+        ? joined(left, right)
+        : operandOf(left) + operandOf(right),
     "-": (left, right) => operandOf(left) - operandOf(right),
   }),
   table({ "~": (left, right) => joined(textOf(left), textOf(right)) }),

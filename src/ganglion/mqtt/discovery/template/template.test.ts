@@ -15,7 +15,11 @@ test.each([
   ["{{ value_json.a }} {{ value_json.b }}", { a: true, b: null }, "True None"],
   ["{{ value_json.get('a') }} {{ value_json.get('b', 7) }}", {}, "None 7"],
   ["{{ value_json.constructor }}{{ value_json['__proto__'] }}{{ value.length }}", {}, ""],
-  [`{{ value_json["a"] | default('', true) | string | truncate(9, true, '', 0) }}`, { a: "0123456789ab" }, "012345678"],
+  [
+    `{{ value_json["a"] | default('', true) | string | truncate(9, true, '', 0) }}`,
+    { a: "0123456789ab" },
+    "012345678",
+  ],
   [`{{ value_json["a"] | default('none', true) }}`, { a: null }, "none"],
   ["{{ value | int }} {{ value | float | round(1) }}", "-3.76", "-3 -3.8"],
   ["{{ value | int(0) }} {{ value | float(default=2) }} {{ value | int(0, 16) }}", "ff", "0 2 255"],
