@@ -1,14 +1,28 @@
 /** `announce`: checks its arguments, connects to the broker and starts an announcer. */
 import { hasFunctions, wrongArgument } from "../checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../checks/options.ts";
 import { checkMilliseconds } from "../checks/ranges.ts";
 import { UsageError } from "../errors.ts";
 import { openBroker } from "../ganglion/mqtt/open-broker.ts";
+import { connectionOptionTable } from "../ganglion/mqtt/options.ts";
+import type { Incident } from "../incident.ts";
 import type { Plexus } from "../plexus.ts";
 import type { Announcement } from "./announcement.ts";
 import { Announcer } from "./announcer.ts";
 import { DeviceType } from "./device-type.ts";
 import type { AnnounceOptions, AnyAnnouncedType } from "./options.ts";
 import { deviceIdOf, Topics } from "./topics.ts";
+
+/** The options without their type parameter. */
+type AnyOptions = Omit<AnnounceOptions, "types"> & { readonly types: readonly unknown[] };
+
+const optionTable: OptionTable<AnyOptions> = {
+  id: "a string",
+  types: "an array",
+  discoveryPrefix: "a string",
+  sweepAfterMs: "a number",
+  ...connectionOptionTable,
+};
 
 /**
  * Shows kept types in Home Assistant, through its MQTT broker. Each key becomes a device, and each
@@ -21,7 +35,7 @@ import { deviceIdOf, Topics } from "./topics.ts";
  * });
  * ```
  * @throws {UsageError} (rejects) if an option is invalid, or Home Assistant would reject it.
- * @throws {TransportError} (rejects) if the broker refuses the login or a message.
+ * @throws {TransportError} (rejects) if the broker cannot be reached, or refuses the login or a message.
  */
 export async function announce<Types extends readonly unknown[]>(
   plexus: Plexus,
@@ -31,6 +45,7 @@ export async function announce<Types extends readonly unknown[]>(
   if (!hasFunctions(plexus, ["state", "transmit"])) {
     throw wrongArgument("the plexus given to announce", plexus, "a Plexus");
   }
+  checkOptions<AnyOptions>("announce", options, optionTable);
   const {
     id,
     types,
@@ -41,15 +56,17 @@ export async function announce<Types extends readonly unknown[]>(
   if (typeof id !== "string" || !/^[\w-]{1,100}$/.test(id)) {
     throw wrongArgument("the option id of announce", id, "up to 100 letters, digits, _ and -");
   }
-  if (typeof discoveryPrefix !== "string" || !/^[\w.-]+(\/[\w.-]+)*$/.test(discoveryPrefix)) {
+  if (!/^[\w.-]+(\/[\w.-]+)*$/.test(discoveryPrefix)) {
     throw wrongArgument("the option discoveryPrefix", discoveryPrefix, "an MQTT topic");
   }
   checkMilliseconds("sweepAfterMs", sweepAfterMs);
   const deviceTypes = deviceTypesOf(types);
   const topics = new Topics(id, discoveryPrefix);
   const will = { topic: topics.status, payload: new TextEncoder().encode("offline"), retain: true };
-  const broker = await openBroker(url, { ...connection, will });
-  const announcer = new Announcer(plexus, broker, topics);
+  const report = (incident: Incident): void =>
+    plexus.report({ ganglion: `home-assistant:${id}`, ...incident });
+  const broker = await openBroker(url, { ...connection, will, report });
+  const announcer = new Announcer(plexus, broker, topics, report);
   try {
     await announcer.start(deviceTypes, sweepAfterMs);
   } catch (cause) {

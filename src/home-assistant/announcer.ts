@@ -1,10 +1,16 @@
 /** Announcer: connects the states of a plexus with Home Assistant's topics on a broker. */
 import { CodecError, UsageError } from "../errors.ts";
 import type { Broker, BrokerMessage } from "../ganglion/mqtt/devices.ts";
-import { type DropReason, dropIncident, failureIncident, type Incident } from "../incident.ts";
+import {
+  type DropReason,
+  dropIncident,
+  failureIncident,
+  type IncidentListener,
+} from "../incident.ts";
 import { background, timerMsMax } from "../io/clock.ts";
 import type { Plexus } from "../plexus.ts";
 import type { State } from "../state.ts";
+import { isThenable } from "../waiting/thenable.ts";
 import type { Announcement, AnnouncementStats } from "./announcement.ts";
 import { DevicePublisher } from "./device-publisher.ts";
 import type { DeviceType } from "./device-type.ts";
@@ -29,6 +35,7 @@ export class Announcer implements Announcement {
   readonly #plexus: Plexus;
   readonly #broker: Broker & { close(): Promise<void> };
   readonly #topics: Topics;
+  readonly #report: IncidentListener;
   readonly #publisher: DevicePublisher;
   readonly #states: State<unknown>[] = [];
   readonly #devices = new Map<string, Device>();
@@ -43,7 +50,13 @@ export class Announcer implements Announcement {
   #droppedCommands = 0;
   #pendingCommands = 0;
 
-  constructor(plexus: Plexus, broker: Broker & { close(): Promise<void> }, topics: Topics) {
+  constructor(
+    plexus: Plexus,
+    broker: Broker & { close(): Promise<void> },
+    topics: Topics,
+    report: IncidentListener,
+  ) {
+    this.#report = report;
     this.#plexus = plexus;
     this.#broker = broker;
     this.#topics = topics;
@@ -231,7 +244,7 @@ export class Announcer implements Announcement {
     try {
       const result = command(this.#plexus);
       // A burst of commands that finish at once must not count as pending.
-      if (result !== undefined) await result;
+      if (isThenable(result)) await result;
     } catch (cause) {
       this.#report(failureIncident("reactant-failed", "a Home Assistant command failed", cause));
     } finally {
@@ -242,9 +255,5 @@ export class Announcer implements Announcement {
   #dropCommand(reason: DropReason, cause: unknown): void {
     this.#droppedCommands += 1;
     this.#report(dropIncident(reason, 1, cause));
-  }
-
-  #report(incident: Incident): void {
-    this.#plexus.report({ ganglion: `home-assistant:${this.#topics.id}`, ...incident });
   }
 }

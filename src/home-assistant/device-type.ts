@@ -67,7 +67,7 @@ export class DeviceType {
       const command_topic = this.commands.has(id) ? topics.command(deviceId, id) : undefined;
       return [id, { ...component, unique_id: `${identifier}:${id}`, command_topic }] as const;
     });
-    const name = String(this.#nameOf?.(key) ?? `${typeName} ${key}`.trim());
+    const name = this.#nameOf?.(key) ?? `${typeName} ${key}`.trim();
     return JSON.stringify({
       device: { identifiers: [identifier], name, model: typeName },
       origin: { name: "plexo", sw_version: version },

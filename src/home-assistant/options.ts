@@ -1,6 +1,6 @@
 /** The options of `announce`. */
 import type { OptionTable } from "../checks/options.ts";
-import type { OpenBrokerOptions } from "../ganglion/mqtt/open-broker.ts";
+import type { MqttConnectionOptions } from "../ganglion/mqtt/options.ts";
 import type { Neuron } from "../neuron.ts";
 
 /** How Home Assistant shows a field. The schema may have these too, as with zod's `.meta()`. */
@@ -82,7 +82,7 @@ export interface AnnouncedType<T> {
 
 /** Options of `announce`. Those that are not listed here configure the connection to the broker. */
 export interface AnnounceOptions<Types extends readonly unknown[] = readonly unknown[]>
-  extends Omit<OpenBrokerOptions, "will" | "onIncident"> {
+  extends MqttConnectionOptions {
   /**
    * Identifies this announcer on the broker: letters, digits, `_` and `-`. It is part of each entity's
    * unique id, so do not change it, and give each announcer its own.

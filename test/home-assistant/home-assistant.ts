@@ -1,12 +1,14 @@
 /** The real Home Assistant, as run.js has installed it, and its REST API. */
+import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { expect } from "vitest";
+import { vi } from "vitest";
 
 export const binaries: string = resolve(".cache/home-assistant/venv/bin");
 const origin = "http://127.0.0.1:8123";
+const patience = { timeout: 120_000, interval: 100 };
 
 export interface Entity {
   readonly entity_id: string;
@@ -43,7 +45,10 @@ export class HomeAssistant {
     }
     const isFirst = this.#token === "";
     if (isFirst) await this.#logIn();
-    await expect.poll(() => this.#call("/api/config")).toMatchObject({ state: "RUNNING" });
+    await vi.waitFor(async () => {
+      const { state } = await this.#call<{ state: string }>("/api/config");
+      assert.equal(state, "RUNNING");
+    }, patience);
     if (isFirst) await this.#addMqtt();
   }
 
@@ -63,7 +68,7 @@ export class HomeAssistant {
   }
 
   async #logIn(): Promise<void> {
-    await expect.poll(() => this.#call("/api/onboarding")).toBeInstanceOf(Array);
+    await vi.waitFor(() => this.#call("/api/onboarding"), patience);
     const client_id = `${origin}/`;
     const user = { client_id, name: "Test", username: "test", password: "test", language: "en" };
     const { auth_code } = await this.#call<{ auth_code: string }>("/api/onboarding/users", user);
@@ -80,7 +85,8 @@ export class HomeAssistant {
     const { flow_id } = await this.#call<{ flow_id: string }>(path, { handler: "mqtt" });
     const other_settings = { set_client_cert: false, set_ca_cert: "off", transport: "tcp" };
     const broker = { broker: "127.0.0.1", port: 1883, protocol: "5", other_settings };
-    expect(await this.#call(`${path}/${flow_id}`, broker)).toMatchObject({ type: "create_entry" });
+    const step = await this.#call<{ type: string }>(`${path}/${flow_id}`, broker);
+    assert.equal(step.type, "create_entry", JSON.stringify(step));
   }
 
   async #call<Reply>(path: string, data?: object): Promise<Reply> {

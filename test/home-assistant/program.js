@@ -24,6 +24,7 @@ const tank = z.object({
   pump: z.object({ rpm: z.number() }),
 });
 const Tank = new Neuron("Tank", brewery, msgpackCodec(tank), { keep: (value) => value.tank });
+/** @param {string} name @param {z.ZodRawShape} fields */
 const commandOf = (name, fields) =>
   new Neuron(name, brewery, jsonCodec(z.object({ tank: z.string(), ...fields })));
 const commands = {

@@ -61,8 +61,8 @@ async function tanks(): Promise<Record<string, string>> {
 }
 
 test("broker, programs and Home Assistant start", async () => {
-  const others = Object.keys(networkInterfaces()).filter((name) => name !== "lo");
-  if (others.length > 0) throw new Error("start this by npm run test:home-assistant");
+  // Fails unless run.js has started this file.
+  expect(Object.keys(networkInterfaces())).toEqual(["lo"]);
   broker = await startBroker();
   [sender, announcer] = await Promise.all([
     start("sender", "A", "B", "C", "D/+#ü", "E", "F"),
@@ -193,7 +193,7 @@ test("the table of device classes equals Home Assistant's", async () => {
   const script = "test/home-assistant/device-classes.py";
   const numbers = Array.from(numberClasses, ([name, units]) => {
     const sorted = units?.map((unit) => unit ?? "").sort() ?? null;
-    return [name, { units: sorted, stateClasses: stateClassesOf(name).toSorted() }];
+    return [name, { units: sorted, stateClasses: stateClassesOf(name).toSorted() }] as const;
   });
   expect({ numbers: Object.fromEntries(numbers), booleans: binaryClasses }).toEqual(
     JSON.parse(await run(`${binaries}/python`, [script])),
