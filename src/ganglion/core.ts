@@ -154,6 +154,8 @@ export abstract class GanglionCore<S extends Synapse> {
   protected adaptPattern(_pattern: TopicPattern): void {}
   /** Called when this ganglion has joined or left a plexus. */
   protected junctionChanged(): void {}
+  /** @internal See `Attachment.joined`. */
+  protected joined(): void {}
   /** Called when the enclosing plexus has itself joined or left another plexus. */
   protected identityChanged(): void {}
   /** Called when the plexus subscribes to, or unsubscribes from, a topic or pattern. */
@@ -212,6 +214,7 @@ export abstract class GanglionCore<S extends Synapse> {
       receiversMax: (topic) => this.receiversMax(topic),
       leadsToOnePlexus: () => this.leadsToOnePlexus,
       forgetEntries: () => this.entriesForgotten(),
+      joined: () => this.joined(),
       identityChanged: () => this.identityChanged(),
       wantedByPeers: () => this.wantedByPeers(),
       isFiltered: !this.#filter.acceptsAll,

@@ -321,6 +321,8 @@ export interface Attachment {
    * stale.
    */
   forgetEntries?(): void;
+  /** @internal Signals that the plexus has finished attaching, so that `senderFor` can be used. */
+  joined?(): void;
   /** Signals that `nodeId` or `watches` of the junction has changed. */
   identityChanged?(): void;
   /**

@@ -27,7 +27,7 @@ import { versionError } from "./mqtt/connect-error.ts";
 import type { MqttConnection } from "./mqtt/connection.ts";
 import { MqttLink } from "./mqtt/link.ts";
 import { LinkBroker } from "./mqtt/link-broker.ts";
-import { type MqttOptions, mqttOptionTable } from "./mqtt/options.ts";
+import { checkable, type MqttOptions, mqttOptionTable } from "./mqtt/options.ts";
 import { MqttReceiver } from "./mqtt/receiver.ts";
 import { MqttRequests } from "./mqtt/requests.ts";
 import { MqttSender } from "./mqtt/sender.ts";
@@ -72,7 +72,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
 
   /** @throws {UsageError} if an option is invalid. */
   constructor(options: MqttOptions = {}) {
-    checkOptions("MqttGanglion", options, mqttOptionTable);
+    checkOptions("MqttGanglion", checkable(options), mqttOptionTable);
     const linkOptions = linkOptionsOf(options);
     super(options, `${options.tls === undefined ? "mqtt" : "mqtts"}://${linkOptions.address}`);
     const { group, qos = 0, queueBytesMax = queueBytesMaxDefault } = options;
@@ -102,8 +102,14 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     }));
     this.#broker = new LinkBroker(link, (incident) => this.#report(incident));
     this.#receiver = this.#makeReceiver(group, qos);
-    const malformed = (topic: string, cause: PlexoError): void => this.droppedElsewhere("malformed", topic, cause);
-    this.#requests = new MqttRequests(link, topics, (topic) => this.#receiver.hearAll(topic), malformed);
+    const malformed = (topic: string, cause: PlexoError): void =>
+      this.droppedElsewhere("malformed", topic, cause);
+    this.#requests = new MqttRequests(
+      link,
+      topics,
+      (topic) => this.#receiver.hearAll(topic),
+      malformed,
+    );
     this.#sender = new MqttSender({ link, traces, requests: this.#requests, qos, hasGroup });
     const medium = controlMediumOf(link, topics);
     // Pass the topic: permission to publish on one topic does not extend to others.
@@ -148,7 +154,10 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         synapse.backlog.take(arrival);
       },
       refused: (topic, cause) => {
-        this.#report({ topic, ...failureIncident("connection-failed", "a subscription failed", cause) });
+        this.#report({
+          topic,
+          ...failureIncident("connection-failed", "a subscription failed", cause),
+        });
       },
     });
   }
@@ -172,7 +181,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   }
 
   #check(connection: MqttConnection | "3.1.1"): PlexoError | undefined {
-    if (connection === "3.1.1") return this.#adapters.isUsed ? undefined : versionError(this.#address);
+    if (connection === "3.1.1")
+      return this.#adapters.isUsed ? undefined : versionError(this.#address);
     if (!this.#hasGroup || connection.hasSharedSubscriptions) return undefined;
     return new TransportError(
       `the MQTT broker at ${this.#address} has no shared subscriptions; leave out the group`,
@@ -185,7 +195,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (isForDevicesOnly !== this.#isForDevicesOnly) {
       this.#isForDevicesOnly = isForDevicesOnly;
       this.junction?.changed(this);
-      if (isForDevicesOnly) this.#report({ kind: "peer-refused", message: versionError(this.#address).message });
+      if (isForDevicesOnly)
+        this.#report({ kind: "peer-refused", message: versionError(this.#address).message });
     }
     this.#outbox.connect(this.#sender);
     this.#broker.connectionChanged();
@@ -239,7 +250,11 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (error !== undefined) throw error;
   }
 
-  protected override offer(synapse: MqttSynapse, impulse: Impulse, patience: Patience | undefined): Wait {
+  protected override offer(
+    synapse: MqttSynapse,
+    impulse: Impulse,
+    patience: Patience | undefined,
+  ): Wait {
     this.#traces.capture(impulse);
     return this.#outbox.offer(synapse, impulse, patience);
   }
@@ -257,7 +272,10 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     try {
       await this.#link.connection?.flushed();
     } catch (cause) {
-      if (this.isClosing) throw new ClosedError("the ganglion was closed before the broker had confirmed all messages");
+      if (this.isClosing)
+        throw new ClosedError(
+          "the ganglion was closed before the broker had confirmed all messages",
+        );
       throw new TransportError(because(`the connection of ${this.name} broke`, cause), { cause });
     }
   }
@@ -272,6 +290,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     return this.#requests;
   }
 
+  /** @internal */
   protected override joined(): void {
     const sender = this.#adapters.isUsed ? this.junction?.senderFor?.(this) : undefined;
     if (sender === undefined) return;
@@ -344,9 +363,12 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   protected override isReady(topic: string, receivers: number | undefined): boolean {
     this.opening.check();
     if (receivers === undefined) return this.#link.connection !== undefined;
-    throw new UsageError(`${this.name} cannot count the receivers of ${topic}; MQTT does not report them`, {
-      details: { topic, receivers },
-    });
+    throw new UsageError(
+      `${this.name} cannot count the receivers of ${topic}; MQTT does not report them`,
+      {
+        details: { topic, receivers },
+      },
+    );
   }
 
   protected override async shut(endsMs: number): Promise<void> {

@@ -19,7 +19,8 @@ test.each([
   "[::1]:1",
   "//h:1",
 ])("%j has an unknown scheme, and the error names the known ones", async (url) => {
-  const known = "multicast://, mqtt://, mqtts://, nats://, pair://, pair+ipc://, pubsub://, pubsub+ipc://";
+  const known =
+    "multicast://, mqtt://, mqtts://, nats://, pair://, pair+ipc://, pubsub://, pubsub+ipc://";
   await expect(openGanglion(url)).rejects.toThrow(
     `"${url}" is not the URL of a ganglion: it must begin with one of ${known}`,
   );

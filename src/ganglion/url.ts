@@ -276,7 +276,11 @@ export function withPort(place: string, portDefault: number): string {
 }
 
 /** Undefined if the URL lacks the parameter. */
-export function flagOf(url: string, parameters: URLSearchParams, name: string): boolean | undefined {
+export function flagOf(
+  url: string,
+  parameters: URLSearchParams,
+  name: string,
+): boolean | undefined {
   const value = parameters.get(name);
   if (value === null) return undefined;
   if (value === "" || value === "true" || value === "false") return value !== "false";

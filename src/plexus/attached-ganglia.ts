@@ -56,6 +56,7 @@ export class AttachedGanglia {
     }
     this.regroup();
     for (const target of this.#interest.targets()) this.#updateSubscription(target, attached);
+    attached.joined();
   }
 
   remove(ganglion: Ganglion): void {

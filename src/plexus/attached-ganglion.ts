@@ -36,6 +36,10 @@ export class AttachedGanglion {
     this.#attachment = this.ganglion.attach(this.#junction);
   }
 
+  joined(): void {
+    this.#attachment?.joined?.();
+  }
+
   /** Detaches the ganglion, without closing it. */
   detach(): void {
     for (const target of this.#wanted) this.setSubscribed(target, false);

@@ -32,7 +32,10 @@ export class Mosquitto implements AsyncDisposable {
   }
 
   /** Resolves when the broker accepts connections. */
-  static async start(program: MosquittoProgram, options: MosquittoOptions = {}): Promise<Mosquitto> {
+  static async start(
+    program: MosquittoProgram,
+    options: MosquittoOptions = {},
+  ): Promise<Mosquitto> {
     const broker = new Mosquitto(program, options);
     for (;;) {
       try {
@@ -55,7 +58,10 @@ export class Mosquitto implements AsyncDisposable {
   async restart(): Promise<void> {
     await this.stop();
     const { file, env } = this.#program;
-    const child = spawn(file, ["-c", this.#configure()], { env, stdio: ["ignore", "ignore", "pipe"] });
+    const child = spawn(file, ["-c", this.#configure()], {
+      env,
+      stdio: ["ignore", "ignore", "pipe"],
+    });
     this.#child = child;
     endWithUs(child);
     const log: string[] = [];
@@ -99,7 +105,8 @@ export class Mosquitto implements AsyncDisposable {
       writeFileSync(path, `${lines.join("\n")}\n`, { mode: 0o600 });
       return path;
     };
-    const logins = users && Object.entries(users).map(([user, password]) => `${user}:${hashOf(password)}`);
+    const logins =
+      users && Object.entries(users).map(([user, password]) => `${user}:${hashOf(password)}`);
     return write("mosquitto.conf", [
       // Started by root, mosquitto would change to a user who cannot read the folder.
       `user ${userInfo().username}`,

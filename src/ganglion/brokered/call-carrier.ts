@@ -66,7 +66,12 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
   /** Subscribes to a topic outside any queue group, and passes its messages to `receive`. */
   protected abstract subscribe(topic: string): void;
   /** Returns a function that publishes the request. It is called when the outbox has room. */
-  protected abstract prepare(synapse: S, impulse: Impulse, marks: Marks, byteCount: number): () => void;
+  protected abstract prepare(
+    synapse: S,
+    impulse: Impulse,
+    marks: Marks,
+    byteCount: number,
+  ): () => void;
 
   reaches(): boolean {
     return this.#parts.link.isConnected;
@@ -149,7 +154,12 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
     this.#pending = undefined;
     const { host, outbox } = this.#parts;
     const call = encodeCallMark(callRoles.request, targets);
-    const publish = this.prepare(host.synapseOf(impulse), impulse, withoutKeptMarks({ ...marks, call }), byteCount);
+    const publish = this.prepare(
+      host.synapseOf(impulse),
+      impulse,
+      withoutKeptMarks({ ...marks, call }),
+      byteCount,
+    );
     const wait = outbox.after(publish, byteCount);
     this.#wait = wait;
     void wait?.then(() => {

@@ -109,7 +109,10 @@ export class BrokeredControl implements Talk {
     // nodes that start together would receive the snapshots for all the others.
     const targets = isPattern(target) ? [target] : [target, `${target}.${this.name}`];
     const receive = (topic: string, frame: Uint8Array): void => this.#receive(target, topic, frame);
-    this.#subscriptions.set(target, targets.map((each) => this.#link.subscribe(each, receive)));
+    this.#subscriptions.set(
+      target,
+      targets.map((each) => this.#link.subscribe(each, receive)),
+    );
   }
 
   expect(topic: string): void {

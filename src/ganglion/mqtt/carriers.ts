@@ -14,7 +14,10 @@ import { type MqttTopics, topicErrorOf } from "./topics.ts";
 
 export function controlMediumOf(link: MqttLink, topics: MqttTopics): ControlMedium {
   // The longest control topic ends in a topic and the name of a peer.
-  const overheadBytes = overheadOf(topics.controlOf("0".repeat(topicBytesMax + 17)) ?? "", undefined);
+  const overheadBytes = overheadOf(
+    topics.controlOf("0".repeat(topicBytesMax + 17)) ?? "",
+    undefined,
+  );
   return {
     names: { server: "the MQTT broker", limit: "max_packet_size" },
     prefix: topics.prefix,

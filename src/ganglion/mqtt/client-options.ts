@@ -45,7 +45,9 @@ export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
   const { tls, user, password, passwordFile, host = "127.0.0.1" } = options;
   const { port = tls === undefined ? 1883 : 8883 } = options;
   if (host === "" || !Number.isInteger(port) || port < 1 || port > portMax) {
-    throw new UsageError(`"${host}:${port}" is not a broker's address; give a host, and a port from 1 to ${portMax}`);
+    throw new UsageError(
+      `"${host}:${port}" is not a broker's address; give a host, and a port from 1 to ${portMax}`,
+    );
   }
   if (password !== undefined && passwordFile !== undefined) {
     throw new UsageError("password and passwordFile are both given; give only one");
@@ -75,7 +77,12 @@ export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
       ...(tls?.certFile !== undefined && { cert: readCertificateFile(tls.certFile) }),
       ...(tls?.keyFile !== undefined && { key: readCertificateFile(tls.keyFile) }),
       ...(will && {
-        will: { topic: will.topic, payload: asBuffer(will.payload), retain: will.retain === true, qos: 1 },
+        will: {
+          topic: will.topic,
+          payload: asBuffer(will.payload),
+          retain: will.retain === true,
+          qos: 1,
+        },
       }),
     }),
   };

@@ -31,7 +31,10 @@ export function connectError(address: string, cause: unknown): PlexoError {
   if (typeof code === "number") return error(`${broker} refused: ${reasonOf(cause)}`, false);
   if (typeof code === "string" && /CERT|SIGNATURE/.test(code) && !code.includes("ALERT")) {
     const remedy = "name its authority with ?ca=FILE, and connect to a host in the certificate";
-    return error(`the certificate of ${broker} is not trusted: ${reasonOf(cause)}; ${remedy}`, false);
+    return error(
+      `the certificate of ${broker} is not trusted: ${reasonOf(cause)}; ${remedy}`,
+      false,
+    );
   }
   const isSystemError = typeof code === "string" && /^E[A-Z]+$/.test(code);
   const reason = isSystemError ? explainSystemError("connect", cause).text : reasonOf(cause);

@@ -4,7 +4,13 @@
  * The client never reconnects: it would queue without limit while offline, and resend refused
  * messages. It also ignores the broker's receive maximum, so this class limits what is in flight.
  */
-import type { IClientOptions, IClientPublishOptions, IConnackPacket, MqttClient, Packet } from "mqtt";
+import type {
+  IClientOptions,
+  IClientPublishOptions,
+  IConnackPacket,
+  MqttClient,
+  Packet,
+} from "mqtt";
 import { TransportError } from "../../errors.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { asBuffer } from "../../io/node-buffer.ts";
@@ -73,11 +79,25 @@ export class MqttConnection {
   #isClosed = false;
   #cause: unknown;
 
-  constructor(library: MqttLibrary, options: IClientOptions, heartbeatMs: number, owner: ConnectionOwner) {
+  constructor(
+    library: MqttLibrary,
+    options: IClientOptions,
+    heartbeatMs: number,
+    owner: ConnectionOwner,
+  ) {
     this.#owner = owner;
     this.isVersion5 = options.protocolVersion === 5;
-    this.#window = new SendWindow(windowBytes, () => this.#ping(), () => owner.writable());
-    const client = library.connect({ ...options, clean: true, reconnectPeriod: 0, resubscribe: false });
+    this.#window = new SendWindow(
+      windowBytes,
+      () => this.#ping(),
+      () => owner.writable(),
+    );
+    const client = library.connect({
+      ...options,
+      clean: true,
+      reconnectPeriod: 0,
+      resubscribe: false,
+    });
     this.#client = client;
     // The CONNECT is written. Stop the library's own heartbeat, whose timer would hold the process.
     client.options.keepalive = 0;
@@ -208,9 +228,18 @@ export class MqttConnection {
     const qos = this.#limits.maximumQoS === 0 ? 0 : 1;
     this.#client.publish(topic, asBuffer(payload), optionsOf(qos, retain, properties), (cause) => {
       if (cause?.message === "Connection closed") settle("unconfirmed");
-      else if (cause) settle(new TransportError(`the MQTT broker refused a message to ${topic}: ${cause.message}`, { cause }));
+      else if (cause)
+        settle(
+          new TransportError(`the MQTT broker refused a message to ${topic}: ${cause.message}`, {
+            cause,
+          }),
+        );
       else if (qos === 1) settle(this.#lastAckCode === noSubscribersCode ? "unheard" : "accepted");
-      else this.#ping().then(() => settle("accepted"), () => {});
+      else
+        this.#ping().then(
+          () => settle("accepted"),
+          () => {},
+        );
     });
   }
 
@@ -218,7 +247,9 @@ export class MqttConnection {
   subscribe(filter: string, options: SubscribeOptions, settled: (refusal?: Error) => void): void {
     const { id, noLocal, wantsReplay } = options;
     const qos = this.#limits.maximumQoS === 0 ? 0 : options.qos;
-    const properties = this.hasSubscriptionIds ? { properties: { subscriptionIdentifier: id } } : {};
+    const properties = this.hasSubscriptionIds
+      ? { properties: { subscriptionIdentifier: id } }
+      : {};
     const all = { qos, nl: noLocal, rh: wantsReplay ? 0 : 2, ...properties } as const;
     this.#client.subscribe(filter, all, (cause) => {
       if (cause?.message !== "Connection closed") settled(cause ?? undefined);
@@ -260,7 +291,11 @@ export class MqttConnection {
   }
 }
 
-function optionsOf(qos: 0 | 1, retain: boolean, given: Properties | undefined): IClientPublishOptions {
+function optionsOf(
+  qos: 0 | 1,
+  retain: boolean,
+  given: Properties | undefined,
+): IClientPublishOptions {
   if (given === undefined) return { qos, retain };
   const { userProperties, responseTopic, correlationData } = given;
   const properties: IClientPublishOptions["properties"] = {};

@@ -31,7 +31,9 @@ export class LinkBroker implements Broker {
     policy: "drop-newest",
     bytes: { max: queueBytesMax, countOf: ({ payload }) => payload.length },
     dropped: ({ topic, settle }) =>
-      settle(new TransportError(`too many messages wait for the MQTT broker to publish to ${topic}`)),
+      settle(
+        new TransportError(`too many messages wait for the MQTT broker to publish to ${topic}`),
+      ),
   });
 
   constructor(link: MqttLink, report: (incident: Incident) => void) {
@@ -70,7 +72,11 @@ export class LinkBroker implements Broker {
     };
   }
 
-  publish(topic: string, payload: Uint8Array, options?: { readonly retain?: boolean }): Promise<void> {
+  publish(
+    topic: string,
+    payload: Uint8Array,
+    options?: { readonly retain?: boolean },
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
       const name = JSON.stringify(topic.slice(0, 300));
       const fail = (why: string): void =>
@@ -79,10 +85,13 @@ export class LinkBroker implements Broker {
       if (!isTopicName(topic)) return fail("it is not a valid MQTT topic name");
       if (!this.isConnected) return fail("there is no connection to the MQTT broker");
       if (payload.length > bytesMax) {
-        return fail(`the payload has ${payload.length} bytes, and the broker takes ${bytesMax} at most`);
+        return fail(
+          `the payload has ${payload.length} bytes, and the broker takes ${bytesMax} at most`,
+        );
       }
       const settle = (outcome: Outcome): void => {
-        if (outcome === "unconfirmed") fail("the connection was lost before the broker confirmed it");
+        if (outcome === "unconfirmed")
+          fail("the connection was lost before the broker confirmed it");
         else if (typeof outcome === "string") resolve();
         else reject(outcome);
       };

@@ -51,7 +51,10 @@ export class MqttLink {
   /** @throws {PlexoError} (rejects) if the broker cannot be reached, or refuses. */
   async open(): Promise<void> {
     const { waitForServer } = this.#options;
-    await this.#connect(loadMqtt(), ({ details }) => !waitForServer || details["isRefused"] !== false);
+    await this.#connect(
+      loadMqtt(),
+      ({ details }) => !waitForServer || details["isRefused"] !== false,
+    );
   }
 
   /** @param isFinal Whether to stop trying after this failure. */
@@ -67,7 +70,11 @@ export class MqttLink {
         const error = connectError(this.#options.address, cause);
         if (isFinal(error)) throw error;
         if (error.message !== reported) {
-          const incident = failureIncident("connection-failed", "there is no connection yet", error);
+          const incident = failureIncident(
+            "connection-failed",
+            "there is no connection yet",
+            error,
+          );
           this.#owner.report({ ...incident, code: "cannot-connect" });
         }
         reported = error.message;

@@ -30,7 +30,8 @@ export async function openBroker(
   url: string,
   { will, report = reportUnhandled, ...options }: OpenBrokerOptions = {},
 ): Promise<Broker & { close(): Promise<void> }> {
-  if (!/^mqtts?$/.test(schemeOf(url))) throw urlError(url, "it must begin with mqtt:// or mqtts://");
+  if (!/^mqtts?$/.test(schemeOf(url)))
+    throw urlError(url, "it must begin with mqtt:// or mqtts://");
   checkOptions<MqttConnectionOptions>("the MQTT connection", options, connectionOptionTable);
   if (will !== undefined && !isTopicName(will.topic)) {
     throw new UsageError(`${JSON.stringify(will.topic)} is not a valid MQTT topic name for a will`);

@@ -72,6 +72,13 @@ export const connectionOptionTable: OptionTable<MqttConnectionOptions> = {
   heartbeatMs: "a number",
 };
 
+/** A table has one type per option, but `discover` may also be a boolean. */
+export function checkable<Options extends MqttOptions>(options: Options): Options {
+  // JavaScript callers may pass null.
+  const isBoolean = typeof (options as Options | null)?.discover === "boolean";
+  return isBoolean ? { ...options, discover: undefined } : options;
+}
+
 /** All options but the address. */
 export const mqttLimitTable: OptionTable<Omit<MqttOptions, "host" | "port">> = {
   ...ganglionOptionTable,
@@ -83,7 +90,7 @@ export const mqttLimitTable: OptionTable<Omit<MqttOptions, "host" | "port">> = {
   queueBytesMax: "a number",
   traceContext: "a function",
   routes: "an array",
-  discover: "a boolean or a string",
+  discover: "a string",
 };
 
 export const mqttOptionTable: OptionTable<MqttOptions> = {

@@ -6,7 +6,13 @@ import type { Arrival } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
 import type { MqttLink } from "./link.ts";
-import { arrivalOf, clientPropertyName, isCopied, type MqttMessage, propertyIn } from "./properties.ts";
+import {
+  arrivalOf,
+  clientPropertyName,
+  isCopied,
+  type MqttMessage,
+  propertyIn,
+} from "./properties.ts";
 import type { Subscriber } from "./subscription-table.ts";
 import type { MqttSynapse } from "./synapse.ts";
 import { type MqttTopics, topicErrorOf } from "./topics.ts";
@@ -39,7 +45,10 @@ export class MqttReceiver {
   readonly #subscriptions: MinimalSubscriptions<TopicSubscriber>;
   readonly #overlapFilter = new OverlapFilter();
   /** The topics that are received in full, although the ganglion has a group. */
-  readonly #ungrouped = new Map<string, { readonly subscriber: TopicSubscriber; userCount: number }>();
+  readonly #ungrouped = new Map<
+    string,
+    { readonly subscriber: TopicSubscriber; userCount: number }
+  >();
 
   constructor(parts: ReceiverParts) {
     this.#parts = parts;
@@ -73,7 +82,10 @@ export class MqttReceiver {
   hearAll(topic: string): () => void {
     const { group, link } = this.#parts;
     if (group === undefined || topicErrorOf(topic) !== undefined) return () => {};
-    const ungrouped = this.#ungrouped.get(topic) ?? { subscriber: this.#subscribe(topic, undefined), userCount: 0 };
+    const ungrouped = this.#ungrouped.get(topic) ?? {
+      subscriber: this.#subscribe(topic, undefined),
+      userCount: 0,
+    };
     this.#ungrouped.set(topic, ungrouped);
     ungrouped.userCount += 1;
     void this.#overlapFilter.during(link.subscriptions.settled());
@@ -134,7 +146,9 @@ export class MqttReceiver {
 
   #isOfDevice(message: MqttMessage): boolean {
     const { subscriptions } = this.#parts.link;
-    return propertyIn(message, idHeaderName) === undefined && subscriptions.isOfDevice(message.topic);
+    return (
+      propertyIn(message, idHeaderName) === undefined && subscriptions.isOfDevice(message.topic)
+    );
   }
 
   #isEcho(message: MqttMessage, { hashText }: MqttSynapse): boolean {

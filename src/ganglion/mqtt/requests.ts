@@ -8,9 +8,24 @@ import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { encodeUtf8 } from "../../protocol/utf8.ts";
 import { headersOf, type Marks } from "../brokered/marks.ts";
-import type { ReplyHandler, Request, RequestFailure, Requests, ServiceEndpoint } from "../native-requests.ts";
+import type {
+  ReplyHandler,
+  Request,
+  RequestFailure,
+  Requests,
+  ServiceEndpoint,
+} from "../native-requests.ts";
 import type { MqttLink } from "./link.ts";
-import { arrivalOf, bytesOf, isRequest, type MqttMessage, overheadOf, type Properties, propertyIn, type UserProperties } from "./properties.ts";
+import {
+  arrivalOf,
+  bytesOf,
+  isRequest,
+  type MqttMessage,
+  overheadOf,
+  type Properties,
+  propertyIn,
+  type UserProperties,
+} from "./properties.ts";
 import type { Subscriber } from "./subscription-table.ts";
 import { isTopicName, type MqttTopics, topicErrorOf } from "./topics.ts";
 
@@ -88,7 +103,8 @@ export class MqttRequests implements Requests {
     }
     const respond = (payload: Uint8Array, userProperties?: UserProperties): boolean => {
       const properties = { correlationData, userProperties };
-      const fits = overheadOf(responseTopic, properties) + payload.length <= this.#link.packetBytesMax;
+      const fits =
+        overheadOf(responseTopic, properties) + payload.length <= this.#link.packetBytesMax;
       if (fits) this.#link.connection?.publish(responseTopic, payload, properties);
       return fits;
     };
@@ -143,9 +159,17 @@ export class MqttRequests implements Requests {
   request(name: string, payload: Uint8Array, marks: Marks, handler: ReplyHandler): () => void {
     if (!isTopicName(name)) throw new UsageError(`${name} is not a valid MQTT topic name`);
     const [reply, forget] = this.#add(handler);
-    const headers = headersOf(marks).map(([key, value]) => [key, value.replaceAll("\t", " ")] as const);
-    const properties = { ...reply, userProperties: headers.length > 0 ? Object.fromEntries(headers) : undefined };
-    const [byteCount, bytesMax] = [payload.length, this.#link.packetBytesMax - overheadOf(name, properties)];
+    const headers = headersOf(marks).map(
+      ([key, value]) => [key, value.replaceAll("\t", " ")] as const,
+    );
+    const properties = {
+      ...reply,
+      userProperties: headers.length > 0 ? Object.fromEntries(headers) : undefined,
+    };
+    const [byteCount, bytesMax] = [
+      payload.length,
+      this.#link.packetBytesMax - overheadOf(name, properties),
+    ];
     if (byteCount > bytesMax) {
       forget();
       throw new UsageError(
@@ -158,7 +182,8 @@ export class MqttRequests implements Requests {
     else {
       connection.publishConfirmed(name, payload, properties, false, (outcome) => {
         if (outcome === "unheard") handler.foundNobody();
-        else if (outcome instanceof Error) handler.failed({ status: undefined, message: outcome.message, data: noBytes });
+        else if (outcome instanceof Error)
+          handler.failed({ status: undefined, message: outcome.message, data: noBytes });
       });
     }
     return forget;
@@ -188,7 +213,9 @@ export class MqttRequests implements Requests {
   #receiveReply(message: MqttMessage): void {
     const name = new TextDecoder().decode(message.properties?.correlationData);
     const handler = this.#handlers.get(name);
-    const [text, status, refusal] = [errorName, statusName, refusalName].map((each) => propertyIn(message, each));
+    const [text, status, refusal] = [errorName, statusName, refusalName].map((each) =>
+      propertyIn(message, each),
+    );
     if (text === undefined && status === undefined) {
       handler?.replied(bytesOf(message));
       return;
@@ -202,8 +229,18 @@ export class MqttRequests implements Requests {
   }
 }
 
-function errorPropertiesOf({ status = failedStatus, message, refusal }: RequestFailure): UserProperties {
+function errorPropertiesOf({
+  status = failedStatus,
+  message,
+  refusal,
+}: RequestFailure): UserProperties {
   // A broker closes the connection at a control character in a property.
-  const text = message.slice(0, errorLengthMax).replace(/[\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]+/gu, " ");
-  return { [errorName]: text, [statusName]: `${status}`, ...(refusal && { [refusalName]: refusal }) };
+  const text = message
+    .slice(0, errorLengthMax)
+    .replace(/[\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]+/gu, " ");
+  return {
+    [errorName]: text,
+    [statusName]: `${status}`,
+    ...(refusal && { [refusalName]: refusal }),
+  };
 }

@@ -36,7 +36,10 @@ export class MqttSender implements Carrier<MqttSynapse> {
     return count;
   }
 
-  sizeErrorFor({ topic, overheadBytes, topicError }: MqttSynapse, byteCount: number): UsageError | undefined {
+  sizeErrorFor(
+    { topic, overheadBytes, topicError }: MqttSynapse,
+    byteCount: number,
+  ): UsageError | undefined {
     const bytesMax = this.#parts.link.packetBytesMax - overheadBytes;
     if (byteCount <= bytesMax) return topicError;
     return new UsageError(
@@ -63,16 +66,21 @@ export class MqttSender implements Carrier<MqttSynapse> {
     const expected = requests.expectedFor(synapse.topic, label);
     const userProperties = userPropertiesOf(label, synapse.hashText, marks);
     if (hasGroup) userProperties[clientPropertyName] = link.clientId;
-    const properties: Properties = expected ? { ...expected.properties, userProperties } : { userProperties };
+    const properties: Properties = expected
+      ? { ...expected.properties, userProperties }
+      : { userProperties };
     const isPlain = marks === undefined && expected === undefined;
-    const byteCount = bytes.length + (isPlain ? synapse.overheadBytes : overheadOf(mqttTopic, properties));
+    const byteCount =
+      bytes.length + (isPlain ? synapse.overheadBytes : overheadOf(mqttTopic, properties));
     if (byteCount > link.packetBytesMax) this.#publishWithLess(synapse, impulse, marks);
-    else if (qos === 0 && expected === undefined) connection.publish(mqttTopic, bytes, properties, byteCount);
+    else if (qos === 0 && expected === undefined)
+      connection.publish(mqttTopic, bytes, properties, byteCount);
     else {
       // A request goes at QoS 1, because the PUBACK says whether it had a subscriber.
       connection.publishConfirmed(mqttTopic, bytes, properties, false, (outcome) => {
         if (outcome === "unconfirmed") this.#unconfirmedCount += 1;
-        else if (outcome === "unheard") requests.expectedFor(synapse.topic, label)?.handler.foundNobody();
+        else if (outcome === "unheard")
+          requests.expectedFor(synapse.topic, label)?.handler.foundNobody();
         else if (outcome !== "accepted") synapse.dropped("refused", 1, outcome);
       });
     }
@@ -82,7 +90,8 @@ export class MqttSender implements Carrier<MqttSynapse> {
   #publishWithLess(synapse: MqttSynapse, impulse: Impulse, marks: Marks | undefined): void {
     if (marks !== undefined && (marks.key ?? marks.staleAfterMs) !== undefined) {
       this.publish(synapse, impulse, withoutKeptMarks(marks));
-    } else if (marks !== undefined && marks.call === undefined) this.publish(synapse, impulse, undefined);
+    } else if (marks !== undefined && marks.call === undefined)
+      this.publish(synapse, impulse, undefined);
     // Without its call mark, every responder would execute the copy of a request.
     else synapse.dropped("unsendable");
   }

@@ -160,7 +160,8 @@ export class SubscriptionTable {
     const filter = this.#sentFilterOf(entry);
     const settle = (cause: unknown): void => {
       const what = `the MQTT broker does not let this client subscribe to ${JSON.stringify(filter.slice(0, 300))}`;
-      const refusal = cause === undefined ? undefined : new TransportError(because(what, cause), { cause });
+      const refusal =
+        cause === undefined ? undefined : new TransportError(because(what, cause), { cause });
       for (const each of added) each.settled?.(refusal);
     };
     if (!this.#isSendable(filter)) {

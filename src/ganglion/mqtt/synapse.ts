@@ -72,7 +72,8 @@ export class MqttSynapse extends WireSynapse implements TopicRoute {
     sequences.set(sender, label.sequence);
     const count = label.sequence - (last ?? label.sequence) - 1;
     // Requests and withdrawals use up ids without being published. Kept values recover by themselves.
-    if (count <= 0 || (notes?.call ?? notes?.key ?? this.neuron?.keep) !== undefined) return;
+    if (count <= 0 || this.neuron?.isKept === true || (notes?.call ?? notes?.key) !== undefined)
+      return;
     const why = "the sender's ids have a gap: the broker dropped them, or a connection was down";
     this.dropped("lost", count, new TransportError(why));
   }

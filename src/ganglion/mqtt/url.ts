@@ -9,7 +9,7 @@ import {
   schemeOf,
   urlError,
 } from "../url.ts";
-import { type MqttOptions, mqttLimitTable } from "./options.ts";
+import { checkable, type MqttOptions, mqttLimitTable } from "./options.ts";
 
 /** Options for `mqtt://` and `mqtts://`. */
 export type OpenMqttOptions = Omit<MqttOptions, "host" | "port">;
@@ -22,7 +22,7 @@ export const mqttUrls: GanglionUrls<"mqtt" | "mqtts", OpenMqttOptions, MqttGangl
     ?user=NAME&passwordFile=FILE logs in
     ?discover                    reads devices that Home Assistant would find`,
   async make(url, options) {
-    checkOptions<OpenMqttOptions>("openGanglion", options, mqttLimitTable);
+    checkOptions<OpenMqttOptions>("openGanglion", checkable(options), mqttLimitTable);
     const all = withMqttUrl(url, options);
     const { MqttGanglion } = await import("../mqtt.ts");
     return new MqttGanglion(all);

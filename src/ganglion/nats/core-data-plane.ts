@@ -7,13 +7,19 @@ import type { Impulse } from "../../impulse.ts";
 import type { DropReason } from "../../incident.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
 import { isPattern, type TopicPattern } from "../../topic.ts";
-import type { DataPlane, DataPlaneOwner } from "./data-plane.ts";
 import { type Marks } from "../brokered/marks.ts";
-import { arrivalOf, HeaderWriter, marksByteCount, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
-import { interceptParser } from "./library-internals.ts";
-import type { NatsLink, NatsSubscription } from "./link.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
+import type { DataPlane, DataPlaneOwner } from "./data-plane.ts";
+import {
+  arrivalOf,
+  HeaderWriter,
+  marksByteCount,
+  publishOptionsOf,
+  type ReceivedMessage,
+} from "./headers.ts";
+import { interceptParser } from "./library-internals.ts";
+import type { NatsLink, NatsSubscription } from "./link.ts";
 import { ShortMessageParser } from "./short-message-parser.ts";
 import type { Subjects } from "./subjects.ts";
 import type { NatsSynapse } from "./synapse.ts";

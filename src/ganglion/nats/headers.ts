@@ -13,8 +13,8 @@ import {
   topicHashTextOf,
   writeIdBlock,
 } from "../../protocol/nats-headers.ts";
-import type { NatsArrival } from "./arrival.ts";
 import { headersOf, type Marks, readArrival, withoutKeptMarks } from "../brokered/marks.ts";
+import type { NatsArrival } from "./arrival.ts";
 
 const utf8 = new TextEncoder();
 /**

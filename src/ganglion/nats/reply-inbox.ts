@@ -7,8 +7,8 @@ import {
   isPubAck,
   refusalHeaderName,
 } from "../../protocol/nats-services.ts";
-import type { ReplyHandler } from "../native-requests.ts";
 import { type Marks } from "../brokered/marks.ts";
+import type { ReplyHandler } from "../native-requests.ts";
 import { HeaderWriter, headerIn, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import { inboxPrefixDefault } from "./subjects.ts";

@@ -6,10 +6,10 @@ import type { Neuron } from "../../neuron.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
 import type { SynapseOwner } from "../../synapse.ts";
 import type { Wait } from "../../waiting/wait.ts";
+import type { TopicRoute } from "../brokered/minimal-subscriptions.ts";
 import { WireSynapse } from "../transport.ts";
 import { Backlog } from "../wire/backlog.ts";
 import type { NatsArrival } from "./arrival.ts";
-import type { TopicRoute } from "../brokered/minimal-subscriptions.ts";
 import { headOf } from "./short-message-writer.ts";
 
 /** What a synapse needs from its ganglion. */

@@ -10,8 +10,8 @@ import { Origin } from "../../../impulse-id.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { bucketNameOf, entryPrefixOf } from "../../../protocol/nats-bucket.ts";
 import { because } from "../../../text/failure-reason.ts";
-import type { NatsLink } from "../link.ts";
 import { covers } from "../../brokered/minimal-subscriptions.ts";
+import type { NatsLink } from "../link.ts";
 import {
   bytesMaxRequired,
   classifyError,

@@ -4,8 +4,8 @@
  */
 import type { Impulse } from "../../../impulse.ts";
 import type { Label } from "../../../impulse-id.ts";
-import type { ServerStore, StoreWatch, StoreWatcher } from "../../server-store.ts";
 import type { Marks } from "../../brokered/marks.ts";
+import type { ServerStore, StoreWatch, StoreWatcher } from "../../server-store.ts";
 import { Bucket, type BucketParts } from "./bucket.ts";
 import { type StoredMessage, storedAtMsOf } from "./entry.ts";
 import { type MarkerRetention, MarkerSweeper, markerRetention } from "./marker-sweeper.ts";

@@ -11,8 +11,8 @@ import {
   topicHashTextOf,
 } from "../../../protocol/nats-headers.ts";
 import { onOneLine } from "../../../text/one-line.ts";
-import { headerIn, isCopied, traceStateIn } from "../headers.ts";
 import { sentAtHeaderName } from "../../brokered/sent-at-header.ts";
+import { headerIn, isCopied, traceStateIn } from "../headers.ts";
 
 const causeBytesMax = 1_024;
 const begin = "NATS/1.0\r\n";
