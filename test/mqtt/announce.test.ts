@@ -27,13 +27,13 @@ const topicOf = (key, rest) => `plexo-ha/cellar/dev-brewery-Tank--${key}/${rest}
 const valueOf = (key, celsius = 11) => ({ tank: key, celsius, isOpen: false });
 
 /** A plain MQTT client that logs all messages, as Home Assistant would get them. */
-async function observe(url) {
+async function observe(url, filter = "#") {
   const client = await connectAsync(url, { reconnectPeriod: 0 });
   client.on("error", () => {});
   onTestFinished(() => client.endAsync(true));
   const log = [];
   client.on("message", (topic, payload) => log.push([topic, payload.toString()]));
-  await client.subscribeAsync("#");
+  await client.subscribeAsync(filter);
   const on = (topic) => log.filter(([each]) => each === topic).map(([, payload]) => payload);
   const publish = (topic, payload, retain = false) =>
     client.publishAsync(topic, payload, { qos: 1, retain });
@@ -256,5 +256,25 @@ describe("commands", () => {
     await expect
       .poll(() => announcement.stats())
       .toMatchObject({ commands: 100, droppedCommands: 10 });
+  });
+});
+
+describe("announce rejects", () => {
+  test("if the broker refuses the discovery topic", async () => {
+    const { url } = await startMosquitto({ acl: "topic readwrite plexo-ha/#" });
+    await expect(start(url, ["A"])).rejects.toThrow(configOf("A"));
+    const { on } = await observe(url, "plexo-ha/#");
+    await expect.poll(() => on(status)).toEqual(["offline"]);
+  });
+
+  test.for([
+    [{ id: "my/cellar" }, "letters, digits"],
+    [{ id: undefined }, "the option id"],
+    [{ discoveryPrefix: "home/#" }, "an MQTT topic"],
+    [{ sweepAfterMS: 1 }, "did you mean sweepAfterMs?"],
+    [{ types: [{ state: Tank }, { state: Tank }] }, "twice"],
+  ])("invalid options %#", async ([options, message]) => {
+    const { url } = await startMosquitto();
+    await expect(start(url, [], {}, options)).rejects.toThrow(message);
   });
 });
