@@ -48,7 +48,7 @@ export async function discover({ url }, query = "discover") {
   const incidents = [];
   plexus.on("incident", ({ kind, message }) => kind === "dropped" && incidents.push(message));
   const states = [Reading, Flag, Text, Entity].map((neuron) => plexus.state(neuron));
-  await plexus.ready();
+  await Promise.all(states.map(({ ready }) => ready));
   const entries = () => states.flatMap((state) => [...state.entries()]);
   /** The value of each entity; `stale(…)` marks those that are stale. */
   const values = () =>
