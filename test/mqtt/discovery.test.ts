@@ -51,13 +51,16 @@ test("plexo echo --kept shows retained values, and then live ones", async () => 
   for (const { topic, payload, retain } of messages) await send(topic, payload, retain);
   const shell = new TestShell();
   const [retained, live] = [shell.printed(/"value":31\.5/), shell.printed(/"value":12\.9,/)];
-  const running = shell.run("echo", "--kept", ">", "--via", `${broker.url}?discover`);
+  const running = shell.run("echo", "--kept", ">", "--events", "--via", `${broker.url}?discover`);
   await retained;
   await send("ispindel/iSpindel001/gravity", "12.9");
   await live;
+  const withdrawn = shell.printed(/"event":"withdrawn".*"key":"sensor\/iSpindel_a1b2c3\/gravity"/);
+  await send("homeassistant/sensor/iSpindel_a1b2c3/gravity/config", "", true);
+  await withdrawn;
   shell.interrupt();
-  const lines = linesOf((await running).stdout).filter(({ topic }) =>
-    topic.startsWith("plexo.devices."),
+  const lines = linesOf((await running).stdout).filter(
+    ({ topic, value }) => value && topic.startsWith("plexo.devices."),
   );
   expect([...new Set(lines.map(({ value }) => value.name))].sort()).toEqual(
     shown.map(({ name }) => name).sort(),

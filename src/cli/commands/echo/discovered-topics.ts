@@ -1,14 +1,27 @@
 /** The kept types that `?discover` creates in the command's own plexus, which no network lists. */
 
+const topics = ["Reading", "Flag", "Text", "Entity"].map((type) => `plexo.devices.${type}.json`);
+const decoder = new TextDecoder();
+
 /** Returns those that match one of the patterns; none if no URL has `discover`. */
-export async function discoveredTopics(
-  via: readonly string[],
-  patterns: readonly string[],
-): Promise<readonly string[]> {
+export function discoveredTopics(via: readonly string[], patterns: readonly string[]): string[] {
   if (!via.some((url) => /[?&]discover(?:[=&]|$)/.test(url))) return [];
-  const { Entity, Flag, Reading, Text } = await import("plexo/mqtt");
-  const topics = [Reading, Flag, Text, Entity].map(({ name }) => name);
   return topics.filter((topic) => patterns.some((pattern) => matches(pattern, topic)));
+}
+
+/**
+ * The key of a discovered value; undefined for any other payload. A plexus has one `keep` for each
+ * topic, so that of the command also gives the keys of the values that its plexus sends.
+ */
+export function discoveredKey(topic: string, payload: Uint8Array): string | undefined {
+  if (!topics.includes(topic)) return undefined;
+  try {
+    // "as": a wrong shape throws, or fails the check below.
+    const { entity } = JSON.parse(decoder.decode(payload)) as { readonly entity?: unknown };
+    return typeof entity === "string" ? entity : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function matches(pattern: string, topic: string): boolean {

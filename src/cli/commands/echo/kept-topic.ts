@@ -11,6 +11,7 @@ import type {
   Subscription,
 } from "plexo";
 import { rawNeuron } from "../../payload/raw-neuron.ts";
+import { discoveredKey } from "./discovered-topics.ts";
 import { senderOf } from "./format-message.ts";
 import type { KeptEvent } from "./kept-event.ts";
 import type { MessagePrinter } from "./message-printer.ts";
@@ -61,7 +62,8 @@ export class KeptTopic {
   constructor(topic: string, options: KeptTopicOptions) {
     this.topic = topic;
     this.#options = options;
-    const keep = (value: Uint8Array): string => this.#standInFor(value);
+    const keep = (value: Uint8Array): string =>
+      discoveredKey(topic, value) ?? this.#standInFor(value);
     this.#neuron = rawNeuron(topic, { keep, usesSentKeys: true });
   }
 

@@ -49,7 +49,7 @@ export class KeptTopics {
       void this.#synced(kept.topic, kept.start()).then(() => printer.add(kept.topic));
     }
     if (this.#patterns.length === 0) return;
-    for (const topic of await discoveredTopics(via, this.#patterns)) {
+    for (const topic of discoveredTopics(via, this.#patterns)) {
       if (!this.#topics.has(topic)) void this.#synced(topic, this.#add(topic).start());
     }
     const { Network } = await import("plexo/network");

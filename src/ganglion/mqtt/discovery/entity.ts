@@ -15,6 +15,8 @@ import { Entity } from "./types.ts";
 export interface EntityHost {
   readonly host: DeviceHost;
   readonly topics: Topics;
+  /** Set at the first `ClosedError`, which spares the other entities theirs. */
+  isPlexusClosed: boolean;
   deviceOf(definition: Definition): DeviceInfo;
   /** Asks for a call of `refresh`. */
   changed(entity: TrackedEntity): void;
@@ -210,6 +212,7 @@ export class TrackedEntity {
   }
 
   #keep(isStale: boolean, change: () => unknown): void {
+    if (this.#owner.isPlexusClosed) return;
     const previous = this.#kept;
     // Set first, because a handler may cause the next change.
     this.#kept = { isOutdated: false, isStale };
@@ -217,6 +220,7 @@ export class TrackedEntity {
       change();
     } catch (cause) {
       this.#kept = previous && { ...previous, isOutdated: true };
+      this.#owner.isPlexusClosed = cause instanceof ClosedError;
       this.#drop("unsendable", "cannot be kept", cause);
     }
   }

@@ -27,6 +27,7 @@ interface Device {
 export class Registry implements EntityHost {
   readonly host: DeviceHost;
   readonly topics: Topics;
+  isPlexusClosed = false;
   readonly #templates: TemplateCache;
   /** Only those that have entities, by their path. */
   readonly #configs = new Map<string, Config>();

@@ -2,6 +2,7 @@
 import { readUtf8 } from "../../../codec/utf8.ts";
 import { CodecError } from "../../../errors.ts";
 import { systemClock } from "../../../io/clock.ts";
+import { CoalescedImmediate } from "../../../io/immediate.ts";
 import type { BrokerMessage, BrokerSubscription, DeviceHost } from "../devices.ts";
 import { lastPayloadsLengthMax, stateBytesMax, topicsMax } from "./limits.ts";
 import type { Input } from "./template/expression.ts";
@@ -43,6 +44,9 @@ export class Topics {
   readonly #prefix: string;
   readonly #topics = new Map<string, Topic>();
   readonly #unacknowledged = new Set<BrokerSubscription>();
+  /** New topics are subscribed to at the end of the tick, so that they share one system call. */
+  readonly #unsent = new Map<string, Topic>();
+  readonly #sending = new CoalescedImmediate(() => this.#send());
   #lastLength = 0;
   #markerCount = 0;
   #isClosed = false;
@@ -67,6 +71,7 @@ export class Topics {
       if (!topic.listeners.delete(listener) || topic.listeners.size > 0) return;
       this.#remember(topic, undefined);
       this.#topics.delete(filter);
+      this.#unsent.delete(filter);
       if (topic.subscription) this.#unacknowledged.delete(topic.subscription);
       topic.subscription?.close();
     };
@@ -77,6 +82,7 @@ export class Topics {
    * their end, but a broker sends them before it acknowledges a later subscription.
    */
   async replayed(): Promise<void> {
+    this.#send();
     const pending = [...this.#unacknowledged].map(({ ready }) => ready);
     this.#unacknowledged.clear();
     await Promise.all(pending);
@@ -94,14 +100,25 @@ export class Topics {
 
   close(): void {
     this.#isClosed = true;
+    this.#sending.cancel();
   }
 
   #subscribe(filter: string): Topic {
     const topic: Topic = { listeners: new Set() };
     this.#topics.set(filter, topic);
-    topic.subscription = this.#host.broker.subscribe(filter, (each) => this.#receive(topic, each));
-    this.#unacknowledged.add(topic.subscription);
+    this.#unsent.set(filter, topic);
+    this.#sending.schedule();
     return topic;
+  }
+
+  #send(): void {
+    for (const [filter, topic] of this.#unsent) {
+      topic.subscription = this.#host.broker.subscribe(filter, (each) =>
+        this.#receive(topic, each),
+      );
+      this.#unacknowledged.add(topic.subscription);
+    }
+    this.#unsent.clear();
   }
 
   #receive(topic: Topic, message: BrokerMessage): void {
