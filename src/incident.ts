@@ -41,8 +41,8 @@ export type DropReason =
   /** Handlers failed on the message too often. It was moved to the dead letters of its stream. */
   | "dead-letter"
   /**
-   * Lost on a multicast network and not recoverable. Counted in packets, which may contain several
-   * messages.
+   * Lost on the way and not recoverable. On multicast, counted in packets, which may contain several
+   * messages. Over MQTT, counted by the gaps in a sender's ids.
    */
   | "lost"
   /** A pattern matched more topics than `topicsMax`, and no other topic could be evicted. */

@@ -18,6 +18,10 @@ const { rival, job } = await rivalAndJob<PairRival, Job>({
   "zeromq PAIR, CURVE": async () => (await import("./zeromq.ts")).zeromqCurve,
   "nats.js": async () => (await import("./nats.ts")).nats,
   "nats.js, JSON": async () => (await import("./nats.ts")).natsJson,
+  "MQTT.js, QoS 0": async () => (await import("./mqtt.ts")).mqttJs(0),
+  "MQTT.js, QoS 1": async () => (await import("./mqtt.ts")).mqttJs(1),
+  "plexo raw, QoS 0": async () => raw((await import("./plexo-mqtt.ts")).mqttLink(0)),
+  "plexo raw, QoS 1": async () => raw((await import("./plexo-mqtt.ts")).mqttLink(1)),
   "bare node:net": async () => (await import("./bare-net.ts")).bareNet,
   "bare node:net, JSON": async () => (await import("./bare-net.ts")).bareNetJson,
 });

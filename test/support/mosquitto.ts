@@ -75,11 +75,12 @@ export class Mosquitto implements AsyncDisposable {
     throw new Error(`mosquitto ended before it accepted connections:\n${log.join("\n")}`);
   }
 
-  async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
+  /** Kills the broker: mosquitto 2.0 misses a SIGTERM that arrives right after its start. */
+  async stop(): Promise<void> {
     const child = this.#child;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
     const ended = once(child, "exit");
-    child.kill(signal);
+    child.kill("SIGKILL");
     await ended;
   }
 
@@ -93,7 +94,7 @@ export class Mosquitto implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop("SIGKILL");
+    await this.stop();
     rmSync(this.#folder, { recursive: true, force: true });
   }
 

@@ -62,8 +62,8 @@ export class MqttSynapse extends WireSynapse implements TopicRoute {
 
   /** Counts the messages that are missing before this one. A broker drops them without notice. */
   countGap({ label, notes }: Arrival): void {
-    // A bridge may forward only some messages of a sender.
-    if (label === undefined || label.hops > 0) return;
+    // A bridge may forward only some messages of a sender. The first hop is the broker.
+    if (label === undefined || label.hops > 1) return;
     const sequences = (this.#lastSequences ??= new Map<number, number>());
     const sender = (label.originHigh >>> 11) * 2 ** 32 + (label.originLow >>> 0);
     const last = sequences.get(sender);

@@ -64,13 +64,13 @@ function lossFinding(sender: string, node: string, snapshot: TopicSnapshot): Fin
 }
 
 /**
- * Responders, and the workers of a NATS consumer, each get only a part of the messages.
+ * Responders, and the members of a group or NATS consumer, each get only a part of the messages.
  * @returns True if the listener may be one of them, and another one got the last message.
  */
 function mayShare(sender: string, node: string, snapshot: TopicSnapshot): boolean {
   const { transports = [] } = snapshot.nodes.get(node) ?? {};
-  const isOnNats = transports.some((each) => each.startsWith("nats"));
-  if (!isOnNats && !snapshot.traffic(node).isResponder) return false;
+  const hasGroups = transports.some((each) => /^(?:nats|mqtt)/.test(each));
+  if (!hasGroups && !snapshot.traffic(node).isResponder) return false;
   const sentAgeMs = snapshot.traffic(sender).sent?.ageMs ?? 0;
   return snapshot.to.some((each) => {
     const { isReceiving, arrived } = snapshot.traffic(each);

@@ -213,7 +213,7 @@ export class TypeRequester implements RequestOwner {
   async #sendToSubject(request: PendingRequest, subject: string): Promise<void> {
     const all = this.#parts.host.requests(this.synapse.topic);
     if (all.length === 0) {
-      const text = `the option subject needs a NATS ganglion that carries ${this.synapse.topic}`;
+      const text = `the option subject needs a NATS ganglion or an MQTT ganglion that carries ${this.synapse.topic}`;
       throw new UsageError(text, { details: { subject } });
     }
     while (!request.isOver && this.#parts.host.disconnected() !== undefined)
@@ -223,7 +223,7 @@ export class TypeRequester implements RequestOwner {
     if (inboxes.length === 0) throw this.absenceError();
     const leg = new InboxLeg(request, (isHandedBack) => {
       if (isHandedBack) return this.dispatch(request, systemClock.nowMs());
-      const text = `nobody answers ${subject}: the NATS server has no subscriber to this subject`;
+      const text = `nobody answers ${subject}: the server has no subscriber to this subject`;
       request.abort(new NoAnswerError("nobody", text, { details: { subject } }));
     });
     const { bytes, trace, sentAtMs } = request.impulse;

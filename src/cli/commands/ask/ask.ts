@@ -53,7 +53,7 @@ export async function ask(
   const hasNats = via.some((url) => traitsOf(url).hasSubjects === true);
   const isSubject = options.subject || (hasNats && !endsInCodec(name));
   if (isSubject && !hasNats)
-    throw new UsageError("--subject needs a NATS server: add --via nats://…");
+    throw new UsageError("--subject needs a NATS server or an MQTT broker: add --via nats://…");
   const [topic, subject] = isSubject ? [textTopic, name] : [name, undefined];
   const request = isSubject ? asJsonIfSingleQuoted(text) : text;
   const [message] = inputOfArguments([request], await payloadReaderOf(topic));

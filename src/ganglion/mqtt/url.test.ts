@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { openGanglion } from "../open.ts";
+import { withMqttUrl } from "./url.ts";
+
+test.each([
+  ["mqtt://hall", { host: "hall", port: 1883, tls: undefined, discover: undefined }],
+  ["mqtts://[::1]?ca=ca.pem", { host: "::1", port: 8883, tls: { caFile: "ca.pem" } }],
+  ["mqtt://hall:1?discover&qos=1&group=a", { port: 1, discover: true, qos: 1, group: "a" }],
+  ["mqtt://hall?discover=ha&waitForServer", { discover: "ha", waitForServer: true }],
+])("%s", (url, options) => {
+  expect(withMqttUrl(url, {})).toMatchObject(options);
+});
+
+test.each([
+  ["?qos=2", {}, "write 0 or 1"],
+  ["", { qos: 2 }, "qos must be 0 or 1"],
+  ["?ca=ca.pem", {}, "begins with mqtts://"],
+  ["?prefix=a/%2B", {}, "without wildcards"],
+  ["?group=a/b", {}, "without /, + or #"],
+  ["?retain", {}, "retain is unknown"],
+  ["/topic", {}, "nothing else"],
+  ["", { password: "a" }, "without a user"],
+  ["", { discover: 1 }, "discover"],
+])("%j with %j is refused", async (rest, options, message) => {
+  await expect(openGanglion(`mqtt://127.0.0.1:1${rest}`, options)).rejects.toMatchObject({
+    name: "UsageError",
+    message: expect.stringContaining(message),
+  });
+});
