@@ -46,29 +46,42 @@ test("the samples have the values that Home Assistant shows, also on another tra
   expect(fits({ entity: "a", name: "a", platform: "sensor", value: "1" })).toBe(false);
 });
 
-test("plexo echo --kept shows retained values, and then live ones", async () => {
-  const { broker, send } = await startHouse();
-  for (const { topic, payload, retain } of messages) await send(topic, payload, retain);
-  const shell = new TestShell();
-  const [retained, live] = [shell.printed(/"value":31\.5/), shell.printed(/"value":12\.9,/)];
-  const running = shell.run("echo", "--kept", ">", "--events", "--via", `${broker.url}?discover`);
-  await retained;
-  await send("ispindel/iSpindel001/gravity", "12.9");
-  await live;
-  const withdrawn = shell.printed(/"event":"withdrawn".*"key":"sensor\/iSpindel_a1b2c3\/gravity"/);
-  await send("homeassistant/sensor/iSpindel_a1b2c3/gravity/config", "", true);
-  await withdrawn;
-  shell.interrupt();
-  const lines = linesOf((await running).stdout).filter(
-    ({ topic, value }) => value && topic.startsWith("plexo.devices."),
-  );
-  expect([...new Set(lines.map(({ value }) => value.name))].sort()).toEqual(
-    shown.map(({ name }) => name).sort(),
-  );
-  expect(lines.filter(({ key }) => key === "sensor/koji/bed_temperature")).toMatchObject([
-    { topic: Reading.name, value: { value: 31.5, unit: "°C", manufacturer: "Espressif" } },
-  ]);
-});
+test.each([">", Reading.name])(
+  "plexo echo --kept %s shows retained and live values",
+  async (target) => {
+    const { broker, send } = await startHouse();
+    for (const { topic, payload, retain } of messages) await send(topic, payload, retain);
+    const shell = new TestShell();
+    const [retained, live] = [shell.printed(/"value":31\.5/), shell.printed(/"value":12\.9,/)];
+    const running = shell.run(
+      "echo",
+      "--kept",
+      target,
+      Flag.name,
+      "--events",
+      "--via",
+      `${broker.url}?discover`,
+    );
+    await retained;
+    await send("ispindel/iSpindel001/gravity", "12.9");
+    await live;
+    const withdrawn = shell.printed(
+      /"event":"withdrawn".*"key":"sensor\/iSpindel_a1b2c3\/gravity"/,
+    );
+    await send("homeassistant/sensor/iSpindel_a1b2c3/gravity/config", "", true);
+    await withdrawn;
+    shell.interrupt();
+    const lines = linesOf((await running).stdout).filter(
+      ({ topic, value }) => value && topic.startsWith("plexo.devices."),
+    );
+    expect([...new Set(lines.map(({ value }) => value.name))].sort()).toEqual(
+      shown.map(({ name }) => name).sort(),
+    );
+    expect(lines.filter(({ key }) => key === "sensor/koji/bed_temperature")).toMatchObject([
+      { topic: Reading.name, value: { value: 31.5, unit: "°C", manufacturer: "Espressif" } },
+    ]);
+  },
+);
 
 test("a retained value is no message, and is stale unless its device is online", async () => {
   const { broker, announce, retain, send } = await startHouse();
@@ -77,7 +90,8 @@ test("a retained value is no message, and is stale unless its device is online",
   await retain("meter", "1");
   await retain("status", "online");
   const { plexus, values } = await discover(broker);
-  await eventually(values).toEqual({ "sensor/bare": stale(1), "sensor/known": 1 });
+  // The states are ready, so the retained messages have been read.
+  expect(values()).toEqual({ "sensor/bare": stale(1), "sensor/known": 1 });
   const news = [];
   plexus.react(Reading, ({ value }) => void news.push(value));
   await announce("sensor/late", meter({ avty_t: "status" }));

@@ -10,14 +10,15 @@ export function discoveredTopics(via: readonly string[], patterns: readonly stri
 }
 
 /**
- * The key of a discovered value; undefined for any other payload. A plexus has one `keep` for each
- * topic, so that of the command also gives the keys of the values that its plexus sends.
+ * The key of a discovered value; undefined for anything else. A plexus has one `keep` for each
+ * topic, so that of the command also gets the values that its plexus sends, which are not encoded.
  */
-export function discoveredKey(topic: string, payload: Uint8Array): string | undefined {
+export function discoveredKey(topic: string, given: unknown): string | undefined {
   if (!topics.includes(topic)) return undefined;
   try {
+    const value: unknown = given instanceof Uint8Array ? JSON.parse(decoder.decode(given)) : given;
     // "as": a wrong shape throws, or fails the check below.
-    const { entity } = JSON.parse(decoder.decode(payload)) as { readonly entity?: unknown };
+    const { entity } = value as { readonly entity?: unknown };
     return typeof entity === "string" ? entity : undefined;
   } catch {
     return undefined;

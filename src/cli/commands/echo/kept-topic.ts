@@ -73,7 +73,10 @@ export class KeptTopic {
     const state = plexus.state(this.#neuron);
     this.#state = state;
     // The reactant gets the ids of the messages, and every message. Only the state has stale values.
-    const receive = (value: Uint8Array, impulse: Impulse): void => this.#receive(value, impulse);
+    const receive = (value: unknown, impulse: Impulse): void => {
+      // A value that discovery has sent in this process arrives as an object.
+      this.#receive(value instanceof Uint8Array ? value : impulse.bytes, impulse);
+    };
     this.#subscription = plexus.react(this.#neuron, receive, { kept: true });
     void this.#watch(state);
     return state.ready.finally(() => {
