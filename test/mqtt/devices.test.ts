@@ -82,7 +82,7 @@ describe.each([
     const routes = [routeIn("tele/count", Count), routeOut(Count, "cmnd/count")];
     const member = await join(url, { routes });
     await member.plexus.transmit(Count, 1);
-    await expect.poll(() => packets.map(({ payload }) => `${payload}`)).toEqual(["1"]);
+    await expect.poll(() => packets.map(({ payload }) => payload.toString())).toEqual(["1"]);
     const topics = [];
     await member.plexus.reactRaw(">", (_bytes, { topic }) => void topics.push(topic)).ready;
     const counts = await countsAt(member);

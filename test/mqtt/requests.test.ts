@@ -92,7 +92,7 @@ test("a 3.1.1 client publishes a request, and subscribes to the reply's type", a
   const { client, packets } = await plainClient(url, { protocolVersion: 4 });
   await client.subscribeAsync("dev/brewery/Doubled/json");
   client.publish(countTopic, "5");
-  await expect.poll(() => packets.map(({ payload }) => `${payload}`)).toEqual(["10"]);
+  await expect.poll(() => packets.map(({ payload }) => payload.toString())).toEqual(["10"]);
 });
 
 test("a reply that repeats its response topic is no request, and a wildcard in one breaks nothing", async () => {
