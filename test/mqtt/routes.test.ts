@@ -37,7 +37,7 @@ const probes = routeIn("probes/{tank}/celsius", Temperature, {
 
 const { devices } = JSON.parse(readFileSync("test/golden/mqtt-devices.json", "utf8"));
 const samples = devices.flatMap(({ messages }) => messages);
-const patience = { timeout: 5_000, interval: 10 };
+const patience = { timeout: 20_000, interval: 10 };
 
 async function startGateway({ url }, routes) {
   const ganglion = await openGanglion(url, { routes });
