@@ -6,7 +6,7 @@ export type Payload =
   | { readonly kind: "value"; readonly value: unknown; readonly text: string };
 
 /** Larger payloads are dropped before they are parsed. */
-export const payloadBytesMax = 65_536;
+const payloadBytesMax = 65_536;
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 const encoder = new TextEncoder();
