@@ -9,7 +9,7 @@ import {
 } from "../codec/json-schema/subschema.ts";
 import type { Neuron } from "../neuron.ts";
 
-export type FieldKind = "number" | "boolean" | "string" | "enum" | "timestamp";
+type FieldKind = "number" | "boolean" | "string" | "enum" | "timestamp";
 
 export interface Field {
   /** The property names that lead to the field. Empty if the whole value is a scalar. */
