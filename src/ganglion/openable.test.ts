@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { traitsOf } from "./openable.ts";
 
 test("an unknown scheme has no traits", () => {
-  expect(traitsOf("mqtt://hall")).toEqual({});
+  expect(traitsOf("amqp://hall")).toEqual({});
   expect(traitsOf("pair")).toEqual({});
 });
 

@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { promisify } from "node:util";
-import { openGanglion } from "plexo";
+import { Neuron, openGanglion } from "plexo";
 import { expect, onTestFinished, test } from "vitest";
 import { makeCertificates } from "../nats/certificates.ts";
 import { startMosquitto } from "./broker.ts";
-import { Count, countsAt, countTopic, join, plainClient } from "./clients.ts";
+import { brewery, Count, countsAt, countTopic, join, plainClient } from "./clients.ts";
 
 test("a login works with a password or its file, and a wrong one is final", async () => {
   const { url } = await startMosquitto({ users: { brewer: "s3cret" } });
@@ -69,9 +69,9 @@ test.each([0, 1])(
     await ganglion.react(Count, (count) => void counts.push(count)).ready;
     broker.pause();
     for (const count of [1, 2, 3]) await plexus.transmit(Count, count);
-    const flushed = expect(plexus.flush()).rejects.toThrow("broke");
+    const flushed = plexus.flush().catch(String);
     await broker.stop();
-    await flushed;
+    expect(await flushed).toContain("broke");
     await expect.poll(() => ganglion.stats().dropped.unconfirmed).toBe(3);
     expect(incidents[0]).toMatchObject({ kind: "connection-lost" });
     await plexus.transmit(Count, 4);
@@ -148,6 +148,27 @@ test("a gap in a sender's ids is counted as lost", async () => {
   client.publish(countTopic, "9", { properties: { userProperties: later } });
   await expect.poll(() => counts).toEqual([0, 1, 9]);
   expect(receiver.ganglion.statsOf(Count).dropped.lost).toBe(7);
+});
+
+test("ids that the sender has not published are no loss", async () => {
+  const { url } = await startMosquitto();
+  const Single = new Neuron("Single", brewery, Count.codec, { keep: true });
+  const [receiver, { plexus }] = [await join(url), await join(url)];
+  let count = 0;
+  await receiver.plexus.reactRaw(">", () => void count++).ready;
+  await plexus.transmit(Single, 1);
+  plexus.withdraw(Single);
+  await plexus.transmit(Single, 2);
+  await expect.poll(() => count).toBe(2);
+  expect(receiver.incidents).toEqual([]);
+});
+
+test("at QoS 1, a message beyond message_size_limit is counted and explained", async () => {
+  const { url } = await startMosquitto({ configuration: "message_size_limit 3000" });
+  const { plexus, ganglion, incidents } = await join(`${url}?qos=1`);
+  await plexus.transmitRaw("a.b", new Uint8Array(4_000));
+  await expect.poll(() => Object.values(ganglion.stats().dropped)).toEqual([1]);
+  expect(incidents[0].message).toMatch(/message_size_limit|refused/);
 });
 
 test("a program ends after close, and after unref", async () => {

@@ -102,7 +102,7 @@ test("a replay goes only to the listener that has just subscribed", async () => 
   await broker.publish("a/b", one, { retain: true });
   const all = [await listen("a/b"), await listen("a/b"), await listen("a/#")];
   await broker.publish("a/b", one);
-  await expect.poll(() => all).toEqual(Array(3).fill(["a/b replayed", "a/b"]));
+  await expect.poll(() => all).toEqual(all.map(() => ["a/b replayed", "a/b"]));
 });
 
 test("the will is published when the connection breaks, but not after close", async () => {

@@ -58,7 +58,7 @@ export class MqttConnection {
   /** Resolves at the CONNACK. Rejects with the library's error. */
   readonly opened: Promise<void>;
   /** Resolves with the reason, if one is known. */
-  readonly closed: Promise<unknown>;
+  readonly closed: Promise<Error | undefined>;
   readonly #client: MqttClient;
   readonly #owner: ConnectionOwner;
   readonly #window: SendWindow;
@@ -77,7 +77,7 @@ export class MqttConnection {
   #missedCount = 0;
   #isReferenced = true;
   #isClosed = false;
-  #cause: unknown;
+  #cause: Error | undefined;
 
   constructor(
     library: MqttLibrary,
@@ -102,7 +102,7 @@ export class MqttConnection {
     // The CONNECT is written. Stop the library's own heartbeat, whose timer would hold the process.
     client.options.keepalive = 0;
     this.#socket.setNoDelay?.(true);
-    client.on("error", (cause) => this.destroy(cause));
+    client.on("error", (cause) => this.destroy(explained(cause)));
     client.on("packetreceive", (packet) => this.#receive(packet));
     // "as": a received payload is always a Buffer.
     client.on("message", (_topic, _payload, packet) => owner.received(packet as MqttMessage));
@@ -277,7 +277,7 @@ export class MqttConnection {
     if (!this.#isClosed) this.#client.end();
   }
 
-  destroy(cause?: unknown): void {
+  destroy(cause?: Error): void {
     this.#cause ??= cause;
     this.#client.stream.destroy();
   }
@@ -289,6 +289,15 @@ export class MqttConnection {
     this.#pings.reached(Infinity);
     this.#acks.reached(Infinity);
   }
+}
+
+/** mosquitto 2.0 refuses a long message with a reason code that a PUBACK may not have. */
+function explained(cause: Error): Error {
+  if (!cause.message.includes("Invalid puback reason code")) return cause;
+  const why = "the broker refused a message, probably because it exceeds message_size_limit";
+  return new TransportError(`${why}; set max_packet_size instead, which clients are told`, {
+    cause,
+  });
 }
 
 function optionsOf(

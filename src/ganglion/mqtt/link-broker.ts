@@ -103,7 +103,8 @@ export class LinkBroker implements Broker {
   /** Sends queued messages while the connection has room. */
   flush(): void {
     const { connection } = this.#link;
-    while (connection?.isWritable === true) {
+    if (connection === undefined) return;
+    while (connection.isWritable) {
       const next = this.#queue.shift();
       if (next === undefined) return;
       connection.publishConfirmed(next.topic, next.payload, undefined, next.retain, next.settle);
@@ -124,7 +125,7 @@ export class LinkBroker implements Broker {
   connectionChanged(): void {
     const { isConnected } = this;
     // A command must not be delivered long after it was given.
-    while (!isConnected && this.#queue.depth > 0) this.#queue.shift()?.settle("unconfirmed");
+    if (!isConnected) while (this.#queue.depth > 0) this.#queue.shift()?.settle("unconfirmed");
     for (const { listener } of [...this.#listeners]) this.#call(() => listener(isConnected));
   }
 

@@ -26,6 +26,9 @@ export interface MqttMessage {
 /** Names the publishing client in a shared subscription, where a broker cannot suppress echoes. */
 export const clientPropertyName = "Plexo-Client";
 
+/** Present if the sender has not published the previous id, so that the gap is no loss. */
+export const skipPropertyName = "Plexo-Skip";
+
 /** @param hashText The hash of the message's topic. */
 export function userPropertiesOf(
   label: Label | undefined,

@@ -12,6 +12,7 @@ import {
   isCopied,
   type MqttMessage,
   propertyIn,
+  skipPropertyName,
 } from "./properties.ts";
 import type { Subscriber } from "./subscription-table.ts";
 import type { MqttSynapse } from "./synapse.ts";
@@ -136,7 +137,8 @@ export class MqttReceiver {
     try {
       const arrival = arrivalOf(message, synapse.hashText);
       if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscriber)) return;
-      if (parts.group === undefined) synapse.countGap(arrival);
+      const isSkip = propertyIn(message, skipPropertyName) !== undefined;
+      if (parts.group === undefined) synapse.countGap(arrival.label, isSkip);
       parts.received(synapse, arrival);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;

@@ -5,7 +5,13 @@ import { type Marks, withoutKeptMarks } from "../brokered/marks.ts";
 import type { OutgoingTraces } from "../brokered/outgoing-traces.ts";
 import type { Carrier } from "../wire/outbox.ts";
 import type { MqttLink } from "./link.ts";
-import { clientPropertyName, overheadOf, type Properties, userPropertiesOf } from "./properties.ts";
+import {
+  clientPropertyName,
+  overheadOf,
+  type Properties,
+  skipPropertyName,
+  userPropertiesOf,
+} from "./properties.ts";
 import type { MqttRequests } from "./requests.ts";
 import type { MqttSynapse } from "./synapse.ts";
 
@@ -66,14 +72,20 @@ export class MqttSender implements Carrier<MqttSynapse> {
     const expected = requests.expectedFor(synapse.topic, label);
     const userProperties = userPropertiesOf(label, synapse.hashText, marks);
     if (hasGroup) userProperties[clientPropertyName] = link.clientId;
+    const isOwn = label?.hops === 0;
+    if (isOwn && synapse.isSkip(label)) userProperties[skipPropertyName] = "1";
     const properties: Properties = expected
       ? { ...expected.properties, userProperties }
       : { userProperties };
     const isPlain = marks === undefined && expected === undefined;
     const byteCount =
       bytes.length + (isPlain ? synapse.overheadBytes : overheadOf(mqttTopic, properties));
-    if (byteCount > link.packetBytesMax) this.#publishWithLess(synapse, impulse, marks);
-    else if (qos === 0 && expected === undefined)
+    if (byteCount > link.packetBytesMax) {
+      this.#publishWithLess(synapse, impulse, marks);
+      return;
+    }
+    if (isOwn) synapse.lastSent = label;
+    if (qos === 0 && expected === undefined)
       connection.publish(mqttTopic, bytes, properties, byteCount);
     else {
       // A request goes at QoS 1, because the PUBACK says whether it had a subscriber.

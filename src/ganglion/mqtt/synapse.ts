@@ -1,5 +1,6 @@
 /** The per-topic state of an MQTT ganglion: the topic name, the backlog, and the senders' last ids. */
 import { TransportError, type UsageError } from "../../errors.ts";
+import type { Label } from "../../impulse-id.ts";
 import type { Neuron } from "../../neuron.ts";
 import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
 import type { SynapseOwner } from "../../synapse.ts";
@@ -18,8 +19,8 @@ export interface MqttSynapseOwner extends SynapseOwner {
   deliver(synapse: MqttSynapse, arrival: Arrival): Wait;
 }
 
-/** The user properties with the id, the topic hash and the client. */
-const idPropertiesByteCount = 47 + 29 + 38;
+/** The user properties with the id, the topic hash, the client and the skip mark. */
+const idPropertiesByteCount = 47 + 29 + 38 + 16;
 const sendersMax = 1_000;
 
 export class MqttSynapse extends WireSynapse implements TopicRoute {
@@ -32,6 +33,8 @@ export class MqttSynapse extends WireSynapse implements TopicRoute {
   /** See `TopicRoute`. */
   via: unknown;
   viaVersion = -1;
+  /** The id of the last published message that was not forwarded. */
+  lastSent: Label | undefined;
   readonly #ganglion: MqttSynapseOwner;
   #backlog: Backlog<Arrival> | undefined;
   /** The highest sequence number of each sender, by 53 bits of its origin. */
@@ -60,8 +63,14 @@ export class MqttSynapse extends WireSynapse implements TopicRoute {
     return this.#backlog;
   }
 
+  /** Whether ids before this one were not published: withdrawals and dropped messages use some. */
+  isSkip({ originLow, sequence }: Label): boolean {
+    const last = this.lastSent;
+    return sequence !== (last?.originLow === originLow ? last.sequence + 1 : 0);
+  }
+
   /** Counts the messages that are missing before this one. A broker drops them without notice. */
-  countGap({ label, notes }: Arrival): void {
+  countGap(label: Label | undefined, isSkip: boolean): void {
     // A bridge may forward only some messages of a sender. The first hop is the broker.
     if (label === undefined || label.hops > 1) return;
     const sequences = (this.#lastSequences ??= new Map<number, number>());
@@ -71,9 +80,7 @@ export class MqttSynapse extends WireSynapse implements TopicRoute {
     if (last !== undefined && label.sequence <= last) return;
     sequences.set(sender, label.sequence);
     const count = label.sequence - (last ?? label.sequence) - 1;
-    // Requests and withdrawals use up ids without being published. Kept values recover by themselves.
-    if (count <= 0 || this.neuron?.isKept === true || (notes?.call ?? notes?.key) !== undefined)
-      return;
+    if (count <= 0 || isSkip) return;
     const why = "the sender's ids have a gap: the broker dropped them, or a connection was down";
     this.dropped("lost", count, new TransportError(why));
   }
