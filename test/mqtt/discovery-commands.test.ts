@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { CommandRefused, Press, SetFlag, SetNumber, SetText } from "../../src/ganglion/mqtt.ts";
 import { TestShell } from "../cli/shell.ts";
 import { quietPlexus, wire } from "../support/wired.ts";
-import { connectDevices, discover, eventually, startHouse } from "./house.ts";
+import { connectDevices, discover, expectSoon, startHouse } from "./house.ts";
 
 const configs = {
   "switch/plug": { cmd_t: "set/plug", stat_t: "plug", pl_on: true, stat_on: "1", ret: true },
@@ -35,7 +35,7 @@ test("commands from another transport reach the devices in order, and are not re
   await panel.transmit(SetText, { entity: "select/mode", value: "eco" });
   await panel.transmit(Press, { entity: "button/bell" });
   await panel.transmit(SetFlag, { entity: "light/lamp", value: true });
-  await eventually(() => commands).toEqual([
+  await expectSoon(() => commands).toEqual([
     "set/plug True",
     "set/blind OFF",
     'set/heat {"heat": 21.5 }',
@@ -44,7 +44,7 @@ test("commands from another transport reach the devices in order, and are not re
     'set/lamp {"state":"ON"}',
   ]);
   // Only an entity without a state topic takes the value of its command.
-  await eventually(values).toMatchObject({
+  await expectSoon(values).toMatchObject({
     "switch/plug": null,
     "switch/blind": false,
     "number/heat": 21.5,
@@ -52,11 +52,11 @@ test("commands from another transport reach the devices in order, and are not re
   expect(get("number/heat")).toMatchObject({ command: "SetNumber", min: 5, max: 30, step: 1 });
   await send("plug", "1");
   await send("lamp", { state: "ON", brightness: 3 });
-  await eventually(values).toMatchObject({ "switch/plug": true, "light/lamp": true });
+  await expectSoon(values).toMatchObject({ "switch/plug": true, "light/lamp": true });
 
   const replayed = await (await connectDevices(broker)).record("set/#");
   await send("set/end", "end");
-  await eventually(() => replayed).toEqual(["set/end end"]);
+  await expectSoon(() => replayed).toEqual(["set/end end"]);
 });
 
 test("a command that does not fit its entity is refused and reported", async () => {
@@ -75,7 +75,7 @@ test("a command that does not fit its entity is refused and reported", async () 
   ];
   for (const [neuron, entity, value] of cases) await plexus.transmit(neuron, { entity, value });
   await plexus.transmit(Press, { entity: "button/bell" });
-  await eventually(() => commands).toEqual(["set/bell PRESS"]);
+  await expectSoon(() => commands).toEqual(["set/bell PRESS"]);
   expect(refusals).toEqual(cases.map(([, entity, , reason]) => [entity, reason]));
   expect(ganglion.stats().dropped.refused).toBe(cases.length);
   expect(incidents).toContainEqual(expect.stringContaining("31 is not between 5 and 30"));
@@ -86,7 +86,7 @@ test("a value of the wrong type never reaches a device", async () => {
   const { plexus } = await discover(broker);
   await plexus.transmit(SetFlag, { entity: "switch/plug", value: "off" }).catch(() => {});
   await plexus.transmit(Press, { entity: "button/bell" });
-  await eventually(() => commands).toEqual(["set/bell PRESS"]);
+  await expectSoon(() => commands).toEqual(["set/bell PRESS"]);
 });
 
 test("a command is refused while the broker is gone", async () => {
@@ -94,11 +94,11 @@ test("a command is refused while the broker is gone", async () => {
   const { plexus, entries } = await discover(broker);
   const refusals = [];
   plexus.react(CommandRefused, ({ reason }) => void refusals.push(reason));
-  await eventually(() => entries().length).toBe(Object.keys(configs).length);
+  await expectSoon(() => entries().length).toBe(Object.keys(configs).length);
   await broker.stop();
-  await eventually(() => entries().every(({ isStale }) => isStale)).toBe(true);
+  await expectSoon(() => entries().every(({ isStale }) => isStale)).toBe(true);
   await plexus.transmit(Press, { entity: "button/bell" });
-  await eventually(() => refusals).toEqual(["unavailable"]);
+  await expectSoon(() => refusals).toEqual(["unavailable"]);
 });
 
 test("plexo send commands a device", async () => {
@@ -112,5 +112,5 @@ test("plexo send commands a device", async () => {
     via,
   );
   expect(outcome.exitCode).toBe(0);
-  await eventually(() => commands).toEqual(["set/bell PRESS"]);
+  await expectSoon(() => commands).toEqual(["set/bell PRESS"]);
 });

@@ -1,11 +1,12 @@
 /** Discovery against a real mosquitto: values, configs and availability. */
+import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { expect, test } from "vitest";
 import { Flag, Reading } from "../../src/ganglion/mqtt.ts";
 import { linesOf, TestShell } from "../cli/shell.ts";
 import { quietPlexus, wire } from "../support/wired.ts";
-import { connectDevices, discover, eventually, stale, startHouse } from "./house.ts";
+import { connectDevices, discover, expectSoon, stale, startHouse } from "./house.ts";
 
 const { devices } = JSON.parse(
   readFileSync(new URL("../golden/mqtt-devices.json", import.meta.url), "utf8"),
@@ -27,20 +28,20 @@ test("the samples have the values that Home Assistant shows, also on another tra
   const { plexus, entries, incidents } = await discover(broker);
   for (const { topic, payload } of messages.filter((each) => each.retain))
     await send(topic, payload, true);
-  await eventually(() => entries().length).toBe(shown.length);
+  await expectSoon(() => entries().length).toBe(shown.length);
   for (const { topic, payload, retain } of messages) await send(topic, payload, retain);
   const fresh = (all) =>
     all
       .filter(({ isStale }) => !isStale)
       .map(({ value }) => asHomeAssistantShows(value))
       .sort(byName);
-  await eventually(() => fresh(entries())).toEqual(shown);
+  await expectSoon(() => fresh(entries())).toEqual(shown);
   expect(incidents).toEqual([]);
 
   const panel = quietPlexus();
   await wire(plexus, panel);
   const states = [panel.state(Reading), panel.state(Flag)];
-  await eventually(() => fresh(states.flatMap((state) => [...state.entries()]))).toEqual(shown);
+  await expectSoon(() => fresh(states.flatMap((state) => [...state.entries()]))).toEqual(shown);
   const fits = new Ajv2020().compile(JSON.parse(Reading.codec.schema.text));
   expect([...states[0].entries()].filter(({ value }) => !fits(value))).toEqual([]);
   expect(fits({ entity: "a", name: "a", platform: "sensor", value: "1" })).toBe(false);
@@ -74,8 +75,8 @@ test.each([">", Reading.name])(
     const lines = linesOf((await running).stdout).filter(
       ({ topic, value }) => value && topic.startsWith("plexo.devices."),
     );
-    expect([...new Set(lines.map(({ value }) => value.name))].sort()).toEqual(
-      shown.map(({ name }) => name).sort(),
+    expect(new Set(lines.map(({ value }) => value.name))).toEqual(
+      new Set(shown.map(({ name }) => name)),
     );
     expect(lines.filter(({ key }) => key === "sensor/koji/bed_temperature")).toMatchObject([
       { topic: Reading.name, value: { value: 31.5, unit: "°C", manufacturer: "Espressif" } },
@@ -95,28 +96,28 @@ test("a retained value is no message, and is stale unless its device is online",
   const news = [];
   plexus.react(Reading, ({ value }) => void news.push(value));
   await announce("sensor/late", meter({ avty_t: "status" }));
-  await eventually(() => values()["sensor/late"]).toBe(1);
+  await expectSoon(() => values()["sensor/late"]).toBe(1);
   await retain("meter", "");
-  await eventually(() => Object.values(values())).toEqual([null, null, null]);
+  await expectSoon(() => Object.values(values())).toEqual([null, null, null]);
   await send("meter", "2");
-  await eventually(() => news).toEqual([null, null, null, 2, 2, 2]);
+  await expectSoon(() => news).toEqual([null, null, null, 2, 2, 2]);
 });
 
 test("a config can change, change its type, and be removed", async () => {
   const { broker, announce, send } = await startHouse();
   await announce("sensor/a", meter());
   const { values, get } = await discover(broker);
-  await eventually(values).toEqual({ "sensor/a": null });
+  await expectSoon(values).toEqual({ "sensor/a": null });
   await send("meter", "5");
   await announce("sensor/a", meter({ name: "Power" }));
-  await eventually(() => get("sensor/a")).toMatchObject({ name: "Power", value: 5 });
+  await expectSoon(() => get("sensor/a")).toMatchObject({ name: "Power", value: 5 });
   await announce("sensor/a", { "~": "new", stat_t: "state/~" });
-  await eventually(values).toEqual({ "sensor/a": null });
+  await expectSoon(values).toEqual({ "sensor/a": null });
   await send("state/new", "idle");
   await send("meter", "6");
-  await eventually(values).toEqual({ "sensor/a": "idle" });
+  await expectSoon(values).toEqual({ "sensor/a": "idle" });
   await announce("sensor/a", "");
-  await eventually(values).toEqual({});
+  await expectSoon(values).toEqual({});
 });
 
 test("components inherit from their device, and are removed one by one", async () => {
@@ -135,14 +136,12 @@ test("components inherit from their device, and are removed one by one", async (
   await retain("my/home/device_automation/click/config", { t: "k" });
   await retain("up", "1");
   const { values, entries, incidents } = await discover(broker, "discover=my/home");
-  await eventually(() =>
-    entries()
-      .map(({ value }) => value.name)
-      .sort(),
-  ).toEqual(["Kettle", "Kettle Meter", "Kettle Temperature"]);
+  await expectSoon(() => new Set(entries().map(({ value }) => value.name))).toEqual(
+    new Set(["Kettle", "Kettle Meter", "Kettle Temperature"]),
+  );
   expect(incidents).toEqual([expect.stringContaining("device/n/d:bad")]);
   await send("k", { t: 80, lid: 1 });
-  await eventually(values).toEqual({
+  await expectSoon(values).toEqual({
     "device/n/d:t": 80,
     "device/n/d:lid": true,
     "sensor/other": null,
@@ -151,9 +150,9 @@ test("components inherit from their device, and are removed one by one", async (
     ...device,
     cmps: { t, lid: { p: "binary_sensor" } },
   });
-  await eventually(values).toEqual({ "device/n/d:t": 80, "sensor/other": null });
+  await expectSoon(values).toEqual({ "device/n/d:t": 80, "sensor/other": null });
   await retain("my/home/device/n/d/config", "");
-  await eventually(values).toEqual({ "sensor/other": null });
+  await expectSoon(values).toEqual({ "sensor/other": null });
 });
 
 test("availability modes combine their topics", async () => {
@@ -164,15 +163,15 @@ test("availability modes combine their topics", async () => {
     await announce(`sensor/${mode}`, meter({ availability, availability_mode: mode }));
   const { values } = await discover(broker);
   const fresh = () => modes.filter((mode) => values()[`sensor/${mode}`] === 1);
-  await eventually(() => Object.keys(values())).toHaveLength(3);
+  await expectSoon(() => Object.keys(values())).toHaveLength(3);
   await send("meter", "1");
-  await eventually(() => Object.values(values())).toEqual([stale(1), stale(1), stale(1)]);
+  await expectSoon(() => Object.values(values())).toEqual([stale(1), stale(1), stale(1)]);
   await send("a", "online");
-  await eventually(fresh).toEqual(["any", "latest"]);
+  await expectSoon(fresh).toEqual(["any", "latest"]);
   await send("b", "up");
-  await eventually(fresh).toEqual(modes);
+  await expectSoon(fresh).toEqual(modes);
   await send("a", "offline");
-  await eventually(fresh).toEqual(["any"]);
+  await expectSoon(fresh).toEqual(["any"]);
 });
 
 test("expire_after makes a value stale, and off_delay turns a flag off", async () => {
@@ -181,7 +180,7 @@ test("expire_after makes a value stale, and off_delay turns a flag off", async (
   await announce("sensor/long", meter({ exp_aft: "3600" }));
   await announce("binary_sensor/motion", { stat_t: "meter", pl_on: "1", off_dly: 1 });
   const { plexus, values } = await discover(broker);
-  await eventually(values).toEqual({
+  await expectSoon(values).toEqual({
     "sensor/short": stale(null),
     "sensor/long": stale(null),
     "binary_sensor/motion": null,
@@ -189,12 +188,12 @@ test("expire_after makes a value stale, and off_delay turns a flag off", async (
   const flags = [];
   plexus.react(Flag, ({ value }) => void flags.push(value));
   await send("meter", "1");
-  await eventually(values).toEqual({
+  await expectSoon(values).toEqual({
     "sensor/short": stale(1),
     "sensor/long": 1,
     "binary_sensor/motion": false,
   });
-  await eventually(() => flags).toEqual([true, false]);
+  await expectSoon(() => flags).toEqual([true, false]);
 });
 
 test("a message without an entity's field leaves its value, and None clears it", async () => {
@@ -204,11 +203,11 @@ test("a message without an entity's field leaves its value, and None clears it",
   await announce("sensor/b", { stat_t, val_tpl: "{{ value_json.b | is_defined }}" });
   await announce("sensor/c", meter({ stat_t, val_tpl: "{{ value_json.c }}" }));
   const { values, incidents } = await discover(broker);
-  await eventually(() => Object.keys(values())).toHaveLength(3);
+  await expectSoon(() => Object.keys(values())).toHaveLength(3);
   await send("home/one/BTtoMQTT/A4", { a: 1, b: "x", c: 3 });
-  await eventually(values).toEqual({ "sensor/a": 1, "sensor/b": "x", "sensor/c": 3 });
+  await expectSoon(values).toEqual({ "sensor/a": 1, "sensor/b": "x", "sensor/c": 3 });
   await send("home/two/BTtoMQTT/A4", { c: null });
-  await eventually(values).toEqual({ "sensor/a": 1, "sensor/b": "x", "sensor/c": null });
+  await expectSoon(values).toEqual({ "sensor/a": 1, "sensor/b": "x", "sensor/c": null });
   expect(incidents).toEqual([]);
 });
 
@@ -219,17 +218,17 @@ test("values are stale while the broker is gone, until their devices are back", 
   await retain("status", "online");
   await retain("gone", "7");
   const { values } = await discover(broker);
-  await eventually(() => values()["sensor/gone"]).toBe(7);
+  await expectSoon(() => values()["sensor/gone"]).toBe(7);
   await send("meter", "1");
-  await eventually(values).toEqual({ "sensor/back": 1, "sensor/gone": 7 });
+  await expectSoon(values).toEqual({ "sensor/back": 1, "sensor/gone": 7 });
   await broker.restart();
-  await eventually(values).toEqual({ "sensor/back": stale(1), "sensor/gone": stale(7) });
+  await expectSoon(values).toEqual({ "sensor/back": stale(1), "sensor/gone": stale(7) });
   const again = await connectDevices(broker);
   await again.announce("sensor/back", meter({ avty_t: "status" }));
   await again.retain("status", "online");
-  await eventually(values).toEqual({ "sensor/back": 1, "sensor/gone": stale(7) });
+  await expectSoon(values).toEqual({ "sensor/back": 1, "sensor/gone": stale(7) });
   await again.send("meter", "2");
-  await eventually(values).toEqual({ "sensor/back": 2, "sensor/gone": stale(7) });
+  await expectSoon(values).toEqual({ "sensor/back": 2, "sensor/gone": stale(7) });
 });
 
 test("a template that cannot be read is reported once", async () => {
@@ -239,10 +238,10 @@ test("a template that cannot be read is reported once", async () => {
   await announce("sensor/b", meter({ val_tpl }));
   await announce("sensor/good", meter());
   const { values, get, incidents } = await discover(broker);
-  await eventually(() => Object.keys(values())).toHaveLength(3);
+  await expectSoon(() => Object.keys(values())).toHaveLength(3);
   await announce("sensor/a", meter({ val_tpl, name: "Renamed" }));
   for (const value of ["1", "2"]) await send("meter", value);
-  await eventually(values).toEqual({ "sensor/a": null, "sensor/b": null, "sensor/good": 2 });
+  await expectSoon(values).toEqual({ "sensor/a": null, "sensor/b": null, "sensor/good": 2 });
   expect(incidents).toEqual([expect.stringContaining('"process" is not supported')]);
   expect(get("sensor/b").problem).toContain(val_tpl);
 });
@@ -251,12 +250,12 @@ test("malformed and huge messages are counted, and change nothing", async () => 
   const { broker, announce, send } = await startHouse();
   await announce("sensor/a", meter());
   const { ganglion, values, incidents } = await discover(broker);
-  await eventually(values).toEqual({ "sensor/a": null });
+  await expectSoon(values).toEqual({ "sensor/a": null });
   const configs = [
     "{",
     "[]",
     "[".repeat(100_000),
-    new Uint8Array([0xff]),
+    Buffer.from([0xff]),
     meter({ padding: "x".repeat(1_100_000) }),
     meter({ stat_t: "a/#/b" }),
     meter({ stat_t: "a\u0000" }),
@@ -270,7 +269,7 @@ test("malformed and huge messages are counted, and change nothing", async () => 
   await send("meter", "1".repeat(70_000));
   await Promise.all(Array.from({ length: 500 }, () => send("meter", "junk")));
   await send("meter", "3");
-  await eventually(values).toEqual({ "sensor/a": 3 });
+  await expectSoon(values).toEqual({ "sensor/a": 3 });
   expect(ganglion.stats().dropped).toMatchObject({
     malformed: configs.length + 2,
     undecodable: 500,
@@ -285,9 +284,9 @@ test("entities beyond the limit are counted, and leave the program its own keys"
   );
   await announce("device/many", { stat_t: "many", cmps });
   const { ganglion, plexus, entries } = await discover(broker);
-  await eventually(() => entries().length).toBe(9_000);
+  await expectSoon(() => entries().length).toBe(9_000);
   expect(ganglion.stats().dropped["topic-limit"]).toBe(10);
   await plexus.transmit(Flag, { entity: "own", name: "Own", platform: "switch", value: true });
   await announce("device/many", "");
-  await eventually(() => entries().length).toBe(1);
+  await expectSoon(() => entries().length).toBe(1);
 });

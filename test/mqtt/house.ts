@@ -1,23 +1,24 @@
 /** A mosquitto with devices that announce themselves, and a program that discovers them. */
+import { Buffer } from "node:buffer";
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished } from "vitest";
 import { Entity, Flag, Reading, Text } from "../../src/ganglion/mqtt.ts";
-import { openGanglion } from "../../src/index.ts";
+import { type Neuron, openGanglion } from "../../src/index.ts";
+import type { Mosquitto } from "../support/mosquitto.ts";
 import { quietPlexus } from "../support/wired.ts";
 import { startMosquitto } from "./broker.ts";
 
-export function eventually(read) {
+export function expectSoon(read: () => unknown) {
   return expect.poll(read, { timeout: 20_000, interval: 10 });
 }
 
 /** A client that speaks MQTT 3.1.1, as most devices do. */
-export async function connectDevices({ url }) {
+export async function connectDevices({ url }: Mosquitto) {
   const client = await connectAsync(url, { protocolVersion: 4, reconnectPeriod: 0 });
   client.on("error", () => {});
-  client.stream.setNoDelay(true);
   onTestFinished(() => client.endAsync(true));
-  const send = (topic, payload, retain = false) => {
-    const isRaw = typeof payload === "string" || payload instanceof Uint8Array;
+  const send = (topic: string, payload: unknown, retain = false) => {
+    const isRaw = typeof payload === "string" || Buffer.isBuffer(payload);
     return client.publishAsync(topic, isRaw ? payload : JSON.stringify(payload), {
       qos: 1,
       retain,
@@ -25,12 +26,12 @@ export async function connectDevices({ url }) {
   };
   return {
     send,
-    retain: (topic, payload) => send(topic, payload, true),
-    announce: (path, config) => send(`homeassistant/${path}/config`, config, true),
+    retain: (topic: string, payload: unknown) => send(topic, payload, true),
+    announce: (path: string, config: unknown) => send(`homeassistant/${path}/config`, config, true),
     /** Returns a growing list of the messages of a filter. */
-    async record(filter) {
-      const messages = [];
-      client.on("message", (topic, payload) => messages.push(`${topic} ${payload}`));
+    async record(filter: string) {
+      const messages: string[] = [];
+      client.on("message", (topic, payload) => messages.push(`${topic} ${String(payload)}`));
       await client.subscribeAsync(filter);
       return messages;
     },
@@ -42,12 +43,16 @@ export async function startHouse() {
   return { broker, ...(await connectDevices(broker)) };
 }
 
-export async function discover({ url }, query = "discover") {
+export async function discover({ url }: Mosquitto, query = "discover") {
   const ganglion = await openGanglion(`${url}?${query}`);
   const plexus = quietPlexus({ ganglia: [ganglion] });
-  const incidents = [];
-  plexus.on("incident", ({ kind, message }) => kind === "dropped" && incidents.push(message));
-  const states = [Reading, Flag, Text, Entity].map((neuron) => plexus.state(neuron));
+  const incidents: string[] = [];
+  plexus.on("incident", ({ kind, message }) => {
+    if (kind === "dropped") incidents.push(message);
+  });
+  const states = [Reading, Flag, Text, Entity].map((neuron) =>
+    plexus.state(neuron as Neuron<{ value?: unknown }>),
+  );
   await Promise.all(states.map(({ ready }) => ready));
   const entries = () => states.flatMap((state) => [...state.entries()]);
   /** The value of each entity; `stale(…)` marks those that are stale. */
@@ -55,10 +60,10 @@ export async function discover({ url }, query = "discover") {
     Object.fromEntries(
       entries().map(({ key, value: { value }, isStale }) => [key, isStale ? stale(value) : value]),
     );
-  const get = (key) => entries().find((entry) => entry.key === key)?.value;
+  const get = (key: string) => entries().find((entry) => entry.key === key)?.value;
   return { ganglion, plexus, incidents, entries, values, get };
 }
 
-export function stale(value) {
+export function stale(value: unknown) {
   return { stale: value };
 }
