@@ -6,7 +6,7 @@ import type { Neuron } from "../neuron.ts";
 import type { PlexusHost } from "./host.ts";
 import { checkKept } from "./kept/checks.ts";
 
-export type SendingPlexus = Pick<Junction, "arrive"> &
+export type SendingPlexus = Pick<Junction, "arrive" | "watches"> &
   Pick<Ganglion, "react"> &
   Pick<LocalSender, "withdraw" | "markStale">;
 
@@ -30,6 +30,8 @@ export function localSenderOf(
     },
     withdraw: (neuron, key) => plexus.withdraw(neuron, key),
     markStale: (neuron, key) => plexus.markStale(neuron, key),
-    react: (neuron, reactant) => plexus.react(neuron, (value) => reactant(value)),
+    // A program that only watches, such as `plexo echo`, must not command a device a second time.
+    react: (neuron, reactant) =>
+      plexus.react(neuron, (value) => (plexus.watches === undefined ? reactant(value) : undefined)),
   };
 }

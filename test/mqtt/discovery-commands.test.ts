@@ -114,3 +114,20 @@ test("plexo send commands a device", async () => {
   expect(outcome.exitCode).toBe(0);
   await expectSoon(() => commands).toEqual(["set/bell PRESS"]);
 });
+
+test("plexo echo prints a command, and does not send it to the device", async () => {
+  const { broker, commands, send } = await startDevices();
+  const shell = new TestShell();
+  const [started, printed] = [
+    shell.printed(/button\/bell/),
+    shell.printed(/plexo\.devices\.Press/),
+  ];
+  const running = shell.run("echo", "--kept", ">", "--via", `${broker.url}?discover`);
+  await started;
+  await send("plexo/devices/Press/json", { entity: "button/bell" });
+  await printed;
+  shell.interrupt();
+  await running;
+  await send("set/end", "end");
+  await expectSoon(() => commands).toEqual(["set/end end"]);
+});
