@@ -11,6 +11,7 @@ import type {
   Subscription,
 } from "plexo";
 import { rawNeuron } from "../../payload/raw-neuron.ts";
+import { discoveredKey } from "./discovered-topics.ts";
 import { senderOf } from "./format-message.ts";
 import type { KeptEvent } from "./kept-event.ts";
 import type { MessagePrinter } from "./message-printer.ts";
@@ -61,7 +62,8 @@ export class KeptTopic {
   constructor(topic: string, options: KeptTopicOptions) {
     this.topic = topic;
     this.#options = options;
-    const keep = (value: Uint8Array): string => this.#standInFor(value);
+    const keep = (value: Uint8Array): string =>
+      discoveredKey(topic, value) ?? this.#standInFor(value);
     this.#neuron = rawNeuron(topic, { keep, usesSentKeys: true });
   }
 
@@ -71,7 +73,10 @@ export class KeptTopic {
     const state = plexus.state(this.#neuron);
     this.#state = state;
     // The reactant gets the ids of the messages, and every message. Only the state has stale values.
-    const receive = (value: Uint8Array, impulse: Impulse): void => this.#receive(value, impulse);
+    const receive = (value: unknown, impulse: Impulse): void => {
+      // A value that discovery has sent in this process arrives as an object.
+      this.#receive(value instanceof Uint8Array ? value : impulse.bytes, impulse);
+    };
     this.#subscription = plexus.react(this.#neuron, receive, { kept: true });
     void this.#watch(state);
     return state.ready.finally(() => {
