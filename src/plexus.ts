@@ -456,8 +456,12 @@ export class Plexus extends PlexusBase {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));
-    // The store closes last, so that it learns which changes the servers have confirmed.
-    await this.confirmWithdrawals(settleAll(closes).finally(() => this.localStore?.close()));
+    try {
+      await this.confirmWithdrawals(settleAll(closes));
+    } finally {
+      // The store closes last, so that it learns which changes the servers have confirmed.
+      await this.localStore?.close();
+    }
   }
 
   override ref(): void {
