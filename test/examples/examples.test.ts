@@ -260,6 +260,8 @@ describe.each([
   },
 ])("sender and responder over $transport", ({ usual, makeUrls, lonelyResponder, lonelySender }) => {
   const tagsOf = (first: string) => ({ tags: first === usual ? [] : ["long"] });
+  // With pub/sub, each program also connects to the other, which may not be bound yet, or have ended.
+  const ofSecond = makeUrls === pubSubUrls ? /^$|ECONNREFUSED/ : /^$/;
 
   test("the responder first: every Foo is answered by a Bar", tagsOf("responder"), async () => {
     const [ofSender, ofResponder] = await makeUrls();
@@ -268,7 +270,7 @@ describe.each([
     const sender = start("sender", ofSender);
     await expectConversation(sender, responder);
     expect(responder.complaints).toMatch(lonelyResponder);
-    expect(sender.complaints).toBe("");
+    expect(sender.complaints).toMatch(ofSecond);
   });
 
   test("the sender first: every Foo is answered by a Bar, too", tagsOf("sender"), async () => {
@@ -278,7 +280,7 @@ describe.each([
     const responder = start("responder", ofResponder);
     await expectConversation(sender, responder);
     expect(sender.complaints).toMatch(lonelySender);
-    expect(responder.complaints).toBe("");
+    expect(responder.complaints).toMatch(ofSecond);
   });
 });
 
