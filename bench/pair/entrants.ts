@@ -35,7 +35,7 @@ export function natsEntrants({ port }: NatsServer): readonly Entrant[] {
 
 /** Returns the entrants that use an MQTT broker: the client library alone, and plexo with it. */
 export function mqttEntrants(port: number, qos: 0 | 1): readonly Entrant[] {
-  const messages = qos === 0 ? 30_000 : 15_000;
+  const messages = qos === 0 ? 25_000 : 12_000;
   return [`MQTT.js, QoS ${qos}`, `plexo raw, QoS ${qos}`].map((name) =>
     inNode(name, messages, port),
   );

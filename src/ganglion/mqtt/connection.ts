@@ -77,6 +77,7 @@ export class MqttConnection {
   #missedCount = 0;
   #isReferenced = true;
   #isClosed = false;
+  #isRefillDue = false;
   #cause: Error | undefined;
 
   constructor(
@@ -221,7 +222,7 @@ export class MqttConnection {
       settled(outcome);
       if (outcome === "unconfirmed") return;
       this.#acks.reached(++this.#ackCount);
-      this.#owner.writable();
+      this.#refillSoon();
     };
     this.#inFlight.add(settle);
     this.#inFlightBytes += payload.length;
@@ -240,6 +241,16 @@ export class MqttConnection {
           () => settle("accepted"),
           () => {},
         );
+    });
+  }
+
+  /** Waits for the other acknowledgements that have arrived, so that the next messages share a write. */
+  #refillSoon(): void {
+    if (this.#isRefillDue) return;
+    this.#isRefillDue = true;
+    queueMicrotask(() => {
+      this.#isRefillDue = false;
+      this.#owner.writable();
     });
   }
 

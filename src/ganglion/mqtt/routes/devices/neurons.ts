@@ -1,7 +1,6 @@
 /** The types that the shipped routes share, and their codecs, which need no schema library. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { Codec } from "../../../../codec/codec.ts";
-// oxlint-disable-next-line no-restricted-imports -- These are message types, which need a codec.
 import { jsonCodec } from "../../../../codec/json.ts";
 import type { Namespace } from "../../../../namespace.ts";
 import { Neuron } from "../../../../neuron.ts";
