@@ -111,6 +111,14 @@ const steps = [
       isPlayed: true,
     },
     {
+      name: "test:mqtt",
+      proves: "a real mosquitto, paho and MicroPython get along with plexo/mqtt",
+      command: `CASE_REPORT=${mqttReportPath} npm run test:mqtt`,
+      // The peers may have to be installed first.
+      minutesMax: 8,
+      report: { path: mqttReportPath, read: readReport },
+    },
+    {
       name: "fuzz",
       proves: "no bytes break a decoder: far more of them than the tests try",
       command: "npm run fuzz -- --seed 1 --seconds 60",
