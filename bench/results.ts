@@ -13,6 +13,7 @@ const scripts = [
   "bench",
   "bench:questions",
   "bench:nats",
+  "bench:mqtt",
   "bench:multicast -- throughput ready quiet",
   "bench:epgm -- --fast",
   "bench:kept -- newcomer stale durable",

@@ -20,6 +20,7 @@ import {
   modelReportPath,
   mutationsReportPath,
   natsFaultsReportPath,
+  mqttReportPath,
   natsReportPath,
   nodesReportPath,
   peersReportPath,

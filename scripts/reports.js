@@ -21,6 +21,7 @@ export const keptReportPath = ".cache/kept-report.json";
 export const mutationsReportPath = ".cache/mutations-report.json";
 export const modelReportPath = ".cache/model-report.json";
 export const natsReportPath = ".cache/nats-report.json";
+export const mqttReportPath = ".cache/mqtt-report.json";
 export const natsFaultsReportPath = ".cache/nats-faults-report.json";
 export const nodesReportPath = ".cache/nodes-report.json";
 export const peersReportPath = ".cache/peers-report.json";

@@ -78,7 +78,8 @@ export class Neuron<T = unknown> {
   readonly isDurable: boolean;
   /** The age at which a kept value becomes stale; undefined if it never does. */
   readonly staleAfterMs: number | undefined;
-  readonly #usesSentKeys: boolean;
+  /** @internal True if its `keep` is only a fallback, so that it cannot give a sender its keys. */
+  readonly usesSentKeys: boolean;
   // Not typed as a function of T, so that a `Neuron<Reading>` is assignable to `Neuron`.
   readonly #keyOf: ((value: never) => unknown) | undefined;
   /** The neuron's synapses as a linked list, newest first. */
@@ -110,7 +111,7 @@ export class Neuron<T = unknown> {
     const { keep, durable = false, staleAfterMs, usesSentKeys = false } = options;
     this.isDurable = durable;
     this.staleAfterMs = staleAfterMs;
-    this.#usesSentKeys = usesSentKeys;
+    this.usesSentKeys = usesSentKeys;
     this.isKept = keep !== undefined && keep !== false;
     this.#keyOf = typeof keep === "function" ? keep : undefined;
   }
@@ -133,7 +134,7 @@ export class Neuron<T = unknown> {
 
   /** @internal The key of a received value. @throws as `keyOf` does. */
   keyOfReceived(value: T, sentKey: string | undefined): string {
-    const isSent = sentKey !== undefined && this.#usesSentKeys && this.hasKeys;
+    const isSent = sentKey !== undefined && this.usesSentKeys && this.hasKeys;
     return isSent ? sentKey : this.keyOf(value);
   }
 

@@ -24,6 +24,7 @@ const headline: readonly Comparison[] = [
   ["", request, "plexo ask", "gRPC-js"],
   ["through NATS, messages/s", "NATS, one way, 64 B", "plexo raw, NATS", "nats.js"],
   ["into JetStream, messages/s", "JetStream, publish, 64 B", "plexo raw, stream", "nats.js"],
+  ["through MQTT, messages/s", "MQTT, one way, 64 B, QoS 0", "plexo raw, QoS 0", "MQTT.js, QoS 0"],
   ["1,000 retained values, ms", newcomer, "plexo, pub/sub", "MQTT"],
   ["durable updates/s", "Durable values, updates", "plexo", "mosquitto"],
   ["", "Durable values, updates", "plexo", "NATS bucket"],
@@ -72,6 +73,10 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     order: read.matrix("order", {
       "one server": "JetStream, order, one server",
       "a cluster of three": "JetStream, order, a cluster of three",
+    }),
+    mqtt: read.matrix("client", {
+      "QoS 0": "MQTT, one way, 64 B, QoS 0",
+      "QoS 1": "MQTT, one way, 64 B, QoS 1",
     }),
     multicast: read.matrix("transport", {
       "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",

@@ -237,7 +237,8 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
 
   protected override neuronNamed(neuron: Neuron, synapse: PlexusSynapse): void {
     if (!neuron.isKept) return;
-    if (neuron.isDurable && synapse.kept?.hasKeys === neuron.hasKeys) synapse.kept = neuron;
+    const knowsMore = neuron.isDurable || (synapse.kept?.usesSentKeys && !neuron.usesSentKeys);
+    if (knowsMore && synapse.kept?.hasKeys === neuron.hasKeys) synapse.kept = neuron;
     synapse.kept ??= neuron;
     this.#wrapConduct();
     this.localStore?.check(neuron);

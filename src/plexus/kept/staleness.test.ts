@@ -191,3 +191,12 @@ test("a message that has waited in the queue of a pair expires by its true age",
   await untilStatus(doors, "front", "expired");
   expect(doors.entry("front").stale.since.getTime()).toBeLessThan(Date.now() - 50_000);
 });
+
+test("a tool's neuron in the sending plexus does not decide the keys", async () => {
+  const plexus = quietPlexus();
+  const raw = new Neuron("Door", home, rawCodec, { keep: () => "none", usesSentKeys: true });
+  const state = plexus.state(raw);
+  await state.ready;
+  await plexus.transmit(Door, { name: "front" });
+  expect([...state.keys()]).toEqual(["front"]);
+});
