@@ -13,6 +13,7 @@ import type {
 } from "mqtt";
 import { TransportError } from "../../errors.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { coalesceWrites } from "../../io/coalesce-writes.ts";
 import { asBuffer } from "../../io/node-buffer.ts";
 import { CountWaiters } from "../../waiting/count-waiters.ts";
 import { makeLatch } from "../../waiting/latch.ts";
@@ -103,6 +104,7 @@ export class MqttConnection {
     // The CONNECT is written. Stop the library's own heartbeat, whose timer would hold the process.
     client.options.keepalive = 0;
     this.#socket.setNoDelay?.(true);
+    coalesceWrites(client.stream);
     client.on("error", (cause) => this.destroy(explained(cause)));
     client.on("packetreceive", (packet) => this.#receive(packet));
     // "as": a received payload is always a Buffer.
