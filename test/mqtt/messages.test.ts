@@ -23,7 +23,10 @@ test("a plain client gets the bare payload on a plain topic, and metadata as use
   await plexus.transmit(Tank, { name: "a 1" });
   await expect.poll(() => packets.length).toBe(1);
   const [{ topic, payload, properties }] = packets;
-  expect([topic, payload.toString()]).toEqual(["eu/plant7/dev/brewery/Tank/json", '{"name":"a 1"}']);
+  expect([topic, payload.toString()]).toEqual([
+    "eu/plant7/dev/brewery/Tank/json",
+    '{"name":"a 1"}',
+  ]);
   expect(properties.userProperties).toMatchObject({
     "Plexo-Id": expect.stringMatching(/^[0-9a-f]{34}$/),
     "Plexo-Key": "a%201",
