@@ -17,7 +17,7 @@ export interface Source<T> {
 
 export type DeviceInfo = Pick<Entity, "device" | "deviceId" | "manufacturer" | "model">;
 
-export interface Command {
+interface Command {
   readonly neuron: Neuron;
   readonly topic: string;
   /** True if the command itself sets the value. */

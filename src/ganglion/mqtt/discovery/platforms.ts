@@ -13,7 +13,7 @@ export type Value = number | boolean | string | null;
 /** A template, by the name of its option or as a fixed text. */
 export type TemplateSource = { readonly option: string } | { readonly text: string };
 
-export interface StateRule {
+interface StateRule {
   readonly topicOption: string;
   readonly template: TemplateSource;
   /** Undefined leaves the value as it is. @throws {CodecError} if the text is not a state. */
