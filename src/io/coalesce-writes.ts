@@ -3,6 +3,8 @@ import { Buffer } from "node:buffer";
 
 export interface WriteTarget {
   write(chunk: Uint8Array | string): boolean;
+  readonly writableCorked: number;
+  uncork(): void;
 }
 
 const slabBytes = 64 * 1024;
@@ -12,8 +14,9 @@ const copiedLengthMax = 8 * 1024;
 /**
  * Replaces `write` of a socket. It takes bytes or UTF-8 text, and no callback. It always returns
  * true, so the caller must limit what is in flight. Everything is passed on before the next I/O.
+ * @returns A function that passes everything on at once.
  */
-export function coalesceWrites(socket: WriteTarget): void {
+export function coalesceWrites(socket: WriteTarget): () => void {
   const write = socket.write.bind(socket);
   let slab = Buffer.alloc(0);
   let start = 0;
@@ -47,5 +50,9 @@ export function coalesceWrites(socket: WriteTarget): void {
     if (!isDue) queueMicrotask(() => process.nextTick(flushDue));
     isDue = true;
     return true;
+  };
+  return () => {
+    flush();
+    while (socket.writableCorked > 0) socket.uncork();
   };
 }

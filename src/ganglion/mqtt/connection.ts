@@ -63,6 +63,7 @@ export class MqttConnection {
   readonly #client: MqttClient;
   readonly #owner: ConnectionOwner;
   readonly #window: SendWindow;
+  readonly #writeNow: () => void;
   /** The callers of `ping`, by the number of their PINGREQ. */
   readonly #pings = new CountWaiters();
   #pingCount = 0;
@@ -104,7 +105,7 @@ export class MqttConnection {
     // The CONNECT is written. Stop the library's own heartbeat, whose timer would hold the process.
     client.options.keepalive = 0;
     this.#socket.setNoDelay?.(true);
-    coalesceWrites(client.stream);
+    this.#writeNow = coalesceWrites(client.stream);
     client.on("error", (cause) => this.destroy(explained(cause)));
     client.on("packetreceive", (packet) => this.#receive(packet));
     // "as": a received payload is always a Buffer.
@@ -253,6 +254,8 @@ export class MqttConnection {
     queueMicrotask(() => {
       this.#isRefillDue = false;
       this.#owner.writable();
+      // Senders that were blocked run next. The broker can work meanwhile.
+      this.#writeNow();
     });
   }
 
