@@ -43,3 +43,15 @@ test.each(["mqtt", "nats", "pair", "pubsub", "amqp"])(
     expect(message + JSON.stringify(details)).not.toMatch(/s3cret|brewer/);
   },
 );
+
+test.each([
+  "mqtt://127.0.0.1:1?user=u&password=SECRET",
+  "mqtt://u:SECRET/x@127.0.0.1:1",
+  "mqtt://u:SECRET#x@127.0.0.1:1",
+  "nats://127.0.0.1:1?token=SECRET",
+  "nats://u:SECRET/x@127.0.0.1:1",
+])("the error about %s has no password", async (url) => {
+  const { message, details } = await openGanglion(url).catch((error) => error);
+  expect(message).toContain("***");
+  expect(JSON.stringify([message, details])).not.toContain("SECRET");
+});

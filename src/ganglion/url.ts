@@ -219,9 +219,19 @@ export function schemeOf(url: string): string {
   return scheme.toLowerCase();
 }
 
+/** A user and a password before the host. After a colon without a port, the password may contain anything. */
+const loginPattern = /:\/\/(?:[^/?#[]*:(?!\d*[,/?#]).*|[^/?#]*)@/s;
+
+export function hasLogin(url: string): boolean {
+  return loginPattern.test(url);
+}
+
 export function urlError(given: string, why: string, cause?: unknown): UsageError {
   // Keep a user and password, which do not belong in the URL, out of logs.
-  const url = given.replace(/:\/\/[^/?#]*@/g, "://***@");
+  const url = given
+    .replace(loginPattern, "://***@")
+    .replaceAll(/:\/\/[^/?#]*@/g, "://***@")
+    .replaceAll(/([?&](?:pass|password|pwd|secret|token)=)[^&]*/gi, "$1***");
   const options = cause === undefined ? {} : { cause };
   return new UsageError(`"${url}" is not the URL of a ganglion: ${why}`, {
     ...options,

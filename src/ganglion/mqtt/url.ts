@@ -5,6 +5,7 @@ import {
   checkParameters,
   flagOf,
   type GanglionUrls,
+  hasLogin,
   parseAddressUrl,
   schemeOf,
   urlError,
@@ -35,7 +36,7 @@ const fileParameters = { ca: "caFile", cert: "certFile", key: "keyFile" };
 
 /** Adds the address and the parameters of a URL to the options. @throws {UsageError} */
 export function withMqttUrl(url: string, options: OpenMqttOptions): MqttOptions {
-  if (/:\/\/[^/?#]*@/.test(url)) {
+  if (hasLogin(url)) {
     throw urlError(
       url,
       "it has credentials in it, where they would be seen in logs; write " +

@@ -29,7 +29,7 @@ export function addAsk(program: Command, shell: Shell, finish: (exitCode: number
     )
     .option("--answer <topic>", "the reply topic, if no responder announces it")
     .option("--all", "ask all responders; prints a line of JSON for each reply")
-    .option("--subject", "treat <topic> as a NATS subject, even if it ends in a codec")
+    .option("--subject", "treat <topic> as a NATS subject or MQTT topic")
     .addOption(quietOption())
     .addHelpText("after", askHelp)
     .action(async (topic: string, question: string, flags: AskFlags) => {
