@@ -31,8 +31,10 @@ export class TrackedEntity {
   /** From the messages of the current connection alone. */
   #currentAvailability = this.#availability;
   #value: Value = null;
-  /** The payload that gave the value. */
-  #source: Pick<Payload, "isReplay" | "arrivalMs"> | undefined;
+  /** The payload that gave the value, and what it said. `off_delay` does not change it. */
+  #source: (Pick<Payload, "isReplay" | "arrival"> & { readonly value: Value }) | undefined;
+  /** True if an earlier value was replayed. The device may have returned to it during an outage. */
+  #isInDoubt = false;
   /** True if a live message has given the value, on the current connection. */
   #isLive = false;
   /** True if the config has arrived on the current connection. */
@@ -60,6 +62,7 @@ export class TrackedEntity {
   get #isFresh(): boolean {
     if (!this.isAvailable || this.#expiresMs <= systemClock.nowMs()) return false;
     if (this.#isLive) return true;
+    if (this.#isInDoubt) return false;
     // A replayed value may be of any age, unless its device is known to be online.
     const hasTopics = this.#definition.availability.length > 0;
     return (
@@ -71,13 +74,13 @@ export class TrackedEntity {
   get #expiresMs(): number {
     const { expireAfterMs } = this.#definition;
     if (expireAfterMs === 0) return Number.POSITIVE_INFINITY;
-    return (this.#source?.arrivalMs ?? Number.NEGATIVE_INFINITY) + expireAfterMs;
+    return (this.#source?.arrival.arrivalMs ?? Number.NEGATIVE_INFINITY) + expireAfterMs;
   }
 
   get #turnsOffMs(): number {
     const { offDelayMs } = this.#definition;
     if (offDelayMs === 0 || this.#value !== true) return Number.POSITIVE_INFINITY;
-    return (this.#source?.arrivalMs ?? 0) + offDelayMs;
+    return (this.#source?.arrival.arrivalMs ?? 0) + offDelayMs;
   }
 
   /** Applies a changed config. The value stays if it has the same type, topic and unit. */
@@ -87,6 +90,7 @@ export class TrackedEntity {
     if (meaningOf(old) !== meaningOf(definition)) {
       this.#value = null;
       this.#source = undefined;
+      this.#isInDoubt = false;
       this.#isLive = false;
     }
     this.#definition = definition;
@@ -178,12 +182,22 @@ export class TrackedEntity {
     const isDeleted = payload.value === "" && this.#source?.isReplay === true;
     const value = isDeleted ? null : this.#read(state, payload);
     if (value === undefined) return;
-    const { isReplay, arrivalMs } = payload;
-    // A value that is replayed after a reconnect is no younger than before.
-    if (isReplay && this.#source !== undefined && value === this.#value) return;
+    const { isReplay, arrival } = payload;
+    const old = this.#source;
+    if (!isNews && old !== undefined) {
+      const isSame = value === old.value;
+      const isKnown = arrival.serial === old.arrival.serial;
+      // A known message is read again only if a changed config gives it another meaning.
+      if (arrival.serial < old.arrival.serial || (isKnown && isSame)) {
+        if (isKnown || arrival.isSuperseded) this.#isInDoubt = !isSame && !this.#isLive;
+        this.#owner.changed(this);
+        return;
+      }
+    }
+    this.#isInDoubt = false;
     this.#value = value;
-    this.#source = { isReplay, arrivalMs };
-    this.#isLive = !isReplay;
+    this.#source = { isReplay, arrival, value };
+    this.#isLive = !isReplay || (this.#isLive && arrival.serial === old?.arrival.serial);
     this.#setAlarm();
     if (isNews) this.#transmit();
     else this.outdate();

@@ -4,6 +4,7 @@ import { CodecError } from "../../../errors.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { CoalescedImmediate } from "../../../io/immediate.ts";
 import type { BrokerMessage, BrokerSubscription, DeviceHost } from "../devices.ts";
+import { type Arrival, Replays } from "../replays.ts";
 import { lastPayloadsLengthMax, stateBytesMax, topicsMax } from "./limits.ts";
 import type { Input } from "./template/expression.ts";
 
@@ -11,13 +12,13 @@ import type { Input } from "./template/expression.ts";
 export class Payload implements Input {
   readonly value: string;
   readonly isReplay: boolean;
-  readonly arrivalMs: number;
+  readonly arrival: Arrival;
   #parsed: { readonly json: unknown } | undefined;
 
-  constructor(value: string, isReplay: boolean, arrivalMs: number) {
+  constructor(value: string, isReplay: boolean, arrival: Arrival) {
     this.value = value;
     this.isReplay = isReplay;
-    this.arrivalMs = arrivalMs;
+    this.arrival = arrival;
   }
 
   get json(): unknown {
@@ -36,7 +37,7 @@ export type TopicListener = (payload: Payload, isNews: boolean) => void;
 interface Topic {
   readonly listeners: Set<TopicListener>;
   subscription?: BrokerSubscription;
-  last?: Pick<Payload, "value" | "isReplay" | "arrivalMs"> | undefined;
+  last?: Pick<Payload, "value" | "isReplay" | "arrival"> | undefined;
 }
 
 export class Topics {
@@ -47,6 +48,7 @@ export class Topics {
   /** New topics are subscribed to at the end of the tick, so that they share one system call. */
   readonly #unsent = new Map<string, Topic>();
   readonly #sending = new CoalescedImmediate(() => this.#send());
+  readonly #replays = new Replays(systemClock);
   #lastLength = 0;
   #markerCount = 0;
   #isClosed = false;
@@ -66,7 +68,7 @@ export class Topics {
     const topic = this.#topics.get(filter) ?? this.#subscribe(filter);
     topic.listeners.add(listener);
     const { last } = topic;
-    if (last !== undefined) listener(new Payload(last.value, last.isReplay, last.arrivalMs), false);
+    if (last !== undefined) listener(new Payload(last.value, last.isReplay, last.arrival), false);
     return () => {
       if (!topic.listeners.delete(listener) || topic.listeners.size > 0) return;
       this.#remember(topic, undefined);
@@ -95,6 +97,7 @@ export class Topics {
 
   /** After a lost connection, the last messages may be outdated. */
   forgetMessages(): void {
+    this.#replays.connectionLost();
     for (const topic of this.#topics.values()) this.#remember(topic, undefined);
   }
 
@@ -114,20 +117,21 @@ export class Topics {
   #send(): void {
     for (const [filter, topic] of this.#unsent) {
       topic.subscription = this.#host.broker.subscribe(filter, (each) =>
-        this.#receive(topic, each),
+        this.#receive(filter, topic, each),
       );
       this.#unacknowledged.add(topic.subscription);
     }
     this.#unsent.clear();
   }
 
-  #receive(topic: Topic, message: BrokerMessage): void {
+  #receive(filter: string, topic: Topic, message: BrokerMessage): void {
     const value = textOfMessage(this.#host, message, stateBytesMax);
     if (value === undefined) return;
     const { isReplay } = message;
-    const arrivalMs = systemClock.nowMs();
-    this.#remember(topic, { value, isReplay, arrivalMs });
-    const payload = new Payload(value, isReplay, arrivalMs);
+    const arrival = this.#replays.arrivalOf(filter, message);
+    if (arrival.serial >= (topic.last?.arrival.serial ?? 0))
+      this.#remember(topic, { value, isReplay, arrival });
+    const payload = new Payload(value, isReplay, arrival);
     for (const listener of topic.listeners) listener(payload, !isReplay);
   }
 

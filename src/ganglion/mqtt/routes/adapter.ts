@@ -9,6 +9,7 @@ import type {
   DeviceHost,
   RunningAdapter,
 } from "../devices.ts";
+import { Replays } from "../replays.ts";
 import { Losses } from "./losses.ts";
 import { type Payload, parsePayload } from "./payload.ts";
 import { checkRoutes, type Route } from "./route.ts";
@@ -58,12 +59,13 @@ class RunningRoutes implements RunningAdapter {
     this.#keys = keys;
 
     const incoming = routes.filter((route) => route instanceof IncomingRoute);
+    const replays = new Replays(clock);
     this.#readers = incoming.map((route, index) => {
       const { topic, online } = route.presence ?? {};
       const same = incoming.findIndex(
         ({ presence }) => presence?.topic === topic && presence?.online === online,
       );
-      return new RouteReader(route, index, same, { sender, clock, keys, losses });
+      return new RouteReader(route, index, same, { sender, clock, keys, losses, replays });
     });
     this.#presences = this.#readers.flatMap((reader) => {
       const template = reader.route.presence?.template;
@@ -80,6 +82,7 @@ class RunningRoutes implements RunningAdapter {
       if (isConnected) return;
       for (const reader of this.#readers) reader.flush();
       keys.invalidateAll();
+      replays.connectionLost();
     });
     this.#reactions = routes
       .filter((route) => route instanceof OutgoingRoute)

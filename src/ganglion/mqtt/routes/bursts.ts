@@ -1,8 +1,10 @@
 /** Joins the messages that a device sends on several topics into one payload. */
 import type { Clock, ClockTimer } from "../../../io/clock.ts";
+import type { Order } from "./routed-keys.ts";
 
 interface Burst<Origin> {
-  readonly origin: Origin;
+  /** That of the newest part. */
+  origin: Origin;
   readonly parts: Map<string, unknown>;
   size: number;
   timer: ClockTimer | undefined;
@@ -13,7 +15,7 @@ const partsMax = 100;
 /** The characters of all open bursts of one route. */
 const sizeMax = 4 * 1024 * 1024;
 
-export class Bursts<Origin extends { readonly source: string; readonly isReplay: boolean }> {
+export class Bursts<Origin extends Order & { readonly source: string }> {
   readonly #clock: Clock;
   readonly #quietMs: number;
   readonly #ended: (origin: Origin, parts: Readonly<Record<string, unknown>>) => void;
@@ -47,6 +49,7 @@ export class Bursts<Origin extends { readonly source: string; readonly isReplay:
     if (isFull || this.#size + size > sizeMax) return false;
     const current = burst ?? { origin, parts: new Map(), size: 0, timer: undefined };
     this.#open.set(origin.source, current);
+    if (origin.serial > current.origin.serial) current.origin = origin;
     current.parts.set(part, value);
     current.size += size;
     this.#size += size;

@@ -3,11 +3,12 @@ import type { Clock } from "../../../io/clock.ts";
 import type { Wait } from "../../../waiting/wait.ts";
 import type { LocalSender } from "../../local-sender.ts";
 import type { BrokerMessage } from "../devices.ts";
+import type { Replays } from "../replays.ts";
 import { Bursts } from "./bursts.ts";
 import type { Losses } from "./losses.ts";
 import { isRecord, type Payload, synchronous } from "./payload.ts";
 import type { IncomingRoute } from "./route-in.ts";
-import type { RoutedKeys } from "./routed-keys.ts";
+import type { Order, RoutedKeys } from "./routed-keys.ts";
 import type { Captures } from "./topic-template.ts";
 
 /** What all routes of one ganglion share. */
@@ -16,16 +17,16 @@ export interface RouteContext {
   readonly clock: Clock;
   readonly keys: RoutedKeys;
   readonly losses: Losses;
+  readonly replays: Replays;
 }
 
 /** Where a payload came from. */
-interface Origin {
+interface Origin extends Order {
   /** For a burst, the gathered capture is `+`. */
   readonly topic: string;
   readonly source: string;
   readonly device: string | undefined;
   readonly captures: Captures;
-  readonly isReplay: boolean;
 }
 
 export class RouteReader {
@@ -47,12 +48,14 @@ export class RouteReader {
   }
 
   /** Returns false if the route skips the message. Counts any other loss itself. */
-  receive({ topic, isReplay }: BrokerMessage, captures: Captures, payload: Payload): boolean {
+  receive(message: BrokerMessage, captures: Captures, payload: Payload): boolean {
+    const { topic, isReplay } = message;
     const { gather, neuron } = this.route;
     // A retained event or command is history, and must not happen again.
     if (isReplay && !neuron.isKept) return false;
-    const { keys, losses } = this.#context;
-    const origin = this.#originOf(topic, captures, isReplay);
+    const { keys, losses, replays } = this.#context;
+    const serial = neuron.isKept ? replays.arrivalOf(String(this.#index), message).serial : 0;
+    const origin = this.#originOf(topic, captures, { isReplay, serial });
     if (payload.kind === "empty") {
       const wasOpen = this.#bursts.discard(origin.source) > 0;
       return keys.withdrawSource(origin.source) || wasOpen;
@@ -65,7 +68,7 @@ export class RouteReader {
       return true;
     }
     if (payload.kind === "value") return this.#read(origin, payload.value, payload.text);
-    keys.invalidateSource(origin.source, isReplay);
+    keys.invalidateSource(origin.source, origin);
     return false;
   }
 
@@ -105,12 +108,12 @@ export class RouteReader {
     return `${this.#presenceIndex} ${presenceTopic}`;
   }
 
-  #originOf(given: string, all: Captures, isReplay: boolean): Origin {
+  #originOf(given: string, all: Captures, order: Order): Origin {
     const { gather, template, presence } = this.route;
     const topic = gather === undefined ? given : template.format({ ...all, [gather]: "+" });
     const captures = Object.fromEntries(Object.entries(all).filter(([name]) => name !== gather));
     const device = presence && this.#deviceOf(presence.template.format(captures));
-    return { topic, source: `${this.#index} ${topic}`, device, captures, isReplay };
+    return { topic, source: `${this.#index} ${topic}`, device, captures, ...order };
   }
 
   /** Returns false if the route skips the payload. Never throws. */
@@ -122,7 +125,11 @@ export class RouteReader {
       this.#context.losses.dropped("undecodable", this.route, origin.topic, cause);
       return true;
     }
-    return values.filter((value) => this.#accept(origin, value)).length > 0;
+    // The fraction orders the values of one message, which may give a key twice.
+    const accepted = values.filter((value, index) =>
+      this.#accept({ ...origin, serial: origin.serial + index / values.length }, value),
+    );
+    return accepted.length > 0;
   }
 
   #accept(origin: Origin, given: unknown): boolean {
@@ -133,7 +140,7 @@ export class RouteReader {
     let isValid = false;
     try {
       if (isRecord(given) && Object.values(given).some((field) => Number.isNaN(field))) {
-        if (neuron.isKept) keys.invalidateKey(neuron, neuron.keyOf(given), origin.isReplay);
+        if (neuron.isKept) keys.invalidateKey(neuron, neuron.keyOf(given), origin);
         return false;
       }
       // A message that stays in the process is never encoded, and so would not be validated.

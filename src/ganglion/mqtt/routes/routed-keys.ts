@@ -4,8 +4,14 @@ import type { Neuron } from "../../../neuron.ts";
 import type { Wait } from "../../../waiting/wait.ts";
 import type { LocalSender } from "../../local-sender.ts";
 
+/** Places a message among the others. A replay that is known has the serial of its first arrival. */
+export interface Order {
+  readonly isReplay: boolean;
+  readonly serial: number;
+}
+
 /** A kept value, and where it came from. */
-export interface RoutedValue {
+export interface RoutedValue extends Order {
   readonly neuron: Neuron;
   readonly value: unknown;
   readonly byteCount: number;
@@ -13,16 +19,19 @@ export interface RoutedValue {
   readonly source: string;
   /** Identifies the presence topic, if the route has one. */
   readonly device: string | undefined;
-  readonly isReplay: boolean;
   readonly staleAfterMs: number | undefined;
 }
 
-interface Entry extends Pick<RoutedValue, "neuron" | "source" | "device" | "staleAfterMs"> {
+interface Entry extends Pick<RoutedValue, "neuron" | "value" | "source" | "device"> {
   readonly id: string;
   readonly key: string;
   readonly byteCount: number;
-  /** A value that the current connection has replayed. It is fresh while its device is online. */
-  replay: { readonly value: unknown } | undefined;
+  /** Of the latest message about the key. */
+  serial: number;
+  /** From then on, only a new message makes the key fresh. */
+  expiresMs: number;
+  /** True if the current connection has replayed the value. It is fresh while its device is online. */
+  isReplayed: boolean;
   /** True if a live message on the current connection has set the value. */
   isLive: boolean;
   timer: ClockTimer | undefined;
@@ -57,12 +66,19 @@ export class RoutedKeys {
    * @throws as the sender does.
    */
   set(routed: RoutedValue, keysMax: number): Wait | false {
-    const { neuron, value, source, device, isReplay, staleAfterMs } = routed;
+    const { neuron, value, source, device, isReplay, serial, staleAfterMs } = routed;
     const key = neuron.keyOf(value);
     const id = idOf(neuron, key);
     const old = this.#entries.get(id);
-    // Each new subscription replays again, and a retained message may be older than a live one.
-    if (isReplay && old?.isLive) return undefined;
+    if (old !== undefined && !isNewer(routed, old)) {
+      if (!old.isLive && serial === old.serial && source === old.source) {
+        old.isReplayed = true;
+        this.#revive(old);
+      }
+      // Another topic's replay, which has lost to a live value, must lose after a reconnect too.
+      old.serial = Math.max(old.serial, serial);
+      return undefined;
+    }
     const byteCount = routed.byteCount + key.length;
     if (!this.#makeRoom(old, byteCount, keysMax)) return false;
 
@@ -78,9 +94,11 @@ export class RoutedKeys {
       key,
       source,
       device,
-      staleAfterMs,
+      value,
       byteCount,
-      replay: isReplay ? { value } : undefined,
+      serial,
+      expiresMs: this.#clock.nowMs() + (staleAfterMs ?? Number.POSITIVE_INFINITY),
+      isReplayed: isReplay,
       isLive: !isReplay,
       timer: undefined,
     };
@@ -94,16 +112,14 @@ export class RoutedKeys {
   }
 
   /** The sensor behind one key has no reading. */
-  invalidateKey(neuron: Neuron, key: string, isReplay: boolean): void {
+  invalidateKey(neuron: Neuron, key: string, order: Order): void {
     const entry = this.#entries.get(idOf(neuron, key));
-    if (entry !== undefined && !(isReplay && entry.isLive)) this.#invalidate(entry);
+    if (entry !== undefined) this.#invalidate(entry, order);
   }
 
   /** The sensor behind a topic has no reading. */
-  invalidateSource(source: string, isReplay: boolean): void {
-    for (const entry of this.#bySource.get(source)) {
-      if (!(isReplay && entry.isLive)) this.#invalidate(entry);
-    }
+  invalidateSource(source: string, order: Order): void {
+    for (const entry of this.#bySource.get(source)) this.#invalidate(entry, order);
   }
 
   /** The connection has ended. Any message may be missed now, including a last will. */
@@ -111,7 +127,8 @@ export class RoutedKeys {
     this.#online.clear();
     for (const entry of [...this.#entries.values()]) {
       entry.isLive = false;
-      this.#invalidate(entry);
+      entry.isReplayed = false;
+      this.#markStale(entry);
     }
   }
 
@@ -131,12 +148,7 @@ export class RoutedKeys {
       this.#online.delete(oldest);
       this.#evicted();
     }
-    for (const entry of this.#byDevice.get(device)) {
-      if (entry.replay === undefined || !this.#stale.has(entry)) continue;
-      this.#sender.keepStored(entry.neuron, entry.replay.value, false);
-      this.#stale.delete(entry);
-      this.#startTimer(entry);
-    }
+    for (const entry of this.#byDevice.get(device)) this.#revive(entry);
   }
 
   setOffline(device: string): void {
@@ -157,15 +169,32 @@ export class RoutedKeys {
     return fits();
   }
 
+  /** Makes a replayed value of an online device fresh, for the time that it has left. */
+  #revive(entry: Entry): void {
+    if (!entry.isReplayed || !this.#stale.has(entry)) return;
+    if (entry.device === undefined || !this.#online.has(entry.device)) return;
+    if (entry.expiresMs <= this.#clock.nowMs()) return;
+    this.#sender.keepStored(entry.neuron, entry.value, false);
+    this.#stale.delete(entry);
+    this.#startTimer(entry);
+  }
+
   #startTimer(entry: Entry): void {
-    if (entry.staleAfterMs === undefined) return;
-    entry.timer = this.#clock.startTimer(entry.staleAfterMs, () => this.#invalidate(entry));
+    if (entry.expiresMs === Number.POSITIVE_INFINITY) return;
+    const leftMs = Math.max(0, entry.expiresMs - this.#clock.nowMs());
+    entry.timer = this.#clock.startTimer(leftMs, () => this.#expire(entry));
     entry.timer.unref();
   }
 
+  #invalidate(entry: Entry, order: Order): void {
+    if (!isNewer(order, entry)) return;
+    entry.serial = order.serial;
+    this.#expire(entry);
+  }
+
   /** Makes the key stale until its next message, whatever its device's presence says. */
-  #invalidate(entry: Entry): void {
-    entry.replay = undefined;
+  #expire(entry: Entry): void {
+    entry.expiresMs = Number.NEGATIVE_INFINITY;
     this.#markStale(entry);
   }
 
@@ -193,6 +222,11 @@ export class RoutedKeys {
     this.#stale.delete(entry);
     this.#byteCount -= entry.byteCount;
   }
+}
+
+/** Each new subscription replays again, and a retained message may be older than a live one. */
+function isNewer({ isReplay, serial }: Order, entry: Entry): boolean {
+  return !isReplay || (!entry.isLive && serial > entry.serial);
 }
 
 function idOf(neuron: Neuron, key: string): string {
