@@ -1,5 +1,4 @@
 /** Recognizes the retained messages that a broker replays again, such as after a reconnect. */
-import { createHash } from "node:crypto";
 import type { Clock } from "../../io/clock.ts";
 import type { BrokerMessage } from "./devices.ts";
 
@@ -26,6 +25,7 @@ interface History {
 /** Beyond this, the topic that has been silent longest is forgotten, and its next replay is new. */
 const topicsMax = 50_000;
 const keyLengthMax = 128;
+const encoder = new TextEncoder();
 
 export class Replays {
   readonly #clock: Clock;
@@ -44,7 +44,7 @@ export class Replays {
    */
   arrivalOf(reader: string, { topic, payload, isReplay }: BrokerMessage): Arrival {
     const name = `${reader}\0${topic}`;
-    const key = name.length > keyLengthMax ? digestOf(name) : name;
+    const key = name.length > keyLengthMax ? digestOf(encoder.encode(name)) : name;
     const digest = digestOf(payload);
     const old = this.#topics.get(key);
     const arrivalMs = this.#clock.nowMs();
@@ -77,6 +77,13 @@ export class Replays {
   }
 }
 
-function digestOf(data: string | Uint8Array): string {
-  return createHash("sha256").update(data).digest("base64");
+/** The length and two multiplicative hashes of 32 bits. Not cryptographic. */
+function digestOf(bytes: Uint8Array): string {
+  let first = 0x811c9dc5;
+  let second = 1;
+  for (const byte of bytes) {
+    first = Math.imul(first ^ byte, 0x01000193);
+    second = Math.imul(second ^ (second >>> 15) ^ byte, 0x9e3779b1);
+  }
+  return `${bytes.length} ${first} ${second}`;
 }
