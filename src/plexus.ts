@@ -452,7 +452,7 @@ export class Plexus extends PlexusBase {
     let { lingerMs = this.#lingerMsOfAll } = options;
     const closeNotice = this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    if (closeNotice !== undefined || this.requestStats !== undefined) {
+    if (closeNotice !== undefined || this.hasDrained || this.requestStats !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));

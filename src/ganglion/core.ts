@@ -215,6 +215,7 @@ export abstract class GanglionCore<S extends Synapse> {
       leadsToOnePlexus: () => this.leadsToOnePlexus,
       forgetEntries: () => this.entriesForgotten(),
       joined: () => this.joined(),
+      drain: (endsMs) => this.drain(endsMs),
       identityChanged: () => this.identityChanged(),
       wantedByPeers: () => this.wantedByPeers(),
       isFiltered: !this.#filter.acceptsAll,

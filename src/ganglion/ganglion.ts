@@ -323,6 +323,8 @@ export interface Attachment {
   forgetEntries?(): void;
   /** @internal Signals that the plexus has finished attaching, so that `senderFor` can be used. */
   joined?(): void;
+  /** @internal Returns a promise while the ganglion needs the closing plexus to stay open. */
+  drain?(endsMs: number): Wait;
   /** Signals that `nodeId` or `watches` of the junction has changed. */
   identityChanged?(): void;
   /**

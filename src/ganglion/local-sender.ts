@@ -17,4 +17,6 @@ export interface LocalSender {
   markStale(neuron: Neuron, key?: string): boolean;
   /** Subscribes to the messages of this program and of all its transports. */
   react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown): Subscription;
+  /** Returns a promise while a reactant of `react` is running or has queued messages. */
+  idle(): Wait;
 }

@@ -69,6 +69,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   #hasAttempted = false;
   /** True if the broker supports only MQTT 3.1.1. */
   #isForDevicesOnly = false;
+  /** True once `close` has waited for commands. The plexus and the ganglion both call `drain`. */
+  #hasDrained = false;
 
   /** @throws {UsageError} if an option is invalid. */
   constructor(options: MqttOptions = {}) {
@@ -267,7 +269,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
    */
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     this.opening.check();
-    await this.#outbox.passed(signal);
+    await Promise.all([this.#outbox.passed(signal), this.#adapters.idle()]);
     await this.#broker.passed(signal);
     try {
       await this.#link.connection?.flushed();
@@ -369,6 +371,16 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         details: { topic, receivers },
       },
     );
+  }
+
+  /** @internal Discovery needs an open plexus to start, and commands may be waiting for that. */
+  protected override drain(endsMs: number): Wait {
+    const idle = this.#hasDrained ? undefined : this.#adapters.idle();
+    if (idle === undefined) return undefined;
+    return closeWithin(endsMs, async (lingerOver) => {
+      await Promise.race([idle, lingerOver]);
+      this.#hasDrained = true;
+    });
   }
 
   protected override async shut(endsMs: number): Promise<void> {

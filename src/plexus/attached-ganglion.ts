@@ -40,6 +40,11 @@ export class AttachedGanglion {
     this.#attachment?.joined?.();
   }
 
+  /** See `Attachment`. */
+  drain(endsMs: number): Wait {
+    return this.#attachment?.drain?.(endsMs);
+  }
+
   /** Detaches the ganglion, without closing it. */
   detach(): void {
     for (const target of this.#wanted) this.setSubscribed(target, false);

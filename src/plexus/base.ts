@@ -75,6 +75,8 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   readonly #control: ControlLoader<typeof controlCode, controlCode.ControlServices>;
   readonly #requests: RequestLoader;
   #stamper: Stamper | undefined;
+  /** @internal True if `drain` has used some of the time to close. */
+  protected hasDrained = false;
 
   constructor(options: PlexusBaseOptions) {
     super(options, "plexus");
@@ -349,10 +351,11 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
 
   // Closing.
 
-  /** @internal Lets the running request handlers finish, here and in the nested plexuses. */
+  /** @internal Lets running request handlers and device commands finish, also in nested plexuses. */
   protected override drain(endsMs: number): Wait {
     let wait = this.#requests.drain(endsMs);
-    for (const nested of this.#nested) wait = joinWaits(wait, nested.drain(endsMs));
+    for (const attached of this.allJoints) wait = joinWaits(wait, attached.drain(endsMs));
+    this.hasDrained ||= wait !== undefined;
     return wait;
   }
 

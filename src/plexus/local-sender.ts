@@ -3,11 +3,12 @@ import type { Ganglion, Junction } from "../ganglion/ganglion.ts";
 import type { LocalSender } from "../ganglion/local-sender.ts";
 import { Impulse } from "../impulse.ts";
 import type { Neuron } from "../neuron.ts";
+import { Receptor } from "../receptor.ts";
+import { joinWaits, type Wait } from "../waiting/wait.ts";
 import type { PlexusHost } from "./host.ts";
 import { checkKept } from "./kept/checks.ts";
 
 export type SendingPlexus = Pick<Junction, "arrive" | "watches"> &
-  Pick<Ganglion, "react"> &
   Pick<LocalSender, "withdraw" | "markStale">;
 
 export function localSenderOf(
@@ -15,6 +16,7 @@ export function localSenderOf(
   host: PlexusHost,
   from: Ganglion,
 ): LocalSender {
+  const receptors: Receptor[] = [];
   return {
     transmit<T>(neuron: Neuron<T>, value: T) {
       const impulse = Impulse.ofValue(neuron, value);
@@ -30,8 +32,19 @@ export function localSenderOf(
     },
     withdraw: (neuron, key) => plexus.withdraw(neuron, key),
     markStale: (neuron, key) => plexus.markStale(neuron, key),
-    // A program that only watches, such as `plexo echo`, must not command a device a second time.
-    react: (neuron, reactant) =>
-      plexus.react(neuron, (value) => (plexus.watches === undefined ? reactant(value) : undefined)),
+    react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown) {
+      // A program that only watches, such as `plexo echo`, must not command a device a second time.
+      const call = (value: T): unknown =>
+        plexus.watches === undefined ? reactant(value) : undefined;
+      const receptor = new Receptor(neuron, call, {});
+      receptors.push(receptor);
+      return host.addReceptor(neuron, receptor);
+    },
+    idle() {
+      let wait: Wait;
+      for (const receptor of receptors)
+        if (receptor.isBusy) wait = joinWaits(wait, receptor.idle());
+      return wait;
+    },
   };
 }

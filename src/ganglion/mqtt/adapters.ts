@@ -1,4 +1,5 @@
 /** Loads the device adapters of a ganglion, and runs them while the ganglion is in a plexus. */
+import type { Wait } from "../../waiting/wait.ts";
 import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttOptions } from "./options.ts";
 import { routesAdapter } from "./routes/adapter.ts";
@@ -27,6 +28,11 @@ export class DeviceAdapters {
   /** False until the first subscriptions of all running adapters are in effect. */
   get isReady(): boolean {
     return this.#startingCount === 0;
+  }
+
+  /** Returns a promise while commands wait for an adapter to start, or to publish earlier ones. */
+  idle(): Wait {
+    return this.#host?.sender.idle();
   }
 
   async load(): Promise<void> {

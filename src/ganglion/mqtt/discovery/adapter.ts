@@ -1,4 +1,5 @@
 /** Reads Home Assistant's MQTT discovery, and presents the devices as kept values and commands. */
+import { ClosedError } from "../../../errors.ts";
 import type { Neuron } from "../../../neuron.ts";
 import type { BrokerMessage, DeviceAdapter } from "../devices.ts";
 import { type AnyCommand, execute } from "./commands.ts";
@@ -44,10 +45,14 @@ export function discoveryAdapter({
       registry.connectionChanged(isConnected);
       if (!isConnected) stopWaiting();
     });
+    let isClosed = false;
     const commands = [Press, SetFlag, SetNumber, SetText].map((neuron: Neuron<AnyCommand>) =>
       sender.react(neuron, (command) => {
-        // Not awaited, so that commands of different types keep their order.
-        const run = (): undefined => void execute(registry, neuron, command);
+        const run = (): void => {
+          if (isClosed) host.dropped("closed", new ClosedError("discovery had not started yet"));
+          // Not awaited, so that commands of different types keep their order.
+          else void execute(registry, neuron, command);
+        };
         return starting !== undefined && broker.isConnected ? starting.then(run) : run();
       }),
     );
@@ -55,6 +60,7 @@ export function discoveryAdapter({
     return {
       ready,
       close: () => {
+        isClosed = true;
         stopWatching();
         for (const each of commands) each.unsubscribe();
         for (const each of configs) each.close();
