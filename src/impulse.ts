@@ -36,6 +36,8 @@ export interface ArrivalMetadata extends SenderMetadata {
    * `Requests`.
    */
   readonly isRequest?: boolean | undefined;
+  /** @internal True if the message must not be forwarded to other processes. */
+  readonly staysInProcess?: boolean | undefined;
   /** True if a stream stored the message before the subscription began. */
   readonly isReplayed?: boolean | undefined;
   /** True if it was waiting in a stream when this program began to read, as for a restarted service. */

@@ -322,6 +322,11 @@ export class Plexus extends PlexusBase {
     for (const synapse of this.synapses.matching(target)) this.#connect(synapse);
   }
 
+  /** @internal */
+  asksFor(topic: string): boolean {
+    return this.hasNamed(topic) || this.#ganglia.asksFor(topic, this.#adapted);
+  }
+
   protected override wantsUnknown(topic: string): boolean {
     return this.#ganglia.covers(topic);
   }

@@ -299,6 +299,13 @@ export abstract class GanglionCore<S extends Synapse> {
     return synapse;
   }
 
+  /** @internal False if the topic is unknown, or known only from messages. */
+  protected hasNamed(topic: string): boolean {
+    const synapse = this.synapses.find(topic);
+    if (synapse === undefined) return false;
+    return !this.#transient.has(synapse) || this.synapses.isNamed(synapse);
+  }
+
   /** Exempts a topic from eviction, because the application has named it. */
   protected keepTopic(synapse: S): void {
     this.#transient.keep(synapse);

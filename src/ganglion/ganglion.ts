@@ -278,6 +278,8 @@ export interface Junction {
   talkersChanged?(from: Ganglion): void;
   /** @internal Lets the ganglion send values in the name of the plexus. */
   senderFor?(from: Ganglion): LocalSender;
+  /** @internal False if the plexus wants the topic only because it forwards everything (`>`). */
+  asksFor?(topic: string): boolean;
 }
 
 /** The interface through which a plexus calls a ganglion that it contains. */

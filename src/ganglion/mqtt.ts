@@ -149,6 +149,12 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       qos,
       hasDevices: this.#adapters.isUsed,
       synapseFor: (topic) => this.#synapseFor(topic),
+      takesWithoutId: (topic) => {
+        if (this.synapses.receptorCount(topic) > 0) return true;
+        if (this.junction?.asksFor?.(topic) !== false) return true;
+        this.otherCounters.countDropped("unclaimed", 1);
+        return false;
+      },
       deliversLocally: () => this.junction !== undefined,
       received: (synapse, arrival) => {
         const { bytes, notes } = arrival;

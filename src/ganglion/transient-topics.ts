@@ -23,6 +23,10 @@ export class TransientTopics<S extends Synapse> {
     return this.#lastActivity.size >= this.#max;
   }
 
+  has(synapse: S): boolean {
+    return this.#lastActivity.has(synapse);
+  }
+
   add(synapse: S): void {
     this.#lastActivity.set(synapse, synapse.activity);
   }

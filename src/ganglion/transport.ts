@@ -139,6 +139,7 @@ export abstract class TransportGanglion<
     synapse.received += 1;
     synapse.bytesReceived += bytes.length;
     const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, bytes, this, label, notes);
+    if (notes?.staysInProcess === true) impulse.keepInProcess();
     const wait = this.#dispatch(synapse, impulse);
     // The queue that refused the message has counted the drop, and there is no local sender to
     // notify.

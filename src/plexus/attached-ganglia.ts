@@ -151,6 +151,14 @@ export class AttachedGanglia {
     return this.#interest.covers(topic);
   }
 
+  /** See `Junction.asksFor`. @param adapted The holder of the patterns that are only forwarded. */
+  asksFor(topic: string, adapted: Holder): boolean {
+    return this.#interest.some(topic, (holder, target) => {
+      if (holder === this.#parent) return this.#parent.asksFor?.(topic) ?? true;
+      return holder !== bridge && (holder !== adapted || target !== ">");
+    });
+  }
+
   /**
    * Resolves when the subscription to `target` is in effect in the parent plexus, and in each
    * ganglion that may deliver it.

@@ -55,6 +55,15 @@ export class Interest {
     return false;
   }
 
+  /** Whether `test` accepts any subscription that matches the topic. */
+  some(topic: string, test: (holder: Holder, target: TopicPattern) => boolean): boolean {
+    if (this.#topics.get(topic)?.some((holder) => test(holder, topic))) return true;
+    for (const [pattern, holders] of this.#patterns) {
+      if (matches(pattern, topic) && holders.some((holder) => test(holder, pattern))) return true;
+    }
+    return false;
+  }
+
   /** All subscribed topics and patterns. */
   targets(): TopicPattern[] {
     return [...this.#topics.keys(), ...this.#patterns.keys()];

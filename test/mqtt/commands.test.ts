@@ -1,8 +1,16 @@
 /** A command reaches its device once, and now or never. */
 import { expect, test } from "vitest";
 import { SetFlag, SetTasmotaRelay, tasmotaRoutes } from "../../src/ganglion/mqtt.ts";
-import { type OpenMqttOptions, openGanglion } from "../../src/index.ts";
-import { quietPlexus } from "../support/wired.ts";
+import {
+  Namespace,
+  Neuron,
+  type OpenMqttOptions,
+  openGanglion,
+  Question,
+  stringCodec,
+} from "../../src/index.ts";
+import { quietPlexus, wire } from "../support/wired.ts";
+import { plainClient } from "./clients.ts";
 import { expectSoon, startHouse } from "./house.ts";
 
 const plugOn = { entity: "switch/plug", value: true };
@@ -54,4 +62,51 @@ test("close gives up on a silent broker, and counts the command as closed", asyn
   broker.resume();
   expect(ganglion.stats().dropped.closed).toBe(1);
   expect(ganglion.stats().dropped.refused).toBeUndefined();
+});
+
+/** A bridge from the broker to a program that subscribes to everything. */
+async function bridge(url: `mqtt://${string}`, target: string) {
+  const { ganglion, plexus } = await join(url);
+  const far = quietPlexus();
+  const topics: string[] = [];
+  await plexus.adapt(target);
+  await wire(plexus, far);
+  await far.reactRaw(">", (_bytes, { topic }) => void topics.push(topic)).ready;
+  await plexus.ready("any.topic");
+  await ganglion.flush();
+  return { ganglion, far, topics };
+}
+
+test("a bridge for > leaves messages without an id to narrower patterns and subscribers", async () => {
+  const { broker, send } = await startHouse();
+  const [all, narrow] = [await bridge(broker.url, ">"), await bridge(broker.url, "cmnd.>")];
+  const { plexus } = await join(broker.url);
+  const echoed: string[] = [];
+  await plexus.reactRaw(">", (_bytes, { topic }) => void echoed.push(topic)).ready;
+  // A topic that the bridge knows from an earlier message is no exception.
+  await plexus.transmitRaw("cmnd.pump.POWER", new Uint8Array(1));
+  await plexus.flush();
+  await send("cmnd/pump/POWER", "TOGGLE");
+  await plexus.transmitRaw("cmnd.end", new Uint8Array(1));
+  await expectSoon(() => all.topics).toEqual(["cmnd.pump.POWER", "cmnd.end"]);
+  expect(all.ganglion.stats().dropped.unclaimed).toBe(1);
+  await expectSoon(() => narrow.topics).toEqual(["cmnd.pump.POWER", "cmnd.pump.POWER", "cmnd.end"]);
+  await expectSoon(() => echoed.length).toBe(3);
+});
+
+test("a bridge for one topic forwards another client's message, but not its request", async () => {
+  const { broker } = await startHouse();
+  const pumps = new Namespace("dev.pumps");
+  const Start = new Neuron("Start", pumps, stringCodec);
+  const { far } = await bridge(broker.url, Start.name);
+  const started: string[] = [];
+  await far.answer(new Question(Start, new Neuron("Started", pumps, stringCodec)), (name) => {
+    started.push(name);
+    return name;
+  }).ready;
+  const { client } = await plainClient(broker.url);
+  const topic = Start.name.replaceAll(".", "/");
+  await client.publishAsync(topic, "request", { properties: { responseTopic: "reply" } });
+  await client.publishAsync(topic, "message");
+  await expectSoon(() => started).toEqual(["message"]);
 });

@@ -27,6 +27,8 @@ export interface ReceiverParts {
   readonly hasDevices: boolean;
   /** The synapse of a topic. Counts the drop and returns undefined if there is none. */
   synapseFor(topic: string | undefined): MqttSynapse | undefined;
+  /** Whether the pattern `>` takes a message without an id. Counts the drop if not. */
+  takesWithoutId(topic: string): boolean;
   /** True if local reactants have already got the messages that this ganglion sends. */
   deliversLocally(): boolean;
   /** @throws {PeerError} */
@@ -115,7 +117,7 @@ export class MqttReceiver {
       isEnding: false,
       isInEffect: false,
       refusal: undefined,
-      receive: (message) => this.#receive(topic, subscriber, message),
+      receive: (message) => this.#receive(target, topic, subscriber, message),
       settled: (refusal) => {
         subscriber.isInEffect = true;
         subscriber.refusal = refusal;
@@ -127,7 +129,12 @@ export class MqttReceiver {
   }
 
   /** @param topic Undefined if the subscription is a pattern. */
-  #receive(topic: string | undefined, subscriber: TopicSubscriber, message: MqttMessage): void {
+  #receive(
+    target: TopicPattern,
+    topic: string | undefined,
+    subscriber: TopicSubscriber,
+    message: MqttMessage,
+  ): void {
     const parts = this.#parts;
     if (topic === undefined && parts.topics.isInternal(message.topic)) return;
     if (parts.hasDevices && this.#isOfDevice(message)) return;
@@ -136,10 +143,18 @@ export class MqttReceiver {
     if (subscriber.group !== undefined && this.#isEcho(message, synapse)) return;
     try {
       const arrival = arrivalOf(message, synapse.hashText);
+      const hasId = arrival.label !== undefined;
+      // `>` also matches the topics of devices, and a second bridge would publish them again.
+      if (!hasId && target === ">" && !parts.takesWithoutId(synapse.topic)) return;
       if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscriber)) return;
       const isSkip = propertyIn(message, skipPropertyName) !== undefined;
       if (parts.group === undefined) synapse.countGap(arrival.label, isSkip);
-      parts.received(synapse, arrival);
+      // Behind a bridge it would be a plain message, which every responder executes.
+      const stays = !hasId && arrival.notes?.isRequest === true;
+      parts.received(
+        synapse,
+        stays ? { ...arrival, notes: { ...arrival.notes, staysInProcess: true } } : arrival,
+      );
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       synapse.dropped("malformed", 1, cause);
