@@ -19,4 +19,6 @@ export interface LocalSender {
   react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown): Subscription;
   /** Returns a promise while a reactant of `react` is running or has queued messages. */
   idle(): Wait;
+  /** Whether `react` was called for this topic, unless its values are kept or the plexus only watches. */
+  takes(topic: string): boolean;
 }

@@ -258,11 +258,17 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (error !== undefined) throw error;
   }
 
+  /** A command that an adapter sends to the device must not reach another program's adapter too. */
+  override transduce(impulse: Impulse, patience?: Patience): Wait {
+    return this.#adapters.takes(impulse) ? undefined : super.transduce(impulse, patience);
+  }
+
   protected override offer(
     synapse: MqttSynapse,
     impulse: Impulse,
     patience: Patience | undefined,
   ): Wait {
+    if (synapse.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
     this.#traces.capture(impulse);
     return this.#outbox.offer(synapse, impulse, patience);
   }

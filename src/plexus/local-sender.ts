@@ -17,6 +17,7 @@ export function localSenderOf(
   from: Ganglion,
 ): LocalSender {
   const receptors: Receptor[] = [];
+  const taken = new Set<string>();
   return {
     transmit<T>(neuron: Neuron<T>, value: T) {
       const impulse = Impulse.ofValue(neuron, value);
@@ -38,8 +39,10 @@ export function localSenderOf(
         plexus.watches === undefined ? reactant(value) : undefined;
       const receptor = new Receptor(neuron, call, {});
       receptors.push(receptor);
+      if (!neuron.isKept) taken.add(neuron.name);
       return host.addReceptor(neuron, receptor);
     },
+    takes: (topic) => taken.has(topic) && plexus.watches === undefined,
     idle() {
       let wait: Wait;
       for (const receptor of receptors)

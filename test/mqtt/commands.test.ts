@@ -1,6 +1,11 @@
 /** A command reaches its device once, and now or never. */
 import { expect, test } from "vitest";
-import { SetFlag, SetTasmotaRelay, tasmotaRoutes } from "../../src/ganglion/mqtt.ts";
+import {
+  SetFlag,
+  SetShellyRelay,
+  SetTasmotaRelay,
+  tasmotaRoutes,
+} from "../../src/ganglion/mqtt.ts";
 import {
   Namespace,
   Neuron,
@@ -28,9 +33,9 @@ async function join(url: `mqtt://${string}`, options: OpenMqttOptions = {}) {
 }
 
 test.for(["flush", "close"] as const)("%s waits for discovery to start", async (call) => {
-  const { broker, record } = await startPlug();
-  const commands = await record("cmnd/#");
-  const { plexus } = await join(broker.url, { discover: true });
+  const house = await startPlug();
+  const commands = await house.record("cmnd/#");
+  const { plexus } = await join(house.broker.url, { discover: true });
   for (let count = 0; count < 3; count++) await plexus.transmit(SetFlag, plugOn);
   if (call === "flush") await plexus.flush();
   await plexus.close({ lingerMs: call === "flush" ? 0 : 20_000 });
@@ -41,9 +46,9 @@ test.for(["flush", "close"] as const)("%s waits for discovery to start", async (
 test.for(["flush", "close"] as const)(
   "%s waits for the queued commands of routes",
   async (call) => {
-    const { broker, record } = await startHouse();
-    const commands = await record("cmnd/#");
-    const { plexus } = await join(broker.url, { routes: tasmotaRoutes() });
+    const house = await startHouse();
+    const commands = await house.record("cmnd/#");
+    const { plexus } = await join(house.broker.url, { routes: tasmotaRoutes() });
     for (let count = 0; count < 300; count++) await plexus.transmit(SetTasmotaRelay, pumpOn);
     if (call === "flush") await plexus.flush();
     await plexus.close({ lingerMs: call === "flush" ? 0 : 20_000 });
@@ -109,4 +114,46 @@ test("a bridge for one topic forwards another client's message, but not its requ
   await client.publishAsync(topic, "request", { properties: { responseTopic: "reply" } });
   await client.publishAsync(topic, "message");
   await expectSoon(() => started).toEqual(["message"]);
+});
+
+test("a command is dropped while the broker is away, and other messages wait", async () => {
+  const { broker } = await startHouse();
+  const { ganglion, plexus } = await join(broker.url);
+  const kinds: string[] = [];
+  plexus.on("incident", ({ kind }) => void kinds.push(kind));
+  await broker.stop();
+  await expectSoon(() => kinds).toContain("connection-lost");
+  await plexus.transmit(SetFlag, plugOn);
+  await plexus.transmit(SetTasmotaRelay, pumpOn);
+  await plexus.transmitRaw("dev.other", new Uint8Array(1));
+  expect(ganglion.stats()).toMatchObject({ queueDepth: 1, dropped: { unsendable: 2 } });
+});
+
+test("a command that is queued when the connection breaks is not sent on the next", async () => {
+  const { broker } = await startHouse();
+  const { ganglion, plexus } = await join(broker.url, { qos: 1 });
+  broker.pause();
+  while (ganglion.stats().queueDepth === 0)
+    await plexus.transmitRaw("dev.other", new Uint8Array(1));
+  await plexus.transmit(SetFlag, plugOn);
+  await broker.restart();
+  await expectSoon(() => ganglion.stats().queueDepth).toBe(0);
+  expect(ganglion.statsOf(SetFlag).dropped).toEqual({ unsendable: 1 });
+});
+
+test("only a command that no adapter of the ganglion takes goes to its plexo topic", async () => {
+  const house = await startPlug();
+  const messages = await house.record("#");
+  const { plexus } = await join(house.broker.url, { discover: true, routes: tasmotaRoutes() });
+  await plexus.transmit(SetFlag, plugOn);
+  await plexus.flush();
+  await plexus.transmit(SetTasmotaRelay, pumpOn);
+  await plexus.transmit(SetShellyRelay, pumpOn);
+  const topics = () =>
+    messages.map((each) => each.split(" ")[0]).filter((each) => /^cmnd|\/Set/.test(each));
+  await expectSoon(topics).toEqual([
+    "cmnd/plug",
+    "cmnd/pump/POWER",
+    "plexo/devices/shelly/SetRelay/json",
+  ]);
 });

@@ -1,4 +1,5 @@
 /** Loads the device adapters of a ganglion, and runs them while the ganglion is in a plexus. */
+import type { Impulse } from "../../impulse.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttOptions } from "./options.ts";
@@ -33,6 +34,11 @@ export class DeviceAdapters {
   /** Returns a promise while commands wait for an adapter to start, or to publish earlier ones. */
   idle(): Wait {
     return this.#host?.sender.idle();
+  }
+
+  /** Whether the message is a command for one of these adapters. Requests and replies are none. */
+  takes(impulse: Impulse): boolean {
+    return this.#host?.sender.takes(impulse.topic) === true && impulse.call === undefined;
   }
 
   async load(): Promise<void> {

@@ -1,9 +1,10 @@
 /** Publishes the messages of a ganglion's outbox, with their metadata as user properties. */
-import { UsageError } from "../../errors.ts";
+import { TransportError, UsageError } from "../../errors.ts";
 import type { Impulse } from "../../impulse.ts";
 import { type Marks, withoutKeptMarks } from "../brokered/marks.ts";
 import type { OutgoingTraces } from "../brokered/outgoing-traces.ts";
 import type { Carrier } from "../wire/outbox.ts";
+import type { MqttConnection } from "./connection.ts";
 import type { MqttLink } from "./link.ts";
 import {
   clientPropertyName,
@@ -25,6 +26,8 @@ export interface SenderParts {
 
 export class MqttSender implements Carrier<MqttSynapse> {
   readonly #parts: SenderParts;
+  /** The connection on which each command may be sent. */
+  readonly #connections = new WeakMap<Impulse, MqttConnection>();
   #unconfirmedCount = 0;
 
   constructor(parts: SenderParts) {
@@ -55,8 +58,18 @@ export class MqttSender implements Carrier<MqttSynapse> {
     );
   }
 
+  /** Binds a command to the current connection. If there is none, drops it and returns false. */
+  admitCommand(synapse: MqttSynapse, impulse: Impulse): boolean {
+    const { connection } = this.#parts.link;
+    if (connection === undefined) dropCommand(synapse);
+    else this.#connections.set(impulse, connection);
+    return connection !== undefined;
+  }
+
   carry(synapse: MqttSynapse, impulse: Impulse): void {
-    this.publish(synapse, impulse, this.#parts.traces.marksOf(impulse));
+    if (synapse.isCommand && this.#connections.get(impulse) !== this.#parts.link.connection)
+      dropCommand(synapse);
+    else this.publish(synapse, impulse, this.#parts.traces.marksOf(impulse));
   }
 
   /** Call it only while `isWritable`. */
@@ -107,4 +120,9 @@ export class MqttSender implements Carrier<MqttSynapse> {
     // Without its call mark, every responder would execute the copy of a request.
     else synapse.dropped("unsendable");
   }
+}
+
+function dropCommand(synapse: MqttSynapse): void {
+  const why = "the connection to the MQTT broker was down, and a command is not sent later";
+  synapse.dropped("unsendable", 1, new TransportError(why));
 }

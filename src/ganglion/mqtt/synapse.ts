@@ -9,6 +9,7 @@ import type { Arrival } from "../brokered/marks.ts";
 import type { TopicRoute } from "../brokered/minimal-subscriptions.ts";
 import { WireSynapse } from "../transport.ts";
 import { Backlog } from "../wire/backlog.ts";
+import { commandTopics } from "./command-topics.ts";
 import { overheadOf } from "./properties.ts";
 import { topicErrorOf } from "./topics.ts";
 
@@ -30,6 +31,7 @@ export class MqttSynapse extends WireSynapse implements TopicRoute {
   readonly overheadBytes: number;
   /** Set if MQTT cannot express the topic. */
   readonly topicError: UsageError | undefined;
+  readonly isCommand: boolean;
   /** See `TopicRoute`. */
   via: unknown;
   viaVersion = -1;
@@ -46,6 +48,7 @@ export class MqttSynapse extends WireSynapse implements TopicRoute {
     this.hashText = topicHashTextOf(topicHashOf(topic));
     this.overheadBytes = overheadOf(name, undefined) + idPropertiesByteCount;
     this.topicError = topicErrorOf(topic);
+    this.isCommand = commandTopics.has(topic);
     this.#ganglion = ganglion;
   }
 
