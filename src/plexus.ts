@@ -322,6 +322,11 @@ export class Plexus extends PlexusBase {
     for (const synapse of this.synapses.matching(target)) this.#connect(synapse);
   }
 
+  /** @internal */
+  asksFor(topic: string): boolean {
+    return this.hasNamed(topic) || this.#ganglia.asksFor(topic, this.#adapted);
+  }
+
   protected override wantsUnknown(topic: string): boolean {
     return this.#ganglia.covers(topic);
   }
@@ -452,7 +457,7 @@ export class Plexus extends PlexusBase {
     let { lingerMs = this.#lingerMsOfAll } = options;
     const closeNotice = this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    if (closeNotice !== undefined || this.requestStats !== undefined) {
+    if (closeNotice !== undefined || this.hasDrained || this.requestStats !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));

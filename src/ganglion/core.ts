@@ -215,6 +215,7 @@ export abstract class GanglionCore<S extends Synapse> {
       leadsToOnePlexus: () => this.leadsToOnePlexus,
       forgetEntries: () => this.entriesForgotten(),
       joined: () => this.joined(),
+      drain: (endsMs) => this.drain(endsMs),
       identityChanged: () => this.identityChanged(),
       wantedByPeers: () => this.wantedByPeers(),
       isFiltered: !this.#filter.acceptsAll,
@@ -296,6 +297,13 @@ export abstract class GanglionCore<S extends Synapse> {
     const synapse = this.synapses.obtain(topic, neuron);
     if (synapse.neuron === undefined && this.#makeRoom()) this.#transient.add(synapse);
     return synapse;
+  }
+
+  /** @internal False if the topic is unknown, or known only from messages. */
+  protected hasNamed(topic: string): boolean {
+    const synapse = this.synapses.find(topic);
+    if (synapse === undefined) return false;
+    return !this.#transient.has(synapse) || this.synapses.isNamed(synapse);
   }
 
   /** Exempts a topic from eviction, because the application has named it. */

@@ -278,6 +278,8 @@ export interface Junction {
   talkersChanged?(from: Ganglion): void;
   /** @internal Lets the ganglion send values in the name of the plexus. */
   senderFor?(from: Ganglion): LocalSender;
+  /** @internal False if the plexus wants the topic only because it forwards everything (`>`). */
+  asksFor?(topic: string): boolean;
 }
 
 /** The interface through which a plexus calls a ganglion that it contains. */
@@ -323,6 +325,8 @@ export interface Attachment {
   forgetEntries?(): void;
   /** @internal Signals that the plexus has finished attaching, so that `senderFor` can be used. */
   joined?(): void;
+  /** @internal Returns a promise while the ganglion needs the closing plexus to stay open. */
+  drain?(endsMs: number): Wait;
   /** Signals that `nodeId` or `watches` of the junction has changed. */
   identityChanged?(): void;
   /**

@@ -69,6 +69,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   #hasAttempted = false;
   /** True if the broker supports only MQTT 3.1.1. */
   #isForDevicesOnly = false;
+  /** True once `close` has waited for commands. The plexus and the ganglion both call `drain`. */
+  #hasDrained = false;
 
   /** @throws {UsageError} if an option is invalid. */
   constructor(options: MqttOptions = {}) {
@@ -147,6 +149,12 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       qos,
       hasDevices: this.#adapters.isUsed,
       synapseFor: (topic) => this.#synapseFor(topic),
+      takesWithoutId: (topic) => {
+        if (this.synapses.receptorCount(topic) > 0) return true;
+        if (this.junction?.asksFor?.(topic) !== false) return true;
+        this.otherCounters.countDropped("unclaimed", 1);
+        return false;
+      },
       deliversLocally: () => this.junction !== undefined,
       received: (synapse, arrival) => {
         const { bytes, notes } = arrival;
@@ -250,11 +258,17 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (error !== undefined) throw error;
   }
 
+  /** A command that an adapter sends to the device must not reach another program's adapter too. */
+  override transduce(impulse: Impulse, patience?: Patience): Wait {
+    return this.#adapters.takes(impulse) ? undefined : super.transduce(impulse, patience);
+  }
+
   protected override offer(
     synapse: MqttSynapse,
     impulse: Impulse,
     patience: Patience | undefined,
   ): Wait {
+    if (synapse.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
     this.#traces.capture(impulse);
     return this.#outbox.offer(synapse, impulse, patience);
   }
@@ -267,7 +281,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
    */
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     this.opening.check();
-    await this.#outbox.passed(signal);
+    await Promise.all([this.#outbox.passed(signal), this.#adapters.idle()]);
     await this.#broker.passed(signal);
     try {
       await this.#link.connection?.flushed();
@@ -369,6 +383,16 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         details: { topic, receivers },
       },
     );
+  }
+
+  /** @internal Discovery needs an open plexus to start, and commands may be waiting for that. */
+  protected override drain(endsMs: number): Wait {
+    const idle = this.#hasDrained ? undefined : this.#adapters.idle();
+    if (idle === undefined) return undefined;
+    return closeWithin(endsMs, async (lingerOver) => {
+      await Promise.race([idle, lingerOver]);
+      this.#hasDrained = true;
+    });
   }
 
   protected override async shut(endsMs: number): Promise<void> {

@@ -1,4 +1,6 @@
 /** Loads the device adapters of a ganglion, and runs them while the ganglion is in a plexus. */
+import type { Impulse } from "../../impulse.ts";
+import type { Wait } from "../../waiting/wait.ts";
 import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttOptions } from "./options.ts";
 import { routesAdapter } from "./routes/adapter.ts";
@@ -27,6 +29,16 @@ export class DeviceAdapters {
   /** False until the first subscriptions of all running adapters are in effect. */
   get isReady(): boolean {
     return this.#startingCount === 0;
+  }
+
+  /** Returns a promise while commands wait for an adapter to start, or to publish earlier ones. */
+  idle(): Wait {
+    return this.#host?.sender.idle();
+  }
+
+  /** Whether the message is a command for one of these adapters. Requests and replies are none. */
+  takes(impulse: Impulse): boolean {
+    return this.#host?.sender.takes(impulse.topic) === true && impulse.call === undefined;
   }
 
   async load(): Promise<void> {
