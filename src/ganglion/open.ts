@@ -73,10 +73,7 @@ export async function openGanglion(given: string, options: OpenOptions = {}): Pr
   if (typeof given !== "string") {
     throw wrongArgument("the URL given to openGanglion", given, "a string");
   }
-  const url = given.trim();
-  const kind = kindOf(url);
-  checkSockets(schemeOf(url));
-  const ganglion = await kind.make(url, options);
+  const ganglion = await makeGanglion(given, options);
   try {
     await ganglion.opened;
   } catch (cause) {
@@ -85,6 +82,17 @@ export async function openGanglion(given: string, options: OpenOptions = {}): Pr
     throw cause;
   }
   return ganglion;
+}
+
+/** @internal Like `openGanglion`, but does not wait until the ganglion is open. */
+export async function makeGanglion(
+  given: string,
+  options: OpenOptions,
+): ReturnType<GanglionUrls["make"]> {
+  const url = given.trim();
+  const kind = kindOf(url);
+  checkSockets(schemeOf(url));
+  return await kind.make(url, options);
 }
 
 function kindOf(url: string): GanglionUrls {

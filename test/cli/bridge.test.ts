@@ -84,3 +84,19 @@ test("explains a module without routes", async () => {
   const { stderr } = await new TestShell().run("bridge", ...urls, "--routes", file);
   expect(stderr).toContain("has no routes; write: export default [");
 });
+
+test.each([
+  [0, ["bridge", "mqtt://127.0.0.1:1?waitForServer", "pair://127.0.0.1:2"]],
+  [130, ["send", "a.B.json", "1", "--via", "mqtt://127.0.0.1:1?waitForServer"]],
+])(
+  "a command that waits for its server says why, and ends with %i on Ctrl-C",
+  async (code, args) => {
+    const shell = new TestShell();
+    const ended = shell.run(...args);
+    shell.stderr.on(
+      "data",
+      (text) => String(text).includes("no connection yet") && shell.interrupt(),
+    );
+    expect((await ended).exitCode).toBe(code);
+  },
+);

@@ -28,8 +28,9 @@ export function chooseListenUrls(given: readonly string[], env: Shell["env"]): r
 export async function joinAsListener(
   plexus: Plexus,
   via: readonly string[],
+  interruption: AbortSignal,
 ): Promise<readonly Ganglion[]> {
-  const ganglia = await joinAll(plexus, via, { segment });
+  const ganglia = await joinAll(plexus, via, { segment }, interruption);
   checkSegments(ganglia);
   return ganglia;
 }

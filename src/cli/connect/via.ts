@@ -1,6 +1,8 @@
 /** Chooses and opens the transports of a command, from `--via` or the environment. */
 import { type Ganglion, type OpenOptions, openGanglion, type Plexus, UsageError } from "plexo";
+import { makeGanglion } from "../../ganglion/open.ts";
 import { traitsOf } from "../../ganglion/openable.ts";
+import { interrupted } from "../shell.ts";
 
 /** The default. It needs no address, so commands without options reach each other. */
 const viaDefault = "multicast://239.255.0.0/16:5560";
@@ -23,20 +25,32 @@ function splitUrls(text: string): readonly string[] {
 /**
  * Opens all `urls` and adds them to `plexus`, which closes them.
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be
- *   opened.
+ *   opened. @throws {Interruption} while it waits for a server.
  */
 export async function joinAll(
   plexus: Plexus,
   urls: readonly string[],
   options: OpenOptions,
+  interruption: AbortSignal,
 ): Promise<readonly Ganglion[]> {
   const ganglia: Ganglion[] = [];
   for (const url of urls) {
-    const ganglion = await openGanglion(url, options);
+    // A transport that may wait forever joins first, so that the plexus reports why, and closes it.
+    const waits = /[?&]waitForServer(?:=true)?(?:&|$)/.test(url);
+    const ganglion = await (waits ? makeGanglion(url, options) : openGanglion(url, options));
     plexus.infuse(ganglion);
+    if (waits) await unlessInterrupted(ganglion.opened, interruption);
     ganglia.push(ganglion);
   }
   return ganglia;
+}
+
+async function unlessInterrupted(
+  work: Promise<void> | undefined,
+  interruption: AbortSignal,
+): Promise<void> {
+  await Promise.race([work, interrupted(interruption)]);
+  interruption.throwIfAborted();
 }
 
 /** @throws {UsageError} if no message can arrive over `url`. */

@@ -38,7 +38,8 @@ export function connectError(address: string, cause: unknown): PlexoError {
   }
   const isSystemError = typeof code === "string" && /^E[A-Z]+$/.test(code);
   const reason = isSystemError ? explainSystemError("connect", cause).text : reasonOf(cause);
-  const remedy = "is one running there, and is TLS the same at both ends?";
+  const isRefused = (cause as { readonly code?: unknown } | undefined)?.code === "ECONNREFUSED";
+  const remedy = `is one running there${isRefused ? "" : ", and is TLS the same at both ends"}?`;
   return error(`no MQTT broker can be reached at ${address}: ${reason}; ${remedy}`, false);
 }
 

@@ -71,7 +71,7 @@ export async function ask(
   };
   let isAnswered: boolean | undefined;
   try {
-    await joinAll(plexus, via, {});
+    await joinAll(plexus, via, {}, shell.interruption);
     if (givenTopic !== undefined) isAnswered = await send(givenTopic);
     else if (hasNats) isAnswered = await sendBlindly(defaultReplyTopic(topic), send);
     isAnswered ??= await send(await findAnswerTopic(plexus, topic, leftMs(), options.via, shell));

@@ -4,7 +4,7 @@ import { describeTransports } from "../../connect/listen.ts";
 import { joinAll, withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { Screen } from "../../output/screen.ts";
-import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
+import { exitCodes, Interruption, interrupted, report, type Shell } from "../../shell.ts";
 import { loadRoutes } from "./routes-module.ts";
 import { BridgeStatus } from "./status.ts";
 
@@ -51,7 +51,14 @@ export async function bridge(
     for (const url of urls) {
       // "as": only an MQTT transport has the option `routes`.
       const own = url === brokerUrl && routes ? ({ routes } as OpenOptions) : {};
-      ganglia.push(...(await joinAll(plexus, [url], { relevant: topics, ignored, ...own })));
+      ganglia.push(
+        ...(await joinAll(
+          plexus,
+          [url],
+          { relevant: topics, ignored, ...own },
+          shell.interruption,
+        )),
+      );
     }
     const places = ganglia.map((each, index) => describeTransports([each], urls.slice(index)));
     const running = new BridgeStatus(ganglia, places);
@@ -59,17 +66,19 @@ export async function bridge(
     if (!quiet)
       report(
         shown,
-        `forwarding ${topics.join(", ")} between ${places.join(" and ")}; Ctrl-C ends it`,
+        `forwarding ${topics.map((each) => (each === ">" ? "all topics" : each)).join(", ")} between ${places.join(" and ")}; Ctrl-C ends it`,
       );
     if (screen?.canReplace) timer = setInterval(() => screen.replace(running.lines()), statusMs);
     await interrupted(shell.interruption);
+  } catch (cause) {
+    if (!(cause instanceof Interruption)) throw cause;
   } finally {
     clearInterval(timer);
     screen?.replace([]);
     // Messages that are dropped during the shutdown are still reported.
     await plexus.close().finally(stopReports);
   }
-  if (!quiet) for (const line of status.totals()) report(shell, line);
+  if (!quiet) for (const line of status?.totals() ?? []) report(shell, line);
   return exitCodes.done;
 }
 

@@ -67,7 +67,7 @@ export async function echo(
     for (const topic of options.quiet ? [] : topics) {
       printTopicHints([topic], shell, kept && !isPattern(topic));
     }
-    const places = describeTransports(await joinAsListener(plexus, via), via);
+    const places = describeTransports(await joinAsListener(plexus, via, shell.interruption), via);
     await keptTopics?.start(via);
     if (kept && topics.some(isPattern) && via.some((url) => /[?&]stream=/.test(url))) {
       notify(

@@ -78,7 +78,7 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
   try {
     plexus.reactRaw(topic, (bytes, impulse) => meters.record(impulse.topic, bytes.length));
     if (!options.quiet) printTopicHints([topic], output.shell);
-    const places = describeTransports(await joinAsListener(plexus, via), via);
+    const places = describeTransports(await joinAsListener(plexus, via, shell.interruption), via);
     const isSilent = (): boolean => meters.isEmpty;
     timers.push(reportSilence({ topics: [topic], places, isSilent }, options, output.shell));
     if (!once) timers.push(setInterval(() => output.update(meters.recent()), updateMs));

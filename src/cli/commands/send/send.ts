@@ -62,7 +62,8 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
   try {
     // Check the topic before the transports open, so that a malformed topic opens none.
     await plexus.adapt(topic);
-    for (const ganglion of await joinAll(plexus, via, transport)) sender.watchReceivers(ganglion);
+    for (const ganglion of await joinAll(plexus, via, transport, shell.interruption))
+      sender.watchReceivers(ganglion);
     if (!hasArguments && shell.stdin.isTTY === true && !options.quiet) {
       const keys = process.platform === "win32" ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
       report(shell, `each line is sent as one message of ${topic}; ${keys} the input`);
