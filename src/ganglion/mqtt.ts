@@ -102,7 +102,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         if (!this.#hasAttempted) this.#attemptFinished();
       },
     }));
-    this.#broker = new LinkBroker(link, (incident) => this.#report(incident));
+    this.#broker = new LinkBroker(link, (incident) => this.#report(incident), this.otherCounters);
     this.#receiver = this.#makeReceiver(group, qos);
     const malformed = (topic: string, cause: PlexoError): void =>
       this.droppedElsewhere("malformed", topic, cause);

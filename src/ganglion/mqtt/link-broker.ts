@@ -1,7 +1,9 @@
 /** Implements `Broker`, plain MQTT topics for device adapters, on a link. */
+
 import { TransportError } from "../../errors.ts";
 import { failureIncident, type Incident } from "../../incident.ts";
 import { BoundedQueue } from "../../queue.ts";
+import { Counters } from "../../stats.ts";
 import { callSafely } from "../../waiting/call-safely.ts";
 import { makeLatch } from "../../waiting/latch.ts";
 import type { Outcome } from "./connection.ts";
@@ -36,7 +38,16 @@ export class LinkBroker implements Broker {
       ),
   });
 
-  constructor(link: MqttLink, report: (incident: Incident) => void) {
+  readonly #counters: Counters;
+  /** Several subscriptions may get the same message, which counts once. */
+  #lastPayload: Uint8Array | undefined;
+
+  constructor(
+    link: MqttLink,
+    report: (incident: Incident) => void,
+    counters: Counters = new Counters(),
+  ) {
+    this.#counters = counters;
     this.#link = link;
     this.#report = report;
   }
@@ -53,6 +64,7 @@ export class LinkBroker implements Broker {
       kind: "device",
       receive: ({ topic, payload, retain }) => {
         if (isClosed) return;
+        this.#countReceived(payload);
         this.#call(() => listener({ topic, payload: new Uint8Array(payload), isReplay: retain }));
       },
       settled: (refusal) => {
@@ -70,6 +82,13 @@ export class LinkBroker implements Broker {
         void this.#link.subscriptions.remove(subscriber);
       },
     };
+  }
+
+  #countReceived(payload: Uint8Array): void {
+    if (payload === this.#lastPayload) return;
+    this.#lastPayload = payload;
+    this.#counters.received += 1;
+    this.#counters.bytesReceived += payload.length;
   }
 
   publish(
@@ -107,6 +126,8 @@ export class LinkBroker implements Broker {
     while (connection.isWritable) {
       const next = this.#queue.shift();
       if (next === undefined) return;
+      this.#counters.sent += 1;
+      this.#counters.bytesSent += next.payload.length;
       connection.publishConfirmed(next.topic, next.payload, undefined, next.retain, next.settle);
     }
   }
