@@ -160,6 +160,14 @@ const steps = [
       report: { path: questionsReportPath, read: readReport },
     },
     {
+      name: "test:home-assistant",
+      proves: "a real Home Assistant shows announced types, commands them, and keeps no ghosts",
+      command: "npm run test:home-assistant",
+      // Home Assistant has to be installed first.
+      minutesMax: 10,
+      isPlayed: true,
+    },
+    {
       name: "interop: peers",
       proves: "the foreign peers can be installed, two from PyPI, and one built with its libzmq",
       command: "npm run interop -- --set-up",

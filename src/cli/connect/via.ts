@@ -37,9 +37,10 @@ export async function joinAll(
   for (const url of urls) {
     // A transport that may wait forever joins first, so that the plexus reports why, and closes it.
     const waits = /[?&]waitForServer(?:=true)?(?:&|$)/.test(url);
-    const ganglion = await (waits ? makeGanglion(url, options) : openGanglion(url, options));
+    const waiting = waits ? await makeGanglion(url, options) : undefined;
+    const ganglion = waiting ?? (await openGanglion(url, options));
     plexus.infuse(ganglion);
-    if (waits) await unlessInterrupted(ganglion.opened, interruption);
+    if (waiting !== undefined) await unlessInterrupted(waiting.opened, interruption);
     ganglia.push(ganglion);
   }
   return ganglia;
