@@ -187,3 +187,16 @@ test("a pattern finds all values of a released sender, which have no keys", {
   );
   expect(stderr).toBe("");
 });
+
+test("a key is not reported as stale while another sender has a fresh value", async () => {
+  const [old, next] = [await openHall({ name: "old" }), await openHall({ name: "next" })];
+  await old.hall.transmit(Door, { name: "front", by: "old" });
+  await old.hall.transmit(Door, { name: "back" });
+  await next.hall.transmit(Door, { name: "front", by: "next" });
+  const echo = startEcho("--events", Door.name, ...old.via, ...next.via);
+  for (const text of ['"by":"old"', '"by":"next"', '"back"']) await echo.prints(text);
+  await old.hall.close();
+  await echo.prints('"event":"stale"');
+  const events = linesOf((await echo.stop()).stdout).filter(({ event }) => event !== undefined);
+  expect(events).toMatchObject([{ event: "stale", key: "back" }]);
+});
