@@ -19,7 +19,8 @@ export const mqttUrls: GanglionUrls<"mqtt" | "mqtts", OpenMqttOptions, MqttGangl
   schemes: ["mqtt", "mqtts"],
   help: `
   mqtt://HOST:PORT             an MQTT broker (default port 1883); needs the
-                               package mqtt. mqtts:// uses TLS (port 8883)
+                               package mqtt
+  mqtts://HOST:PORT            the same with TLS (default port 8883)
     ?user=NAME&passwordFile=FILE logs in
     ?discover                    reads devices that Home Assistant would find`,
   async make(url, options) {
