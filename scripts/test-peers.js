@@ -56,7 +56,8 @@ process.exitCode = cases.every(({ ok }) => ok) ? 0 : 1;
 
 /** @returns {import("./reports.js").Case[]} */
 function test() {
-  const dependencies = isNewest ? ranges : oldest();
+  // MQTT.js would bring the types of the newest Node, and the sources are checked against the oldest.
+  const dependencies = { ...(isNewest ? ranges : oldest()), "@types/node": "^20" };
   console.log(dependencies);
   writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, dependencies }));
   const options = "--ignore-scripts --no-audit --no-fund --no-package-lock --loglevel=error";
