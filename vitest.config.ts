@@ -23,7 +23,7 @@ export default defineConfig({
   resolve: { alias },
   test: {
     include: ["src/**/*.test.ts", "test/**/*.test.ts", "scripts/**/*.test.ts"],
-    exclude: ["test/interop/**", "test/mqtt/**", "test/nats/**"],
+    exclude: ["test/browsers/**", "test/interop/**", "test/mqtt/**", "test/nats/**"],
     setupFiles: ["test/support/fixed-chance.ts", "test/support/warnings.ts"],
     tags: [
       {

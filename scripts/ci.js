@@ -11,6 +11,7 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import process from "node:process";
 import { runInGroup } from "./process-group.js";
 import {
+  browsersReportPath,
   casesOf,
   checkReportPath,
   fuzzReportPath,
@@ -242,6 +243,15 @@ const steps = [
       command: "npm run kept -- --seed 1 --seconds 60",
       minutesMax: 8,
       report: { path: keptReportPath, read: readReport },
+      isPlayed: true,
+    },
+    {
+      name: "test:browsers",
+      proves: "pages in Chromium and Firefox are peers, also when hidden, frozen or offline",
+      command: `CASE_REPORT=${browsersReportPath} npm run test:browsers`,
+      // The browsers may have to be installed first.
+      minutesMax: 12,
+      report: { path: browsersReportPath, read: readReport },
       isPlayed: true,
     },
     {

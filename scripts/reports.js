@@ -22,6 +22,7 @@ export const mutationsReportPath = ".cache/mutations-report.json";
 export const modelReportPath = ".cache/model-report.json";
 export const natsReportPath = ".cache/nats-report.json";
 export const mqttReportPath = ".cache/mqtt-report.json";
+export const browsersReportPath = ".cache/browsers-report.json";
 export const natsFaultsReportPath = ".cache/nats-faults-report.json";
 export const nodesReportPath = ".cache/nodes-report.json";
 export const peersReportPath = ".cache/peers-report.json";
