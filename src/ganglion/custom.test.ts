@@ -136,7 +136,7 @@ describe("CustomGanglion", () => {
     }
     expect(ganglion.stats()).toMatchObject({ received: 4, dropped: { malformed: 4 } });
     expect(incidents[0]?.message).toBe(
-      'a message was dropped as malformed: the message given to receive is "hello"; give a Uint8Array',
+      'a message was dropped as malformed: the message given to receive is "hello"; give a Uint8Array or an ArrayBuffer (on a WebSocket, set binaryType to "arraybuffer")',
     );
     await ganglion.close();
   });

@@ -12,6 +12,7 @@ import { fieldsOf, metadataOf } from "../impulse/metadata-fields.ts";
 import type { ArrivalMetadata, Impulse } from "../impulse.ts";
 import { arrivedLabel } from "../impulse-id.ts";
 import { type AsyncContext, captureContext } from "../io/async-context.ts";
+import { runDueTimersSoon } from "../io/due-timers.ts";
 import type { Neuron } from "../neuron.ts";
 import { decodeTopic } from "../protocol/decode-topic.ts";
 import { EnvelopeReader } from "../protocol/envelope.ts";
@@ -117,18 +118,22 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   }
 
   /**
-   * Delivers one incoming message: the bytes that a peer's `send` was given. Do not modify them
-   * afterwards. Any other input, even a value that is not a `Uint8Array`, is dropped and counted as
-   * `malformed`.
+   * Delivers one incoming message: the bytes that a peer's `send` was given, as an `ArrayBuffer` or
+   * any view of one. Do not modify them afterwards. Any other input, even a string or a `Blob`, is
+   * dropped and counted as `malformed`.
    * @returns A promise while the queue of a slow reactant (handler) is full. If you can, deliver
    *   nothing more until it settles. Otherwise as many further messages wait as the reactant's
    *   queue holds, and the rest are dropped and counted.
    */
-  receive(message: Uint8Array): Promise<void> | undefined {
+  receive(data: ArrayBufferLike | ArrayBufferView): Promise<void> | undefined {
     if (this.#isShut) return undefined;
+    runDueTimersSoon();
+    const message = bytesOf(data);
     // Never throw here: the input is untrusted, and the caller is an event listener of the channel.
-    if (!(message instanceof Uint8Array)) {
-      this.#dropMalformed(wrongArgument("the message given to receive", message, "a Uint8Array"));
+    if (message === undefined) {
+      const expected =
+        'a Uint8Array or an ArrayBuffer (on a WebSocket, set binaryType to "arraybuffer")';
+      this.#dropMalformed(wrongArgument("the message given to receive", data, expected));
       return undefined;
     }
     // An array whose buffer was transferred to another thread is also empty.
@@ -322,5 +327,20 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   override unref(): void {
     this.#outbox.unref();
     this.#medium.unref?.();
+  }
+}
+
+/** Views the bytes without copying them. Unlike `instanceof`, it accepts those of other realms. */
+function bytesOf(data: unknown): Uint8Array | undefined {
+  if (data instanceof Uint8Array) return data;
+  try {
+    if (ArrayBuffer.isView(data))
+      return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
+    const isBuffer = /ArrayBuffer]$/.test(Object.prototype.toString.call(data));
+    // "as": just checked.
+    return isBuffer ? new Uint8Array(data as ArrayBuffer) : undefined;
+  } catch {
+    // The buffer was transferred to another thread.
+    return new Uint8Array();
   }
 }

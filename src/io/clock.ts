@@ -1,4 +1,6 @@
 /** The clock interface (time and timers), which tests can replace, and the system clock. */
+import { addTimer, isTabHidden, removeTimer } from "./due-timers.ts";
+import { scheduleImmediate } from "./immediate.ts";
 
 export interface Clock {
   /** Monotonic milliseconds; the origin has no meaning. */
@@ -22,34 +24,61 @@ export const timerMsMax: number = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
-  startTimer(delayMs, callback) {
-    // Longer delays chain several timers. Newer versions of Node warn about negative delays.
-    let leftMs = Math.max(0, delayMs);
-    let isReferenced = true;
-    const startNext = (): NodeJS.Timeout => {
-      const nextMs = Math.min(leftMs, timerMsMax);
-      leftMs -= nextMs;
-      const next = setTimeout(leftMs > 0 ? () => (handle = startNext()) : callback, nextMs);
-      // In a browser a timer is a number, and has no `unref`.
-      if (!isReferenced) next.unref?.();
-      return next;
-    };
-    let handle = startNext();
-    return {
-      cancel: () => clearTimeout(handle),
-      ref: () => {
-        isReferenced = true;
-        handle.ref?.();
-      },
-      unref: () => {
-        isReferenced = false;
-        handle.unref?.();
-      },
-    };
-  },
+  startTimer: (delayMs, callback) => startHostTimer(globalThis, delayMs, callback),
 };
 
-const { setTimeout: realSetTimeout, clearTimeout: realClearTimeout } = globalThis;
+/** Starts a timer that either the host or `runDueTimers` fires, whichever comes first. */
+function startHostTimer(
+  host: Pick<typeof globalThis, "setTimeout" | "clearTimeout">,
+  delayMs: number,
+  callback: () => void,
+): ClockTimer {
+  // Longer delays chain several timers. Newer versions of Node warn about negative delays.
+  let leftMs = Math.max(0, delayMs);
+  let isReferenced = true;
+  let cancelImmediate: (() => void) | undefined;
+  const cancel = (): void => {
+    removeTimer(pending);
+    cancelImmediate?.();
+    host.clearTimeout.call(globalThis, handle);
+  };
+  const fire = (): void => {
+    cancel();
+    callback();
+  };
+  const expired = (): void => {
+    if (leftMs > 0) handle = startNext();
+    // In a tab that has been hidden for five minutes, Chromium fires timers only once a minute if
+    // they were started by a chain of timers. A task in between breaks the chain.
+    else if (isTabHidden()) cancelImmediate = scheduleImmediate(fire);
+    else fire();
+  };
+  const startNext = (): NodeJS.Timeout => {
+    const nextMs = Math.min(leftMs, timerMsMax);
+    leftMs -= nextMs;
+    const { setTimeout: start } = host;
+    const next = start(expired, nextMs);
+    // In a browser a timer is a number, and has no `unref`.
+    if (!isReferenced) next.unref?.();
+    return next;
+  };
+  const pending = { dueMs: performance.now() + leftMs, fire };
+  let handle = startNext();
+  addTimer(pending);
+  return {
+    cancel,
+    ref: () => {
+      isReferenced = true;
+      handle.ref?.();
+    },
+    unref: () => {
+      isReferenced = false;
+      handle.unref?.();
+    },
+  };
+}
+
+const realTimers = { setTimeout, clearTimeout };
 
 /** Timers for background work that repeats forever. */
 export const background: {
@@ -60,9 +89,9 @@ export const background: {
    * the import, so that "run all timers" terminates.
    */
   startTimer(delayMs, callback) {
-    const handle = realSetTimeout(callback, delayMs);
-    handle.unref?.();
-    return { cancel: () => realClearTimeout(handle) };
+    const timer = startHostTimer(realTimers, delayMs, callback);
+    timer.unref();
+    return timer;
   },
 };
 

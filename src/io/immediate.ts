@@ -29,12 +29,26 @@ export function nextImmediate(): Promise<void> {
 }
 
 /** @returns A function that cancels the call. */
-function scheduleImmediate(callback: () => void): () => void {
-  // Browsers have no `setImmediate`.
-  if (typeof setImmediate === "undefined") {
+export function scheduleImmediate(callback: () => void): () => void {
+  if (typeof setImmediate !== "undefined") {
+    const immediate = setImmediate(callback);
+    return () => clearImmediate(immediate);
+  }
+  // Jest's jsdom environment has neither.
+  if (typeof MessageChannel === "undefined") {
     const timer = setTimeout(callback);
     return () => clearTimeout(timer);
   }
-  const immediate = setImmediate(callback);
-  return () => clearImmediate(immediate);
+  // Browsers delay the timers of a hidden tab, but not its messages.
+  const { port1, port2 } = new MessageChannel();
+  let isCancelled = false;
+  port1.addEventListener("message", () => {
+    port1.close();
+    if (!isCancelled) callback();
+  });
+  port1.start();
+  port2.postMessage(undefined);
+  return () => {
+    isCancelled = true;
+  };
 }

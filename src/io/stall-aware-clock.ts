@@ -5,11 +5,13 @@
  * is read. Code that detects dead peers by their silence would declare all of them dead. So if a
  * timer is overdue, this clock skips the stall: it continues from just before the timer was due,
  * which leaves time to read that data. The clock never goes backwards.
+ *
+ * The timers of a hidden tab are always late, although it reads its messages promptly. That is no
+ * stall: skipping it would slow this clock down, and with it the heartbeats.
  */
-import type { Clock, ClockTimer } from "./clock.ts";
-
-/** A timer may be this late without counting as a stall. */
-const latenessMs = 20;
+import { type Clock, type ClockTimer, systemClock } from "./clock.ts";
+import { latenessMs } from "./due-timers.ts";
+import { probeThrottling, throttlingMs } from "./throttling.ts";
 
 /** After a stall, the clock resumes this long before the overdue timer, to read pending data. */
 const readingMs = 10;
@@ -30,13 +32,19 @@ export class StallAwareClock implements Clock {
     let nowMs = this.#clock.nowMs() - this.#stalledMs;
     let dueMs = Number.POSITIVE_INFINITY;
     for (const eachMs of this.#due.values()) dueMs = Math.min(dueMs, eachMs);
-    if (nowMs > dueMs + latenessMs) {
+    if (nowMs > dueMs + latenessMs && this.#isStall(nowMs - dueMs)) {
       const thenMs = Math.max(this.#lastMs, dueMs - readingMs);
       this.#stalledMs += nowMs - thenMs;
       nowMs = thenMs;
     }
     this.#lastMs = nowMs;
     return nowMs;
+  }
+
+  #isStall(lateMs: number): boolean {
+    if (this.#clock !== systemClock) return true;
+    probeThrottling();
+    return lateMs > throttlingMs();
   }
 
   /** After a stall the timer fires early by this clock, so the callback must check the time. */
