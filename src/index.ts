@@ -74,6 +74,7 @@ export {
 } from "./question.ts";
 export type { Patience, QueueOptions, QueuePolicy } from "./queue.ts";
 export type { RawReactant, Reactant, ReactOptions } from "./reactant.ts";
+export type { ReadableStore } from "./readable-store.ts";
 export type { Obstacle, Schema } from "./schema.ts";
 export {
   type Staleness,
@@ -82,6 +83,7 @@ export {
   type StateChange,
   type StateEntry,
   type StateReadiness,
+  type StateSnapshot,
 } from "./state.ts";
 export type { Counts, Histogram, RequestStats, Stats } from "./stats.ts";
 export type { Subscription } from "./subscription.ts";

@@ -1,4 +1,5 @@
 /** The contract by which UI frameworks read a value that changes. */
+import { checkFunction } from "./checks/arguments.ts";
 
 /**
  * A value that changes over time. Both functions are bound, so you can pass them on: to React's
@@ -8,10 +9,35 @@ export interface ReadableStore<T> {
   /** The current value. It is the same object until the value changes. */
   readonly getSnapshot: () => T;
   /**
-   * Calls `listener` with the current value at once, and again after each change.
+   * Calls `listener` with the current value at once, and again when it has changed. Changes in
+   * quick succession may cause only one call.
    * @returns A function that unsubscribes.
    */
   readonly subscribe: (listener: (value: T) => void) => () => void;
+}
+
+/**
+ * Implements `subscribe` for a store that computes its value on demand.
+ * @param source Reports that the value may have changed.
+ */
+export function subscribeTo<T>(
+  source: { observe(changed: () => unknown): () => void },
+  getSnapshot: () => T,
+  listener: (value: T) => unknown,
+): () => void {
+  checkFunction("the listener given to subscribe", listener);
+  let last = getSnapshot();
+  const unsubscribe = source.observe(() => {
+    const value = getSnapshot();
+    return value === last ? undefined : listener((last = value));
+  });
+  try {
+    listener(last);
+  } catch (cause) {
+    unsubscribe();
+    throw cause;
+  }
+  return unsubscribe;
 }
 
 /** A store whose owner sets the value. */

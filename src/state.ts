@@ -4,6 +4,7 @@ import { checkFunction, wrongArgument } from "./checks/arguments.ts";
 import { UsageError } from "./errors.ts";
 import type { Neuron } from "./neuron.ts";
 import type { MessageFields } from "./protocol/compact/fields.ts";
+import { type ReadableStore, subscribeTo } from "./readable-store.ts";
 import type { Subscription } from "./subscription.ts";
 import { stoppable } from "./waiting/stoppable-generator.ts";
 
@@ -84,6 +85,20 @@ export interface StateReadiness {
   readonly missingCount: number;
 }
 
+/** The contents of a `State` at one moment. It never changes. */
+export interface StateSnapshot<T> {
+  /** The `entry` of each key, sorted by key. An unchanged entry is the same object as before. */
+  readonly entries: readonly StateEntry<T>[];
+  /** As `State.get`. */
+  readonly get: (key?: string) => T | undefined;
+  /** As `State.entry`. */
+  readonly entry: (key?: string) => StateEntry<T> | undefined;
+  /** True once `State.ready` has resolved. Until then, values may be missing. */
+  readonly isReady: boolean;
+  /** What `State.ready` has resolved with. */
+  readonly readiness: StateReadiness | undefined;
+}
+
 /** @internal The part of a neuron that a state needs. */
 export type KeyedNeuron = Pick<Neuron, "name" | "hasKeys">;
 
@@ -99,6 +114,10 @@ export interface StateSource<T> {
   readonly ready: Promise<StateReadiness>;
   /** True while the code is loading. `watch` then reports the existing keys once it is loaded. */
   readonly isPending?: boolean;
+  /** What `ready` has resolved with. */
+  readonly readiness: StateReadiness | undefined;
+  /** Increases with every change, at once. Undefined if changes are not counted. */
+  readonly version: number | undefined;
   readonly keys: Iterable<string>;
   readonly keyCount: number;
   current(key: string): SourceEntry<T> | undefined;
@@ -109,6 +128,13 @@ export interface StateSource<T> {
    * @param includesExisting Whether to report the existing keys first.
    */
   watch(changed: (key: string) => unknown, includesExisting?: boolean): Subscription;
+  /**
+   * Calls `changed` at the end of each event-loop tick in which `version` has increased.
+   * @returns A function that unsubscribes.
+   */
+  observe(changed: () => unknown): () => void;
+  /** Increases `version`, because something that an observer derives from the source has changed. */
+  touch(): void;
   close(): void;
 }
 
@@ -124,10 +150,18 @@ export interface StateSource<T> {
  * doors.get("front");
  * doors.on("change", ({ key, value, isStale }) => show(key, value, isStale));
  * ```
+ *
+ * It is also a store for UI frameworks: `useSyncExternalStore(doors.subscribe, doors.getSnapshot)`.
  */
-export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
+export class State<T>
+  implements AsyncIterable<StateChange<T>>, ReadableStore<StateSnapshot<T>>, Disposable
+{
   readonly #neuron: KeyedNeuron;
   readonly #source: StateSource<T>;
+  /** What `entry` has returned, and the staleness from which it was made. */
+  readonly #copies = new WeakMap<SourceEntry<T>, [StateEntry<T>, SourceEntry<T>["stale"]]>();
+  #snapshot: StateSnapshot<T> | undefined;
+  #snapshotVersion: number | undefined;
 
   /** @internal Made by `Plexus.state`. */
   constructor(neuron: KeyedNeuron, source: StateSource<T>) {
@@ -142,6 +176,34 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
   get ready(): Promise<StateReadiness> {
     return this.#source.ready;
   }
+
+  /** @internal */
+  get source(): StateSource<T> {
+    return this.#source;
+  }
+
+  /** The current contents. It returns the same object until an entry or the readiness changes. */
+  readonly getSnapshot = (): StateSnapshot<T> => {
+    const { version, readiness } = this.#source;
+    const last = this.#snapshot;
+    if (last && version !== undefined && version === this.#snapshotVersion) return last;
+    this.#snapshotVersion = version;
+    const entries = [...this.#source.keys].sort().flatMap((key) => this.#entryOf(key) ?? []);
+    const isSame =
+      last?.entries.length === entries.length &&
+      entries.every((entry, index) => entry === last.entries[index]);
+    if (isSame && last.readiness === readiness) return last;
+    this.#snapshot = snapshotOf(this.#neuron, isSame ? last.entries : entries, readiness);
+    return this.#snapshot;
+  };
+
+  /**
+   * Calls `listener` with the current snapshot at once, and with a new one at the end of each
+   * event-loop tick in which the state has changed.
+   * @returns A function that unsubscribes. It does not close the state.
+   */
+  readonly subscribe = (listener: (snapshot: StateSnapshot<T>) => void): (() => void) =>
+    subscribeTo(this.#source, this.getSnapshot, listener);
 
   /** The number of keys. */
   get size(): number {
@@ -161,10 +223,23 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
     return this.#source.current(checkedKey("get", this.#neuron, key))?.value;
   }
 
-  /** Like `get`, but also returns the sender and whether and why the value is stale. */
+  /**
+   * Like `get`, but also returns the sender and whether and why the value is stale. It returns the
+   * same object until one of these changes.
+   */
   entry(key?: string): StateEntry<T> | undefined {
-    const entry = this.#source.current(checkedKey("entry", this.#neuron, key));
-    return entry && this.#copyOf(entry);
+    return this.#entryOf(checkedKey("entry", this.#neuron, key));
+  }
+
+  #entryOf(key: string): StateEntry<T> | undefined {
+    const entry = this.#source.current(key);
+    if (entry === undefined) return undefined;
+    const [known, stale] = this.#copies.get(entry) ?? [];
+    const senderName = this.#source.nameOf(entry.sender);
+    if (known && stale === entry.stale && known.senderName === senderName) return known;
+    const copy = this.#copyOf(entry);
+    this.#copies.set(entry, [copy, entry.stale]);
+    return copy;
   }
 
   /** The values of a key from all senders, newest last. */
@@ -271,6 +346,25 @@ export class State<T> implements AsyncIterable<StateChange<T>>, Disposable {
       ...(senderName !== undefined && { senderName }),
     };
   }
+}
+
+function snapshotOf<T>(
+  neuron: KeyedNeuron,
+  entries: readonly StateEntry<T>[],
+  readiness: StateReadiness | undefined,
+): StateSnapshot<T> {
+  let byKey: Map<string, StateEntry<T>> | undefined;
+  const find = (call: string, key: string | undefined): StateEntry<T> | undefined => {
+    byKey ??= new Map(entries.map((entry) => [entry.key, entry]));
+    return byKey.get(checkedKey(call, neuron, key));
+  };
+  return Object.freeze({
+    entries: Object.freeze(entries),
+    get: (key?: string) => find("get", key)?.value,
+    entry: (key?: string) => find("entry", key),
+    isReady: readiness !== undefined,
+    readiness,
+  });
 }
 
 /**

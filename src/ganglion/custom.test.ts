@@ -125,6 +125,25 @@ describe("CustomGanglion", () => {
     expect(got).toEqual([7]);
   });
 
+  test("accepts an ArrayBuffer, and any view of a part of one", async () => {
+    const { ganglion: receiver } = open({ send() {} });
+    const got: number[] = [];
+    receiver.react(count, (value) => void got.push(value));
+    const padded = (message: Uint8Array) => Uint8Array.of(9, ...message, 9).buffer;
+    const forms = [
+      (message: Uint8Array) => message.slice().buffer,
+      (message: Uint8Array) => new DataView(padded(message), 1, message.length),
+      (message: Uint8Array) => new Int8Array(padded(message), 1, message.length),
+    ];
+    for (const [index, form] of forms.entries()) {
+      const { ganglion: sender } = open({ send: (message) => receiver.receive(form(message)) });
+      await sender.transmit(count, index);
+      await sender.close();
+    }
+    expect(got).toEqual([0, 1, 2]);
+    await receiver.close();
+  });
+
   test("drops what is not bytes, which another end of the carrier may send, and says what it was", async () => {
     const { ganglion, incidents } = open({ send() {} });
     const transferred = new Uint8Array(8);

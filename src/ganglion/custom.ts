@@ -39,7 +39,8 @@ export interface Medium {
    * `unsendable`.
    */
   // With `void`, an arrow function may return the result of any call.
-  send(message: Uint8Array): Promise<void> | void;
+  // The type is `Uint8Array<ArrayBuffer>`, which the DOM requires, in a form that TypeScript 5.4 reads.
+  send(message: ReturnType<Uint8Array["slice"]>): Promise<void> | void;
   /**
    * Called once, when all messages are sent or `lingerMs` has elapsed. The ganglion's `close`
    * awaits the returned promise, but takes at most `lingerMs` in total.
@@ -231,7 +232,12 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
       },
       carry: (synapse, impulse) => {
         const { bytes, label } = impulse;
-        const message = synapse.envelopes.encode(bytes, label, fieldsOf(impulse));
+        // "as": each envelope is written into a new `ArrayBuffer`.
+        const message = synapse.envelopes.encode(
+          bytes,
+          label,
+          fieldsOf(impulse),
+        ) as Uint8Array<ArrayBuffer>;
         this.#isBusy = true;
         try {
           const context = this.#contexts.get(impulse);
@@ -336,7 +342,7 @@ function bytesOf(data: unknown): Uint8Array | undefined {
   try {
     if (ArrayBuffer.isView(data))
       return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
-    const isBuffer = /ArrayBuffer]$/.test(Object.prototype.toString.call(data));
+    const isBuffer = Object.prototype.toString.call(data).endsWith("ArrayBuffer]");
     // "as": just checked.
     return isBuffer ? new Uint8Array(data as ArrayBuffer) : undefined;
   } catch {

@@ -11,6 +11,7 @@ export {
   Network,
   type NetworkChange,
   type NetworkNode,
+  type NetworkSnapshot,
   type NetworkType,
   placesOf,
   type Trouble,

@@ -13,11 +13,13 @@ import {
 } from "../plexus/network/description.ts";
 import type { Trouble as ReportedTrouble } from "../plexus/network/trouble-log.ts";
 import type { Plexus } from "../plexus.ts";
+import { type ReadableStore, subscribeTo } from "../readable-store.ts";
 import type { State, StateEntry, StateReadiness } from "../state.ts";
 import type { Subscription } from "../subscription.ts";
 import { checkPattern, isPattern, matches, type TopicPattern } from "../topic.ts";
 import { keptOfType } from "./kept-type.ts";
 import { legacyCodeOf } from "./legacy-codes.ts";
+import { reuseEach } from "./reuse.ts";
 import { type SampleSeries, Samples } from "./samples.ts";
 
 /** A plexus on the network. */
@@ -125,6 +127,16 @@ export type NetworkChange =
   /** `type` is undefined if no node uses the type any more. */
   | { readonly kind: "type"; readonly topic: string; readonly type: NetworkType | undefined };
 
+/** The contents of a `Network` at one moment. It never changes. */
+export interface NetworkSnapshot {
+  readonly nodes: readonly NetworkNode[];
+  readonly types: readonly NetworkType[];
+  /** True once `Network.ready` has resolved. */
+  readonly isReady: boolean;
+  /** What `Network.ready` has resolved with. */
+  readonly readiness: StateReadiness | undefined;
+}
+
 /** How long `ready` waits for a plexus that is still serializing its schemas. */
 const partialMsMax = 20_000;
 const partialCheckMs = 50;
@@ -140,7 +152,7 @@ const partialCheckMs = 50;
  * network.on("change", (change) => console.log(change));
  * ```
  */
-export class Network implements Disposable {
+export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
   readonly #state: State<Description>;
   /** When each list of troubles arrived, because the clocks of other machines may be wrong. */
   readonly #arrivedMs = new WeakMap<Description, number>();
@@ -149,6 +161,12 @@ export class Network implements Disposable {
   readonly #samples = new Samples();
   #isClosed = false;
   #ready: Promise<StateReadiness> | undefined;
+  #readiness: StateReadiness | undefined;
+  #nodes: readonly NetworkNode[] = [];
+  #types: readonly NetworkType[] = [];
+  /** The versions of the state from which the two lists were made. */
+  readonly #versions: { nodes?: number | undefined; types?: number | undefined } = {};
+  #snapshot: NetworkSnapshot | undefined;
 
   /** @throws {ClosedError} if the plexus is closed. */
   constructor(plexus: Plexus) {
@@ -168,7 +186,11 @@ export class Network implements Disposable {
    */
   get ready(): Promise<StateReadiness> {
     if (this.#ready === undefined) {
-      this.#ready = this.#whenDescribed();
+      this.#ready = this.#whenDescribed().then((readiness) => {
+        this.#readiness = readiness;
+        this.#state.source.touch();
+        return readiness;
+      });
       // As with a `State`, closing must not cause an unhandled rejection.
       this.#ready.catch(() => {});
     }
@@ -186,23 +208,55 @@ export class Network implements Disposable {
     return { isComplete: false, missingCount: readiness.missingCount + partialCount() };
   }
 
-  /** The plexuses, sorted by name. */
+  /** The current nodes and types. It returns the same object until they or the readiness change. */
+  readonly getSnapshot = (): NetworkSnapshot => {
+    // The readiness is determined only on demand.
+    void this.ready;
+    const { nodes, types } = this;
+    const readiness = this.#readiness;
+    const last = this.#snapshot;
+    if (last?.nodes === nodes && last.types === types && last.readiness === readiness) return last;
+    this.#snapshot = Object.freeze({ nodes, types, isReady: readiness !== undefined, readiness });
+    return this.#snapshot;
+  };
+
+  /**
+   * Calls `listener` with the current snapshot at once, and with a new one at the end of each
+   * event-loop tick in which the network has changed.
+   * @returns A function that unsubscribes.
+   */
+  readonly subscribe = (listener: (snapshot: NetworkSnapshot) => void): (() => void) =>
+    subscribeTo(this.#state.source, this.getSnapshot, listener);
+
+  /** Whether a list is up to date. If it is not, the caller has to rebuild it. */
+  #isCurrent(list: "nodes" | "types"): boolean {
+    const { version } = this.#state.source;
+    const isCurrent = version !== undefined && version === this.#versions[list];
+    this.#versions[list] = version;
+    return isCurrent;
+  }
+
+  /** The plexuses, sorted by name. The list and each node are the same object until they change. */
   get nodes(): readonly NetworkNode[] {
+    if (this.#isCurrent("nodes")) return this.#nodes;
     const nodes: NetworkNode[] = [];
     for (const { value, sender } of this.#liveEntries("")) {
       if (value.kind !== "node") continue;
       const { kind: _, clockMs: _clockMs, ...node } = value;
       nodes.push({ id: sender, ...node });
     }
-    return nodes.toSorted(
-      (one, other) => compare(one.name, other.name) || compare(one.id, other.id),
-    );
+    nodes.sort((one, other) => compare(one.name, other.name) || compare(one.id, other.id));
+    this.#nodes = reuseEach(this.#nodes, nodes, ({ id }) => id);
+    return this.#nodes;
   }
 
-  /** The types, sorted by topic. */
+  /** The types, sorted by topic. The list and each type are the same object until they change. */
   get types(): readonly NetworkType[] {
+    if (this.#isCurrent("types")) return this.#types;
     // `type` returns undefined for keys that are not topics.
-    return [...this.#state.keys()].toSorted(compare).flatMap((key) => this.type(key) ?? []);
+    const types = [...this.#state.keys()].sort(compare).flatMap((key) => this.type(key) ?? []);
+    this.#types = reuseEach(this.#types, types, ({ topic }) => topic);
+    return this.#types;
   }
 
   /**

@@ -235,6 +235,8 @@ export class LastValueCache {
   /** A live view of the values of one neuron. It decodes a value each time that it is read. */
   viewOf<T>(neuron: Neuron<T>): OwnValues<T> {
     const values = (): TopicCache["byKey"] | undefined => this.#topics.get(neuron.name)?.byKey;
+    // A state's entries keep their identity until they change.
+    const known = new WeakMap<CachedValue, SourceEntry<T>>();
     return {
       get keys() {
         return values()?.keys() ?? [];
@@ -246,13 +248,17 @@ export class LastValueCache {
       current: (key) => {
         const kept = values()?.get(key);
         if (kept === undefined) return undefined;
+        const stale = stalenessOf(kept, neuron);
+        let entry = known.get(kept);
+        if (entry && entry.stale?.reason === stale?.reason) return entry;
         try {
           // A copy, because the value may share its bytes.
           const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
-          const stale = stalenessOf(kept, neuron);
           const details = kept.fields.length > 0 ? decodeFields(kept.fields) : undefined;
           const sender = this.#host.origin.text;
-          return { key, value, sender, isStale: stale !== undefined, stale, details };
+          entry = { key, value, sender, isStale: stale !== undefined, stale, details };
+          known.set(kept, entry);
+          return entry;
         } catch {
           // The replica reports this failure, once its code is loaded.
           return undefined;

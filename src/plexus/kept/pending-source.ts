@@ -44,6 +44,14 @@ export class PendingSource<T> implements StateSource<T> {
     return this.#source === undefined;
   }
 
+  get readiness(): StateReadiness | undefined {
+    return this.#source?.readiness;
+  }
+
+  get version(): number | undefined {
+    return this.#source?.version;
+  }
+
   get keys(): Iterable<string> {
     return (this.#source ?? this.#own).keys;
   }
@@ -81,6 +89,27 @@ export class PendingSource<T> implements StateSource<T> {
       void inner.ended.then(outer.unsubscribe);
     }, outer.unsubscribe);
     return outer;
+  }
+
+  observe(changed: () => unknown): () => void {
+    if (this.#source !== undefined) return this.#source.observe(changed);
+    let isOpen = true;
+    let unsubscribe: (() => void) | undefined;
+    const attach = (source: StateSource<T>): void => {
+      if (!isOpen) return;
+      unsubscribe = source.observe(changed);
+      source.touch();
+    };
+    // `ready` reports a failure.
+    this.#pending.then(attach, () => {});
+    return () => {
+      isOpen = false;
+      unsubscribe?.();
+    };
+  }
+
+  touch(): void {
+    this.#source?.touch();
   }
 
   close(): void {

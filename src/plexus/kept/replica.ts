@@ -17,6 +17,7 @@ import { Registration, type Subscription } from "../../subscription.ts";
 import { callSafely } from "../../waiting/call-safely.ts";
 import { defer } from "../defer.ts";
 import { Expiry } from "./expiry.ts";
+import { Observers } from "./observers.ts";
 import { ServerValues, type ServerValuesOwner } from "./server-values.ts";
 import type { PendingValue } from "./snapshot-replay.ts";
 
@@ -30,6 +31,16 @@ export type ValueListener = (value: unknown, impulse: Impulse) => void;
 export interface ReplicaOwner extends Pick<ServerValuesOwner, "covers" | "failed"> {
   /** The last user has been removed. */
   unused(): void;
+}
+
+/** A sender's name arrives after its first values. That changes entries, but is no `change` event. */
+class NamedView extends SubscriberView<unknown> {
+  renamed: (() => void) | undefined;
+
+  override setName(sender: string, name: string | undefined): void {
+    if (name !== undefined && name !== this.nameOf(sender)) this.renamed?.();
+    super.setName(sender, name);
+  }
 }
 
 export class Replica {
@@ -46,6 +57,8 @@ export class Replica {
   isSynced = false;
   /** Resolves when the subscription to the live messages is in effect at the senders. */
   inEffect: Promise<void> = Promise.resolve();
+  #readiness: StateReadiness | undefined;
+  readonly #observers = new Observers((cause) => this.recorder.reactantFailed(cause));
   #resolveReady: (readiness: StateReadiness) => void = () => {};
   #rejectReady: (cause: Error) => void = () => {};
   readonly #watchers = new Map<Registration, (key: string) => unknown>();
@@ -67,7 +80,9 @@ export class Replica {
       this.stored.replaced(key);
       this.#change(key);
     };
-    this.view = new SubscriberView(replicaValuesMax, changed, () => Date.now());
+    const view = new NamedView(replicaValuesMax, changed, () => Date.now());
+    view.renamed = () => this.#observers.changed();
+    this.view = view;
     this.expiry = new Expiry(this.view);
     this.stored = new ServerValues({
       ...owner,
@@ -93,7 +108,9 @@ export class Replica {
   }
 
   becameReady({ isSure, missing }: ReadyOutput): void {
-    this.#resolveReady({ isComplete: isSure, missingCount: missing.length });
+    this.#readiness ??= { isComplete: isSure, missingCount: missing.length };
+    this.#resolveReady(this.#readiness);
+    this.#observers.changed();
   }
 
   /** Adds a user, until `remove`. */
@@ -188,8 +205,16 @@ export class Replica {
     const keys = (): Iterable<string> =>
       stored.size > 0 ? [...stored.keys(), ...view.keys] : view.keys;
     const keyCount = (): number => this.#keyCount;
+    const readiness = (): StateReadiness | undefined => this.#readiness;
+    const observers = this.#observers;
     return {
       ready: this.ready,
+      get readiness() {
+        return readiness();
+      },
+      get version() {
+        return observers.version;
+      },
       get keys() {
         return keys();
       },
@@ -213,15 +238,19 @@ export class Replica {
         else if (includesExisting) for (const key of [...keys()]) this.#notify(changed, key);
         return subscription;
       },
+      observe: (changed) => (this.#users.has(user) ? observers.add(user, changed) : () => {}),
+      touch: () => observers.changed(),
       close: () => {
         for (const subscription of [...own]) subscription.unsubscribe();
         this.remove(user);
+        observers.removeAllOf(user);
       },
     };
   }
 
   /** Calls the listeners in a microtask, not while the protocol runs, because they may transmit. */
   #change(key: string): void {
+    this.#observers.changed();
     if (this.#changed.size === 0) defer(() => this.#notifyChanges());
     this.#changed.set(key, captureContext());
   }
