@@ -1,17 +1,36 @@
 /**
- * Bundles the code of the package: one file for each entry point, one for everything that
+ * Bundles the code of the package: one file for each entry point, two for everything that
  * `import "plexo"` loads, and one for each other set of modules that several entry points share. Node has
  * to find, read and compile each file separately: with twenty files, that import took twice as long.
  */
 import { readFileSync } from "node:fs";
 import { rolldown } from "rolldown";
+import { markPure } from "./bundle-pure.js";
 import { disguisePrivateMethods, revealPrivateMethods, shortLines } from "./short-lines.js";
 
 const keepNames = { function: true, class: true };
+/** Node prints the line of an uncaught error. `keepNames` does not apply to a class from another file. */
+const errorNames = readFileSync("src/errors.ts", "utf8").match(/(?<=export class )\w+/g) ?? [];
 /** Modules that nothing imports: the `browser` field of package.json puts them in the place of others. */
 const browserReplacements = ["schemas/browser-codecs"];
 
-/** @typedef {{ exports: Record<string, string | { default: string }>, bin: Record<string, string> }} Manifest */
+/**
+ * What modules with only message types and a codec need of `import "plexo"`. These have a file of their own: a
+ * bundler drops a whole file that a page does not use, but within a file it keeps all that might have a side effect.
+ */
+const vocabulary = [
+  "neuron",
+  "namespace",
+  "question",
+  "codec/bytes",
+  "codec/string",
+  "checks/choice",
+];
+/** @param {string} path */
+const isVocabulary = (path) =>
+  vocabulary.some((name) => path.replaceAll("\\", "/").endsWith(`/src/${name}.ts`));
+
+/** @typedef {{ exports: Record<string, string | { default: string, browser?: string }>, bin: Record<string, string> }} Manifest */
 
 /**
  * Writes the bundle.
@@ -36,7 +55,11 @@ export async function bundle(folder) {
         renderChunk: (code) => disguisePrivateMethods(code),
         generateBundle: (_, files) => {
           for (const file of Object.values(files)) {
-            if (file.type === "chunk") file.code = shortLines(revealPrivateMethods(file.code));
+            if (file.type !== "chunk") continue;
+            const code = revealPrivateMethods(file.code);
+            file.code = shortLines(
+              ["vocabulary", "core"].includes(file.name) ? markPure(code) : code,
+            );
           }
         },
       },
@@ -51,14 +74,19 @@ export async function bundle(folder) {
     // Unminified, the import takes about a tenth longer. Stack traces, `console.log` and errors need the names.
     minify: {
       compress: { keepNames },
-      mangle: { keepNames },
+      mangle: { keepNames, reserved: errorNames },
       codegen: { removeWhitespace: true },
     },
     // Otherwise `require` of an optional package becomes a call that other bundlers neither see nor can run
     // in a CommonJS file.
     polyfillRequire: false,
-    // This group includes what index.ts imports, but not what `openGanglion` imports when it is called.
-    codeSplitting: { groups: [{ name: "core", test: /[\\/]src[\\/]index\.ts$/ }] },
+    // A group includes what its modules import, but not what they load on demand.
+    codeSplitting: {
+      groups: [
+        { name: "vocabulary", test: isVocabulary, priority: 1 },
+        { name: "core", test: /[\\/]src[\\/]index\.ts$/ },
+      ],
+    },
   });
   await build.close();
 }
@@ -71,7 +99,7 @@ function entryPoints() {
     JSON.parse(readFileSync("package.json", "utf8"))
   );
   const exported = Object.values(exports).flatMap((target) =>
-    typeof target === "string" ? [] : target.default,
+    typeof target === "string" ? [] : [target.default, target.browser ?? []].flat(),
   );
   return [...exported, ...Object.values(bin)].map((file) =>
     file.slice("./dist/".length, -".js".length),

@@ -21,7 +21,7 @@ const isNewest = process.argv.includes("--newest");
 /** What these libraries need themselves is taken as of this day, so that the result stays the same. */
 const before = "2026-12-01";
 const codecTests = [
-  ...["avro", "binary", "capnp", "encrypted", "json-schema", "protobuf"].map(
+  ...["avro", "binary", "browser", "capnp", "encrypted", "json-schema", "protobuf"].map(
     (name) => `src/codec/${name}`,
   ),
   "src/curve",

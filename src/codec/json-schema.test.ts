@@ -7,6 +7,7 @@ import { describe, expect, test, vi } from "vitest";
 import { CodecError, UsageError } from "../errors.ts";
 import type { Validate } from "./codec.ts";
 import { compileAlone } from "./json/ajv.ts";
+import { requireAjv } from "./json/require-ajv.ts";
 import { jsonSchemaCodec } from "./json-schema.ts";
 
 const utf8 = new TextEncoder();
@@ -180,5 +181,7 @@ test("a schema that refers to itself without end makes a CodecError", () => {
 
 test("where ajv is not installed, the error says how to get it", () => {
   const load = createRequire(join(tmpdir(), "nowhere.js"));
-  expect(() => compileAlone({}, load)).toThrow("needs the package ajv: npm install ajv@8");
+  expect(() => compileAlone({}, (module) => requireAjv(module, load))).toThrow(
+    "needs the package ajv: npm install ajv@8",
+  );
 });

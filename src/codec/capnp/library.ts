@@ -1,20 +1,19 @@
-/** Loads capnp-es. It must be the same copy that the generated classes import. */
-import { createRequire } from "node:module";
+/**
+ * Holds capnp-es for the files of this folder. The entry point chooses how the package is loaded, so
+ * that these files need no module of Node.
+ */
 import type * as library from "capnp-es";
-import { isBundled, loadUnbundled } from "../optional-package.ts";
 
-const wanted = { name: "capnp-es", version: "~0.0.16", neededBy: "capnpCodec" };
-
+let load: () => typeof library;
 let loaded: typeof library | undefined;
+
+/** Must be called before `capnp`, which runs the loader until it has succeeded once. */
+export function setCapnpLoader(loader: () => typeof library): void {
+  load = loader;
+}
 
 /** @throws {UsageError} if the package is not installed. */
 export function capnp(): typeof library {
-  try {
-    loaded ??= (
-      isBundled ? require("capnp-es") : createRequire(import.meta.url)("capnp-es")
-    ) as typeof library;
-  } catch (cause) {
-    loaded = loadUnbundled(wanted, ["capnp-es"], cause) as typeof library;
-  }
+  loaded ??= load();
   return loaded;
 }

@@ -2,7 +2,6 @@
 
 import { UsageError } from "../../errors.ts";
 import { reasonOf } from "../../text/failure-reason.ts";
-import { type LoadModule, loadOptional } from "../optional-package.ts";
 
 /** What plexo needs of an instance of `Ajv` or `Ajv2020`, version 8. */
 export interface AjvInstance {
@@ -42,11 +41,12 @@ interface AjvModule {
   readonly default: new (options: object) => OwnAjv;
 }
 
-const ajvPackage = { name: "ajv", version: "8", neededBy: "jsonSchemaCodec" };
+/** Returns the exports of a module of ajv. */
+export type LoadAjv = (module: "ajv" | "ajv/dist/2020.js") => unknown;
 
 const draft07 = "http://json-schema.org/draft-07/schema";
 /** The ajv module for each draft, by the value of `$schema`. */
-const moduleOf: ReadonlyMap<unknown, string> = new Map([
+const moduleOf = new Map<unknown, Parameters<LoadAjv>[0]>([
   [draft07, "ajv"],
   ["https://json-schema.org/draft/2020-12/schema", "ajv/dist/2020.js"],
 ]);
@@ -71,14 +71,13 @@ const schemaValidators = new Map<string, OwnAjv>();
 /**
  * Compiles `schema` in its own instance, by the draft that its `$schema` names; 07 if it names none.
  *
- * @param load Loads a module; `require` by default.
  * @throws {UsageError} if ajv is not installed, or the schema is not one.
  */
-export function compileAlone(schema: object, load?: LoadModule): AjvVerdict {
+export function compileAlone(schema: object, load: LoadAjv): AjvVerdict {
   const module = moduleFor(schema);
   // This is how ajv 8 exports its class. Its types are not used, because plexo's users would need
   // them, too.
-  const { default: Ajv } = loadOptional(ajvPackage, module, load) as AjvModule;
+  const { default: Ajv } = load(module) as AjvModule;
   let schemaValidator = schemaValidators.get(module);
   if (schemaValidator === undefined) {
     schemaValidator = new Ajv(ownOptions);
@@ -123,7 +122,7 @@ function adviceFor(reason: string): string {
   return `; if it is not misspelt, give the option ajv: new Ajv({ keywords: [${keyword}] })`;
 }
 
-function moduleFor(schema: object): string {
+function moduleFor(schema: object): Parameters<LoadAjv>[0] {
   const named: unknown = ("$schema" in schema ? schema.$schema : undefined) ?? draft07;
   const module = moduleOf.get(typeof named === "string" ? named.replace(/#$/, "") : named);
   if (module !== undefined) return module;

@@ -2,8 +2,9 @@
  * Encodes a value by its shape as a pickle of protocol 4, which Python reads since 3.4. For the
  * opcodes, see `machine.ts`.
  */
-import { types } from "node:util";
+
 import { describe } from "../../text/describe-value.ts";
+import { isDate, isMap, isSet, isUint8Array } from "../shape/built-ins.ts";
 import { eachField, isPlainObject } from "../shape/fields.ts";
 import { type ScalarName, scalarFault } from "../shape/scalar.ts";
 import type { ShapePath } from "../shape/shape-path.ts";
@@ -71,10 +72,10 @@ export class Writer {
 
   #object(value: object): void {
     if (Array.isArray(value)) return this.#list(value, "any");
-    if (types.isUint8Array(value)) return this.#pickle.bytes(value);
-    if (types.isSet(value)) return this.#set(value, "any");
-    if (types.isMap(value)) return this.#map(value, "any", "any");
-    if (types.isDate(value)) return this.#pickle.instant(value);
+    if (isUint8Array(value)) return this.#pickle.bytes(value);
+    if (isSet(value)) return this.#set(value, "any");
+    if (isMap(value)) return this.#map(value, "any", "any");
+    if (isDate(value)) return this.#pickle.instant(value);
     if (isPlainObject(value)) return this.#record(value, "any");
     const known = this.#classes.get(Reflect.getPrototypeOf(value) ?? value);
     if (known !== undefined) return this.#instance(known, value);
@@ -99,10 +100,10 @@ export class Writer {
         }
         return this.#tuple(value, structure.elements);
       case "set":
-        if (!types.isSet(value)) throw this.#trail.typeError(value, "a Set");
+        if (!isSet(value)) throw this.#trail.typeError(value, "a Set");
         return this.#set(value, structure.element);
       case "map":
-        if (!types.isMap(value)) throw this.#trail.typeError(value, "a Map");
+        if (!isMap(value)) throw this.#trail.typeError(value, "a Map");
         return this.#map(value, structure.key, structure.value);
       case "record":
         if (!isPlainObject(value)) throw this.#trail.typeError(value, "a plain object");

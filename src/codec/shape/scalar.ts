@@ -1,7 +1,8 @@
 /** The scalar shapes, and the values that each accepts. */
-import { types } from "node:util";
+
 import { describe } from "../../text/describe-value.ts";
 import { isDay } from "../data/day.ts";
+import { isDate, isUint8Array } from "./built-ins.ts";
 
 /** The TypeScript type of each scalar. docs/classes.md lists the Python types. */
 export interface Scalars {
@@ -49,9 +50,9 @@ const kinds: Readonly<Record<ScalarName, Kind>> = {
   float: { takes: isNumber, words: "a number" },
   bigint: { takes: (value) => typeof value === "bigint", words: "a bigint" },
   boolean: { takes: (value) => typeof value === "boolean", words: "true or false" },
-  bytes: { takes: types.isUint8Array, words: "a Uint8Array" },
+  bytes: { takes: isUint8Array, words: "a Uint8Array" },
   date: {
-    takes: (value) => types.isDate(value) && !Number.isNaN(value.getTime()),
+    takes: (value) => isDate(value) && !Number.isNaN(value.getTime()),
     words: "a valid Date",
   },
   day: { takes: isDay, words: "a day such as 2026-12-18" },

@@ -1,0 +1,27 @@
+/** Lets the bundlers of users drop the constants that a program does not use. */
+import { parseSync } from "rolldown/utils";
+
+const pure = "/*@__PURE__*/";
+
+/**
+ * Marks top-level constants as free of side effects, as package.json does for whole files. A bundler cannot
+ * know that of `new` and of spread, and would keep the option tables of all transports in every page.
+ * @param {string} code A minified ES module: the minifier removes such annotations.
+ */
+export function markPure(code) {
+  const values = parseSync("chunk.js", code)
+    .program.body.flatMap((node) => (node.type === "VariableDeclaration" ? node.declarations : []))
+    .flatMap(({ init }) => init ?? []);
+  let marked = "";
+  let from = 0;
+  for (const value of values) {
+    const spreads =
+      value.type === "ObjectExpression" &&
+      value.properties.some(({ type }) => type === "SpreadElement");
+    if (!spreads && value.type !== "NewExpression") continue;
+    const text = code.slice(value.start, value.end);
+    marked += `${code.slice(from, value.start)}${pure}${spreads ? `(()=>(${text}))()` : text}`;
+    from = value.end;
+  }
+  return marked + code.slice(from);
+}
