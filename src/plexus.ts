@@ -4,8 +4,6 @@
  */
 
 import { Axon } from "./axon.ts";
-import { hasFunctions, wrongArgument } from "./checks/arguments.ts";
-import { checkOptions, type OptionTable } from "./checks/options.ts";
 import { noRoomError } from "./delivery.ts";
 import { ClosedError, UsageError } from "./errors.ts";
 import {
@@ -22,33 +20,25 @@ import { type Neuron, topicOf } from "./neuron.ts";
 import { AttachedGanglia } from "./plexus/attached-ganglia.ts";
 import type { AttachedGanglion } from "./plexus/attached-ganglion.ts";
 import { PlexusBase } from "./plexus/base.ts";
-import { isCopy } from "./plexus/calls/subscriber-copies.ts";
 import { Deduplicator } from "./plexus/deduplicator.ts";
 import { GanglionTotals } from "./plexus/ganglion-totals.ts";
+import { isCopy } from "./plexus/is-copy.ts";
 import { ArrivalSample } from "./plexus/loops/arrival-sample.ts";
 import type { LoopCheck } from "./plexus/loops/loop-check.ts";
 import { mayLoop } from "./plexus/loops/loop-guard.ts";
 import type { Segment } from "./plexus/loops/segment.ts";
 import type { WantedPattern } from "./plexus/network/node-info.ts";
-import { type PlexusBaseOptions, plexusBaseOptionTable } from "./plexus/options.ts";
+import { checkPlexusOptions, type PlexusOptions } from "./plexus/options.ts";
 import { PlexusSynapse } from "./plexus/plexus-synapse.ts";
 import { Reachability } from "./plexus/reachability.ts";
+import { settleAll } from "./plexus/settle-all.ts";
 import type { Patience } from "./queue.ts";
 import { addUp, type Counts, type Stats, sumOf } from "./stats.ts";
 import { inspectAs } from "./text/inspect-as.ts";
 import { checkSpelling, isPattern, type TopicPattern } from "./topic.ts";
 import { joinWaits, type Wait } from "./waiting/wait.ts";
 
-/** Options of a plexus. */
-export interface PlexusOptions extends PlexusBaseOptions {
-  /** The ganglia (transports) to attach at the start. The plexus closes them when it closes. */
-  readonly ganglia?: readonly Ganglion[] | undefined;
-}
-
-const plexusOptionTable: OptionTable<PlexusOptions> = {
-  ...plexusBaseOptionTable,
-  ganglia: "an array",
-};
+export type { PlexusOptions };
 
 /**
  * A message router: it joins ganglia (transports), forwards messages between them, and calls the
@@ -90,8 +80,7 @@ export class Plexus extends PlexusBase {
   readonly #lingerMsOfAll: number | undefined;
 
   constructor(options: PlexusOptions = {}) {
-    checkNoGanglion(options);
-    checkOptions("Plexus", options, plexusOptionTable);
+    checkPlexusOptions(options);
     super(options);
     this.#forwardPatience = { timeoutMs: this.sendTimeoutMs };
     this.#lingerMsOfAll = options.lingerMs;
@@ -483,17 +472,4 @@ export class Plexus extends PlexusBase {
     if (!(parent instanceof Plexus)) return false;
     return parent === ganglion || parent.#isInside(ganglion);
   }
-}
-
-/** Waits until all promises have settled. Rejects with the first failure in array order, if any. */
-async function settleAll(promises: readonly Wait[]): Promise<void> {
-  for (const outcome of await Promise.allSettled(promises.filter((each) => each !== undefined))) {
-    if (outcome.status === "rejected") throw outcome.reason;
-  }
-}
-
-/** @throws {UsageError} for `new Plexus(ganglion)` and `new Plexus([ganglion])`. */
-function checkNoGanglion(options: PlexusOptions | Ganglion): void {
-  if (!Array.isArray(options) && !hasFunctions(options as Ganglion, ["react", "attach"])) return;
-  throw wrongArgument("what was given to Plexus as options", options, "{ ganglia: [ganglion] }");
 }

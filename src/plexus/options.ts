@@ -1,5 +1,7 @@
 /** The options of a plexus, apart from its ganglia. */
-import type { OptionTable } from "../checks/options.ts";
+import { hasFunctions, wrongArgument } from "../checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../checks/options.ts";
+import type { Ganglion } from "../ganglion/ganglion.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../ganglion/options.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import { type KeptOptions, keptOptionTable } from "./kept/options.ts";
@@ -36,7 +38,7 @@ export type Visibility = "full" | "no-schemas" | "hidden";
 export const visibilities: readonly Visibility[] = ["full", "no-schemas", "hidden"];
 export const watchModes: readonly Watching[] = ["messages", "network"];
 
-export const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
+const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
   ...ganglionOptionTable,
   kept: keptOptionTable,
   store: "an object",
@@ -45,3 +47,22 @@ export const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
   visibility: "a string",
   watches: "a string",
 };
+
+/** Options of a plexus. */
+export interface PlexusOptions extends PlexusBaseOptions {
+  /** The ganglia (transports) to attach at the start. The plexus closes them when it closes. */
+  readonly ganglia?: readonly Ganglion[] | undefined;
+}
+
+const plexusOptionTable: OptionTable<PlexusOptions> = {
+  ...plexusBaseOptionTable,
+  ganglia: "an array",
+};
+
+/** @throws {UsageError} also for `new Plexus(ganglion)` and `new Plexus([ganglion])`. */
+export function checkPlexusOptions(options: PlexusOptions): void {
+  if (Array.isArray(options) || hasFunctions(options as Ganglion, ["react", "attach"])) {
+    throw wrongArgument("what was given to Plexus as options", options, "{ ganglia: [ganglion] }");
+  }
+  checkOptions("Plexus", options, plexusOptionTable);
+}

@@ -9,8 +9,6 @@ import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { CallHost } from "./call-host.ts";
 import type { NextHop } from "./next-hop.ts";
 
-export { isCopy } from "../../protocol/requests/call-mark.ts";
-
 /**
  * Requests and replies never wait for their copies. A queue without room for a copy counts the
  * drop.
