@@ -1,0 +1,177 @@
+/** Bundles pages from the installed package, with the default settings of each tool. */
+import { readFile } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { gzipSync } from "node:zlib";
+import * as esbuild from "esbuild";
+import { parseSync } from "rolldown/utils";
+import * as vite from "vite";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { EmptyProject } from "./empty-project.ts";
+
+/** Minified and gzipped bytes. docs/page-size.md says what they consist of. */
+const bytesMax = { types: 12_000, first: 54_000, all: 98_000 };
+
+const types = `
+  import { Namespace, Neuron } from "plexo";
+  import { jsonCodec } from "plexo/json";
+  globalThis.neuron = new Neuron("Reading", new Namespace("dev"), jsonCodec());`;
+const page = `${types}
+  import { Plexus } from "plexo";
+  import { CustomGanglion } from "plexo/custom";
+  globalThis.page = { Plexus, CustomGanglion };`;
+
+/** The packages that each entry point needs in a browser. */
+const librariesOf: Readonly<Record<string, readonly string[]>> = {
+  "plexo/json-schema": ["ajv"],
+  "plexo/msgpack": ["msgpackr"],
+  "plexo/cbor": ["cbor-x"],
+  "plexo/protobuf": ["@bufbuild/protobuf"],
+  "plexo/capnp": ["capnp-es"],
+  "plexo/encrypted": ["@noble/ciphers"],
+  "plexo/compressed": ["fflate"],
+  "plexo/pickle": [],
+  "plexo/avro": [],
+  "plexo/structured-clone": [],
+};
+const everything = ["plexo", "plexo/json", "plexo/custom", "plexo/network", "plexo/schemas"]
+  .concat(Object.keys(librariesOf))
+  .map((name, index) => `import * as all${index} from "${name}"; console.log(all${index});`)
+  .join("\n");
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+let project: EmptyProject;
+beforeAll(async () => {
+  project = await EmptyProject.withPlexo();
+  await project.write(
+    "index.html",
+    '<!doctype html><script type="module" src="/page.js"></script>',
+  );
+});
+afterAll(() => project[Symbol.asyncDispose]());
+
+function gzippedBytes(texts: readonly string[]): number {
+  return texts.reduce((sum, text) => sum + gzipSync(text, { level: 9 }).length, 0);
+}
+
+/** A logger for Vite that collects warnings and errors. */
+function loggerInto(complaints: string[]): vite.Logger {
+  const note = (text: string) => void complaints.push(text);
+  return { ...vite.createLogger("silent"), warn: note, warnOnce: note, error: note };
+}
+
+/** @returns The scripts that the page loads at once, and all scripts. */
+async function viteBuild(source: string): Promise<{ first: string[]; all: string[] }> {
+  await project.write("page.js", source);
+  const complaints: string[] = [];
+  const { output } = (await vite.build({
+    root: project.folder,
+    customLogger: loggerInto(complaints),
+    build: { write: false },
+  })) as vite.Rolldown.RolldownOutput; // "as": there is one output, and no watcher
+  expect(complaints).toEqual([]);
+  const chunks = output.filter((file) => file.type === "chunk");
+  const first = new Set(chunks.filter(({ isEntry }) => isEntry));
+  for (const { imports } of first) {
+    for (const chunk of chunks) if (imports.includes(chunk.fileName)) first.add(chunk);
+  }
+  return { first: [...first].map(({ code }) => code), all: chunks.map(({ code }) => code) };
+}
+
+async function esbuildBundle(source: string, options: esbuild.BuildOptions): Promise<string[]> {
+  await project.write("page.js", source);
+  const { outputFiles, warnings } = await esbuild.build({
+    absWorkingDir: project.folder,
+    entryPoints: ["page.js"],
+    outdir: "out",
+    bundle: true,
+    logLevel: "silent",
+    ...options,
+    write: false,
+  });
+  expect(warnings).toEqual([]);
+  return outputFiles.map(({ text }) => text);
+}
+
+const esbuildModes: readonly (readonly [string, esbuild.BuildOptions])[] = [
+  ["--bundle", {}],
+  ["--bundle --format=esm", { format: "esm" }],
+  ["--bundle --format=esm --splitting", { format: "esm", splitting: true }],
+];
+
+describe("without the optional packages", () => {
+  test("a module with only message types stays below its size", async () => {
+    expect(gzippedBytes((await viteBuild(types)).all)).toBeLessThan(bytesMax.types);
+  });
+
+  test("esbuild also leaves the plexus out of such a module", async () => {
+    const withPlexus = await esbuildBundle(page, { minify: true });
+    const alone = await esbuildBundle(types, { minify: true });
+    expect(gzippedBytes(alone)).toBeLessThan(gzippedBytes(withPlexus) / 6);
+  });
+
+  test("a page stays below its sizes, at first and with state and requests", async () => {
+    const { first, all } = await viteBuild(page);
+    expect(gzippedBytes(first)).toBeLessThan(bytesMax.first);
+    expect(gzippedBytes(all)).toBeLessThan(bytesMax.all);
+  });
+
+  test.each(esbuildModes)("esbuild %s bundles a page without a warning", async (_, options) => {
+    expect((await esbuildBundle(page, options)).join("")).toContain("Plexus");
+  });
+
+  test("a codec without its library fails the build, which names the library", async () => {
+    const source = 'export { msgpackCodec } from "plexo/msgpack";';
+    await expect(esbuildBundle(source, {})).rejects.toThrow('Could not resolve "msgpackr');
+  });
+
+  test("a page without a bundler needs no file from outside dist", async () => {
+    const dist = project.path("node_modules/plexo/dist");
+    const entries = ["index", "codec/json", "codec/pickle", "ganglion/custom", "network/index"];
+    const onDemand = ["shared/control-services", "shared/request-service"];
+    const files = new Set([...entries, ...onDemand].map((name) => resolve(dist, `${name}.js`)));
+    for (const file of files) {
+      const { staticImports } = parseSync(file, await readFile(file, "utf8")).module;
+      for (const { moduleRequest } of staticImports) {
+        expect(moduleRequest.value).toMatch(/^\.\.?\/.*\.js$/);
+        files.add(resolve(dirname(file), moduleRequest.value));
+      }
+    }
+    expect(files).toContain(resolve(dist, "shared/core.js"));
+  });
+});
+
+describe("with all codecs", () => {
+  beforeAll(() => project.link(Object.values(librariesOf).flat()));
+
+  test.each(esbuildModes)("esbuild %s has no warning", async (_, options) => {
+    expect((await esbuildBundle(everything, options)).join("")).not.toMatch(/["']node:/);
+  });
+
+  test("vite build has no warning, as it would for a module of Node", async () => {
+    const { all } = await viteBuild(everything);
+    expect(all.some((code) => code.includes("xchacha20-poly1305"))).toBe(true);
+  });
+
+  test("the development server of Vite serves every import", async () => {
+    await project.write("page.js", everything);
+    const complaints: string[] = [];
+    const server = await vite.createServer({
+      root: project.folder,
+      customLogger: loggerInto(complaints),
+      server: { middlewareMode: true, ws: false, watch: null },
+    });
+    onTestFinished(() => server.close());
+    const urls = new Set(["/page.js"]);
+    for (const url of urls) {
+      const code = (await server.transformRequest(url))?.code ?? "";
+      expect(code).not.toBe("");
+      expect(code).not.toMatch(/Module "node:\w+" has been externalized/);
+      for (const { moduleRequest } of parseSync("served.js", code).module.staticImports) {
+        urls.add(moduleRequest.value);
+      }
+    }
+    expect(urls.size).toBeGreaterThan(Object.keys(librariesOf).length);
+    expect(complaints).toEqual([]);
+  });
+});
