@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { EmptyProject } from "./empty-project.ts";
 
 /** Minified and gzipped bytes. docs/page-size.md says what they consist of. */
-const bytesMax = { types: 12_000, first: 54_000, all: 98_000 };
+const bytesMax = { types: 12_000, first: 53_000, all: 96_000 };
 
 const types = `
   import { Namespace, Neuron } from "plexo";
@@ -67,6 +67,7 @@ async function viteBuild(source: string): Promise<{ first: string[]; all: string
   const { output } = (await vite.build({
     root: project.folder,
     customLogger: loggerInto(complaints),
+    logLevel: "warn",
     build: { write: false },
   })) as vite.Rolldown.RolldownOutput; // "as": there is one output, and no watcher
   expect(complaints).toEqual([]);
