@@ -4,7 +4,6 @@
  */
 
 import { checkChoice } from "../checks/choice.ts";
-import { evictOldest } from "../collections/evict-oldest.ts";
 import { GanglionBase } from "../ganglion/base.ts";
 import type { Ganglion, ReadyOptions } from "../ganglion/ganglion.ts";
 import type { LocalSender } from "../ganglion/local-sender.ts";
@@ -25,17 +24,17 @@ import { stoppable } from "../waiting/stoppable-generator.ts";
 import { joinWaits, type Wait } from "../waiting/wait.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
 import { ControlLoader } from "./control/loader.ts";
-import { isReserved, networkTopic } from "./control/reserved-topics.ts";
+import { networkTopic } from "./control/reserved-topics.ts";
 import type * as controlCode from "./control-services.ts";
 import type { PlexusHost } from "./host.ts";
 import { checkKept, checkStore, differentKeepError } from "./kept/checks.ts";
-import type { EarlyMessage } from "./kept/kept-values.ts";
 import { LastValueCache } from "./kept/last-value-cache.ts";
 import { completeKeptOptions } from "./kept/options.ts";
 import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
 import { PendingSource } from "./kept/pending-source.ts";
 import type { Replay } from "./kept/replay.ts";
 import type { OpenStore, Store } from "./kept/store.ts";
+import { LoadingStates } from "./loading-states.ts";
 import { localSenderOf, type SendingPlexus } from "./local-sender.ts";
 import { ActivitySampler } from "./network/activity-sampler.ts";
 import type { NodeSources, PendingReady, WantedPattern } from "./network/node-info.ts";
@@ -45,9 +44,6 @@ import type { PlexusSynapse } from "./plexus-synapse.ts";
 import { programName } from "./program-name.ts";
 import { RequestLoader } from "./requests/loader.ts";
 import { Stamper, type StamperOptions } from "./stamper.ts";
-
-/** How many messages a state buffers while its code is loading. */
-const earlyMax = 10_000;
 
 export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   /** @internal The sender id of the messages that are transmitted on this plexus. */
@@ -69,8 +65,7 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   readonly #pendingReady = new Set<PendingReady>();
   /** Created with the first kept message, or when the control code is loaded. */
   #cache: LastValueCache | undefined;
-  /** Resolves when all states have their sources. Undefined while none is waiting for its code. */
-  #statesLoading: Wait;
+  readonly #loadingStates = new LoadingStates();
   readonly #host: PlexusHost;
   readonly #control: ControlLoader<typeof controlCode, controlCode.ControlServices>;
   readonly #requests: RequestLoader;
@@ -140,7 +135,10 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
       if (synapse.kept === undefined) return conduct(synapse, impulse, patience);
       const stored = this.keepImpulse(synapse, impulse);
       // The message leaves now. Only the caller waits, for the store and the local states.
-      return joinWaits(joinWaits(conduct(synapse, impulse, patience), stored), this.#statesLoading);
+      return joinWaits(
+        joinWaits(conduct(synapse, impulse, patience), stored),
+        this.#loadingStates.wait,
+      );
     };
   }
 
@@ -154,31 +152,8 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
    */
   state<T>(neuron: Neuron<T>): State<T> {
     this.#keptSynapse("state", neuron);
-    // Non-plexo senders do not repeat the messages that arrive while the code is loading.
-    const early = new Set<EarlyMessage>();
-    const buffer = (value: T, impulse: Impulse): void => {
-      if (this.#control.services?.kept.hasReplica(neuron.name) === true) return;
-      early.add({ value, impulse });
-      evictOldest(early, earlyMax);
-    };
-    const buffering = isReserved(neuron.name)
-      ? undefined
-      : this.addReceptor(neuron, new Receptor(neuron, buffer, {}), undefined);
-    const pending = this.#control
-      .load()
-      .then(({ kept }) => kept.sourceOf(neuron, early))
-      .finally(() => buffering?.unsubscribe());
-    if (buffering !== undefined) this.#holdTransmitsUntil(pending);
+    const pending = this.#loadingStates.sourceOf(neuron, this.#host, this.#control);
     return new State<T>(neuron, new PendingSource(pending, this.#obtainCache().viewOf(neuron)));
-  }
-
-  /** States get their sources in the order of their creation, so the newest one stands for all. */
-  #holdTransmitsUntil(pending: Promise<unknown>): void {
-    const release = (): void => {
-      if (this.#statesLoading === loading) this.#statesLoading = undefined;
-    };
-    const loading = pending.then(release, release);
-    this.#statesLoading = loading;
   }
 
   /**
