@@ -41,6 +41,7 @@ export type {
   OpenNatsOptions,
   OpenPairOptions,
   OpenPubSubOptions,
+  OpenWebSocketOptions,
 } from "./ganglion/openable.ts";
 export type { GanglionOptions } from "./ganglion/options.ts";
 export type { Talk } from "./ganglion/talk.ts";

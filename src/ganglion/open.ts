@@ -55,6 +55,9 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  *   authenticate. `ca=FILE` names the certificate authority of the server, and `tls` requires TLS.
  *   `stream=NAME&service=NAME&from=all` sends and receives through a stream, which stores messages.
  *   With `waitForServer`, the promise stays pending until a server is reachable, instead of rejecting.
+ * - `ws://HOST:PORT/PATH`, `wss://…`: connects to a WebSocket server; see `WebSocketGanglion`. With
+ *   `?bind` it is that server. Parameters: `tokenFile=FILE` and `ca=FILE`, and for a server
+ *   `origins=ORIGIN,ORIGIN`, `hosts=HOST,HOST` and `cert=FILE&key=FILE`.
  *
  * `curve=FILE` encrypts pairs and pub/sub nodes with the keys in that file. `npx plexo keygen`
  * creates the file, which must be readable only by its owner; see `plexo/curve`.
@@ -62,7 +65,7 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  * Every scheme accepts `segment=LABEL`; see `Ganglion.segment`.
  *
  * @throws {UsageError} if the URL is malformed, or its scheme, a parameter or an option is unknown.
- *   In a browser it always throws, because every scheme needs sockets.
+ *   In a browser it throws for anything but a WebSocket client.
  * @throws {TransportError} if the operating system refuses, for example because the port is in use.
  */
 export async function openGanglion<Url extends string>(
@@ -91,7 +94,7 @@ export async function makeGanglion(
 ): ReturnType<GanglionUrls["make"]> {
   const url = given.trim();
   const kind = kindOf(url);
-  checkSockets(schemeOf(url));
+  if (kind.worksInBrowsers !== true) checkSockets(schemeOf(url));
   return await kind.make(url, options);
 }
 

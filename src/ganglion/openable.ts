@@ -7,6 +7,7 @@ import { natsUrls } from "./nats/url.ts";
 import { pairUrls } from "./pair/url.ts";
 import { pubSubUrls } from "./pubsub/url.ts";
 import { schemeOf, type UrlTraits } from "./url.ts";
+import { webSocketUrls } from "./websocket/url.ts";
 
 export type { OpenMqttOptions } from "./mqtt/url.ts";
 export type { OpenMulticastOptions } from "./multicast/url.ts";
@@ -14,6 +15,7 @@ export type { OpenNatsOptions } from "./nats/url.ts";
 export type { OpenPairOptions } from "./pair/url.ts";
 export type { OpenPubSubOptions } from "./pubsub/url.ts";
 export { type UrlListener, withoutParameter } from "./url.ts";
+export type { OpenWebSocketOptions } from "./websocket/url.ts";
 
 /** The URL support of each transport. */
 export const openable: readonly [
@@ -22,7 +24,8 @@ export const openable: readonly [
   typeof natsUrls,
   typeof pairUrls,
   typeof pubSubUrls,
-] = [multicastUrls, mqttUrls, natsUrls, pairUrls, pubSubUrls];
+  typeof webSocketUrls,
+] = [multicastUrls, mqttUrls, natsUrls, pairUrls, pubSubUrls, webSocketUrls];
 
 /** The traits of the transport that has the scheme of `url`; none for an unknown scheme. */
 export function traitsOf(url: string): UrlTraits {

@@ -77,4 +77,22 @@ export interface Talk {
   readonly isDisconnected?: boolean;
   /** @internal Carries requests and replies. Without it they are sent with `say`. */
   readonly calls?: CallCarrier | undefined;
+  /**
+   * @internal Announces that the plexus keeps values of a topic. Present if subscriptions arrive only
+   * for such topics.
+   */
+  readonly serve?: (topic: string) => void;
+  /**
+   * @internal The connected clients of a server, by name. Each is a channel of its own, so that the
+   * plexus routes between them.
+   */
+  readonly clients?: ReadonlyMap<string, ClientTalk>;
+}
+
+/** The control messages of one client of a server. */
+export interface ClientTalk extends Talk {
+  /** False unless the client has announced, by `serve`, that it keeps values of the topic. */
+  mayKeep(topic: string): boolean;
+  /** The topics and patterns that it has announced since the last call. */
+  takeNewlyServed(): readonly TopicPattern[];
 }

@@ -62,6 +62,8 @@ export interface GanglionUrls<
   readonly schemes: readonly Scheme[];
   /** The lines about these URLs in `plexo help`. */
   readonly help: string;
+  /** True if the transport needs no sockets of the operating system. */
+  readonly worksInBrowsers?: boolean;
   /**
    * Creates the ganglion, and loads its module only now. The ganglion need not be open yet.
    * @param url Trimmed. Its scheme is one of `schemes`, in upper or lower case.

@@ -10,7 +10,7 @@ export function checkSockets(scheme: string): void {
   // Deno and Bun also report a Node version.
   if (globalThis.process?.versions?.node !== undefined) return;
   throw new UsageError(
-    `${scheme}:// needs sockets, which a browser does not have; use a CustomGanglion there, for example over a WebSocket`,
+    `${scheme}:// needs sockets, which a browser does not have; connect to a ws:// server there, with WebSocketGanglion`,
     { details: { scheme } },
   );
 }

@@ -2,6 +2,9 @@
 import { UsageError } from "../errors.ts";
 import { readSecretFile } from "./secret-file.ts";
 
+// Re-exported, so that bundlers for browsers have one file to leave out.
+export { readPemFile, readSecretFile } from "./secret-file.ts";
+
 /** Works in every shell. Windows has no openssl, and PowerShell's `>` writes UTF-16. */
 const keyCommand = `node -e "fs.writeFileSync(process.argv[1], crypto.randomBytes(32).toString('hex'), { mode: 0o600 })"`;
 

@@ -28,6 +28,14 @@ export async function readSecretFile(path: string): Promise<string> {
 }
 
 /**
+ * Reads a certificate, which anyone may read.
+ * @throws {TransportError} if it cannot be read.
+ */
+export async function readPemFile(path: string): Promise<string> {
+  return (await readSmall(path)).text;
+}
+
+/**
  * Creates the file, and never overwrites one. Removes a partly written file, as on a full disk.
  * @throws {TransportError} if the file exists already, or cannot be created.
  */

@@ -39,7 +39,7 @@ export class ControlServices {
     };
     for (const [topic, topicCache] of cache.topics) router.publish(topic, topicCache);
     this.calls = new CallRouter(host, {
-      channelOf: (ganglion) => router.channelOf(ganglion),
+      channelOf: (ganglion, peer) => router.channelOf(ganglion, peer),
       routeTo: (id) => router.routeTo(answersTopic, id),
     });
   }

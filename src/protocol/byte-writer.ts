@@ -11,6 +11,11 @@ export class ByteWriter {
     this.#chunk = new Chunk(new Uint8Array(byteCount));
   }
 
+  /** How many bytes have been written. */
+  get length(): number {
+    return this.#length;
+  }
+
   byte(value: number): void {
     const at = this.#reserve(1);
     this.#chunk.bytes[at] = value;

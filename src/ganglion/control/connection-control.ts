@@ -49,7 +49,7 @@ type ReportTooLarge = (topic: string, cause: UsageError) => void;
 
 export class ConnectionControl implements Talk {
   /** The ganglion's id, which peers learn in the handshake. */
-  readonly name: string;
+  name: string;
   readonly isShared = false;
   readonly isOverheard = false;
   readonly calls: CallCarrier;
@@ -92,7 +92,7 @@ export class ConnectionControl implements Talk {
   }
 
   /** Nothing to do: all control messages arrive anyway. */
-  attend(): void {}
+  attend(_target?: string, _wanted?: boolean): void {}
 
   messageBytesMax(peer: string | undefined): number {
     return Math.min(...this.#linksTo(peer).map(({ controlBytesMax }) => controlBytesMax));

@@ -56,8 +56,14 @@ export class Outbox<S extends WireSynapse> {
    * @param what Names the queue in errors.
    * @param bytesMax Limits the bytes of the queued payloads. A single payload of any length is
    *   accepted.
+   * @param dropped Called after the queue has dropped and counted a message.
    */
-  constructor(what: string, options: QueueOptions | undefined, bytesMax: number) {
+  constructor(
+    what: string,
+    options: QueueOptions | undefined,
+    bytesMax: number,
+    dropped?: () => void,
+  ) {
     this.#queue = new BoundedQueue<QueuedMessage<S>>({
       what,
       ...completeQueueOptions(options),
@@ -65,6 +71,7 @@ export class Outbox<S extends WireSynapse> {
       dropped: ({ synapse }, reason, cause) => {
         synapse.queueDepth -= 1;
         synapse.dropped(reason, 1, cause);
+        dropped?.();
       },
     });
   }
@@ -198,14 +205,16 @@ export class Outbox<S extends WireSynapse> {
   /**
    * Drops the queued messages, and counts them as `closed`.
    * @param why Rejects the promises of blocked senders. Without it they resolve.
+   * @param isQuiet True to count them without an incident.
    */
-  close(why?: Error): void {
+  close(why?: Error, isQuiet = false): void {
     this.#carrier = undefined;
     this.#dropFrames();
     const left = this.#queue.clear(why);
     for (const [synapse, count] of countBy(left, (message) => message.synapse)) {
       synapse.queueDepth -= count;
-      synapse.dropped("closed", count);
+      if (isQuiet) synapse.countDropped("closed", count);
+      else synapse.dropped("closed", count);
     }
   }
 }

@@ -20,7 +20,7 @@ import { FrameWriter } from "../../protocol/requests/frame-writer.ts";
 import { because } from "../../text/failure-reason.ts";
 import { isTopic } from "../../topic.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import type { ControlChannel } from "../control/channel.ts";
+import { ClientChannel, type ControlChannel } from "../control/channel.ts";
 import { defer } from "../defer.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { CallHost } from "./call-host.ts";
@@ -37,7 +37,7 @@ export interface CallEndpoint {
 
 /** The routes that the control messages about offers have established. */
 export interface CallRoutes {
-  channelOf(ganglion: Ganglion | undefined): ControlChannel | undefined;
+  channelOf(ganglion: Ganglion | undefined, peer: string | undefined): ControlChannel | undefined;
   routeTo(plexus: string): Route | undefined;
 }
 
@@ -108,7 +108,7 @@ export class CallRouter {
     peer: string | undefined,
     permitted: string | undefined,
   ): Wait {
-    const channel = this.#routes.channelOf(from);
+    const channel = this.#routes.channelOf(from, peer);
     if (channel === undefined || peer === undefined) return undefined;
     const frame = this.#read(bytes, channel);
     if (frame === undefined || !this.#isAllowed(frame, channel, permitted)) return undefined;
@@ -195,8 +195,11 @@ export class CallRouter {
     const next = this.#nextHopTo(address.to);
     if (next === undefined || next === back || !next.channel.carries(address.topic))
       return undefined;
-    // As with other messages, a bridge forwards only the types that it knows.
-    const isRequest = kind === "request" || kind === "hello";
+    // As with other messages, a bridge forwards only the types that it knows. A server forwards all
+    // types between its clients.
+    const isBetweenClients =
+      next.channel instanceof ClientChannel && next.channel.ganglion === back.channel.ganglion;
+    const isRequest = (kind === "request" || kind === "hello") && !isBetweenClients;
     const isKnown = (): boolean => this.#host.findSynapse(address.topic) !== undefined;
     if (isRequest && hopCount > 0 && next.channel.ganglion !== undefined && !isKnown())
       return undefined;

@@ -1,6 +1,6 @@
 /** A ganglion, or the link to the parent plexus, as a channel for control messages. */
 import type { Ganglion } from "../../ganglion/ganglion.ts";
-import type { Talk } from "../../ganglion/talk.ts";
+import type { ClientTalk, Talk } from "../../ganglion/talk.ts";
 import type { Channel } from "../../protocol/kept/channel.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import { isReserved } from "./reserved-topics.ts";
@@ -59,5 +59,14 @@ export class ControlChannel implements Channel {
   carries(topic: string): boolean {
     // For a reserved topic, the filters apply to each value instead; see `onlyPermitted`.
     return (isReserved(topic) || this.ganglion?.capable(topic)) ?? true;
+  }
+}
+
+/** One client of a server. Subscriptions go only to the clients that keep values. */
+export class ClientChannel extends ControlChannel {
+  declare readonly control: ClientTalk;
+
+  mayKeep(topic: string): boolean {
+    return this.control.mayKeep(topic);
   }
 }

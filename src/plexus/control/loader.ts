@@ -68,8 +68,8 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   }
 
   /**
-   * Loads the code now if snapshot requests can arrive only after it has joined a multicast group or
-   * subscribed. Otherwise the first request loads it.
+   * Loads the code now if snapshot requests can arrive only after it has joined a multicast group,
+   * subscribed, or announced its topics to a server. Otherwise the first request loads it.
    * @param isPublisher True if the plexus has sent kept values.
    */
   loadIfNeeded(isPublisher: boolean): void {
@@ -77,7 +77,8 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     const carriers = this.#carriers;
     // Only bridges and publishers get such requests.
     const getsRequests = carriers.length > 1 || isPublisher;
-    if (getsRequests && carriers.some(({ isShared }) => isShared)) void this.whenLoaded(() => {});
+    const mustAttend = carriers.some(({ isShared, serve }) => isShared || serve !== undefined);
+    if (getsRequests && mustAttend) void this.whenLoaded(() => {});
   }
 
   #start(module: Module): Services {

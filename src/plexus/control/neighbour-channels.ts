@@ -6,7 +6,7 @@
 import type { Ganglion } from "../../ganglion/ganglion.ts";
 import type { Talk } from "../../ganglion/talk.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import { ControlChannel } from "./channel.ts";
+import { ClientChannel, ControlChannel } from "./channel.ts";
 
 const noPeers: ReadonlySet<string> = new Set();
 
@@ -80,7 +80,7 @@ export class NeighbourChannels {
     const before = this.#splits;
     this.#splits = new Map();
     return channels.flatMap((channel) => {
-      if (channel.isShared) return channel;
+      if (channel.isShared || channel instanceof ClientChannel) return channel;
       const split = before.get(channel) ?? new SplitChannel(channel);
       this.#splits.set(channel, split);
       return split.channels();

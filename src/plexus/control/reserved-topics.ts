@@ -2,10 +2,10 @@
  * The topics that plexo itself uses, and how their control messages are treated. The table does not
  * depend on which features are loaded: a bridge filters offers without loading the request code.
  */
+import { networkTopic } from "../../protocol/kept/network-topic.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 
-/** The topic under which plexuses describe themselves. */
-export const networkTopic = "$plexo.Network.json";
+export { networkTopic };
 
 /**
  * A reserved topic has no ordinary messages: its values travel only in snapshots. Topic filters do

@@ -21,7 +21,7 @@ import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts
 import { because } from "../../text/failure-reason.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
-import { ControlChannel } from "./channel.ts";
+import { ClientChannel, ControlChannel } from "./channel.ts";
 import type { ClosingRouter } from "./close-notice.ts";
 import { ControlDriver } from "./driver.ts";
 import { NeighbourChannels } from "./neighbour-channels.ts";
@@ -56,6 +56,7 @@ export class ControlRouter implements ClosingRouter {
   readonly #clock = new StallAwareClock(systemClock);
   readonly #handlers: ControlHandler[] = [];
   #channels: readonly ControlChannel[] = [];
+  readonly #clientChannels = new WeakMap<Talk, ClientChannel>();
   #isClosed = false;
   /** Runs the protocol with one channel for each ganglion. Nearly all topics use this driver. */
   readonly #perGanglion: ControlDriver;
@@ -93,6 +94,7 @@ export class ControlRouter implements ClosingRouter {
   serve(topic: string): void {
     this.#served.add(topic);
     this.#setInterest(topic, true);
+    for (const { control } of this.channelsFor(topic)) control.serve?.(topic);
   }
 
   /** Serves the snapshots of a topic from this cache. */
@@ -166,9 +168,22 @@ export class ControlRouter implements ClosingRouter {
 
   // Channels.
 
-  /** @param ganglion Undefined for the parent plexus. */
-  channelOf(ganglion: Ganglion | undefined): ControlChannel | undefined {
-    return this.#isClosed ? undefined : this.#channels.find((each) => each.ganglion === ganglion);
+  /**
+   * The channel on which a peer's messages arrive.
+   * @param ganglion Undefined for the parent plexus.
+   */
+  channelOf(ganglion: Ganglion | undefined, peer: string | undefined): ControlChannel | undefined {
+    if (this.#isClosed) return undefined;
+    const channel = this.#channels.find((each) => each.ganglion === ganglion);
+    if (channel?.control.clients === undefined) return channel;
+    const client = channel.control.clients.get(peer ?? "");
+    return client && this.#clientChannelOf(ganglion, client);
+  }
+
+  #clientChannelOf(ganglion: Ganglion | undefined, client: Talk): ClientChannel {
+    const channel = this.#clientChannels.get(client) ?? new ClientChannel(ganglion, client);
+    this.#clientChannels.set(client, channel);
+    return channel;
   }
 
   /** The channels whose filters let a topic pass. */
@@ -192,7 +207,9 @@ export class ControlRouter implements ClosingRouter {
       channel.control.attend(">", isBridge);
       if (before.includes(channel)) continue;
       for (const topic of new Set([...this.#served, ...this.#subscribed])) {
-        if (channel.carries(topic)) channel.control.attend(topic, true);
+        if (!channel.carries(topic)) continue;
+        channel.control.attend(topic, true);
+        if (this.#served.has(topic)) channel.control.serve?.(topic);
       }
     }
     this.peersChanged();
@@ -212,12 +229,26 @@ export class ControlRouter implements ClosingRouter {
 
   /** Remote plexuses have connected or disconnected. */
   peersChanged(): void {
-    this.#perGanglion.channels = this.#channels;
-    this.#perConnection.channels = this.#neighbours.split(this.#channels);
+    const channels = this.#channels.flatMap((channel): ControlChannel[] => {
+      const { ganglion, control } = channel;
+      if (control.clients === undefined) return [channel];
+      return Array.from(control.clients.values(), (each) => this.#clientChannelOf(ganglion, each));
+    });
+    this.#perGanglion.channels = channels;
+    this.#perConnection.channels = this.#neighbours.split(channels);
     for (const driver of [this.#perGanglion, this.#perConnection]) {
       driver.act((protocol, nowMs) => protocol.peersChanged(nowMs));
     }
+    for (const channel of channels) if (channel instanceof ClientChannel) this.#invite(channel);
     for (const handler of this.#handlers) handler.peersChanged?.();
+  }
+
+  /** Sends a client the subscriptions to the topics that it has begun to keep. */
+  #invite(channel: ClientChannel): void {
+    for (const target of channel.control.takeNewlyServed()) {
+      const topic = target === ">" ? undefined : target;
+      this.driverOf(target).act((protocol, nowMs) => protocol.senderJoined(channel, topic, nowMs));
+    }
   }
 
   // Receiving.
@@ -233,7 +264,7 @@ export class ControlRouter implements ClosingRouter {
     peer: string | undefined,
     topic?: string,
   ): void {
-    const channel = this.channelOf(from);
+    const channel = this.channelOf(from, peer);
     if (channel === undefined) return;
     const message = this.#dropIfMalformed(() => decodeKeptMessage(bytes));
     if (message === undefined || (topic !== undefined && message.topic !== topic)) return;

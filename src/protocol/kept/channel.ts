@@ -24,6 +24,16 @@ export interface Channel {
   readonly isPaused: boolean;
   /** Whether the channel may carry messages of the topic. */
   carries(topic: string): boolean;
+  /**
+   * False if no sender of the topic is behind the channel, so subscriptions need not go there.
+   * Default: true.
+   */
+  mayKeep?(topic: string): boolean;
+}
+
+/** Whether subscriptions to the topic are sent on the channel. */
+export function takesSubscriptions(channel: Channel, topic: string): boolean {
+  return channel.mayKeep?.(topic) !== false && channel.carries(topic);
 }
 
 /** Where a message came from, or where it goes. */

@@ -264,6 +264,16 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
     this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs);
   }
 
+  /**
+   * Announces the subscribers on a channel whose `mayKeep` has become true.
+   * @param topic Undefined for all topics.
+   */
+  senderJoined(channel: Channel, topic: string | undefined, nowMs: number): void {
+    for (const each of topic === undefined ? this.#topics.values() : [this.#topics.get(topic)]) {
+      each?.peersJoined(channel, [...(channel.peers ?? [])], nowMs);
+    }
+  }
+
   /** True while a close notice must be broadcast, because some subscribers may not be known yet. */
   isNewSender(nowMs: number): boolean {
     return [...this.#topics.values()].some((topic) => topic.isNewSender(nowMs));

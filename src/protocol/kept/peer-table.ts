@@ -49,14 +49,16 @@ export class PeerTable extends Map<PlexusId, Peer> {
    */
   subscriberRoutes(nowMs: number, except?: Channel): Route[] {
     const routes: Route[] = [];
+    const known = new Map<Channel, Set<string | undefined>>();
     for (const remote of this.values()) {
       if (!remote.isSubscribed(nowMs)) continue;
       const route = remote.routeToSubscriber;
       const { channel } = route;
       if (channel === except) continue;
       const peer = channel.isShared ? undefined : route.peer;
-      if (!routes.some((each) => each.channel === channel && each.peer === peer))
-        routes.push({ channel, peer });
+      const peers = known.get(channel) ?? new Set();
+      if (!peers.has(peer)) routes.push({ channel, peer });
+      known.set(channel, peers.add(peer));
     }
     return routes;
   }

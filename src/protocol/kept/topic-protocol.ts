@@ -3,7 +3,7 @@
  * stores no values, only the route to each plexus.
  */
 
-import type { Channel, Route } from "./channel.ts";
+import { type Channel, type Route, takesSubscriptions } from "./channel.ts";
 import {
   type Follow,
   type FollowAck,
@@ -153,7 +153,7 @@ export class TopicProtocol<T> {
     const subscriberOwner: TopicSubscriberOwner = {
       id: owner.id,
       get channels() {
-        return owner.channels.filter((channel) => channel.carries(topic));
+        return owner.channels.filter((channel) => takesSubscriptions(channel, topic));
       },
       requestResync: (sender, since) => this.#requestResync(sender, since),
       valueReceived: (sender, value) => owner.valueReceived(topic, sender, value),
@@ -209,7 +209,7 @@ export class TopicProtocol<T> {
    *   them.
    */
   peersJoined(channel: Channel, peers: readonly (string | undefined)[], nowMs: number): void {
-    if (!channel.carries(this.topic)) return;
+    if (!takesSubscriptions(channel, this.topic)) return;
     // A broadcast costs no more than a unicast here, and peers ignore what they already know.
     const recipients = channel.isShared ? [undefined] : peers;
     if (channel.isBroadcastOnly) this.#replies.scheduleAnnouncement({ channel, peer: undefined });
@@ -464,7 +464,7 @@ export class TopicProtocol<T> {
   }
 
   get #channels(): Channel[] {
-    return this.#owner.channels.filter((channel) => channel.carries(this.topic));
+    return this.#owner.channels.filter((channel) => takesSubscriptions(channel, this.topic));
   }
 
   #header(): { topic: string; from: PlexusId; hops: number } {

@@ -1,0 +1,115 @@
+/** Carries the control messages and call frames for one client of a server, through its guard. */
+import { TransportError } from "../../errors.ts";
+import { networkTopic } from "../../protocol/kept/network-topic.ts";
+import type { TopicPattern } from "../../topic.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { CarrierHost } from "../call-carrier.ts";
+import {
+  type CallLink,
+  ConnectionCalls,
+  type ConnectionCallsOwner,
+} from "../control/connection-calls.ts";
+import type { ClientTalk } from "../talk.ts";
+import type { WireSynapse } from "../transport.ts";
+import type { ControlGuard } from "./control-guard.ts";
+import type { SessionLink } from "./link.ts";
+
+export interface ClientCarrierOwner {
+  readonly serverName: string;
+  readonly carrierHost: CarrierHost<WireSynapse>;
+  readonly publish: NonNullable<ConnectionCallsOwner["publish"]>;
+  dropped(reason: "unsendable", topic: string, cause: TransportError): void;
+}
+
+const nobody: ReadonlySet<string> = new Set();
+
+export class ClientCarrier implements ClientTalk {
+  readonly name: string;
+  readonly isOpening = false;
+  readonly isShared = false;
+  readonly isOverheard = false;
+  readonly isHeld = false;
+  readonly calls: ConnectionCalls;
+  readonly #link: SessionLink;
+  readonly #guard: ControlGuard;
+  readonly #owner: ClientCarrierOwner;
+  readonly #client: ReadonlySet<string>;
+  readonly #served = new Set<TopicPattern>();
+  #newlyServed: TopicPattern[] = [];
+
+  constructor(link: SessionLink, guard: ControlGuard, owner: ClientCarrierOwner) {
+    this.name = owner.serverName;
+    this.#link = link;
+    this.#guard = guard;
+    this.#owner = owner;
+    this.#client = new Set([link.peerId ?? ""]);
+    const guarded: CallLink = {
+      supportsControl: true,
+      supportsCalls: true,
+      get carriesCalls() {
+        return link.carriesCalls;
+      },
+      controlBytesMax: link.controlBytesMax,
+      sizeErrorFor: (synapse, byteCount) => link.sizeErrorFor(synapse, byteCount),
+      sendCall: (head, payload) => {
+        const permitted = guard.outgoing(head);
+        return permitted && link.sendCall(permitted, payload);
+      },
+    };
+    const { carrierHost, publish } = owner;
+    const host: CarrierHost<WireSynapse> = {
+      ...carrierHost,
+      // The plexus sends no copies back to the ganglion that a call came from.
+      received: (impulse) => {
+        publish(impulse, [...this.#client]);
+        return carrierHost.received(impulse);
+      },
+    };
+    const route = { link: guarded, outbox: link.outbox };
+    this.calls = new ConnectionCalls(host, { linkTo: () => route, publish });
+  }
+
+  get peers(): ReadonlySet<string> {
+    return this.#link.supportsControl && this.#link.nodeId !== undefined ? this.#client : nobody;
+  }
+
+  get servedCount(): number {
+    return this.#served.size;
+  }
+
+  /** Records that the client keeps values of a topic. @returns False if that was known. */
+  announce(target: TopicPattern): boolean {
+    if (this.#served.has(target)) return false;
+    this.#served.add(target);
+    this.#newlyServed.push(target);
+    return true;
+  }
+
+  takeNewlyServed(): readonly TopicPattern[] {
+    const targets = this.#newlyServed;
+    if (targets.length > 0) this.#newlyServed = [];
+    return targets;
+  }
+
+  mayKeep(topic: string): boolean {
+    if (topic === networkTopic) return true;
+    return (this.#served.has(topic) || this.#served.has(">")) && this.#guard.mayKeep(topic);
+  }
+
+  /** Nothing to do: all control messages arrive anyway. */
+  attend(): void {}
+
+  messageBytesMax(): number {
+    return this.#link.controlBytesMax;
+  }
+
+  say(topic: string, message: Uint8Array): Wait {
+    const link = this.#link;
+    const permitted = link.supportsControl ? this.#guard.outgoing(message) : undefined;
+    if (permitted === undefined) return undefined;
+    if (permitted.length <= link.controlBytesMax) return link.sendControl(permitted);
+    const why = `a kept value has ${permitted.length} bytes with its header; raise messageBytesMax`;
+    this.#owner.dropped("unsendable", topic, new TransportError(why));
+    return undefined;
+  }
+}

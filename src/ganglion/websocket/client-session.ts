@@ -1,0 +1,383 @@
+/** One client as the server sees it, from its first hello until it leaves or stays away too long. */
+import { PeerError, TransportError } from "../../errors.ts";
+import { Origin } from "../../impulse-id.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { FrameSocket } from "../../io/websocket.ts";
+import { networkTopic } from "../../protocol/kept/network-topic.ts";
+import {
+  type ClientNotice,
+  clientNoticeShape,
+  closeCodes,
+  type Hello,
+  readJson,
+  type ServerNotice,
+  type Welcome,
+} from "../../protocol/websocket/handshake.ts";
+import type { SessionMessage } from "../../protocol/websocket/session.ts";
+import { because } from "../../text/failure-reason.ts";
+import { checkPattern, type TopicPattern, TopicSet } from "../../topic.ts";
+import { unlessAborted } from "../../waiting/abort.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { CarrierHost } from "../call-carrier.ts";
+import type { ConnectionCallsOwner } from "../control/connection-calls.ts";
+import type { WireSynapse } from "../transport.ts";
+import { ClientCarrier } from "./client-carrier.ts";
+import { ClientIds } from "./client-ids.ts";
+import { ControlGuard } from "./control-guard.ts";
+import { SessionLink } from "./link.ts";
+import type { Grant } from "./permissions.ts";
+import type { ServerSettings, WebSocketClient } from "./server-options.ts";
+
+/** What a session needs from its server. */
+export interface SessionOwner<User> {
+  readonly settings: ServerSettings;
+  /** The server's name in control messages. */
+  readonly serverName: string;
+  readonly carrierHost: CarrierHost<WireSynapse>;
+  readonly publish: NonNullable<ConnectionCallsOwner["publish"]>;
+  isNode(): boolean;
+  arrived(session: ClientSession<User>, message: SessionMessage): Wait;
+  controlArrived(session: ClientSession<User>, message: Uint8Array): unknown;
+  /** An untrusted client has used a new id. */
+  idAdded(session: ClientSession<User>, id: string): void;
+  subscriptionChanged(target: TopicPattern): void;
+  /** The client has connected or disconnected, or its role in control messages has changed. */
+  changed(session: ClientSession<User>): void;
+  /** A message was dropped, because the client may not send it or cannot be sent it. */
+  dropped(reason: "refused" | "unsendable", topic: string, cause: TransportError): void;
+  /** The connection was closed because of the client's behaviour. */
+  refused(remote: string, why: string): void;
+  ended(session: ClientSession<User>): void;
+}
+
+/** Closes the connection with a code. */
+class Violation extends PeerError {
+  readonly closeCode: number;
+
+  constructor(closeCode: number, message: string) {
+    super(message);
+    this.closeCode = closeCode;
+  }
+}
+
+/** The interval of `tick`. It is also the resolution of a hidden tab's timers. */
+export const tickMs = 250;
+const silentPingsMax = 3;
+
+export class ClientSession<User> implements WebSocketClient<User> {
+  /** The client's name in control messages. Only the holder of its secret can get this name. */
+  readonly name: string;
+  readonly epoch: string = new Origin().text;
+  readonly grant: Grant<User>;
+  readonly ids: ClientIds | undefined;
+  readonly link: SessionLink;
+  readonly control: ClientCarrier;
+  readonly subscriptions: Set<TopicPattern> = new Set();
+  isWatcher = false;
+  /** When its connection ended. */
+  disconnectedMs: number = Number.POSITIVE_INFINITY;
+  readonly #owner: SessionOwner<User>;
+  readonly #guard: ControlGuard;
+  readonly #matcher = new TopicSet();
+  /** The topics of its control messages, for which the plexus keeps state. */
+  readonly #usedTopics = new Set<string>();
+  readonly #subscriptionsMax: number;
+  readonly #ratePerSecond: number;
+  /** A token bucket that holds one second's messages. */
+  #allowance: number;
+  #refilledMs = systemClock.nowMs();
+  /** Ends the pending calls of `flushed`. */
+  readonly #flushes = new Set<() => void>();
+  #isHidden = false;
+  #silentTicks = 0;
+  #ticksSincePing = 0;
+  #droppedCount = 0;
+  #announcedDroppedCount = 0;
+
+  constructor(owner: SessionOwner<User>, name: string, secret: string, grant: Grant<User>) {
+    const { queue, queueBytesMax, messageBytesMax, ...settings } = owner.settings;
+    const { isTrusted } = grant;
+    this.#owner = owner;
+    this.name = name;
+    this.grant = grant;
+    this.ids = isTrusted ? undefined : new ClientIds(secret, (id) => owner.idAdded(this, id));
+    this.#subscriptionsMax = settings.subscriptionsMax ?? (isTrusted ? 65_536 : 1_024);
+    this.#ratePerSecond =
+      settings.messagesPerSecondMax ?? (isTrusted ? Number.POSITIVE_INFINITY : 10_000);
+    this.#allowance = this.#ratePerSecond;
+    this.link = new SessionLink(
+      {
+        arrived: (message) => owner.arrived(this, message),
+        controlArrived: (message) => this.#controlArrived(message),
+        noticeReceived: (text) => this.#noticeReceived(readJson(text, clientNoticeShape)),
+        admit: () => this.#admit(),
+        dropped: () => void (this.#droppedCount += 1),
+      },
+      { name: "send queue of a WebSocket client", queue, queueBytesMax },
+    );
+    this.link.peerId = name;
+    this.link.messageBytesMax = messageBytesMax;
+    this.#guard = new ControlGuard({
+      grant,
+      ids: this.ids,
+      name,
+      serverName: owner.serverName,
+      respond: (message) => void this.link.sendControl(message),
+      used: (topic) => this.#checkCount(this.#usedTopics.add(topic).size / 2),
+      refused: (topic) => this.refuseMessage(topic),
+    });
+    this.control = new ClientCarrier(this.link, this.#guard, owner);
+  }
+
+  get user(): User | undefined {
+    return this.grant.user;
+  }
+
+  get remote(): string {
+    return this.link.remote;
+  }
+
+  get isConnected(): boolean {
+    return this.link.socket !== undefined;
+  }
+
+  /** Whether the client subscribes to a topic, and may receive it. */
+  wants(topic: string): boolean {
+    return this.#matcher.has(topic) && this.grant.receive.has(topic);
+  }
+
+  /** Counts and reports a message that the client may not send. */
+  refuseMessage(topic: string): void {
+    const cause = new TransportError(`the client at ${this.remote} may not send it`);
+    this.#owner.dropped("refused", topic, cause);
+  }
+
+  // The connection.
+
+  /** Welcomes the client on a new connection. */
+  connect(socket: FrameSocket, remote: string, hello: Hello): void {
+    const { link, grant } = this;
+    const { messageBytesMax, pingMs } = this.#owner.settings;
+    link.remote = remote;
+    try {
+      const wanted = new Set(hello.subscribe);
+      const unsubscribe = [...this.subscriptions].filter((target) => !wanted.has(target));
+      this.#apply({ ...hello, unsubscribe });
+    } catch (cause) {
+      return this.#violated(cause, socket);
+    }
+    const welcome: Welcome = {
+      epoch: this.epoch,
+      receivedCount: link.session.receivedCount,
+      server: this.#owner.serverName,
+      client: this.name,
+      isNode: this.#owner.isNode(),
+      droppedCount: this.#droppedCount,
+      messageBytesMax,
+      pingMs,
+      send: grant.send.list,
+      receive: grant.receive.list,
+    };
+    socket.send(JSON.stringify(welcome));
+    this.disconnectedMs = Number.POSITIVE_INFINITY;
+    this.#silentTicks = 0;
+    link.connect(socket, hello.epoch === this.epoch ? hello.receivedCount : 0);
+    // Joining announces the subscribers of all topics anyway.
+    this.control.takeNewlyServed();
+    this.#owner.changed(this);
+  }
+
+  receive(frame: Uint8Array | string): void {
+    const { socket, session } = this.link;
+    if (socket === undefined) return;
+    this.#silentTicks = 0;
+    try {
+      if (typeof frame === "string") throw new PeerError("a text frame after the hello");
+      session.receive(frame);
+      // Such a client acknowledges what it has not read, and would fill the server's memory.
+      if (socket.bufferedBytes() > 2 * this.link.bytesInFlightMax) this.drop();
+    } catch (cause) {
+      this.#violated(cause, socket);
+    }
+  }
+
+  #violated(cause: unknown, socket: FrameSocket): void {
+    if (!(cause instanceof PeerError)) throw cause;
+    const code = cause instanceof Violation ? cause.closeCode : closeCodes.malformed;
+    const why = cause instanceof Violation ? cause.message : because("malformed data", cause);
+    this.#owner.refused(this.remote, why);
+    closeSoon(socket, code, why);
+    if (code === closeCodes.busy) this.disconnect();
+    else this.end();
+  }
+
+  /** The peer has closed the connection, or it has broken. */
+  closed(code: number, reason: string): void {
+    if (code === closeCodes.protocolError) this.#owner.refused(this.remote, reason);
+    if (code === closeCodes.normal || code === closeCodes.goingAway) this.end(true);
+    else this.disconnect();
+  }
+
+  /** Gives up the connection. The client can resume. */
+  drop(): void {
+    this.link.socket?.abort(closeCodes.dropped);
+    this.disconnect();
+  }
+
+  disconnect(): void {
+    if (!this.isConnected) return;
+    this.link.disconnect();
+    this.disconnectedMs = systemClock.nowMs();
+    for (const done of this.#flushes) done();
+    this.#owner.changed(this);
+  }
+
+  refuse(reason = "the server has ended the session"): void {
+    const { socket } = this.link;
+    this.link.sendFrame();
+    if (socket !== undefined) closeSoon(socket, closeCodes.refused, reason);
+    this.end(true);
+  }
+
+  /** @param isExpected True if the client no longer wants its messages, so their loss is no incident. */
+  end(isExpected = false): void {
+    this.disconnect();
+    this.#owner.ended(this);
+    this.link.reset(isExpected);
+    this.link.outbox.close(undefined, isExpected);
+  }
+
+  /** Counts ticks instead of time, so that a paused server does not blame its clients. */
+  tick(nowMs: number): void {
+    const { pingMs, resumeMs } = this.#owner.settings;
+    const { session } = this.link;
+    if (!this.isConnected) {
+      if (nowMs >= this.disconnectedMs + resumeMs) this.end();
+      return;
+    }
+    if (++this.#silentTicks * tickMs > (silentPingsMax + 0.5) * pingMs) return this.drop();
+    if (this.#droppedCount > this.#announcedDroppedCount) {
+      this.#announcedDroppedCount = this.#droppedCount;
+      this.notify({ droppedCount: this.#droppedCount });
+    }
+    if (++this.#ticksSincePing * tickMs >= pingMs) {
+      this.#ticksSincePing = 0;
+      session.ping();
+      // A hidden tab runs its timers when a frame arrives.
+    } else if (this.#isHidden && this.#usedTopics.size > 0) session.acknowledge();
+  }
+
+  /** Resolves when the client has delivered the messages so far, or has disconnected. */
+  flushed(signal: AbortSignal | undefined): Promise<void> {
+    if (!this.isConnected) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      const aborter = new AbortController();
+      const done = (): void => {
+        this.#flushes.delete(done);
+        aborter.abort();
+        resolve();
+      };
+      this.#flushes.add(done);
+      const flushed = unlessAborted(this.link.flushed(aborter.signal), signal);
+      flushed
+        .then(undefined, reject)
+        .finally(done)
+        .catch(() => {});
+    });
+  }
+
+  notify(notice: ServerNotice): void {
+    this.link.session.sendNotice(JSON.stringify(notice));
+  }
+
+  // What the client sends.
+
+  /** The rejected message is not acknowledged, so the client repeats it after it has reconnected. */
+  #admit(): void {
+    if (this.#allowance < 1) {
+      const nowMs = systemClock.nowMs();
+      const earned = ((nowMs - this.#refilledMs) * this.#ratePerSecond) / 1_000;
+      this.#allowance = Math.min(this.#ratePerSecond, this.#allowance + earned);
+      this.#refilledMs = nowMs;
+    }
+    if (this.#allowance < 1) {
+      const why = `more than ${this.#ratePerSecond} messages a second (messagesPerSecondMax)`;
+      throw new Violation(closeCodes.busy, why);
+    }
+    this.#allowance -= 1;
+  }
+
+  #controlArrived(message: Uint8Array): unknown {
+    try {
+      const permitted = this.#guard.incoming(message);
+      return permitted && this.#owner.controlArrived(this, permitted);
+    } catch (cause) {
+      // A request may have waited for a paused delivery, where no caller handles errors.
+      if (this.link.socket !== undefined) this.#violated(cause, this.link.socket);
+      return undefined;
+    }
+  }
+
+  #noticeReceived(notice: ClientNotice): void {
+    if (this.#apply(notice)) this.#owner.changed(this);
+    if (notice.sync !== undefined) this.notify({ synced: notice.sync });
+  }
+
+  /** @returns True if the client's role has changed. */
+  #apply(notice: ClientNotice): boolean {
+    const { subscribe = [], unsubscribe = [], serve = [], isNode, isWatcher } = notice;
+    this.#checkCount(Math.max(subscribe.length, serve.length));
+    for (const target of unsubscribe) this.#setSubscribed(target, false);
+    for (const target of subscribe) this.#setSubscribed(target, true);
+    // Every plexus describes itself, so that topic needs no announcement.
+    const served = serve.filter(
+      (target) => target !== networkTopic && this.control.announce(checked(target)),
+    );
+    this.#checkCount(this.control.servedCount);
+    const before = [this.link.nodeId, this.isWatcher];
+    if (isNode !== undefined) this.link.nodeId = isNode ? this.name : undefined;
+    this.isWatcher = isWatcher ?? this.isWatcher;
+    this.#isHidden = notice.isHidden ?? this.#isHidden;
+    return served.length > 0 || before[0] !== this.link.nodeId || before[1] !== this.isWatcher;
+  }
+
+  #setSubscribed(target: TopicPattern, isWanted: boolean): void {
+    if (this.subscriptions.has(target) === isWanted) return;
+    if (isWanted) {
+      this.#checkCount(this.subscriptions.add(checked(target)).size);
+      this.#matcher.add(target);
+    } else {
+      this.subscriptions.delete(target);
+      this.#matcher.delete(target);
+    }
+    this.#owner.subscriptionChanged(target);
+  }
+
+  #checkCount(count: number): void {
+    if (count <= this.#subscriptionsMax) return;
+    const why = `more than ${this.#subscriptionsMax} topics (subscriptionsMax)`;
+    throw new Violation(closeCodes.refused, why);
+  }
+}
+
+function checked(target: TopicPattern): TopicPattern {
+  try {
+    checkPattern(target);
+    return target;
+  } catch (cause) {
+    throw new PeerError("an invalid topic pattern", { cause });
+  }
+}
+
+/** How long a peer has to confirm the end of a connection. */
+const closeMsMax = 2_000;
+
+/** Sends a close frame, and does not wait long for the peer's. */
+export function closeSoon(socket: FrameSocket, code: number, why: string): void {
+  const timer = systemClock.startTimer(closeMsMax, () => socket.abort(code));
+  timer.unref();
+  socket.setReferenced(false);
+  // A close frame has room for 123 bytes of text.
+  const { read } = new TextEncoder().encodeInto(why, new Uint8Array(123));
+  void socket.close(code, why.slice(0, read)).then(() => timer.cancel());
+}

@@ -1,0 +1,238 @@
+/**
+ * Applies a client's permissions to control messages and call frames, in both directions, and
+ * translates the ids of an untrusted client.
+ */
+import { PeerError } from "../../errors.ts";
+import { ByteReader } from "../../protocol/byte-reader.ts";
+import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
+import {
+  bytesOfId,
+  decodeKeptMessage,
+  encodeKeptMessage,
+  idOf,
+} from "../../protocol/kept/control-codec.ts";
+import type {
+  Follow,
+  KeptMessage,
+  KeptValue,
+  Snapshot,
+} from "../../protocol/kept/control-messages.ts";
+import { networkTopic } from "../../protocol/kept/network-topic.ts";
+import { leaseMs } from "../../protocol/kept/peer-table.ts";
+import { callKinds, isCallFrame } from "../../protocol/requests/call-kinds.ts";
+import { answersTopic } from "../../protocol/requests/control-priority.ts";
+import { isTopic } from "../../topic.ts";
+import type { ClientIds } from "./client-ids.ts";
+import type { Grant } from "./permissions.ts";
+
+export interface GuardOwner {
+  readonly grant: Grant;
+  /** Undefined for a trusted client. */
+  readonly ids: ClientIds | undefined;
+  /** The names of both ends in control messages. */
+  readonly name: string;
+  readonly serverName: string;
+  /** Sends a control message to the client, unchecked. */
+  respond(message: Uint8Array): void;
+  /** Records a topic for which the plexus will keep state. @throws {PeerError} beyond the limit. */
+  used(topic: string): void;
+  /** Reports a request or a reply that the client may not send. */
+  refused(topic: string): void;
+}
+
+/** The sender's id follows the kind and the hops, and the topic follows the id. */
+const fromAt = 2;
+const idBytes = 8;
+
+export class ControlGuard {
+  readonly #owner: GuardOwner;
+
+  constructor(owner: GuardOwner) {
+    this.#owner = owner;
+  }
+
+  /** Whether the client may keep values of a topic. */
+  mayKeep(topic: string): boolean {
+    const { grant } = this.#owner;
+    if (topic === answersTopic) return grant.requests.list.length > 0;
+    return topic === networkTopic || grant.send.has(topic);
+  }
+
+  #mayFollow(topic: string): boolean {
+    const { grant } = this.#owner;
+    if (topic === networkTopic) return grant.seesNetwork;
+    return topic === answersTopic || grant.receive.has(topic);
+  }
+
+  /** The notes of plexo 0.2 name their types in a format that is not checked here. */
+  get #mayUseNotes(): boolean {
+    const { send, receive, requests } = this.#owner.grant;
+    return [send, receive, requests].every(({ list }) => list.includes(">"));
+  }
+
+  // From the client.
+
+  /**
+   * @returns The message as the plexus should see it; undefined to drop it.
+   * @throws {PeerError} if it is malformed.
+   */
+  incoming(bytes: Uint8Array): Uint8Array | undefined {
+    if (isCallFrame(bytes)) return this.#incomingCall(bytes);
+    const message = decodeKeptMessage(bytes);
+    if (message === undefined) return undefined;
+    if (!isTopic(message.topic)) throw new PeerError("a control message with an invalid topic");
+    if (!this.#maySend(message)) {
+      if (message.kind === "follow" && message.isNew) this.#decline(message);
+      return undefined;
+    }
+    this.#owner.used(message.topic);
+    const permitted = message.kind === "told" ? this.#incomingSnapshot(message) : message;
+    return encodeKeptMessage(this.#asItself(permitted));
+  }
+
+  #maySend({ kind, topic }: KeptMessage): boolean {
+    if (kind === "letter") return this.#mayUseNotes;
+    return kind === "follow" || kind === "ask" ? this.#mayFollow(topic) : this.mayKeep(topic);
+  }
+
+  /** The subscriber waits for a reply. This one is the same whether or not the topic exists. */
+  #decline({ topic, from, number }: Follow): void {
+    const { serverName } = this.#owner;
+    const head = { kind: "here", topic, from: serverName, hops: 0, to: [from] } as const;
+    const nothing = { names: [serverName], others: [], isSure: true, latest: -1 };
+    this.#owner.respond(encodeKeptMessage({ ...head, ...nothing, answers: [number] }));
+  }
+
+  /** Removes whatever an untrusted client claims about its identity, or about other programs. */
+  #asItself(given: KeptMessage): KeptMessage {
+    const { ids, grant, name } = this.#owner;
+    if (ids === undefined) return given;
+    const message = { ...given, from: ids.publicIdOf(given.from) };
+    switch (message.kind) {
+      case "follow":
+        return { ...message, leaseMs: Math.min(message.leaseMs, leaseMs) };
+      case "here":
+        return { ...message, names: [name], others: [], isSure: true };
+      case "beat":
+      case "told": {
+        const isReserved = message.topic === answersTopic || message.topic === networkTopic;
+        const senderName = isReserved ? undefined : grant.nameFor(message.name ?? "");
+        return { ...message, name: senderName || undefined, storeId: undefined };
+      }
+      default:
+        return message;
+    }
+  }
+
+  #incomingSnapshot(snapshot: Snapshot): Snapshot {
+    const { grant, ids } = this.#owner;
+    const permit = (value: KeptValue): KeptValue | [] => {
+      if (snapshot.topic === answersTopic) {
+        const { topic, answer } = objectIn(value);
+        const isNamed = typeof topic === "string" && typeof answer === "string";
+        return isNamed && grant.requests.has(topic) && grant.replies.has(answer) ? value : [];
+      }
+      if (snapshot.topic === networkTopic) return this.#incomingDescription(value);
+      if (ids === undefined || value.fields.length === 0) return value;
+      const fields = { ...decodeFields(value.fields), durableId: undefined, isStored: undefined };
+      return { ...value, fields: encodeFields(fields) };
+    };
+    return { ...snapshot, values: snapshot.values.flatMap(permit) };
+  }
+
+  #incomingDescription(value: KeptValue): KeptValue | [] {
+    const { grant, ids } = this.#owner;
+    const description = objectIn(value);
+    const { kind, name } = description;
+    if (!this.#isVisible(description)) return [];
+    if (ids === undefined || kind !== "node") return value;
+    const named = { ...description, name: grant.nameFor(typeof name === "string" ? name : "") };
+    return { ...value, payload: new TextEncoder().encode(JSON.stringify(named)) };
+  }
+
+  #isVisible({ topic }: Readonly<Record<string, unknown>>): boolean {
+    return topic === undefined || (typeof topic === "string" && this.#owner.grant.sees(topic));
+  }
+
+  #incomingCall(frame: Uint8Array): Uint8Array | undefined {
+    const { grant, ids } = this.#owner;
+    const { kind, topic } = headOf(frame);
+    // A responder that does not know the request type has no reply type to name.
+    const isGeneral = topic === answersTopic && kind !== callKinds.reply && this.mayKeep(topic);
+    if (
+      kind < callKinds.welcome ? !grant.send.has(topic) : !grant.replies.has(topic) && !isGeneral
+    ) {
+      this.#owner.refused(topic);
+      return undefined;
+    }
+    if (ids === undefined) return frame;
+    this.#owner.used(topic);
+    return withId(frame, fromAt, ids.publicIdOf(idOf(frame.subarray(fromAt, fromAt + idBytes))));
+  }
+
+  // To the client.
+
+  /**
+   * @param bytes A control message, or the head of a call frame.
+   * @returns What the client should see; undefined to drop it.
+   */
+  outgoing(bytes: Uint8Array): Uint8Array | undefined {
+    if (isCallFrame(bytes)) return this.#outgoingCall(bytes);
+    const given = decodeKeptMessage(bytes);
+    if (given === undefined || !this.#mayReceive(given)) return undefined;
+    if (!("to" in given)) return bytes;
+    const message = given.kind === "told" ? this.#outgoingSnapshot(given) : given;
+    const { ids } = this.#owner;
+    const to = message.to.map((id) => ids?.ownIdOf(id) ?? id);
+    return encodeKeptMessage({ ...message, to });
+  }
+
+  #mayReceive({ kind, topic }: KeptMessage): boolean {
+    if (kind === "letter") return this.#mayUseNotes;
+    return kind === "follow" || kind === "ask" ? this.mayKeep(topic) : this.#mayFollow(topic);
+  }
+
+  #outgoingSnapshot(snapshot: Snapshot): Snapshot {
+    if (snapshot.topic !== answersTopic && snapshot.topic !== networkTopic) return snapshot;
+    const values = snapshot.values.filter((value) => {
+      const { topic } = objectIn(value);
+      if (snapshot.topic === networkTopic) return this.#isVisible({ topic });
+      return typeof topic === "string" && this.#owner.grant.send.has(topic);
+    });
+    return { ...snapshot, values };
+  }
+
+  #outgoingCall(head: Uint8Array): Uint8Array | undefined {
+    const { grant, ids } = this.#owner;
+    const { kind, topic, toAt } = headOf(head);
+    if (kind < callKinds.welcome && !grant.requests.has(topic)) return undefined;
+    if (ids === undefined) return head;
+    const to = ids.ownIdOf(idOf(head.subarray(toAt, toAt + idBytes)));
+    return to === undefined ? undefined : withId(head, toAt, to);
+  }
+}
+
+/** @throws {PeerError} if the frame is too short. */
+function headOf(frame: Uint8Array): { kind: number; topic: string; toAt: number } {
+  const reader = new ByteReader(frame);
+  const kind = reader.byte();
+  reader.skip(1 + idBytes);
+  return { kind, topic: reader.text(), toAt: reader.skip(idBytes) };
+}
+
+function withId(frame: Uint8Array, at: number, id: string): Uint8Array {
+  const copy = frame.slice();
+  copy.set(bytesOfId(id), at);
+  return copy;
+}
+
+/** The value of a reserved topic. A malformed one names a topic that nothing matches. */
+function objectIn({ payload }: KeptValue): Readonly<Record<string, unknown>> {
+  try {
+    const value: unknown = JSON.parse(new TextDecoder().decode(payload));
+    if (typeof value === "object" && value !== null) return { ...value };
+  } catch {
+    // The same as any other value that is no object.
+  }
+  return { topic: null };
+}

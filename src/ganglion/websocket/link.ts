@@ -1,0 +1,252 @@
+/** A session with one peer, with its send queue and its current socket. Both ends use it. */
+import { ClosedError, PeerError, TransportError, UsageError } from "../../errors.ts";
+import { fieldsOf } from "../../impulse/metadata-fields.ts";
+import type { Impulse } from "../../impulse.ts";
+import { CoalescedImmediate } from "../../io/immediate.ts";
+import type { FrameSocket } from "../../io/websocket.ts";
+import {
+  headBytesMax,
+  Session,
+  type SessionHost,
+  type SessionMessage,
+  windowBytes,
+} from "../../protocol/websocket/session.ts";
+import type { QueueOptions } from "../../queue.ts";
+import { countBy } from "../../stats.ts";
+import { CountWaiters } from "../../waiting/count-waiters.ts";
+import { type Latch, makeLatch } from "../../waiting/latch.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import type { CallLink } from "../control/connection-calls.ts";
+import type { ControlLink } from "../control/connection-control.ts";
+import type { WireSynapse } from "../transport.ts";
+import { type Carrier, Outbox } from "../wire/outbox.ts";
+
+export interface LinkOwner extends Pick<SessionHost, "noticeReceived" | "admit"> {
+  /** @returns A promise while the next message must wait. */
+  arrived(message: SessionMessage): Wait;
+  controlArrived(message: Uint8Array): unknown;
+  /** Why a message cannot be sent, other than its size; undefined if it can. */
+  refusalOf?(topic: string): UsageError | undefined;
+  /** A queued message was dropped, and has been counted. */
+  dropped?(): void;
+}
+
+export interface LinkOptions {
+  /** Names the queue in errors. */
+  readonly name: string;
+  readonly queue: QueueOptions;
+  readonly queueBytesMax: number;
+}
+
+interface SentMessage extends SessionMessage {
+  readonly synapse: WireSynapse;
+}
+
+const settled = Promise.resolve();
+
+export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink {
+  readonly session: Session<SentMessage>;
+  readonly outbox: Outbox<WireSynapse>;
+  remote = "";
+  peerId: string | undefined;
+  nodeId: string | undefined;
+  messageBytesMax: number = Number.POSITIVE_INFINITY;
+  readonly supportsCalls = true;
+  readonly incompatiblePeer = undefined;
+  /** Control messages overtake a paused delivery, so heartbeats are never held up. */
+  readonly isPaused = false;
+  socket: FrameSocket | undefined;
+  readonly #owner: LinkOwner;
+  readonly #acked = new CountWaiters();
+  /** Opens when the window has room for control messages again. */
+  #room: Latch | undefined;
+  #paused: Promise<void> | undefined;
+  /** True from the first record of an event-loop tick until its end. */
+  #isBatching = false;
+  readonly #tickEnd = new CoalescedImmediate(() => {
+    this.#isBatching = false;
+    this.sendFrame();
+  });
+
+  constructor(owner: LinkOwner, { name, queue, queueBytesMax }: LinkOptions) {
+    this.#owner = owner;
+    this.outbox = new Outbox(name, queue, queueBytesMax, () => owner.dropped?.());
+    this.session = new Session({
+      wrote: () => this.#wrote(),
+      deliver: (message) => this.#pauseFor(owner.arrived(message)),
+      deliverControl: (message, mayPause) => {
+        const wait = owner.controlArrived(message);
+        return !mayPause || this.#pauseFor(wait instanceof Promise ? wait : undefined);
+      },
+      noticeReceived: (text) => owner.noticeReceived(text),
+      acknowledged: () => this.#acknowledged(),
+      admit: () => owner.admit?.(),
+    });
+  }
+
+  /** @param notices Sent before the queued messages, which may depend on a subscription. */
+  connect(socket: FrameSocket, peerReceivedCount: number, notices: readonly string[] = []): void {
+    this.socket = socket;
+    this.session.connect(peerReceivedCount, this.messageBytesMax);
+    for (const notice of notices) this.session.sendNotice(notice);
+    this.outbox.connect(this);
+    if (this.#acked.hasWaiters) this.session.ping();
+  }
+
+  /** Forgets the socket, without closing it. The session can resume. */
+  disconnect(): void {
+    this.socket = undefined;
+    this.session.disconnect();
+    this.outbox.connect(undefined);
+    this.#tickEnd.cancel();
+    this.#isBatching = false;
+    this.#openRoom();
+  }
+
+  /**
+   * Ends the session, and counts the messages that the peer has not confirmed.
+   * @param isQuiet True to count them without an incident.
+   */
+  reset(isQuiet = false): void {
+    this.disconnect();
+    for (const [synapse, count] of countBy(this.session.reset(), (each) => each.synapse)) {
+      if (isQuiet) synapse.countDropped("unconfirmed", count);
+      else synapse.dropped("unconfirmed", count);
+    }
+    const why = `the session with ${this.remote} ended before all messages were confirmed`;
+    this.#acked.rejectAll(new TransportError(why, { details: { remote: this.remote } }));
+  }
+
+  /** Drops and counts everything that has not been confirmed. */
+  close(): void {
+    const why = new ClosedError("the ganglion was closed while the message waited");
+    this.#acked.rejectAll(why);
+    this.reset();
+    this.outbox.close(why);
+  }
+
+  // Frames.
+
+  /**
+   * A frame costs ten times as much as a message in it. So only the first records of a tick leave at
+   * once, for latency, and the rest share frames.
+   */
+  #wrote(): void {
+    if (this.session.isFrameFull) this.sendFrame();
+    if (this.#isBatching) return;
+    this.#isBatching = true;
+    void settled.then(this.sendFrame);
+    this.#tickEnd.schedule();
+  }
+
+  readonly sendFrame = (): void => {
+    const frame = this.session.takeFrame();
+    if (frame !== undefined) this.socket?.send(frame);
+  };
+
+  #acknowledged(): void {
+    this.#acked.reached(this.session.ackedCount);
+    if (this.session.bytesInFlight < windowBytes) this.#openRoom();
+    this.outbox.flush();
+  }
+
+  #openRoom(): void {
+    this.#room?.open();
+    this.#room = undefined;
+  }
+
+  #pauseFor(wait: Wait): boolean {
+    if (wait === undefined) return true;
+    const resume = (): void => {
+      this.#paused = undefined;
+      this.session.resume();
+    };
+    this.#paused = wait.then(resume, resume);
+    return false;
+  }
+
+  /** Resolves when all messages that have arrived are delivered. */
+  async delivered(): Promise<void> {
+    while (this.#paused !== undefined) await this.#paused;
+  }
+
+  /** Resolves when the peer has delivered all messages that were offered so far. */
+  async flushed(signal?: AbortSignal): Promise<void> {
+    await this.outbox.passed(signal);
+    const { sentCount, ackedCount } = this.session;
+    if (sentCount === ackedCount) return;
+    this.session.ping();
+    await this.#acked.wait(sentCount, signal);
+  }
+
+  // Messages.
+
+  get isWritable(): boolean {
+    return this.session.hasRoom;
+  }
+
+  sizeErrorFor({ topic }: WireSynapse, byteCount: number): UsageError | undefined {
+    const { messageBytesMax: bytesMax } = this;
+    return byteCount > bytesMax ? tooLargeError(topic, byteCount, bytesMax) : undefined;
+  }
+
+  carry(synapse: WireSynapse, impulse: Impulse): void {
+    const { topic } = synapse;
+    const refusal = this.#owner.refusalOf?.(topic);
+    const fields = cachedFieldsOf(impulse);
+    if (refusal !== undefined) synapse.dropped("refused", 1, refusal);
+    else if ((fields?.length ?? 0) > headBytesMax) {
+      synapse.dropped("unsendable", 1, new PeerError("its metadata is too long"));
+    } else
+      this.session.send({ topic, label: impulse.label, fields, payload: impulse.bytes, synapse });
+  }
+
+  // Control messages and call frames.
+
+  get supportsControl(): boolean {
+    return this.socket !== undefined;
+  }
+
+  get carriesCalls(): boolean {
+    return this.socket !== undefined;
+  }
+
+  get controlBytesMax(): number {
+    return this.messageBytesMax + headBytesMax;
+  }
+
+  sendControl(message: Uint8Array): Wait {
+    return this.sendCall(message, undefined);
+  }
+
+  sendCall(head: Uint8Array, payload: Uint8Array | undefined): Wait {
+    const { bytesInFlight } = this.session;
+    // Heartbeats do not wait. Their protocol recovers if a peer that reads nothing misses some.
+    if (bytesInFlight < this.bytesInFlightMax) this.session.sendControl(head, payload);
+    if (bytesInFlight < windowBytes) return undefined;
+    this.#room ??= makeLatch();
+    return this.#room.opened;
+  }
+
+  get bytesInFlightMax(): number {
+    return 16 * windowBytes + 4 * this.messageBytesMax;
+  }
+}
+
+export function tooLargeError(topic: string, byteCount: number, bytesMax: number): UsageError {
+  return new UsageError(
+    `a message of ${byteCount} bytes of ${topic}, at most ${bytesMax} are sent; raise ` +
+      "messageBytesMax at the server, or send it in parts",
+    { details: { topic, byteCount, bytesMax } },
+  );
+}
+
+/** A server sends one impulse to many clients in a row. Weak, so that it can be collected. */
+const knownFields = new WeakMap<Impulse, Uint8Array>();
+
+function cachedFieldsOf(impulse: Impulse): Uint8Array | undefined {
+  if (impulse.key === undefined && impulse.sentAtMs === undefined) return fieldsOf(impulse);
+  const fields = knownFields.get(impulse) ?? fieldsOf(impulse);
+  if (fields !== undefined) knownFields.set(impulse, fields);
+  return fields;
+}

@@ -1,0 +1,99 @@
+/** The sessions of a WebSocket server: finds or creates the one for a hello, and ticks them all. */
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { shortHash } from "../../io/websocket-listener.ts";
+import type { Hello } from "../../protocol/websocket/handshake.ts";
+import type { ClientTalk, Talk } from "../talk.ts";
+import { ClientSession, type SessionOwner, tickMs } from "./client-session.ts";
+import type { Grant } from "./permissions.ts";
+
+/** Also the ganglion's carrier of control messages. The plexus sends them through `clients`. */
+export class Sessions<User> implements Talk {
+  readonly name: string;
+  readonly isOpening = false;
+  readonly isShared = false;
+  readonly isOverheard = false;
+  readonly isHeld = false;
+  readonly calls: NonNullable<Talk["calls"]>;
+  readonly clients: Map<string, ClientTalk> = new Map();
+  /** By name. It includes the disconnected sessions that can still resume. */
+  readonly #all = new Map<string, ClientSession<User>>();
+  readonly #owner: SessionOwner<User>;
+  #timer: ClockTimer | undefined;
+
+  constructor(owner: SessionOwner<User>) {
+    this.name = owner.serverName;
+    this.#owner = owner;
+    const { publish, carrierHost } = owner;
+    const { received } = carrierHost;
+    this.calls = {
+      publish,
+      received,
+      reaches: () => false,
+      check: () => {},
+      send: () => undefined,
+    };
+  }
+
+  get all(): ClientSession<User>[] {
+    return [...this.#all.values()];
+  }
+
+  get connected(): ClientSession<User>[] {
+    return this.all.filter(({ isConnected }) => isConnected);
+  }
+
+  /** Returns a disconnected session; undefined if there is no room for another client. */
+  obtain(hello: Hello, grant: Grant<User>): ClientSession<User> | undefined {
+    const name = shortHash(`name ${hello.secret}`);
+    const known = this.#all.get(name);
+    // The server may not have noticed yet that the last connection has broken.
+    known?.drop();
+    const isSame = known !== undefined && known.epoch === hello.epoch && known.grant.equals(grant);
+    if (isSame && known.link.session.canResumeAt(hello.receivedCount)) return known;
+    known?.end();
+    if (this.#all.size >= this.#owner.settings.clientsMax) {
+      const [longestAway] = this.all.sort(
+        (one, other) => one.disconnectedMs - other.disconnectedMs,
+      );
+      if (longestAway === undefined || longestAway.isConnected) return undefined;
+      longestAway.end();
+    }
+    const session = new ClientSession(this.#owner, name, hello.secret, grant);
+    this.#all.set(name, session);
+    if (this.#timer === undefined) this.#startTimer();
+    return session;
+  }
+
+  /** Call when a session has connected or disconnected. */
+  update(session: ClientSession<User>): void {
+    if (session.isConnected) this.clients.set(session.name, session.control);
+    else this.clients.delete(session.name);
+  }
+
+  /** @returns False if the session has been removed before. */
+  remove(session: ClientSession<User>): boolean {
+    if (this.#all.get(session.name) !== session) return false;
+    this.#all.delete(session.name);
+    if (this.#all.size > 0) return true;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    return true;
+  }
+
+  #startTimer(): void {
+    this.#timer = systemClock.startTimer(tickMs, () => {
+      this.#startTimer();
+      const nowMs = systemClock.nowMs();
+      for (const session of this.#all.values()) session.tick(nowMs);
+    });
+    this.#timer.unref();
+  }
+
+  get peers(): ReadonlySet<string> {
+    return new Set([...this.clients.values()].flatMap(({ peers }) => [...(peers ?? [])]));
+  }
+
+  attend(): void {}
+
+  say(): undefined {}
+}

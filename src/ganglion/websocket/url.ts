@@ -1,0 +1,50 @@
+/** Describes `ws://` and `wss://` URLs. The code that opens them loads on demand. */
+import {
+  connectable,
+  type GanglionUrls,
+  listenAddressOf,
+  schemeOf,
+  type UrlListener,
+  withPort,
+} from "../url.ts";
+import type { WebSocketGanglion } from "../websocket.ts";
+import type { WebSocketServerGanglion } from "../websocket-server.ts";
+import type { OpenWebSocketOptions } from "./open-url.ts";
+import { partsOf, portDefaultOf } from "./url-parts.ts";
+
+export type { OpenWebSocketOptions };
+
+export const webSocketUrls: GanglionUrls<
+  "ws" | "wss",
+  OpenWebSocketOptions,
+  WebSocketGanglion | WebSocketServerGanglion
+> = {
+  schemes: ["ws", "wss"],
+  help: `
+  ws://HOST:PORT?bind          serves web pages and other WebSocket clients;
+                               needs the package ws
+    &origins=ORIGIN,ORIGIN       the pages that may connect
+    &tokenFile=FILE              required beyond loopback
+  ws://HOST:PORT               connects to such a server
+  wss://HOST:PORT              the same with TLS; &cert=FILE&key=FILE to serve`,
+  make: async (url, options) => (await import("./open-url.ts")).openWebSocketUrl(url, options),
+  worksInBrowsers: true,
+  listenerOf,
+  tcpPeersOf: (url) => (isBound(url) ? [] : [withPort(partsOf(url).place, portDefaultOf(url))]),
+};
+
+function isBound(url: string): boolean {
+  const bind = new URLSearchParams(partsOf(url).query).get("bind");
+  return bind === "" || bind === "true";
+}
+
+function listenerOf(url: string): UrlListener | undefined {
+  if (!isBound(url)) return undefined;
+  const { place, path, query } = partsOf(url);
+  const kept = query.split("&").filter((each) => each.startsWith("tokenFile="));
+  return {
+    url: `${schemeOf(url)}://${connectable(place)}${path}${kept.map((each) => `?${each}`).join("")}`,
+    ...listenAddressOf(url, place, portDefaultOf(url)),
+    mayStandIn: false,
+  };
+}

@@ -1,0 +1,126 @@
+/** Opens a WebSocket in any runtime, and observes the page that contains it. */
+import { UsageError } from "../errors.ts";
+
+/** An open, or opening, WebSocket. After `close` or `abort`, it reports no more events. */
+export interface FrameSocket {
+  /** Bytes that were sent, but have not reached the operating system. */
+  bufferedBytes(): number;
+  send(frame: Uint8Array | string): void;
+  /** Resolves when the connection has closed. */
+  close(code: number, reason?: string): Promise<void>;
+  /** Ends the connection without waiting for the peer. */
+  abort(code: number): void;
+  /** Whether the connection keeps the process alive, where the runtime lets a program choose. */
+  setReferenced(isReferenced: boolean): void;
+}
+
+export interface FrameSocketEvents {
+  opened?(): void;
+  received(frame: Uint8Array | string): void;
+  /** @param reason The peer's text, or the local error; empty if the runtime reveals neither. */
+  closed(code: number, reason: string): void;
+}
+
+/** Options that only Node supports. */
+export interface NodeSocketOptions {
+  /** Further HTTP headers, such as `Cookie`. Only in Node, with the package `ws`. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** The certificate authority of a `wss://` server, in PEM. Only in Node, with the package `ws`. */
+  readonly ca?: string | undefined;
+}
+
+export type OpenSocket = (url: string, protocol: string, events: FrameSocketEvents) => FrameSocket;
+
+/** The part of the standard class that is used here. The DOM's types are not loaded. */
+interface StandardSocket {
+  binaryType: string;
+  readonly bufferedAmount: number;
+  onopen: (() => void) | null;
+  onmessage: ((event: { readonly data: ArrayBuffer | string }) => void) | null;
+  onclose: ((event: { readonly code: number; readonly reason: string }) => void) | null;
+  onerror: (() => void) | null;
+  send(frame: Uint8Array | string): void;
+  close(code: number, reason?: string): void;
+}
+
+interface PageEvents {
+  addEventListener(name: string, listener: () => void): void;
+  removeEventListener(name: string, listener: () => void): void;
+}
+
+// "as": each member is checked before it is used.
+const scope = globalThis as unknown as Partial<PageEvents> & {
+  readonly WebSocket?: new (url: string, protocol: string) => StandardSocket;
+  readonly location?: { readonly href: string; readonly origin: string };
+  readonly document?: PageEvents;
+  readonly process?: { readonly versions?: Readonly<Record<string, string | undefined>> };
+};
+
+/**
+ * Node prefers the package `ws`, which can let the process exit and explains its failures.
+ * @throws {UsageError} (rejects) if the runtime has no WebSocket, or does not support the options.
+ */
+export async function loadOpenSocket(
+  options: NodeSocketOptions,
+  loadInNode: () => Promise<OpenSocket>,
+): Promise<OpenSocket> {
+  const { node, bun, deno } = scope.process?.versions ?? {};
+  const hasOptions = options.headers !== undefined || options.ca !== undefined;
+  if (node !== undefined && bun === undefined && deno === undefined) {
+    try {
+      return await loadInNode();
+    } catch (cause) {
+      if (scope.WebSocket === undefined || hasOptions) throw cause;
+    }
+  }
+  if (hasOptions) throw new UsageError("the options headers and ca work only in Node");
+  const { WebSocket: Socket } = scope;
+  if (Socket === undefined) throw new UsageError("this runtime has no WebSocket");
+  return (url, protocol, events) => adapt(new Socket(url, protocol), events);
+}
+
+function adapt(socket: StandardSocket, events: FrameSocketEvents): FrameSocket {
+  const abnormal = 1006;
+  const close = (code: number, reason?: string): Promise<void> =>
+    new Promise((resolve) => {
+      socket.onopen = socket.onmessage = null;
+      socket.onclose = socket.onerror = () => resolve();
+      socket.close(code, reason);
+    });
+  const closed = (code: number, reason: string): void => {
+    socket.onclose = socket.onerror = null;
+    events.closed(code, reason);
+  };
+  socket.binaryType = "arraybuffer";
+  socket.onopen = () => events.opened?.();
+  socket.onmessage = ({ data }) =>
+    events.received(typeof data === "string" ? data : new Uint8Array(data));
+  socket.onclose = ({ code, reason }) => closed(code, reason);
+  // Node's own class reports a failed attempt only as an error.
+  socket.onerror = () => closed(abnormal, "");
+  return {
+    bufferedBytes: () => socket.bufferedAmount,
+    send: (frame) => socket.send(frame),
+    close,
+    abort: (code) => void close(code),
+    setReferenced: () => {},
+  };
+}
+
+/** The address of the page or worker; undefined elsewhere. */
+export function pageLocation(): { readonly href: string; readonly origin: string } | undefined {
+  return scope.process?.versions?.["node"] === undefined ? scope.location : undefined;
+}
+
+/**
+ * Calls `listener` when the tab is hidden or shown, or the network returns.
+ * @returns A function that stops that.
+ */
+export function watchPage(listener: () => void): () => void {
+  scope.addEventListener?.("online", listener);
+  scope.document?.addEventListener("visibilitychange", listener);
+  return () => {
+    scope.removeEventListener?.("online", listener);
+    scope.document?.removeEventListener("visibilitychange", listener);
+  };
+}

@@ -1,0 +1,137 @@
+/** The JSON messages of a WebSocket session: hello, welcome and notices. Also the close codes. */
+import { PeerError } from "../../errors.ts";
+
+export const subprotocol = "plexo.v1";
+
+export const closeCodes = {
+  /** The client has closed, and will not resume. */
+  normal: 1000,
+  /** The server closes, or the browser has left the page. */
+  goingAway: 1001,
+  /** A frame was invalid or too large. */
+  protocolError: 1002,
+  /** The server has failed. The client retries. */
+  serverError: 1011,
+  /** The peer has violated the protocol. */
+  malformed: 4400,
+  /** The client may not connect. It does not retry. */
+  refused: 4403,
+  /** The connection is given up, but not the session. */
+  dropped: 4408,
+  /** A limit on connections or on the rate was reached. The client retries. */
+  busy: 4429,
+} as const;
+
+/** What a client says about itself, in its hello and whenever it changes. */
+export interface ClientNotice {
+  readonly subscribe?: readonly string[];
+  readonly unsubscribe?: readonly string[];
+  /** The topics of which it keeps values; `>` for a bridge. */
+  readonly serve?: readonly string[];
+  /** True if it belongs to a plexus, and so responds to control messages. */
+  readonly isNode?: boolean;
+  readonly isWatcher?: boolean;
+  /** True if its timers are throttled. */
+  readonly isHidden?: boolean;
+  /** Asks the server to confirm this notice. */
+  readonly sync?: number;
+}
+
+export interface Hello extends ClientNotice {
+  /** Random, and the same for the client's lifetime. It identifies the session. */
+  readonly secret: string;
+  readonly token?: string | undefined;
+  /** From the last `Welcome`; absent at first. */
+  readonly epoch?: string | undefined;
+  readonly receivedCount: number;
+}
+
+export interface ServerNotice {
+  readonly isNode?: boolean;
+  /** How many messages for the client were dropped since its session began. */
+  readonly droppedCount?: number;
+  /** Confirms the notices up to this `sync`. */
+  readonly synced?: number;
+}
+
+export interface Welcome extends ServerNotice {
+  /** Identifies the session. It equals that of the hello if the session was resumed. */
+  readonly epoch: string;
+  readonly receivedCount: number;
+  /** The names of both ends in control messages. */
+  readonly server: string;
+  readonly client: string;
+  readonly messageBytesMax: number;
+  readonly pingMs: number;
+  /** The patterns that the client may send and receive. */
+  readonly send: readonly string[];
+  readonly receive: readonly string[];
+}
+
+type Kind = "text" | "texts" | "count" | "flag";
+/** A kind that ends with `?` is optional. */
+type Shape<T> = Readonly<Record<keyof T, Kind | `${Kind}?`>>;
+
+export const clientNoticeShape: Shape<ClientNotice> = {
+  subscribe: "texts?",
+  unsubscribe: "texts?",
+  serve: "texts?",
+  isNode: "flag?",
+  isWatcher: "flag?",
+  isHidden: "flag?",
+  sync: "count?",
+};
+
+export const helloShape: Shape<Omit<Hello, keyof ClientNotice>> = {
+  secret: "text",
+  token: "text?",
+  epoch: "text?",
+  receivedCount: "count",
+};
+
+export const serverNoticeShape: Shape<ServerNotice> = {
+  isNode: "flag?",
+  droppedCount: "count?",
+  synced: "count?",
+};
+
+export const welcomeShape: Shape<Omit<Welcome, keyof ServerNotice>> = {
+  epoch: "text",
+  receivedCount: "count",
+  server: "text",
+  client: "text",
+  messageBytesMax: "count",
+  pingMs: "count",
+  send: "texts",
+  receive: "texts",
+};
+
+/**
+ * Ignores unknown members, which a later version may add.
+ * @throws {PeerError} unless the text is a JSON object of this shape.
+ */
+export function readJson<T>(text: string, shape: Shape<T>): T {
+  let value: Record<string, unknown> | null;
+  try {
+    value = JSON.parse(text) as typeof value;
+  } catch (cause) {
+    throw new PeerError("a message that is not JSON", { cause });
+  }
+  if (typeof value !== "object" || value === null) throw new PeerError("JSON that is no object");
+  for (const [name, kind] of Object.entries<string>(shape)) {
+    const member = value[name];
+    if (member === undefined ? kind.endsWith("?") : kind.replace("?", "") === kindOf(member))
+      continue;
+    throw new PeerError(`a message whose member ${name} is invalid`);
+  }
+  // "as": the shape is typed by the same interface.
+  return value as T;
+}
+
+function kindOf(value: unknown): Kind | undefined {
+  if (typeof value === "string") return "text";
+  if (typeof value === "boolean") return "flag";
+  if (Array.isArray(value))
+    return value.every((each) => kindOf(each) === "text") ? "texts" : undefined;
+  return Number.isSafeInteger(value) && (value as number) >= 0 ? "count" : undefined;
+}
