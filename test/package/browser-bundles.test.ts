@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { EmptyProject } from "./empty-project.ts";
 
 /** Minified and gzipped bytes. docs/page-size.md says what they consist of. */
-const bytesMax = { types: 12_000, first: 53_000, all: 96_000 };
+const bytesMax = { types: 12_000, first: 56_000, all: 100_000 };
 
 const types = `
   import { Namespace, Neuron } from "plexo";
@@ -17,8 +17,8 @@ const types = `
   globalThis.neuron = new Neuron("Reading", new Namespace("dev"), jsonCodec());`;
 const page = `${types}
   import { Plexus } from "plexo";
-  import { CustomGanglion } from "plexo/custom";
-  globalThis.page = { Plexus, CustomGanglion };`;
+  import { WebSocketGanglion } from "plexo/websocket";
+  globalThis.page = { Plexus, WebSocketGanglion };`;
 
 /** The packages that each entry point needs in a browser. */
 const librariesOf: Readonly<Record<string, readonly string[]>> = {
@@ -33,7 +33,14 @@ const librariesOf: Readonly<Record<string, readonly string[]>> = {
   "plexo/avro": [],
   "plexo/structured-clone": [],
 };
-const everything = ["plexo", "plexo/json", "plexo/custom", "plexo/network", "plexo/schemas"]
+const everything = [
+  "plexo",
+  "plexo/json",
+  "plexo/custom",
+  "plexo/websocket",
+  "plexo/network",
+  "plexo/schemas",
+]
   .concat(Object.keys(librariesOf))
   .map((name, index) => `import * as all${index} from "${name}"; console.log(all${index});`)
   .join("\n");
@@ -128,7 +135,14 @@ describe("without the optional packages", () => {
 
   test("a page without a bundler needs no file from outside dist", async () => {
     const dist = project.path("node_modules/plexo/dist");
-    const entries = ["index", "codec/json", "codec/pickle", "ganglion/custom", "network/index"];
+    const entries = [
+      "index",
+      "codec/json",
+      "codec/pickle",
+      "ganglion/custom",
+      "ganglion/websocket",
+      "network/index",
+    ];
     const onDemand = ["shared/control-services", "shared/request-service"];
     const files = new Set([...entries, ...onDemand].map((name) => resolve(dist, `${name}.js`)));
     for (const file of files) {
