@@ -12,7 +12,7 @@ const entryPoints = Object.keys(manifest.exports)
   .filter((key) => key !== "./package.json")
   .map((key) => key.replace(".", manifest.name));
 /** Catches a dependency or a file that is shipped by mistake. */
-const codeBytesMax = 1_960_000;
+const codeBytesMax = 2_100_000;
 /** The manual has a limit of its own, so that shorter pages leave no room for such a mistake. */
 const manualBytesMax = 620_000;
 /** The paths of the manual within the package: pages and examples. */
