@@ -5,6 +5,7 @@ import * as https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { WebSocketServer } from "ws";
+import { UsageError } from "../errors.ts";
 import { allHosts, listenError, type TcpAddress } from "./address.ts";
 import { adaptNodeSocket, refusalHeader, type WsLibrary } from "./node-websocket.ts";
 import { explainSystemError } from "./system-error.ts";
@@ -38,6 +39,9 @@ export interface WebSocketListenerOptions {
   failed(cause: Error): void;
 }
 
+/** The paths that ganglia serve on each server. */
+const servedPaths = new WeakMap<HttpServer, Set<string>>();
+
 export class WebSocketListener {
   readonly #options: WebSocketListenerOptions;
   readonly #upgrader: WebSocketServer;
@@ -66,7 +70,17 @@ export class WebSocketListener {
     return this.#server !== undefined && "setSecureContext" in this.#server;
   }
 
+  /** @throws {UsageError} if another ganglion serves the same path of that server. */
   attach(server: HttpServer): void {
+    const { path } = this.#options;
+    const paths = servedPaths.get(server) ?? new Set();
+    if (paths.has(path)) {
+      throw new UsageError(
+        `another ganglion serves the path ${path} of this server; give another path`,
+        { details: { path } },
+      );
+    }
+    servedPaths.set(server, paths.add(path));
     this.#server = server;
     server.on("upgrade", this.#upgrade);
   }
@@ -98,9 +112,11 @@ export class WebSocketListener {
 
   readonly #upgrade: UpgradeListener = (request, socket, head) => {
     const { path, protocol } = this.#options;
-    if (request.url?.split("?")[0] !== path) {
-      // Other listeners may serve other paths. Without any, the client would wait forever.
-      if (this.#server?.listenerCount("upgrade") === 1) refuse(socket, 404, "unknown path");
+    const [wanted = ""] = request.url?.split("?") ?? [];
+    // Node removes its own listener before an upgrade, so a reset would end the process.
+    socket.on("error", () => socket.destroy());
+    if (wanted !== path) {
+      if (socket.writable && !this.#mayBeServed(wanted)) refuse(socket, 404, "unknown path");
       return;
     }
     const refusal = this.#options.refusalOf(request);
@@ -117,6 +133,12 @@ export class WebSocketListener {
     }
   };
 
+  /** False if only ganglia handle upgrades, and none has this path: the client would wait forever. */
+  #mayBeServed(path: string): boolean {
+    const paths = this.#server && servedPaths.get(this.#server);
+    return paths?.has(path) !== false || paths.size !== this.#server?.listenerCount("upgrade");
+  }
+
   /** Applies to a server of its own. */
   setReferenced(isReferenced: boolean): void {
     this.#isReferenced = isReferenced;
@@ -127,6 +149,7 @@ export class WebSocketListener {
   /** Accepts no more upgrades. An existing server keeps running. */
   close(): void {
     this.#server?.off("upgrade", this.#upgrade);
+    if (this.#server !== undefined) servedPaths.get(this.#server)?.delete(this.#options.path);
     this.#own?.close();
     this.#own?.closeAllConnections();
   }
@@ -143,7 +166,6 @@ function refuse(socket: Duplex, status: number, why: string): void {
     `content-length: ${text.length}`,
     `${refusalHeader}: ${text}`,
   ];
-  socket.on("error", () => socket.destroy());
   socket.end(`${head.join("\r\n")}\r\n\r\n${text}`, () => socket.destroy());
 }
 

@@ -128,3 +128,16 @@ test("a page that closes leaves no session and causes no incident", async () => 
   expect(server.incidents).toEqual([]);
   expect(page.ganglion.status.getSnapshot().state).toBe("closed");
 });
+
+test("a client resumes before it has received anything, and before the server has noticed the break", async () => {
+  const server = await serve();
+  const page = await visit(server);
+  const readings = await collect(page, Reading);
+  for (const value of countTo(3)) {
+    page.stall();
+    await server.plexus.transmit(Reading, value);
+    page.ganglion.reconnect();
+    await until(() => expect(readings).toEqual(countTo(value + 1)));
+  }
+  expect([page.ganglion.status.getSnapshot().gaps, server.ganglion.clients.length]).toEqual([0, 1]);
+});

@@ -25,7 +25,7 @@ export const Double = new Question(
 
 export const origin = "http://localhost:5173";
 
-export function until(check: () => void): Promise<void> {
+export function until(check: () => void | Promise<void>): Promise<void> {
   return vi.waitFor(check, { timeout: 20_000, interval: 10 });
 }
 
