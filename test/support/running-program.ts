@@ -35,14 +35,15 @@ export class RunningProgram {
     this.ended = new Promise((resolve, reject) => {
       this.#child.on("error", reject);
       this.#child.on("close", (code, signal) => {
-        if (code === 0) resolve(this.#lines);
+        if (code === 0) resolve(this.lines);
         else reject(new Error(`${file} ended with ${signal ?? code}: ${this.#complaints}`));
       });
     });
     this.ended.catch(() => {});
   }
 
-  get #lines(): readonly string[] {
+  /** The complete lines printed so far. */
+  get lines(): readonly string[] {
     return this.#printed.split("\n").slice(0, -1);
   }
 
