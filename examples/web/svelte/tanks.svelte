@@ -19,7 +19,7 @@ async function submit(event: SubmitEvent) {
   </thead>
   <tbody>
     {#each $temperatures.entries as { key, value, isStale, stale } (key)}
-      <tr class:stale={isStale}>
+      <tr class={{ stale: isStale }}>
         <td>{key}</td>
         <td>{value.celsius.toFixed(1)} °C</td>
         <td>{value.setPoint} °C</td>
