@@ -1,7 +1,6 @@
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { Tanks } from "./tanks.tsx";
-import "../style.css";
 
 createRoot(document.getElementById("app") as HTMLElement).render(
   <StrictMode>

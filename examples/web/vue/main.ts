@@ -1,5 +1,0 @@
-import { createApp } from "vue";
-import Tanks from "./tanks.vue";
-import "../style.css";
-
-createApp(Tanks).mount("#app");
