@@ -12,7 +12,7 @@ import { type BrowserName, setUpBrowser } from "../support/set-up/browsers.ts";
 export interface RunningBrowser {
   readonly browser: Browser;
   /** Ends all of the browser's processes, and removes its profile. */
-  close(): Promise<void>;
+  readonly close: () => Promise<void>;
 }
 
 /** Puppeteer's watching of the network would triple the cost of each WebSocket frame. */
