@@ -14,6 +14,7 @@ const scripts = [
   "bench:questions",
   "bench:nats",
   "bench:mqtt",
+  "bench:websocket",
   "bench:multicast -- throughput ready quiet",
   "bench:epgm -- --fast",
   "bench:kept -- newcomer stale durable",

@@ -2,6 +2,7 @@
 import { machine } from "../machine.ts";
 import type { Result } from "../results-file.ts";
 import { npmVersion } from "../versions.ts";
+import { webSocketTable } from "../websocket/table.ts";
 import { type Comparison, ResultReader } from "./reader.ts";
 
 const oneWay = "TCP pair, one way, 64 B";
@@ -78,6 +79,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "QoS 0": "MQTT, one way, 64 B, QoS 0",
       "QoS 1": "MQTT, one way, 64 B, QoS 1",
     }),
+    websocket: webSocketTable(read),
     multicast: read.matrix("transport", {
       "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",
       "64 B, 3 receivers": "Multicast, 3 receivers, 64 B",

@@ -1,0 +1,57 @@
+/** A process with a rival's server or with its crowd of clients. It does what its parent calls for. */
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+import { WebSocket } from "ws";
+import { clients } from "./clients.ts";
+import type { RivalName } from "./rivals.ts";
+import { startServer } from "./servers.ts";
+
+let receive = (): void => {};
+let demands: ((count: number) => void)[] = [];
+
+const jobs = {
+  serve: startServer,
+
+  /** @returns The bytes of the heap and of buffers after a collection. */
+  async memory(): Promise<number> {
+    globalThis.gc?.();
+    const { heapUsed, external } = process.memoryUsage();
+    return heapUsed + external;
+  },
+
+  /** @returns Milliseconds of CPU time per second. */
+  async idle(seconds: number): Promise<number> {
+    const before = process.cpuUsage();
+    await sleep(1_000 * seconds);
+    const { user, system } = process.cpuUsage(before);
+    return (user + system) / 1_000 / seconds;
+  },
+
+  /** @returns The milliseconds until all have the set-point. */
+  async connect(name: RivalName, url: string, count: number): Promise<number> {
+    const startMs = performance.now();
+    const connect = clients(WebSocket)[name];
+    demands = await Promise.all(Array.from({ length: count }, () => connect(url, () => receive())));
+    return performance.now() - startMs;
+  },
+
+  /** @returns The milliseconds from one client's demand until all have the reading. */
+  fanOut(): Promise<number> {
+    return new Promise((resolve) => {
+      const startMs = performance.now();
+      let missing = demands.length;
+      receive = () => {
+        if (--missing === 0) resolve(performance.now() - startMs);
+      };
+      demands[0]?.(1);
+    });
+  },
+};
+
+export type Jobs = typeof jobs;
+
+process.on("message", ([name, ...args]: [keyof Jobs, ...never[]]) => {
+  const job: (...args: never[]) => Promise<unknown> = jobs[name];
+  void job(...args).then((result) => process.send?.(result));
+});
+process.on("disconnect", () => process.exit());
