@@ -125,9 +125,20 @@ export class WebSocketGanglion extends TransportGanglion {
       options,
     );
     this.#dialer.dial();
-    this.#unwatchPage = watchPage(() => {
-      this.#notify({ isHidden: isTabHidden() });
-      if (this.#state !== "refused" && !isTabHidden()) this.#dialer.dial();
+    const dial = (): void => (this.#state === "refused" ? undefined : this.#dialer.dial());
+    this.#unwatchPage = watchPage({
+      changed: () => {
+        this.#notify({ isHidden: isTabHidden() });
+        if (!isTabHidden()) dial();
+      },
+      // Chromium would close the socket like that of a closed tab, which ends the session, and only
+      // when the page wakes.
+      suspended: () => {
+        if (this.#state === "refused") return;
+        this.#dialer.abort();
+        this.#disconnected({ state: this.#welcome === undefined ? "connecting" : "reconnecting" });
+      },
+      resumed: dial,
     });
   }
 

@@ -43,9 +43,11 @@ interface StandardSocket {
   close(code: number, reason?: string): void;
 }
 
+type PageEventListener = (event: { readonly persisted?: boolean }) => unknown;
+
 interface PageEvents {
-  addEventListener(name: string, listener: () => void): void;
-  removeEventListener(name: string, listener: () => void): void;
+  addEventListener(name: string, listener: PageEventListener): void;
+  removeEventListener(name: string, listener: PageEventListener): void;
 }
 
 // "as": each member is checked before it is used.
@@ -112,15 +114,27 @@ export function pageLocation(): { readonly href: string; readonly origin: string
   return scope.process?.versions?.["node"] === undefined ? scope.location : undefined;
 }
 
-/**
- * Calls `listener` when the tab is hidden or shown, or the network returns.
- * @returns A function that stops that.
- */
-export function watchPage(listener: () => void): () => void {
-  scope.addEventListener?.("online", listener);
-  scope.document?.addEventListener("visibilitychange", listener);
+export interface PageListener {
+  /** The tab was hidden or shown, or the network has returned. */
+  readonly changed: () => void;
+  /** The page is about to be frozen, or to enter the back/forward cache. */
+  readonly suspended: () => void;
+  readonly resumed: () => void;
+}
+
+/** @returns A function that stops the watching. */
+export function watchPage({ changed, suspended, resumed }: PageListener): () => void {
+  const { document } = scope;
+  const listeners: [Partial<PageEvents> | undefined, string, PageEventListener][] = [
+    [scope, "online", changed],
+    [document, "visibilitychange", changed],
+    [document, "freeze", suspended],
+    [document, "resume", resumed],
+    [scope, "pagehide", ({ persisted }) => persisted && suspended()],
+    [scope, "pageshow", resumed],
+  ];
+  for (const [target, name, listener] of listeners) target?.addEventListener?.(name, listener);
   return () => {
-    scope.removeEventListener?.("online", listener);
-    scope.document?.removeEventListener("visibilitychange", listener);
+    for (const [target, name, listener] of listeners) target?.removeEventListener?.(name, listener);
   };
 }
