@@ -11,10 +11,14 @@
  */
 import { type Clock, type ClockTimer, systemClock } from "./clock.ts";
 import { latenessMs } from "./due-timers.ts";
+import { scheduleImmediate } from "./immediate.ts";
 import { probeThrottling, throttlingMs } from "./throttling.ts";
 
 /** After a stall, the clock resumes this long before the overdue timer, to read pending data. */
 const readingMs = 10;
+
+/** After a stall of this length, peers may soon take the process for dead. */
+const longStallMs = 2_000;
 
 export class StallAwareClock implements Clock {
   readonly #clock: Clock;
@@ -23,8 +27,11 @@ export class StallAwareClock implements Clock {
   /** The total duration of all stalls. */
   #stalledMs = 0;
   #lastMs = Number.NEGATIVE_INFINITY;
+  readonly #resumed: (() => void) | undefined;
 
-  constructor(clock: Clock) {
+  /** @param resumed Called after a long stall, in a task of its own. */
+  constructor(clock: Clock, resumed?: () => void) {
+    this.#resumed = resumed;
     this.#clock = clock;
   }
 
@@ -34,6 +41,7 @@ export class StallAwareClock implements Clock {
     for (const eachMs of this.#due.values()) dueMs = Math.min(dueMs, eachMs);
     if (nowMs > dueMs + latenessMs && this.#isStall(nowMs - dueMs)) {
       const thenMs = Math.max(this.#lastMs, dueMs - readingMs);
+      if (this.#resumed && nowMs - thenMs >= longStallMs) scheduleImmediate(this.#resumed);
       this.#stalledMs += nowMs - thenMs;
       nowMs = thenMs;
     }

@@ -1,9 +1,12 @@
 // Chromium's own throttling, over a CustomGanglion. No pings wake the page.
+import { setTimeout as sleep } from "node:timers/promises";
 import { Namespace, Neuron, Plexus, Question } from "plexo";
 import { CustomGanglion } from "plexo/custom";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocketServer } from "ws";
+import { leaseMs } from "../../src/protocol/kept/peer-table.ts";
+import { silenceMsMax } from "../../src/protocol/kept/topic-subscriber.ts";
 import { hide, servePage, soonThrottled, useBrowser } from "./harness.ts";
 
 const browser = useBrowser("chromium", [soonThrottled]);
@@ -83,7 +86,7 @@ test("a hidden page follows state and answers requests", { timeout: 240_000 }, a
   await expect.poll(() => page.evaluate("[level, wasStale]")).toEqual([2, false]);
 });
 
-test("a paused page goes stale, heals when it wakes, and takes no peer for dead", async () => {
+test("a page that is paused for longer than a lease heals, and takes no peer for dead", async () => {
   const { page, server, setPoint } = await pageAndServer();
   await server.transmit(neuron("Level", { keep: true }), 1);
   await page.evaluate("follow()");
@@ -94,7 +97,9 @@ test("a paused page goes stale, heals when it wakes, and takes no peer for dead"
   await session.send("Debugger.enable");
   await session.send("Debugger.pause");
   await expect.poll(() => setPoint.entry().stale?.reason).toBe("silent");
+  await sleep(leaseMs);
   await session.send("Debugger.resume");
   await expect.poll(() => setPoint.entry().isStale).toBe(false);
+  await sleep(2 * silenceMsMax);
   expect(await page.evaluate("wasStale")).toBe(false);
 });

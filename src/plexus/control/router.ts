@@ -53,7 +53,11 @@ export interface ControlHandler {
 export class ControlRouter implements ClosingRouter {
   readonly #host: PlexusHost;
   readonly #id: PlexusId;
-  readonly #clock = new StallAwareClock(systemClock);
+  readonly #clock = new StallAwareClock(systemClock, () => {
+    for (const driver of [this.#perGanglion, this.#perConnection]) {
+      driver.act((protocol, nowMs) => protocol.resumed(nowMs));
+    }
+  });
   readonly #handlers: ControlHandler[] = [];
   #channels: readonly ControlChannel[] = [];
   readonly #clientChannels = new WeakMap<Talk, ClientChannel>();

@@ -196,6 +196,11 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
     this.#topics.get(topic)?.pushChanges(after, nowMs);
   }
 
+  /** The process has been paused, so peers may have timed out its values and its leases. */
+  resumed(nowMs: number): void {
+    for (const topic of this.#topics.values()) topic.resumed(nowMs);
+  }
+
   /** See `TopicProtocol.renew`. */
   renew(topic: string): void {
     this.#topics.get(topic)?.renew();

@@ -179,6 +179,13 @@ export class TopicProtocol<T> {
     if (this.#subscriber !== undefined) this.#sendFollow();
   }
 
+  /** See `KeptProtocol.resumed`. */
+  resumed(nowMs: number): void {
+    this.renew();
+    if (this.#heartbeats.cache === undefined) return;
+    this.#heartbeats.send(this.#peerTable.subscriberRoutes(nowMs));
+  }
+
   unsubscribe(): void {
     this.#subscriber = undefined;
     this.#followAtMs = Number.POSITIVE_INFINITY;
