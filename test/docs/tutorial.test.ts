@@ -191,7 +191,8 @@ async function expectSuccess(program: Program): Promise<void> {
 }
 
 const [oneMachine = "", twoMachines = ""] = readFileSync("docs/tutorial.md", "utf8").split(
-  /^## \d+\. Add a second machine$/m,
+  // The web page needs a browser, which this test does not have.
+  /^## \d+\. Add a (?:second machine|web page)$/m,
 );
 
 let project: EmptyProject;
