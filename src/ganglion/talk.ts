@@ -82,6 +82,8 @@ export interface Talk {
    * for such topics.
    */
   readonly serve?: (topic: string) => void;
+  /** @internal Why the server would refuse a message of the topic; undefined if it would not. */
+  readonly whyForbidden?: (topic: string) => string | undefined;
   /**
    * @internal The connected clients of a server, by name. Each is a channel of its own, so that the
    * plexus routes between them.

@@ -111,6 +111,7 @@ export class WebSocketGanglion extends TransportGanglion {
       serve: (target) => {
         if (this.#served.size < this.#served.add(target).size) this.#notify({ serve: [target] });
       },
+      whyForbidden: (topic) => this.#refusalOf(topic, "send")?.message,
       reportTooLarge: (topic, cause) => this.droppedElsewhere("unsendable", topic, cause),
     });
     this.#dialer = new Dialer(

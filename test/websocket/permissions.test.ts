@@ -48,6 +48,13 @@ test("a client sends and receives only what authorize lists, and is told so", as
   );
 });
 
+test("a request that a client may not make says so", async () => {
+  const server = await serveUsers({ ann: { receive: [">"] } });
+  server.plexus.answer(Double, (value) => 2 * value);
+  const page = await visit(server, { token: "ann" });
+  await expect(page.plexus.ask(Double, 1)).rejects.toThrow("does not permit this client to send");
+});
+
 test("the server drops and counts what a client may not send", async () => {
   const server = await serveUsers({ ann: { receive: [">"] } });
   const [readings, replies] = [

@@ -8,11 +8,13 @@ import type { SessionLink } from "./link.ts";
 export interface ClientControlOwner {
   isOpening(): boolean;
   serve(target: TopicPattern): void;
+  readonly whyForbidden: (topic: string) => string | undefined;
   reportTooLarge(this: void, topic: string, cause: UsageError): void;
 }
 
 export class ClientControl extends ConnectionControl {
   readonly serve: (topic: string) => void;
+  readonly whyForbidden: (topic: string) => string | undefined;
 
   constructor(link: SessionLink, calls: CallCarrier, owner: ClientControlOwner) {
     const sources = (): SessionLink[] => [link];
@@ -21,6 +23,7 @@ export class ClientControl extends ConnectionControl {
     // The server assigns the name.
     super("", { sources, linkTo, isOpening: () => owner.isOpening() }, calls, owner.reportTooLarge);
     this.serve = (topic) => owner.serve(topic);
+    this.whyForbidden = owner.whyForbidden;
   }
 
   /** A bridge attends to all topics, because any may have a sender behind it. */

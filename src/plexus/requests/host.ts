@@ -1,7 +1,7 @@
 /** The operations on a plexus that requesters and responders share. */
 import type { Requests } from "../../ganglion/native-requests.ts";
 import { type ArrivalMetadata, Impulse } from "../../impulse.ts";
-import { timerMsMax } from "../../io/clock.ts";
+import { systemClock } from "../../io/clock.ts";
 import type { Neuron } from "../../neuron.ts";
 import type { Receptor } from "../../receptor.ts";
 import type { Subscription } from "../../subscription.ts";
@@ -59,10 +59,14 @@ export class RequestHost {
    * or after `timeMs`.
    */
   async untilSubscribed(neuron: Neuron, receivers: number, timeMs: number): Promise<void> {
-    const signal = AbortSignal.timeout(Math.min(timerMsMax, Math.ceil(Math.max(0, timeMs))));
+    // Not `AbortSignal.timeout`, which a hidden tab delays.
+    const aborter = new AbortController();
+    const timer = systemClock.startTimer(timeMs, () => aborter.abort());
+    timer.unref();
     const { plexus } = this.#host.outermost();
     // NATS cannot count receivers. After any other failure, the request ends by its timeout.
-    await plexus.ready(neuron, { receivers, signal }).catch(() => {});
+    await plexus.ready(neuron, { receivers, signal: aborter.signal }).catch(() => {});
+    timer.cancel();
   }
 
   /** True while a transport has no peers. */
@@ -77,6 +81,11 @@ export class RequestHost {
     return this.#ganglia.find(
       ({ control }) => control?.peers === undefined && control?.calls?.reaches("") === false,
     )?.ganglion.name;
+  }
+
+  /** Why a server does not permit requests of this type; undefined if none says so. */
+  whyForbidden(topic: string): string | undefined {
+    return this.#ganglia.flatMap(({ control }) => control?.whyForbidden?.(topic) ?? [])[0];
   }
 
   /** The native request/reply support of all ganglia that accept the topic. */

@@ -165,6 +165,9 @@ export class Selection {
       const text = `the timeout passed before a request could reach the responders of ${topic}`;
       return new NoAnswerError("unheard", text, { details: { topic } });
     }
+    const forbidden = host.whyForbidden(topic);
+    if (forbidden !== undefined)
+      return new NoAnswerError("nobody", forbidden, { details: { topic } });
     const { isInboxDenied } = this;
     const loss = directory.lossOf(topic);
     return noResponderError(topic, {
