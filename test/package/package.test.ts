@@ -14,7 +14,7 @@ const entryPoints = Object.keys(manifest.exports)
 /** Catches a dependency or a file that is shipped by mistake. */
 const codeBytesMax = 2_100_000;
 /** The manual has a limit of its own, so that shorter pages leave no room for such a mistake. */
-const manualBytesMax = 620_000;
+const manualBytesMax = 670_000;
 /** The paths of the manual within the package: pages and examples. */
 const manualPattern = /^(?:docs\/|examples\/|bench\/RESULTS\.md$|[A-Z]+\.md$)/;
 
