@@ -18,15 +18,20 @@ export interface GanglionSubject {
   readonly isVariant?: boolean;
   /** What the system must have; without it the suite is skipped. */
   readonly needs?: Feature;
+  /** Matches the cases whose rule is different for this subject. Its test file proves what holds instead. */
+  readonly differsIn?: RegExp;
   readonly makeWorld: (capabilities: Capabilities) => GanglionWorld | Promise<GanglionWorld>;
 }
 
 /** Defines the suite as tests, with the options of vitest for all of them. */
 export function testGanglia(subjects: readonly GanglionSubject[], options: TestOptions = {}): void {
-  describe.each(subjects)("$name", options, ({ capabilities, isVariant, needs, makeWorld }) => {
+  describe.each(subjects)("$name", options, (subject) => {
+    const { capabilities, isVariant, needs, differsIn, makeWorld } = subject;
     if (needs !== undefined) allNeed(needs);
     const casesFor = isVariant === true ? ganglionCasesAlone : ganglionCasesFor;
-    const cases = casesFor(capabilities).map((each) => [each.name, each.run] as const);
+    const cases = casesFor(capabilities)
+      .filter(({ name }) => differsIn?.test(name) !== true)
+      .map((each) => [each.name, each.run] as const);
     test.each(cases)("%s", async (_, run) => {
       const world = await makeWorld(capabilities);
       try {

@@ -15,6 +15,7 @@ import { MulticastWorld } from "../../support/multicast-world.ts";
 import { oneCurve } from "../../support/one-curve.ts";
 import { PairWorld } from "../../support/pair-world.ts";
 import { PubSubWorld } from "../../support/pubsub-world.ts";
+import { WebSocketWorld } from "../../support/websocket-world.ts";
 
 const inProcessCapabilities: Capabilities = {
   external: false,
@@ -189,6 +190,20 @@ export const multicastGanglia: readonly GanglionSubject[] = [
   },
 ];
 
+export const webSocketGanglia: readonly GanglionSubject[] = [
+  {
+    name: "WebSocket server with clients",
+    capabilities: pubsubCapabilities,
+    makeWorld: (capabilities) => WebSocketWorld.open(capabilities, "server first"),
+  },
+  {
+    name: "WebSocket clients of one server",
+    capabilities: pubsubCapabilities,
+    differsIn: /its id counts the sender's|`ready` with a number of|waiting for receivers ends/,
+    makeWorld: (capabilities) => WebSocketWorld.open(capabilities, "clients only"),
+  },
+];
+
 export const allGanglia: readonly GanglionSubject[] = [
   ...inProcessGanglia,
   ...memoryGanglia,
@@ -196,6 +211,7 @@ export const allGanglia: readonly GanglionSubject[] = [
   ...pubsubGanglia,
   ...customGanglia,
   ...multicastGanglia,
+  ...webSocketGanglia,
 ];
 
 /** A world within the process, in which all peers are one ganglion. */
