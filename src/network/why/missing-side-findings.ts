@@ -178,15 +178,19 @@ function nodesWithUnknownReceivers(snapshot: TopicSnapshot): readonly string[] {
   const ids = new Set([...nodes.values()].flatMap(({ links }) => links.map(({ id }) => id)));
   const bridges = [...nodes.values()].filter((each) => snapshot.forwards(each) !== false);
   const sources = [...senders.flatMap(({ node }) => nodes.get(node) ?? []), ...bridgesOf(snapshot)];
+  const servers = new Set(
+    [...nodes.values()].flatMap(({ links }) =>
+      links.flatMap(({ id, relays }) => (relays ? id : [])),
+    ),
+  );
   return sources.flatMap((from) => {
-    const isPair = (transport: string | undefined): boolean =>
-      transport?.startsWith("pair") === true;
-    // The peer of a pair counts as a receiver of everything.
-    const pairs = from.links.filter(({ hears = [] }, index) => {
-      return isPair(from.transports[index]) && hears.some((id) => ids.has(id));
+    // The peer of a pair, and the server of a WebSocket client, count as receivers of everything.
+    const pairs = from.transports.filter((transport, index) => {
+      const takers = transport.startsWith("pair") ? ids : servers;
+      return from.links[index]?.hears?.some((id) => takers.has(id));
     });
     const subscribed = bridges.flatMap((to) => {
-      return to === from ? [] : transportsBetween(from, to).filter((each) => !isPair(each));
+      return to === from ? [] : transportsBetween(from, to).filter((each) => !pairs.includes(each));
     });
     const { receiverCount = 0 } = snapshot.traffic(from.id).latest;
     return receiverCount > pairs.length + subscribed.length ? from.id : [];

@@ -1,4 +1,4 @@
-/** Finds the path that messages take from one program to another, directly or through bridges. */
+/** Finds the path that messages take from one program to another, directly or through others. */
 import type { NetworkNode } from "../network.ts";
 
 export interface Path {
@@ -23,10 +23,16 @@ export function pathBetween(
   nodes: readonly NetworkNode[],
   rules: Rules,
 ): Path {
+  const servers = nodes.filter(({ links }) => links.some(({ relays }) => relays));
+  const linksOf = (one: NetworkNode, other: NetworkNode): readonly RelayedLink[] => [
+    ...directLinks(one, other),
+    ...servers.flatMap((server) => relayedLinks(one, server, other)),
+  ];
   const isOpen = (one: NetworkNode, other: NetworkNode): boolean =>
-    directLinks(one, other).some(({ transports }) => {
+    linksOf(one, other).some(({ transports, relay }) => {
       const [sends, receives] = transports;
       return (
+        (relay === undefined || !rules.withheldFrom(relay.node).includes(relay.transport)) &&
         !rules.withheldFrom(one.id).includes(sends) &&
         !rules.withheldFrom(other.id).includes(receives)
       );
@@ -34,10 +40,10 @@ export function pathBetween(
   const passes = rules.forwards;
   if (shortestPath(from, to, nodes, isOpen, passes) !== undefined) return { state: "open" };
   const isConnected = (one: NetworkNode, other: NetworkNode): boolean =>
-    directLinks(one, other).length > 0;
+    linksOf(one, other).length > 0;
   const closed = shortestPath(from, to, nodes, isConnected, passes);
   if (closed !== undefined) {
-    const filter = closed.flatMap((node) => rules.withheldFrom(node.id))[0];
+    const filter = [...closed, ...servers].flatMap((node) => rules.withheldFrom(node.id))[0];
     return { state: "filtered", ...(filter !== undefined && { filter }) };
   }
   const detour = shortestPath(from, to, nodes, isConnected, () => true);
@@ -93,6 +99,28 @@ function traceBack(
 interface DirectLink {
   /** The transport of the sender, and that of the receiver. */
   readonly transports: readonly [string, string];
+}
+
+interface RelayedLink extends DirectLink {
+  /** The server in between, and its transport. */
+  readonly relay?: { readonly node: string; readonly transport: string };
+}
+
+/** The links between two clients of `server`. It relays every type, whether it knows it or not. */
+function relayedLinks(
+  one: NetworkNode,
+  server: NetworkNode,
+  other: NetworkNode,
+): readonly RelayedLink[] {
+  return server.links.flatMap(({ id = "", hears = [], relays }, index) => {
+    const sends = one.links.findIndex((link) => link.id !== undefined && hears.includes(link.id));
+    const receives = other.links.findIndex((link) => link.hears?.includes(id));
+    if (relays !== true || sends < 0 || receives < 0) return [];
+    return {
+      transports: [one.transports[sends] ?? "", other.transports[receives] ?? ""] as const,
+      relay: { node: server.id, transport: server.transports[index] ?? "" },
+    };
+  });
 }
 
 /** A cache, because paths are searched between all senders and subscribers of a type. */

@@ -56,6 +56,8 @@ export interface LinkDescription {
   readonly isFiltered?: boolean | undefined;
   /** True if it is receive-only, like a pub/sub node without an address of its own. */
   readonly onlyListens?: boolean | undefined;
+  /** True if it passes messages between its own peers, like a WebSocket server. */
+  readonly relays?: boolean | undefined;
 }
 
 export interface TypeDescription {
@@ -213,6 +215,7 @@ const linkChecks: Checks<LinkDescription> = {
   strangers: optional(isTexts),
   isFiltered: optional(isFlag),
   onlyListens: optional(isFlag),
+  relays: optional(isFlag),
 };
 
 const nodeChecks: Checks<NodeDescription> = {

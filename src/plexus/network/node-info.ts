@@ -155,6 +155,7 @@ function linkOf({ control, isFiltered, sends }: AttachedGanglion): LinkDescripti
     ...(strangers.length > 0 && { strangers }),
     ...(isFiltered && { isFiltered }),
     ...(!sends && { onlyListens: true }),
+    ...(control?.clients !== undefined && { relays: true }),
   };
 }
 
