@@ -28,6 +28,8 @@ export interface UrlTraits {
   readonly hasSubjects?: boolean;
   /** True if a peer gets the messages of all topics, whether it has subscribed or not. */
   readonly sendsAllTopics?: boolean;
+  /** For a transport whose `opened` resolves although it could not connect: why it could not. */
+  readonly connectErrorOf?: (ganglion: Ganglion) => Error | undefined;
 }
 
 /** A program that accepts connections, as its own URL describes it. */
@@ -133,7 +135,12 @@ export function parseAddressUrl(url: string, portDefault: number): UrlParts {
   return isIpc(url) ? splitIpc(url) : splitTcp(url, portDefault);
 }
 
-function splitTcp(url: string, portDefault: number): UrlParts {
+/** Like `parseAddressUrl` for TCP, but permits a path, which it ignores. */
+export function parseAuthority(url: string, portDefault: number): UrlParts {
+  return splitTcp(url, portDefault, true);
+}
+
+function splitTcp(url: string, portDefault: number, mayHavePath = false): UrlParts {
   const scheme = schemeOf(url);
   const [, place, given] = /:\/\/([^/?#&@]+)&([^?#@]*)$/.exec(url) ?? [];
   if (place !== undefined) {
@@ -147,7 +154,7 @@ function splitTcp(url: string, portDefault: number): UrlParts {
     parts.username !== "" ||
     parts.password !== "" ||
     parts.hash !== "" ||
-    parts.pathname.length > 1
+    (parts.pathname.length > 1 && !mayHavePath)
   ) {
     throw urlError(url, `a ${scheme} URL is ${scheme}://HOST:PORT and parameters, nothing else`);
   }
@@ -159,7 +166,8 @@ function splitTcp(url: string, portDefault: number): UrlParts {
 
 function splitUrl(url: string, scheme: string): URL {
   try {
-    return new URL(url);
+    // `URL` has special rules for the schemes of the web: it would guess a missing host, for example.
+    return new URL(url.replace(/^ws/i, "x"));
   } catch (cause) {
     throw urlError(url, explainInvalidUrl(url, scheme), cause);
   }
@@ -233,7 +241,7 @@ export function urlError(given: string, why: string, cause?: unknown): UsageErro
   const url = given
     .replace(loginPattern, "://***@")
     .replaceAll(/:\/\/[^/?#]*@/g, "://***@")
-    .replaceAll(/([?&](?:pass|password|pwd|secret|token)=)[^&]*/gi, "$1***");
+    .replaceAll(/([?&](?:pass|password|pwd|secret|\w*token)=)[^&]*/gi, "$1***");
   const options = cause === undefined ? {} : { cause };
   return new UsageError(`"${url}" is not the URL of a ganglion: ${why}`, {
     ...options,

@@ -35,6 +35,7 @@ const typed = [
   ["--vers→", "--version"],
   ["echo --via mul→", "echo --via multicast://"],
   ["echo --via=pair+→", "echo --via pair+ipc://"],
+  ["echo --via wss→", "echo --via wss://"],
   ["echo a.B.json --coun→3 --fo→2", "echo a.B.json --count 3 --for 2"],
   ["send a.B.json --qu→", "send a.B.json --quiet"],
   ["schema --ne→forw→", "schema --need forward"],

@@ -3,6 +3,7 @@ import { type Ganglion, openGanglion, UsageError } from "plexo";
 import type { CurveOptions } from "plexo/curve";
 import { type UrlListener, withoutParameter } from "../../ganglion/openable.ts";
 import { segment } from "./listen.ts";
+import { openConnected } from "./via.ts";
 
 /**
  * Connects to a program that listens. A key file in the URL is probably the program's own, which
@@ -16,7 +17,7 @@ export async function connectToListener({
   address,
 }: UrlListener): Promise<Ganglion> {
   const file = new URLSearchParams(url.split("?")[1]).get("curve");
-  if (file === null || file === "") return await openGanglion(url, { segment });
+  if (file === null || file === "") return await openConnected(url, { segment });
   // Loaded lazily, because most URLs have no keys.
   const { curve, readCurveFile } = await import("plexo/curve");
   const options = await readCurveFile(file);

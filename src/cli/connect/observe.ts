@@ -5,6 +5,7 @@ import { type Ganglion, openGanglion, PlexoError, type Plexus } from "plexo";
 import { traitsOf, type UrlListener } from "../../ganglion/openable.ts";
 import { connectToListener } from "./key-file.ts";
 import { checkSegments, segment } from "./listen.ts";
+import { openConnected } from "./via.ts";
 
 /**
  * Opens all `urls` and adds them to `plexus`, which closes them. If a URL is that of a listening program,
@@ -27,7 +28,7 @@ export async function joinAsObserver(
 
 async function openAsObserver(url: string): Promise<Ganglion> {
   const listener = listenerOf(url);
-  if (listener === undefined) return await openGanglion(url, { segment });
+  if (listener === undefined) return await openConnected(url, { segment });
   if (!listener.mayStandIn) return await connectToListener(listener);
   // Binding would probe the socket, which its owner reports as a failed connection.
   if (listener.isPath && isSocket(listener.address)) return await connectToListener(listener);

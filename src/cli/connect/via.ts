@@ -38,12 +38,35 @@ export async function joinAll(
     // A transport that may wait forever joins first, so that the plexus reports why, and closes it.
     const waits = /[?&]waitForServer(?:=true)?(?:&|$)/.test(url);
     const waiting = waits ? await makeGanglion(url, options) : undefined;
-    const ganglion = waiting ?? (await openGanglion(url, options));
+    const ganglion = waiting ?? (await openConnected(url, options));
     plexus.infuse(ganglion);
     if (waiting !== undefined) await unlessInterrupted(waiting.opened, interruption);
     ganglia.push(ganglion);
   }
   return ganglia;
+}
+
+/**
+ * Like `openGanglion`, but also fails where a program would keep trying to reach its server.
+ * @throws {TransportError} if the server is unreachable.
+ */
+export async function openConnected(url: string, options: OpenOptions): Promise<Ganglion> {
+  const { connectErrorOf } = traitsOf(url.trim());
+  if (connectErrorOf === undefined) return await openGanglion(url, options);
+  const ganglion = await makeGanglion(url, options);
+  // The error that is thrown says the same as the incident.
+  const muting = ganglion.on("incident", () => {});
+  try {
+    await ganglion.opened;
+    const error = connectErrorOf(ganglion);
+    if (error !== undefined) throw error;
+    return ganglion;
+  } catch (error) {
+    await ganglion.close();
+    throw error;
+  } finally {
+    muting.unsubscribe();
+  }
 }
 
 async function unlessInterrupted(

@@ -1,11 +1,13 @@
 /** Opens a WebSocket client or server by its URL. */
+import { UsageError } from "../../errors.ts";
 import { checkSockets } from "../../io/check-sockets.ts";
 import {
   checkParameters,
+  connectable,
   fileOf,
   flagOf,
   hasLogin,
-  parseAddressUrl,
+  parseAuthority,
   schemeOf,
   segmentOf,
   urlError,
@@ -20,7 +22,7 @@ export type OpenWebSocketOptions =
   | Omit<WebSocketServerOptions, "bind" | "server" | "path">;
 
 const serverParameters = ["bind", "tokenFile", "origins", "hosts", "cert", "key", "segment"];
-const clientParameters = ["bind", "tokenFile", "ca", "segment"];
+const clientParameters = ["bind", "tokenFile", "ca", "waitForServer", "segment"];
 
 /** @throws {UsageError} (rejects) if the URL or an option is invalid. */
 export async function openWebSocketUrl(
@@ -28,20 +30,26 @@ export async function openWebSocketUrl(
   options: OpenWebSocketOptions,
 ): Promise<WebSocketGanglion | WebSocketServerGanglion> {
   const scheme = schemeOf(url);
-  const { place, path, query } = partsOf(url);
-  if (hasLogin(url) || new URLSearchParams(query).has("token")) {
+  const { place, path } = partsOf(url);
+  if (hasLogin(url) || /[?&]\w*token=/i.test(url)) {
     throw urlError(
       url,
       "it has credentials in it, where they would be seen in logs; write ?tokenFile=FILE, or give token as an option",
     );
   }
-  // `URL` applies rules of its own to the schemes of the web, and would reject the host `*`.
-  const { address, parameters } = parseAddressUrl(
-    `${scheme}+tcp://${place}?${query}`,
-    portDefaultOf(url),
-  );
+  if (url.includes("#")) throw urlError(url, "it has a fragment; write # as %23");
+  if (path.includes("&")) throw urlError(url, "? begins its parameters, & only separates them");
+  const { address, parameters } = parseAuthority(url, portDefaultOf(url));
   const isServer = flagOf(url, parameters, "bind") === true;
   checkParameters(url, parameters, isServer ? serverParameters : clientParameters);
+  // A client always keeps trying. Only the `plexo` command gives up without this flag.
+  flagOf(url, parameters, "waitForServer");
+  if (!isServer && connectable(place) !== place) {
+    throw urlError(
+      url,
+      "only a server can use all addresses; add ?bind, or name the server's host",
+    );
+  }
   const [tokenFile, cert, key, ca] = ["tokenFile", "cert", "key", "ca"].map((name) =>
     fileOf(url, parameters, name),
   );
@@ -84,7 +92,12 @@ export async function openWebSocketUrl(
 
 async function readToken(path: string): Promise<string> {
   // `trim` also removes a byte order mark.
-  return (await readFile(path, true)).trim();
+  const token = (await readFile(path, true)).trim();
+  // Windows PowerShell's `>` writes UTF-16, which has zero bytes when read as UTF-8.
+  if (token !== "" && !/[\0\r\n]/.test(token)) return token;
+  throw new UsageError(`the token file ${path} must have one line of text, in UTF-8`, {
+    details: { path },
+  });
 }
 
 async function readFile(path: string, isSecret: boolean): Promise<string> {

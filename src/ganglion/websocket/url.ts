@@ -26,10 +26,17 @@ export const webSocketUrls: GanglionUrls<
     &origins=ORIGIN,ORIGIN       the pages that may connect
     &tokenFile=FILE              required beyond loopback
   ws://HOST:PORT               connects to such a server
-  wss://HOST:PORT              the same with TLS; &cert=FILE&key=FILE to serve`,
+    ?tokenFile=FILE              the server's token
+    &waitForServer               keeps trying if the server is not there yet
+  wss://HOST:PORT              the same with TLS; &cert=FILE&key=FILE to serve,
+                               &ca=FILE to trust a private authority`,
   make: async (url, options) => (await import("./open-url.ts")).openWebSocketUrl(url, options),
   worksInBrowsers: true,
   listenerOf,
+  connectErrorOf: (ganglion) => {
+    // "as": a server has no status.
+    return (ganglion as Partial<WebSocketGanglion>).status?.getSnapshot().error;
+  },
   tcpPeersOf: (url) => (isBound(url) ? [] : [withPort(partsOf(url).place, portDefaultOf(url))]),
 };
 
