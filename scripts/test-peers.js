@@ -1,5 +1,5 @@
 /**
- * Tests the codecs with the oldest versions of the libraries that users install themselves, as the ranges in
+ * Tests the codecs and WebSocket with the oldest versions of the libraries that users install themselves, as the ranges in
  * `peerDependencies` of package.json allow them. Their newest are those of package-lock.json, with which all
  * tests run anyway. Also writes the results to .cache/peers-report.json.
  *
@@ -27,6 +27,9 @@ const codecTests = [
   "src/curve",
   "test/conformance/codec",
   "test/conformance/binary",
+  "src/ganglion/websocket/url",
+  "test/websocket/peers",
+  "test/websocket/resume",
 ];
 const natsTests = ["test/nats/library", "test/nats/conformance", "test/nats/stream.test"];
 

@@ -32,5 +32,5 @@ test("an incident that nobody listens to goes to the console", async () => {
 });
 
 test("a URL that needs sockets is refused with a word on what to use", async () => {
-  await expect(page.openSocket()).rejects.toThrow(/^pair:\/\/ needs sockets, .* CustomGanglion/);
+  await expect(page.openSocket()).rejects.toThrow(/^pair:\/\/ needs sockets, .* WebSocketGanglion/);
 });
