@@ -88,7 +88,10 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     const { bind, path, messageBytesMax } = settings;
     const isProtected = (options.token ?? options.authorize) !== undefined;
     const filter = new RequestFilter({ ...options, bindHost: bind?.host, isProtected });
-    this.#sessions = new Sessions(this.#sessionOwner());
+    this.#sessions = new Sessions(this.#sessionOwner(), () => {
+      this.junction?.talkersChanged?.(this);
+      this.readinessChanged();
+    });
     this.#admission = new Admission(
       {
         sessionFor: (hello, grant) => this.#sessions.obtain(hello, grant),
@@ -146,7 +149,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
 
   /**
    * The user whose client sent a request, a message or a kept value. Undefined if a trusted client
-   * or another program sent it.
+   * or another program sent it, or if the client left long ago. So never grant rights to undefined.
    *
    * ```ts
    * plexus.answer(Pour, (order, call) => pour(order, pages.userOf(call)));
@@ -202,8 +205,6 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
         this.#name();
         this.#sessions.update(session);
         this.#applyReference(session);
-        this.junction?.talkersChanged?.(this);
-        this.readinessChanged();
       },
       dropped: (reason, topic, cause) =>
         this.droppedElsewhere(reason, isTopic(topic) ? topic : undefined, cause),
@@ -244,7 +245,11 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
   // Receiving.
 
   #arrived(from: ClientSession<User>, message: SessionMessage): Wait {
-    const { topic, fields, payload } = message;
+    const { topic } = message;
+    // Copies, because a queue would otherwise keep the client's whole frame in memory.
+    const fields = message.fields?.slice();
+    const isMostOfFrame = 2 * message.payload.length > message.payload.buffer.byteLength;
+    const payload = isMostOfFrame ? message.payload : message.payload.slice();
     this.#remote = from.remote;
     if (!from.grant.send.has(topic)) {
       from.refuseMessage(topic);
@@ -267,8 +272,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     const others = this.#subscribersOf(topic, synapse);
     let forwarded: Wait;
     if (others.some((each) => each !== from) && label.hops < hopsMax) {
-      // A copy, because a queue would otherwise keep the client's whole frame in memory.
-      const impulse = Impulse.ofBytes(topic, payload.slice(), this, label, metadata);
+      const impulse = Impulse.ofBytes(topic, payload, this, label, metadata);
       const recipients = recipientsAmong(others, impulse).filter((each) => each !== from);
       forwarded = this.#offerTo(recipients, synapse, impulse, this.#forwardPatience)?.catch(
         () => {},
@@ -382,7 +386,12 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
       while (session.isConnected && !link.outbox.isEmpty) await session.flushed(undefined);
       await session.flushed(undefined);
     };
-    await Promise.race([sent().then(() => link.delivered()), lingerOver]);
+    await Promise.race([
+      sent()
+        .catch(() => {})
+        .then(() => link.delivered()),
+      lingerOver,
+    ]);
     for (const { topic } of link.session.clearInbox()) this.droppedElsewhere("closed", topic);
     link.session.acknowledge();
     link.sendFrame();

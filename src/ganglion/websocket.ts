@@ -83,7 +83,7 @@ export class WebSocketGanglion extends TransportGanglion {
     this.#status = new ValueStore<ConnectionStatus>(status, (cause) =>
       this.#reportFailure("reactant-failed", "a listener for the status failed", cause),
     );
-    const link = new SessionLink(
+    const link: SessionLink = new SessionLink(
       {
         arrived: (message) => this.#arrived(message),
         controlArrived: (message) => this.junction?.heard?.(message, this, link.peerId),
@@ -257,7 +257,8 @@ export class WebSocketGanglion extends TransportGanglion {
   }
 
   #setStatus(status: Pick<ConnectionStatus, "state" | "error">, hasGap: boolean): void {
-    const { state, since, gaps } = this.#status.getSnapshot();
+    const { state, since, gaps, error } = this.#status.getSnapshot();
+    if (status.state === state && status.error === error && !hasGap) return;
     const sinceNow = status.state === state ? since : Date.now();
     this.#status.set({ ...status, since: sinceNow, gaps: gaps + Number(hasGap) });
   }

@@ -1,14 +1,15 @@
 /**
  * Replaces the plexus ids that an untrusted client uses, so that it cannot pose as another sender.
- * Others know each id by a hash with the client's secret. The hash survives a restart of the server,
- * and no other client can produce it.
+ * Others know each id by a hash with the client's secret and its user. The hash survives a restart of
+ * the server, no other client can produce it, and it never passes from one user to another.
  */
+import { inspect } from "node:util";
 import { PeerError } from "../../errors.ts";
 import { type Label, originOfText, textOfOrigin } from "../../impulse-id.ts";
 import { shortHash } from "../../io/websocket-listener.ts";
 
 /** A page has one id for each of its plexuses, and one for its ganglion. */
-const idsMax = 32;
+const idsMax = 16;
 
 export class ClientIds {
   readonly #secret: string;
@@ -17,8 +18,9 @@ export class ClientIds {
   readonly #added: (publicId: string) => void;
   #last: { readonly own: Label; readonly high: number; readonly low: number } | undefined;
 
-  constructor(secret: string, added: (publicId: string) => void) {
-    this.#secret = secret;
+  constructor(secret: string, user: unknown, added: (publicId: string) => void) {
+    const whole = { depth: null, maxArrayLength: null, maxStringLength: null, sorted: true };
+    this.#secret = JSON.stringify([secret, inspect(user, whole)]);
     this.#added = added;
   }
 

@@ -27,6 +27,7 @@ import { ControlGuard } from "./control-guard.ts";
 import { SessionLink } from "./link.ts";
 import type { Grant } from "./permissions.ts";
 import type { ServerSettings, WebSocketClient } from "./server-options.ts";
+import { TokenBucket } from "./token-bucket.ts";
 
 /** What a session needs from its server. */
 export interface SessionOwner<User> {
@@ -74,6 +75,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
   readonly control: ClientCarrier;
   readonly subscriptions: Set<TopicPattern> = new Set();
   isWatcher = false;
+  readonly startedMs: number = systemClock.nowMs();
   /** When its connection ended. */
   disconnectedMs: number = Number.POSITIVE_INFINITY;
   readonly #owner: SessionOwner<User>;
@@ -82,12 +84,13 @@ export class ClientSession<User> implements WebSocketClient<User> {
   /** The topics of its control messages, for which the plexus keeps state. */
   readonly #usedTopics = new Set<string>();
   readonly #subscriptionsMax: number;
-  readonly #ratePerSecond: number;
-  /** A token bucket that holds one second's messages. */
-  #allowance: number;
-  #refilledMs = systemClock.nowMs();
+  readonly #messageRate: TokenBucket;
+  readonly #controlRate: TokenBucket;
   /** Ends the pending calls of `flushed`. */
-  readonly #flushes = new Set<() => void>();
+  readonly #flushes = new Set<(error?: Error) => void>();
+  /** For how long a flush has seen no acknowledgement, and the count before that. */
+  #stalledTicks = 0;
+  #ackedCount = 0;
   #isHidden = false;
   #silentTicks = 0;
   #ticksSincePing = 0;
@@ -100,17 +103,21 @@ export class ClientSession<User> implements WebSocketClient<User> {
     this.#owner = owner;
     this.name = name;
     this.grant = grant;
-    this.ids = isTrusted ? undefined : new ClientIds(secret, (id) => owner.idAdded(this, id));
+    this.ids = isTrusted
+      ? undefined
+      : new ClientIds(secret, grant.user, (id) => owner.idAdded(this, id));
     this.#subscriptionsMax = settings.subscriptionsMax ?? (isTrusted ? 65_536 : 1_024);
-    this.#ratePerSecond =
-      settings.messagesPerSecondMax ?? (isTrusted ? Number.POSITIVE_INFINITY : 10_000);
-    this.#allowance = this.#ratePerSecond;
+    const rate = settings.messagesPerSecondMax ?? (isTrusted ? Number.POSITIVE_INFINITY : 10_000);
+    this.#messageRate = new TokenBucket(rate, rate);
+    // A client repeats all its subscriptions at once when it connects.
+    const controlRate = Math.max(rate, 1_000);
+    this.#controlRate = new TokenBucket(controlRate, controlRate + 4 * this.#subscriptionsMax);
     this.link = new SessionLink(
       {
         arrived: (message) => owner.arrived(this, message),
         controlArrived: (message) => this.#controlArrived(message),
         noticeReceived: (text) => this.#noticeReceived(readJson(text, clientNoticeShape)),
-        admit: () => this.#admit(),
+        admit: (isMessage) => this.#admit(isMessage),
         dropped: () => void (this.#droppedCount += 1),
       },
       { name: "send queue of a WebSocket client", queue, queueBytesMax },
@@ -256,6 +263,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
       return;
     }
     if (++this.#silentTicks * tickMs > (silentPingsMax + 0.5) * pingMs) return this.drop();
+    this.#checkFlushes();
     if (this.#droppedCount > this.#announcedDroppedCount) {
       this.#announcedDroppedCount = this.#droppedCount;
       this.notify({ droppedCount: this.#droppedCount });
@@ -267,22 +275,37 @@ export class ClientSession<User> implements WebSocketClient<User> {
     } else if (this.#isHidden && this.#usedTopics.size > 0) session.acknowledge();
   }
 
-  /** Resolves when the client has delivered the messages so far, or has disconnected. */
+  /** A client can respond to pings, and yet deliver nothing. */
+  #checkFlushes(): void {
+    const { ackedCount } = this.link.session;
+    const isStalled = this.#flushes.size > 0 && ackedCount === this.#ackedCount;
+    this.#ackedCount = ackedCount;
+    this.#stalledTicks = isStalled ? this.#stalledTicks + 1 : 0;
+    const stalledMs = this.#stalledTicks * tickMs;
+    if (this.grant.isTrusted || stalledMs <= (silentPingsMax + 1) * this.#owner.settings.pingMs)
+      return;
+    const { remote } = this;
+    const why = `the client at ${remote} has confirmed no message for ${stalledMs} ms`;
+    for (const done of this.#flushes) done(new TransportError(why, { details: { remote } }));
+  }
+
+  /**
+   * Resolves when the client has delivered the messages so far, or has disconnected.
+   * @throws {TransportError} (rejects) if an untrusted client makes no progress.
+   */
   flushed(signal: AbortSignal | undefined): Promise<void> {
     if (!this.isConnected) return Promise.resolve();
     return new Promise((resolve, reject) => {
       const aborter = new AbortController();
-      const done = (): void => {
+      const done = (error?: Error): void => {
         this.#flushes.delete(done);
         aborter.abort();
-        resolve();
+        if (error === undefined) resolve();
+        else reject(error);
       };
       this.#flushes.add(done);
       const flushed = unlessAborted(this.link.flushed(aborter.signal), signal);
-      flushed
-        .then(undefined, reject)
-        .finally(done)
-        .catch(() => {});
+      flushed.then(() => done(), done);
     });
   }
 
@@ -293,18 +316,12 @@ export class ClientSession<User> implements WebSocketClient<User> {
   // What the client sends.
 
   /** The rejected message is not acknowledged, so the client repeats it after it has reconnected. */
-  #admit(): void {
-    if (this.#allowance < 1) {
-      const nowMs = systemClock.nowMs();
-      const earned = ((nowMs - this.#refilledMs) * this.#ratePerSecond) / 1_000;
-      this.#allowance = Math.min(this.#ratePerSecond, this.#allowance + earned);
-      this.#refilledMs = nowMs;
-    }
-    if (this.#allowance < 1) {
-      const why = `more than ${this.#ratePerSecond} messages a second (messagesPerSecondMax)`;
-      throw new Violation(closeCodes.busy, why);
-    }
-    this.#allowance -= 1;
+  #admit(isMessage: boolean, count = 1): void {
+    const bucket = isMessage ? this.#messageRate : this.#controlRate;
+    if (bucket.take(count)) return;
+    const what = isMessage ? "messages" : "control messages";
+    const why = `more than ${bucket.perSecond} ${what} a second (messagesPerSecondMax)`;
+    throw new Violation(closeCodes.busy, why);
   }
 
   #controlArrived(message: Uint8Array): unknown {
@@ -319,6 +336,8 @@ export class ClientSession<User> implements WebSocketClient<User> {
   }
 
   #noticeReceived(notice: ClientNotice): void {
+    // A new role makes the plexus visit all clients.
+    if ((notice.isNode ?? notice.isWatcher) !== undefined) this.#admit(false, 200);
     if (this.#apply(notice)) this.#owner.changed(this);
     if (notice.sync !== undefined) this.notify({ synced: notice.sync });
   }

@@ -3,6 +3,7 @@
  * translates the ids of an untrusted client.
  */
 import { PeerError } from "../../errors.ts";
+import { systemClock } from "../../io/clock.ts";
 import { ByteReader } from "../../protocol/byte-reader.ts";
 import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
 import {
@@ -19,6 +20,7 @@ import type {
 } from "../../protocol/kept/control-messages.ts";
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
 import { leaseMs } from "../../protocol/kept/peer-table.ts";
+import { sessionMemoryMs } from "../../protocol/requests/call-frame.ts";
 import { callKinds, isCallFrame } from "../../protocol/requests/call-kinds.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { isTopic } from "../../topic.ts";
@@ -43,9 +45,13 @@ export interface GuardOwner {
 /** The sender's id follows the kind and the hops, and the topic follows the id. */
 const fromAt = 2;
 const idBytes = 8;
+/** A client has one session for each request type and responder. */
+const callSessionsMax = 256;
 
 export class ControlGuard {
   readonly #owner: GuardOwner;
+  /** When each of the client's request sessions was last used, by its address. */
+  readonly #callSessions = new Map<string, number>();
 
   constructor(owner: GuardOwner) {
     this.#owner = owner;
@@ -61,7 +67,7 @@ export class ControlGuard {
   #mayFollow(topic: string): boolean {
     const { grant } = this.#owner;
     if (topic === networkTopic) return grant.seesNetwork;
-    return topic === answersTopic || grant.receive.has(topic);
+    return topic === answersTopic ? grant.send.list.length > 0 : grant.receive.has(topic);
   }
 
   /** The notes of plexo 0.2 name their types in a format that is not checked here. */
@@ -147,7 +153,7 @@ export class ControlGuard {
     if (!this.#isVisible(description)) return [];
     if (ids === undefined || kind !== "node") return value;
     const named = { ...description, name: grant.nameFor(typeof name === "string" ? name : "") };
-    return { ...value, payload: new TextEncoder().encode(JSON.stringify(named)) };
+    return withObject(value, named);
   }
 
   #isVisible({ topic }: Readonly<Record<string, unknown>>): boolean {
@@ -156,7 +162,7 @@ export class ControlGuard {
 
   #incomingCall(frame: Uint8Array): Uint8Array | undefined {
     const { grant, ids } = this.#owner;
-    const { kind, topic } = headOf(frame);
+    const { kind, topic, toAt } = headOf(frame);
     // A responder that does not know the request type has no reply type to name.
     const isGeneral = topic === answersTopic && kind !== callKinds.reply && this.mayKeep(topic);
     if (
@@ -167,7 +173,28 @@ export class ControlGuard {
     }
     if (ids === undefined) return frame;
     this.#owner.used(topic);
+    if (kind < callKinds.welcome) this.#trackCallSession(kind, frame, toAt);
     return withId(frame, fromAt, ids.publicIdOf(idOf(frame.subarray(fromAt, fromAt + idBytes))));
+  }
+
+  /**
+   * A responder has a limit for all sessions together, which one client must not use up.
+   * @throws {PeerError} beyond the client's share.
+   */
+  #trackCallSession(kind: number, frame: Uint8Array, toAt: number): void {
+    const reader = new ByteReader(frame.subarray(toAt + idBytes));
+    reader.varint();
+    const address = frame.subarray(fromAt, toAt + idBytes + reader.position).join();
+    const sessions = this.#callSessions;
+    const nowMs = systemClock.nowMs();
+    if (kind === callKinds.bye) return void sessions.delete(address);
+    if (!sessions.has(address) && sessions.size >= callSessionsMax) {
+      for (const [each, seenMs] of sessions)
+        if (nowMs > seenMs + sessionMemoryMs) sessions.delete(each);
+      if (sessions.size >= callSessionsMax)
+        throw new PeerError(`more than ${callSessionsMax} request sessions`);
+    }
+    sessions.set(address, nowMs);
   }
 
   // To the client.
@@ -194,10 +221,14 @@ export class ControlGuard {
 
   #outgoingSnapshot(snapshot: Snapshot): Snapshot {
     if (snapshot.topic !== answersTopic && snapshot.topic !== networkTopic) return snapshot;
-    const values = snapshot.values.filter((value) => {
-      const { topic } = objectIn(value);
-      if (snapshot.topic === networkTopic) return this.#isVisible({ topic });
-      return typeof topic === "string" && this.#owner.grant.send.has(topic);
+    const { grant } = this.#owner;
+    const values = snapshot.values.flatMap((value) => {
+      const content = objectIn(value);
+      const { topic, answerTopic } = content;
+      if (typeof topic === "string" && grant.send.has(topic)) return value;
+      if (snapshot.topic === answersTopic || !this.#isVisible(content)) return [];
+      const hidesReply = typeof answerTopic === "string" && !grant.sees(answerTopic);
+      return hidesReply ? withObject(value, { ...content, answerTopic: undefined }) : value;
     });
     return { ...snapshot, values };
   }
@@ -224,6 +255,10 @@ function withId(frame: Uint8Array, at: number, id: string): Uint8Array {
   const copy = frame.slice();
   copy.set(bytesOfId(id), at);
   return copy;
+}
+
+function withObject(value: KeptValue, content: object): KeptValue {
+  return { ...value, payload: new TextEncoder().encode(JSON.stringify(content)) };
 }
 
 /** The value of a reserved topic. A malformed one names a topic that nothing matches. */

@@ -80,7 +80,7 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
       },
       noticeReceived: (text) => owner.noticeReceived(text),
       acknowledged: () => this.#acknowledged(),
-      admit: () => owner.admit?.(),
+      admit: (isMessage) => owner.admit?.(isMessage),
     });
   }
 

@@ -64,8 +64,8 @@ export interface WebSocketServerOptions<User = unknown> extends GanglionOptions 
   /** The largest payload, in either direction. Default: 1 MiB. */
   readonly messageBytesMax?: number | undefined;
   /**
-   * How many messages a second one client may send, including control messages. Default: 10,000,
-   * and no limit for a trusted client.
+   * How many messages and requests a second one client may send. Control messages have the same
+   * limit, but at least 1,000. Default: 10,000, and no limit for a trusted client.
    */
   readonly messagesPerSecondMax?: number | undefined;
   /** Default: 4,096. */

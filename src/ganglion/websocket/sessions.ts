@@ -1,5 +1,6 @@
 /** The sessions of a WebSocket server: finds or creates the one for a hello, and ticks them all. */
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { CoalescedImmediate } from "../../io/immediate.ts";
 import { shortHash } from "../../io/websocket-listener.ts";
 import type { Hello } from "../../protocol/websocket/handshake.ts";
 import type { ClientTalk, Talk } from "../talk.ts";
@@ -20,7 +21,14 @@ export class Sessions<User> implements Talk {
   readonly #owner: SessionOwner<User>;
   #timer: ClockTimer | undefined;
 
-  constructor(owner: SessionOwner<User>) {
+  /** The clients that have disconnected since the last announcement. */
+  readonly #left = new Set<string>();
+  readonly #peersChanged: () => void;
+  readonly #announcement = new CoalescedImmediate(() => this.#announce());
+
+  /** @param peersChanged Called once per event-loop tick, because the plexus then visits all clients. */
+  constructor(owner: SessionOwner<User>, peersChanged: () => void) {
+    this.#peersChanged = peersChanged;
     this.name = owner.serverName;
     this.#owner = owner;
     const { publish, carrierHost } = owner;
@@ -52,11 +60,12 @@ export class Sessions<User> implements Talk {
     if (isSame && known.link.session.canResumeAt(hello.receivedCount)) return known;
     known?.end();
     if (this.#all.size >= this.#owner.settings.clientsMax) {
-      const [longestAway] = this.all.sort(
-        (one, other) => one.disconnectedMs - other.disconnectedMs,
-      );
-      if (longestAway === undefined || longestAway.isConnected) return undefined;
-      longestAway.end();
+      // A client that connects again and again replaces its own sessions first.
+      const [shortest] = this.all
+        .filter(({ isConnected }) => !isConnected)
+        .sort((one, other) => lifetimeOf(one) - lifetimeOf(other));
+      if (shortest === undefined) return undefined;
+      shortest.end();
     }
     const session = new ClientSession(this.#owner, name, hello.secret, grant);
     this.#all.set(name, session);
@@ -64,10 +73,18 @@ export class Sessions<User> implements Talk {
     return session;
   }
 
-  /** Call when a session has connected or disconnected. */
-  update(session: ClientSession<User>): void {
-    if (session.isConnected) this.clients.set(session.name, session.control);
-    else this.clients.delete(session.name);
+  /** Call when a session has connected or disconnected, or its role has changed. */
+  update({ name, isConnected, control }: ClientSession<User>): void {
+    // The plexus must see that the client has left, or it would not greet it again.
+    if (isConnected && this.#left.has(name)) this.#announce();
+    if (isConnected) this.clients.set(name, control);
+    else if (this.clients.delete(name)) this.#left.add(name);
+    this.#announcement.schedule();
+  }
+
+  #announce(): void {
+    this.#left.clear();
+    this.#peersChanged();
   }
 
   /** @returns False if the session has been removed before. */
@@ -96,4 +113,11 @@ export class Sessions<User> implements Talk {
   attend(): void {}
 
   say(): undefined {}
+}
+
+function lifetimeOf({
+  startedMs,
+  disconnectedMs,
+}: Pick<ClientSession<unknown>, "startedMs" | "disconnectedMs">): number {
+  return disconnectedMs - startedMs;
 }

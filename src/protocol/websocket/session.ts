@@ -10,7 +10,7 @@ import { PeerError } from "../../errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import type { Label } from "../message-id.ts";
-import { isOrderedFrame } from "../requests/call-kinds.ts";
+import { callKinds, isOrderedFrame } from "../requests/call-kinds.ts";
 
 export interface SessionMessage {
   readonly topic: string;
@@ -30,8 +30,11 @@ export interface SessionHost {
   noticeReceived(text: string): void;
   /** The peer has acknowledged something, so there may be room again. */
   acknowledged(): void;
-  /** Called before each record that makes work. Throws to reject it and the rest of the frame. */
-  admit?(): void;
+  /**
+   * Called before each record that makes work. Throws to reject it and the rest of the frame.
+   * @param isMessage True for a message or a request.
+   */
+  admit?(isMessage: boolean): void;
 }
 
 const kinds = {
@@ -298,13 +301,12 @@ export class Session<M extends SessionMessage> {
       case kinds.ack:
         return this.#readAck(connection, reader.varint(), reader.varint());
       case kinds.ping:
-        this.#host.admit?.();
+        this.#host.admit?.(false);
         return this.acknowledge();
       case kinds.control:
-        this.#host.admit?.();
         return this.#acceptControl(reader.block());
       case kinds.notice:
-        this.#host.admit?.();
+        this.#host.admit?.(false);
         return this.#host.noticeReceived(reader.text());
       default:
         throw new PeerError(`a record of the unknown kind ${kind}`);
@@ -312,7 +314,7 @@ export class Session<M extends SessionMessage> {
   }
 
   #readMessage(connection: Connection, reader: ByteReader, hasFields: boolean): void {
-    this.#host.admit?.();
+    this.#host.admit?.(true);
     const topic = connection.readTopics[reader.varint()];
     const sequence = reader.varint();
     const fields = hasFields ? reader.block() : undefined;
@@ -334,6 +336,7 @@ export class Session<M extends SessionMessage> {
   }
 
   #acceptControl(message: Uint8Array): void {
+    this.#host.admit?.(message[0] === callKinds.request);
     if (!isOrderedFrame(message)) this.#host.deliverControl(message, false);
     else if (!this.#isPaused) this.#deliver(message);
     // The requester notices a dropped request, and knows that it has not started.
