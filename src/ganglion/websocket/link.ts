@@ -63,6 +63,7 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
   #paused: Promise<void> | undefined;
   /** True from the first record of an event-loop tick until its end. */
   #isBatching = false;
+  #readBytesAtSend = 0;
   readonly #tickEnd = new CoalescedImmediate(() => {
     this.#isBatching = false;
     this.sendFrame();
@@ -135,9 +136,20 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
     if (this.session.isFrameFull) this.sendFrame();
     if (this.#isBatching) return;
     this.#isBatching = true;
-    void settled.then(this.sendFrame);
-    this.#tickEnd.schedule();
+    void settled.then(this.#sendFirstFrame);
   }
+
+  /**
+   * Waiting for the end of the tick costs a page a task. The first frame after a received one is often
+   * the only one, as in request/reply, so there the wait begins with the second.
+   */
+  readonly #sendFirstFrame = (): void => {
+    const { readBytes } = this.session;
+    if (readBytes === this.#readBytesAtSend) this.#tickEnd.schedule();
+    else this.#isBatching = false;
+    this.#readBytesAtSend = readBytes;
+    this.sendFrame();
+  };
 
   readonly sendFrame = (): void => {
     const frame = this.session.takeFrame();

@@ -111,6 +111,11 @@ export class Session<M extends SessionMessage> {
     return this.#isPaused;
   }
 
+  /** Bytes received on this connection. */
+  get readBytes(): number {
+    return this.#connection?.readBytes ?? 0;
+  }
+
   /** Bytes written on this connection that the peer is not known to have read. */
   get bytesInFlight(): number {
     const connection = this.#connection;
