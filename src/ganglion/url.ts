@@ -28,6 +28,8 @@ export interface UrlTraits {
   readonly hasSubjects?: boolean;
   /** True if a peer gets the messages of all topics, whether it has subscribed or not. */
   readonly sendsAllTopics?: boolean;
+  /** What else may be why a connected observer sees no program at all. */
+  readonly whyNothingSeen?: string;
   /** For a transport whose `opened` resolves although it could not connect: why it could not. */
   readonly connectErrorOf?: (ganglion: Ganglion) => Error | undefined;
 }

@@ -156,3 +156,13 @@ test("echo cannot serve at the address of a running server", async () => {
   const outcome = await new TestShell().run("echo", Reading.name, "--via", `${url}?bind`);
   expect(outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("in use") });
 });
+
+test.each([
+  [["ls"]],
+  [["why", Reading.name]],
+  [["ask", Double.asked.name, "1", "--timeout", "100ms"]],
+])("%j names the permission that it lacks", async (args) => {
+  const { url } = (await serve({ authorize: () => ({}) })).ganglion;
+  const { stdout, stderr } = await new TestShell().run(...args, "--via", url);
+  expect(stdout + stderr).toContain("seesNetwork");
+});

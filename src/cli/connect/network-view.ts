@@ -1,6 +1,8 @@
 /** Gives a command a view of the programs and types on a network. */
+
 import { Plexus } from "plexo";
 import { Network } from "plexo/network";
+import { traitsOf } from "../../ganglion/openable.ts";
 import { reportIncidents } from "../output/incidents.ts";
 import { report, type Shell } from "../shell.ts";
 import { awaitLateReplies } from "./late-replies.ts";
@@ -52,5 +54,7 @@ export async function withNetworkView<T>(
 
 /** Reports that nothing was found, and a possible reason. */
 export function reportNothingFound(what: string, places: string, shell: Shell): void {
-  report(shell, `${what} at ${places}; programs with plexo 0.1 cannot be seen`);
+  const reasons = new Set(places.split(", ").flatMap((url) => traitsOf(url).whyNothingSeen ?? []));
+  const parts = [`${what} at ${places}`, "programs with plexo 0.1 cannot be seen", ...reasons];
+  report(shell, parts.join("; "));
 }

@@ -33,6 +33,7 @@ export const webSocketUrls: GanglionUrls<
   make: async (url, options) => (await import("./open-url.ts")).openWebSocketUrl(url, options),
   worksInBrowsers: true,
   listenerOf,
+  whyNothingSeen: "a server with authorize shows programs only to clients with seesNetwork",
   connectErrorOf: (ganglion) => {
     // "as": a server has no status.
     return (ganglion as Partial<WebSocketGanglion>).status?.getSnapshot().error;

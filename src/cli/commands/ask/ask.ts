@@ -194,9 +194,12 @@ function endsInCodec(name: string): boolean {
 }
 
 function noResponderError(topic: string, via: readonly string[]): NoAnswerError {
+  // The reply type comes from the responder's description, which a server may hide.
+  const reasons = new Set(via.flatMap((url) => traitsOf(url).whyNothingSeen ?? []));
   return new NoAnswerError(
     "nobody",
     `no responder for ${topic}; start plexo answer, or a program that calls answer()` +
+      [...reasons].map((each) => `; ${each}`).join("") +
       whyHint(topic, via),
     { details: { topic } },
   );

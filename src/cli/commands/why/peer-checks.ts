@@ -20,7 +20,7 @@ export async function checkPeers(
     const who = missingCount === 1 ? "A program is" : `${missingCount} programs are`;
     return [unresponsiveFinding(`${who} there and does not answer`, "it was active a moment ago")];
   }
-  if (missingCount !== undefined) return [];
+  if (missingCount !== undefined) return nodeCount === 0 ? invisibilityFindings(urls) : [];
   if (nodeCount > 0) {
     const finding = unresponsiveFinding(
       "Not all programs there have answered",
@@ -31,6 +31,16 @@ export async function checkPeers(
   const addresses = urls.flatMap(addressesOf);
   const results = await Promise.all(addresses.map(findingAt));
   return results.flat();
+}
+
+function invisibilityFindings(urls: readonly string[]): readonly Finding[] {
+  const reasons = new Set(urls.flatMap((url) => traitsOf(url).whyNothingSeen ?? []));
+  return [...reasons].map((evidence) => ({
+    cause: "connection",
+    state: "unseen",
+    text: "This command is connected, but sees no program, not even the server",
+    evidence,
+  }));
 }
 
 async function findingAt({ host, port }: Address): Promise<readonly Finding[]> {
