@@ -75,7 +75,7 @@ export const guard: FuzzTarget = messageTarget({
       const record = (event: unknown): void => void events.push(event);
       const permitted = new ControlGuard({
         grant,
-        ids: grant.isTrusted ? undefined : new ClientIds("secret", record),
+        ids: grant.isTrusted ? undefined : new ClientIds("secret", undefined, record),
         name: "1111111111111111",
         serverName: "2222222222222222",
         respond: record,
