@@ -26,7 +26,7 @@ export interface TabOptions {
   /** Any other uncaught error, unhandled rejection or `console.error` of the page fails the test. */
   readonly expectedErrors?: RegExp;
   /** Opens the tab in front of this one, with the same cookies. Default: in a window of its own. */
-  readonly beside?: Page;
+  readonly beside?: Page | undefined;
 }
 
 export interface TestBrowser {
