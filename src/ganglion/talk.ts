@@ -73,7 +73,7 @@ export interface Talk {
   stored?(topic: string): Promise<Impulse | undefined>;
   /** @internal Stores the last value of each key. Absent if the transport has no such server. */
   readonly store?: ServerStore | undefined;
-  /** @internal True while a transport that cannot list its peers has no connection to its server. */
+  /** @internal True while a transport has no connection to its server. */
   readonly isDisconnected?: boolean;
   /** @internal Carries requests and replies. Without it they are sent with `say`. */
   readonly calls?: CallCarrier | undefined;
@@ -83,7 +83,9 @@ export interface Talk {
    */
   readonly serve?: (topic: string) => void;
   /** @internal Why the server would refuse a message of the topic; undefined if it would not. */
-  readonly whyForbidden?: (topic: string) => string | undefined;
+  readonly refusalOf?: (topic: string) => Error | undefined;
+  /** @internal Why a client has no connection to its server; undefined if it has one. */
+  readonly whyDisconnected?: () => string | undefined;
   /**
    * @internal The connected clients of a server, by name. Each is a channel of its own, so that the
    * plexus routes between them.

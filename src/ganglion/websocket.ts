@@ -111,7 +111,14 @@ export class WebSocketGanglion extends TransportGanglion {
       serve: (target) => {
         if (this.#served.size < this.#served.add(target).size) this.#notify({ serve: [target] });
       },
-      whyForbidden: (topic) => this.#refusalOf(topic, "send")?.message,
+      refusalOf: (topic) => {
+        const { state, error } = this.#status.getSnapshot();
+        return state === "refused" ? error : link.socket && this.#refusalOf(topic, "send");
+      },
+      whyDisconnected: () => {
+        const { error } = this.#status.getSnapshot();
+        return link.socket ? undefined : (error?.message ?? `${this.name} is not connected yet`);
+      },
       reportTooLarge: (topic, cause) => this.droppedElsewhere("unsendable", topic, cause),
     });
     this.#dialer = new Dialer(
@@ -366,6 +373,8 @@ export class WebSocketGanglion extends TransportGanglion {
   }
 
   protected override offer(synapse: WireSynapse, impulse: Impulse, patience?: Patience): Wait {
+    // The plexus announces that too, but only after it has loaded the code for state.
+    if (synapse.neuron?.isKept === true) this.#control.serve(synapse.topic);
     // Without a connection, the next one may bring other permissions.
     const refusal = this.#link.socket && this.#refusalOf(synapse.topic, "send");
     if (refusal === undefined) return this.#link.outbox.offer(synapse, impulse, patience);

@@ -133,6 +133,11 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
       // Requests and replies were already stamped, before they waited for a responder.
       if (impulse.label === undefined) this.#stamper?.stamp(impulse);
       if (synapse.kept === undefined) return conduct(synapse, impulse, patience);
+      // A value that the only transport must not send would stay, and leave after the next login.
+      const { ganglia } = synapse.routes;
+      const refusal =
+        ganglia.length === 1 ? ganglia[0]?.control?.refusalOf?.(synapse.topic) : undefined;
+      if (refusal !== undefined) throw refusal;
       const stored = this.keepImpulse(synapse, impulse);
       // The message leaves now. Only the caller waits, for the store and the local states.
       return joinWaits(

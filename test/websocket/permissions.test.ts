@@ -37,7 +37,7 @@ test("a client sends and receives only what authorize lists, and is told so", as
   await server.plexus.transmit(Secret, "rice");
   await server.plexus.transmit(Reading, 1);
   const secret = page.plexus.state(Secret);
-  expect(await secret.ready).toEqual({ isComplete: true, missingCount: 0 });
+  expect(await secret.ready).toEqual({ isComplete: false, missingCount: 0 });
   await server.plexus.flush();
   expect([all, secret.all()]).toEqual([[Reading.name], []]);
   expect(page.incidents.map(({ message }) => message).join()).toContain(
@@ -53,6 +53,23 @@ test("a request that a client may not make says so", async () => {
   server.plexus.answer(Double, (value) => 2 * value);
   const page = await visit(server, { token: "ann" });
   await expect(page.plexus.ask(Double, 1)).rejects.toThrow("does not permit this client to send");
+});
+
+test("a kept value that was refused is not kept", async () => {
+  const server = await serveUsers({ bob: { receive: [Level] } });
+  await server.plexus.transmit(Level, 1);
+  const page = await visit(server, { token: "bob" });
+  const state = page.plexus.state(Level);
+  await state.ready;
+  await expect(page.plexus.transmit(Level, 99)).rejects.toThrow("does not permit");
+  expect(state.all().map(({ value }) => value)).toEqual([1]);
+});
+
+test("a refused client has an incomplete state, and its requests fail at once with the reason", async () => {
+  const page = await visit(await serveUsers({}), { token: "eve" });
+  expect((await page.plexus.state(Level).ready).isComplete).toBe(false);
+  const asked = page.plexus.ask(Double, 1, { timeoutMs: Number.POSITIVE_INFINITY });
+  await expect(asked).rejects.toThrow("refused this client: not authorized");
 });
 
 test("the server drops and counts what a client may not send", async () => {

@@ -116,6 +116,13 @@ test("a request that timed out while offline does not run after the reconnect", 
   expect(asked).toEqual([1, 3]);
 });
 
+test("a request of a page that is offline names the connection", async () => {
+  const page = await visit(await serve());
+  page.cut();
+  await untilState(page, "reconnecting");
+  await expect(page.plexus.ask(Double, 1, { timeoutMs: 300 })).rejects.toThrow("ws://127.0.0.1");
+});
+
 test("a page that closes leaves no session and causes no incident", async () => {
   const server = await serve();
   const page = await visit(server);

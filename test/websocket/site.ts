@@ -29,7 +29,7 @@ export function until(check: () => void | Promise<void>): Promise<void> {
   return vi.waitFor(check, { timeout: 20_000, interval: 10 });
 }
 
-export interface Program<Ganglion> {
+interface Program<Ganglion> {
   readonly plexus: Plexus;
   readonly ganglion: Ganglion;
   readonly incidents: Incident[];

@@ -8,13 +8,15 @@ import type { SessionLink } from "./link.ts";
 export interface ClientControlOwner {
   isOpening(): boolean;
   serve(target: TopicPattern): void;
-  readonly whyForbidden: (topic: string) => string | undefined;
+  readonly refusalOf: (topic: string) => Error | undefined;
+  readonly whyDisconnected: () => string | undefined;
   reportTooLarge(this: void, topic: string, cause: UsageError): void;
 }
 
 export class ClientControl extends ConnectionControl {
   readonly serve: (topic: string) => void;
-  readonly whyForbidden: (topic: string) => string | undefined;
+  readonly refusalOf: ClientControlOwner["refusalOf"];
+  readonly whyDisconnected: ClientControlOwner["whyDisconnected"];
 
   constructor(link: SessionLink, calls: CallCarrier, owner: ClientControlOwner) {
     const sources = (): SessionLink[] => [link];
@@ -23,7 +25,12 @@ export class ClientControl extends ConnectionControl {
     // The server assigns the name.
     super("", { sources, linkTo, isOpening: () => owner.isOpening() }, calls, owner.reportTooLarge);
     this.serve = (topic) => owner.serve(topic);
-    this.whyForbidden = owner.whyForbidden;
+    this.refusalOf = owner.refusalOf;
+    this.whyDisconnected = owner.whyDisconnected;
+  }
+
+  get isDisconnected(): boolean {
+    return !this.isOpening && this.whyDisconnected() !== undefined;
   }
 
   /** A bridge attends to all topics, because any may have a sender behind it. */

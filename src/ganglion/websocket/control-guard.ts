@@ -105,7 +105,7 @@ export class ControlGuard {
   #decline({ topic, from, number }: Follow): void {
     const { serverName } = this.#owner;
     const head = { kind: "here", topic, from: serverName, hops: 0, to: [from] } as const;
-    const nothing = { names: [serverName], others: [], isSure: true, latest: -1 };
+    const nothing = { names: [serverName], others: [], isSure: topic === answersTopic, latest: -1 };
     this.#owner.respond(encodeKeptMessage({ ...head, ...nothing, answers: [number] }));
   }
 

@@ -54,6 +54,7 @@ export class Dialer {
   #tickMs = attemptTickMs;
   #silentTicks = 0;
   #connectedMs: number | undefined;
+  #hasConnected = false;
   #isReferenced = true;
 
   /** @throws {UsageError} if the retry delays are invalid. */
@@ -102,6 +103,7 @@ export class Dialer {
       else if (this.#connectedMs === undefined) {
         const welcome = readJson<Welcome>(frame, { ...welcomeShape, ...serverNoticeShape });
         this.#connectedMs = systemClock.nowMs();
+        this.#hasConnected = true;
         this.#watch(welcome.pingMs);
         this.#owner.welcomed(socket, welcome);
       }
@@ -144,7 +146,7 @@ export class Dialer {
     this.#startTimer(retryMs, () => this.dial());
     const text = wasConnected
       ? `the connection to ${name} has ended: ${reason || `code ${code}`}`
-      : `cannot connect to ${name}: ${reason || guessedReason()}`;
+      : `cannot connect to ${name}: ${reason || guessedReason(this.#hasConnected)}`;
     const details = wasConnected ? { code } : { code, retryMs };
     this.#owner.ended(new TransportError(text, { details }), code, false);
   }
@@ -183,9 +185,10 @@ export class Dialer {
 }
 
 /** Browsers hide why a handshake failed. */
-function guessedReason(): string {
+function guessedReason(hasConnected: boolean): string {
   const origin = pageLocation()?.origin;
+  if (hasConnected) return "the server is unreachable";
   const refusal =
     origin === undefined ? "the request" : `the origin ${origin} (see its option origins)`;
-  return `the server is unreachable, or refuses ${refusal}`;
+  return `the server is unreachable, has another path, or refuses ${refusal}`;
 }

@@ -87,9 +87,7 @@ export interface WebSocketClient<User = unknown> {
   refuse(reason?: string): void;
 }
 
-export const serverLimitTable: OptionTable<
-  Omit<WebSocketServerOptions, "bind" | "server" | "path">
-> = {
+const serverLimitTable: OptionTable<Omit<WebSocketServerOptions, "bind" | "server" | "path">> = {
   ...ganglionOptionTable,
   tls: { cert: "a string", key: "a secret" },
   origins: "an array",

@@ -69,10 +69,11 @@ export class RequestHost {
     timer.cancel();
   }
 
-  /** True while a transport has no peers. */
-  isAlone(): boolean {
+  /** True while a transport has no peers, and may get some that take requests of this type. */
+  isAlone(topic: string): boolean {
     return this.#ganglia.some(
-      ({ ganglion, control }) => ganglion.external && control?.peers?.size === 0,
+      ({ ganglion, control }) =>
+        ganglion.external && control?.peers?.size === 0 && !control.refusalOf?.(topic),
     );
   }
 
@@ -83,9 +84,12 @@ export class RequestHost {
     )?.ganglion.name;
   }
 
-  /** Why a server does not permit requests of this type; undefined if none says so. */
-  whyForbidden(topic: string): string | undefined {
-    return this.#ganglia.flatMap(({ control }) => control?.whyForbidden?.(topic) ?? [])[0];
+  /** Why a request cannot pass the server of a client transport; undefined if there is no reason. */
+  obstacleTo(topic: string): string | undefined {
+    const reasons = this.#ganglia.map(
+      ({ control }) => control?.refusalOf?.(topic)?.message ?? control?.whyDisconnected?.(),
+    );
+    return reasons.find((reason) => reason !== undefined);
   }
 
   /** The native request/reply support of all ganglia that accept the topic. */

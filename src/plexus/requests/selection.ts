@@ -133,11 +133,11 @@ export class Selection {
       await this.offers(request, 2 * graceMs);
       return true;
     }
-    if (!host.isAlone()) {
+    if (!host.isAlone(this.#question.asked.name)) {
       await this.offersOfNewPeers(request);
       return !isWaiting();
     }
-    while (isWaiting() && host.isAlone()) await this.#parts.change();
+    while (isWaiting() && host.isAlone(this.#question.asked.name)) await this.#parts.change();
     await this.offers(request);
     return true;
   }
@@ -165,9 +165,11 @@ export class Selection {
       const text = `the timeout passed before a request could reach the responders of ${topic}`;
       return new NoAnswerError("unheard", text, { details: { topic } });
     }
-    const forbidden = host.whyForbidden(topic);
-    if (forbidden !== undefined)
-      return new NoAnswerError("nobody", forbidden, { details: { topic } });
+    const obstacle = host.obstacleTo(topic);
+    if (obstacle !== undefined)
+      return new NoAnswerError("nobody", `no responder of ${topic} can be reached: ${obstacle}`, {
+        details: { topic },
+      });
     const { isInboxDenied } = this;
     const loss = directory.lossOf(topic);
     return noResponderError(topic, {

@@ -12,7 +12,7 @@ export interface Channel {
   readonly neighbours?: ReadonlySet<string> | undefined;
   /** True while the channel is opening, so `peers` may be incomplete. */
   readonly isOpening: boolean;
-  /** True while a channel that cannot list its peers has no connection to its server. */
+  /** True while a channel has no connection to its server. */
   readonly isDisconnected?: boolean | undefined;
   /** True if a connected peer does not support control messages. */
   readonly hasStrangers?: boolean | undefined;

@@ -102,7 +102,8 @@ export class InitialSync {
     if (nowMs < endsMs && isOpening) return { isOver: false, nextMs: endsMs };
     const missing = [...new Set(this.#missing(channels))];
     const isMissing = missing.length > 0;
-    const isSure = this.#isSure && channels.every(({ peers }) => peers !== undefined);
+    const isSure =
+      this.#isSure && channels.every(({ peers, isDisconnected }) => peers && !isDisconnected);
     const quietEndsMs = this.#lastProgressMs + quietMs;
     if (!isOpening && !isMissing) {
       if (isSure || nowMs >= quietEndsMs) return { isOver: true, isSure, missing: [] };
