@@ -181,7 +181,7 @@ test("a client cannot pose as the server, or as another page", async () => {
     expect(
       state
         .all()
-        .map(({ senderName }) => senderName)
+        .map(({ senderName = "" }) => senderName)
         .sort(),
     ).toEqual(["page (client)", "server"]),
   );
