@@ -1,0 +1,282 @@
+/**
+ * What the page asks its server. The page polls for what is visible, so a slow page is never sent
+ * more than it can draw.
+ *
+ * A request is `POST /api` with the header `Authorization: Bearer TOKEN` and a JSON array of `Call`s.
+ * The response has a `Result` for each. Times are milliseconds since 1970, by the server's clock.
+ * All text may come from other programs.
+ */
+import type { StaleReason } from "plexo";
+import type { Finding, SchemaText } from "plexo/network";
+
+/** Queries change nothing. */
+export interface Queries {
+  status(query: object): Status;
+  /** Returns null if `version` is current for this search. */
+  tree(query: { readonly search: string; readonly version?: string }): Tree | null;
+  /** One summary for each of at most 200 visible rows. */
+  rows(query: At & { readonly rows: readonly RowId[] }): readonly RowSummary[];
+  /** Returns null for an unknown topic. */
+  type(query: At & Topic): TypeDetail | null;
+  values(query: At & Topic & { readonly key?: string; readonly limit: number }): Values;
+  plot(query: PlotQuery): Plot;
+  /** The last messages up to `atMs`, newest first. */
+  messages(query: At & Topic & { readonly key?: string; readonly limit: number }): Messages;
+  /** Without a topic, the whole network. */
+  graph(query: At & Partial<Topic>): Graph;
+  /** Always about the present. Empty for a recording. */
+  why(query: Topic): readonly Finding[];
+  timeline(query: { readonly bucketCount: number }): Timeline;
+  /** The module that `plexo types` prints, for one type or for all. */
+  code(query: Partial<Topic>): string;
+}
+
+/** A read-only server refuses commands. */
+export interface Commands {
+  send(command: Topic & { readonly json: string; readonly key?: string }): Sent;
+  ask(command: Topic & { readonly json: string }): Asked;
+}
+
+export type Api = Queries & Commands;
+export type Input<Name extends keyof Api> = Parameters<Api[Name]>[0];
+export type Output<Name extends keyof Api> = ReturnType<Api[Name]>;
+export type Call = {
+  [Name in keyof Api]: { readonly name: Name; readonly input: Input<Name> };
+}[keyof Api];
+export type Result<T = unknown> = { readonly output: T } | { readonly error: string };
+
+interface At {
+  /** The moment to show. Default: now, or the end of a recording. */
+  readonly atMs?: number | undefined;
+}
+
+interface Topic {
+  readonly topic: string;
+}
+
+export interface Status {
+  /** The transports without credentials, or the recording's file name. */
+  readonly places: readonly string[];
+  readonly isRecording: boolean;
+  /** Why commands are refused; absent if they are not. */
+  readonly readOnlyReason?: string;
+  /** The span of the history. */
+  readonly firstMs: number;
+  readonly nowMs: number;
+  readonly programCount: number;
+  readonly silentCount: number;
+  readonly typeCount: number;
+  readonly perSecond: number;
+  readonly lostCount: number;
+  /** Sentences that say what the server has thinned out or dropped to stay within its limits. */
+  readonly thinning: readonly string[];
+  /** Sentences about transports that fail now. */
+  readonly troubles: readonly string[];
+}
+
+export interface Tree {
+  readonly version: string;
+  /** Sorted by topic. With a search, those whose name, key, field or program matches. */
+  readonly types: readonly TreeType[];
+}
+
+export interface TreeType extends Topic {
+  readonly namespace: string;
+  /** With the codec if the namespace has several types of this name. */
+  readonly name: string;
+  readonly isKept: boolean;
+  readonly isRequest: boolean;
+  readonly isEncrypted: boolean;
+  /** True for a short while if it appeared after the console had started. */
+  readonly isNew: boolean;
+  readonly keyCount: number;
+  /** Why it matches the search, unless its name does: `field celsius`, `program cellar`. */
+  readonly match?: string;
+}
+
+export interface RowId extends Topic {
+  readonly key?: string | undefined;
+}
+
+export interface RowSummary {
+  /** The main value, or a phrase such as `4 keys`, `nobody sends` or `office answers`. */
+  readonly text: string;
+  readonly unit?: string;
+  readonly tone: "value" | "note" | "stale" | "problem";
+  /** The main field of the last minute, oldest first; null for a gap. */
+  readonly spark?: readonly (number | null)[];
+  readonly isStep?: boolean;
+}
+
+export interface TypeDetail extends Topic {
+  readonly namespace: string;
+  readonly name: string;
+  readonly codec: string;
+  /** `json` values can be shown, plotted and sent. The others are shown as bytes. */
+  readonly readability: "json" | "encrypted" | "no-schema" | "unknown-codec";
+  readonly schema?: SchemaText;
+  /** Present if its values are kept. */
+  readonly kept?: {
+    readonly hasKeys: boolean;
+    readonly keyField?: string;
+    readonly isDurable: boolean;
+  };
+  /** The first 500 keys, sorted. */
+  readonly keys: readonly string[];
+  readonly keyCount: number;
+  readonly perSecond: number;
+  readonly bytesEach: number;
+  readonly messageCount: number;
+  /** What can be plotted; the main field first. */
+  readonly fields: readonly Field[];
+  /** Present if a program handles requests of this type. */
+  readonly answerTopic?: string;
+  /** The names of the programs that would get a message, and of those that would handle a request. */
+  readonly receivers: readonly string[];
+  readonly responders: readonly string[];
+  /** The JSON Schema for a form: that of a receiver if there is one, else that of a sender. */
+  readonly formSchema?: string;
+  /** JSON of a recent value, or one made from the schema. */
+  readonly example?: string;
+}
+
+export interface Field {
+  /** `celsius`, `cone.celsius` or `axes.0`; empty if the value itself is plotted. */
+  readonly path: string;
+  readonly unit?: string;
+  readonly description?: string;
+  /** For booleans and enumerations, which are drawn as steps: the label of 0, 1 and so on. */
+  readonly states?: readonly string[];
+}
+
+export interface Values {
+  /** The last value of each key; for a type without keys, of each sender. */
+  readonly entries: readonly ValueEntry[];
+  readonly totalCount: number;
+}
+
+export interface ValueEntry {
+  readonly key?: string;
+  readonly text: string;
+  readonly unit?: string;
+  readonly content: Content;
+  readonly senderName?: string;
+  readonly timeMs: number;
+  readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number };
+}
+
+/** A payload. `json` has every digit of its numbers, so do not show what `JSON.parse` makes of it. */
+export type Content = { readonly byteCount: number } & (
+  | { readonly kind: "json"; readonly json: string }
+  /** The beginning of the text of a payload that is too large to show. */
+  | { readonly kind: "huge"; readonly start: string }
+  /** The first bytes, in hexadecimal. `why` is absent for an encrypted type. */
+  | { readonly kind: "bytes"; readonly hex: string; readonly why?: string }
+);
+
+export interface PlotQuery extends RowId {
+  readonly field: string;
+  /** The end of the span. Default: as for `atMs`. */
+  readonly toMs?: number | undefined;
+  /** Default: the whole history. */
+  readonly spanMs?: number | undefined;
+  /** A line has at most the minimum and the maximum of each of this many intervals. */
+  readonly bucketCount: number;
+}
+
+export interface Plot {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly field: Field;
+  /** One for each key, or for each sender of a type without keys; at most 12. */
+  readonly lines: readonly PlotLine[];
+  readonly lineCount: number;
+  /** How many values the lines stand for. */
+  readonly pointCount: number;
+}
+
+export interface PlotLine {
+  /** The key, or the sender's name. */
+  readonly label: string;
+  /** Ascending. The first point may precede the span. A value of null begins a gap. */
+  readonly times: readonly number[];
+  readonly values: readonly (number | null)[];
+  /** True if the last value still holds at `toMs`, as a fresh kept value does. */
+  readonly isHeld: boolean;
+  /** Present if the value is stale at `toMs`. */
+  readonly stale?: {
+    readonly reason: StaleReason;
+    readonly sinceMs: number;
+    readonly senderName?: string;
+  };
+}
+
+export interface Messages {
+  readonly messages: readonly ListedMessage[];
+  /** How many earlier messages the server has dropped from its history. */
+  readonly droppedCount: number;
+}
+
+export interface ListedMessage {
+  /** Unique within its topic. */
+  readonly id: number;
+  readonly timeMs: number;
+  readonly key?: string;
+  readonly senderName?: string;
+  readonly role: "message" | "snapshot" | "request" | "reply";
+  readonly content: Content;
+  /** The JSON of the previous message with the same key, to mark the differences. */
+  readonly previousJson?: string;
+}
+
+export interface Graph {
+  readonly programs: readonly GraphProgram[];
+  /** With a topic, also the types whose names are nearly the same. */
+  readonly types: readonly GraphType[];
+}
+
+export interface GraphProgram {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+  /** Present if it has gone without closing. */
+  readonly silentSinceMs?: number;
+}
+
+export interface GraphType extends Topic {
+  readonly namespace: string;
+  readonly name: string;
+  readonly senders: readonly GraphLink[];
+  readonly receivers: readonly GraphLink[];
+}
+
+export interface GraphLink {
+  /** The `id` of a program. */
+  readonly program: string;
+  readonly perSecond?: number;
+  /** `broken`: a receiver that gets nothing, or cannot decode it. */
+  readonly state: "ok" | "silent" | "broken";
+}
+
+export interface Timeline {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** Messages in each interval. */
+  readonly counts: readonly number[];
+  /** The latest 100 at most. */
+  readonly marks: readonly {
+    readonly timeMs: number;
+    readonly text: string;
+    readonly isWarning: boolean;
+  }[];
+}
+
+export interface Sent {
+  readonly timeMs: number;
+}
+
+export type Asked = { readonly durationMs: number } & (
+  | { readonly reply: Content; readonly responderName?: string }
+  /** `reason` is that of a `NoAnswerError`, or `error` if the handler threw. */
+  | { readonly reason: string; readonly message: string }
+);
