@@ -1,0 +1,173 @@
+/** Polls the server. Queries that are due share one request, and only one is in flight. */
+import { batch, type Signal, signal } from "@preact/signals";
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Commands, Input, Output, Queries, Result } from "../api.ts";
+import { token } from "./token.ts";
+
+/** The interval for values that should look live. */
+export const liveMs = 100;
+const retryMs = 1000;
+const timeoutMs = 10_000;
+/** A query this close to its time joins the request, which keeps the intervals in step. */
+const earlyMs = 50;
+const callsMax = 32;
+
+/** `refused`: the token is missing, or is that of an earlier start. */
+export const connection: Signal<"opening" | "open" | "lost" | "refused"> = signal("opening");
+/** The error of a query that currently fails. */
+export const queryError: Signal<string | undefined> = signal(undefined);
+
+interface Watch {
+  readonly name: keyof Queries;
+  readonly input: () => unknown;
+  readonly intervalMs: number;
+  readonly onOutput: (output: unknown) => void;
+  dueMs: number;
+  error?: string | undefined;
+}
+
+const watches = new Set<Watch>();
+let timer: ReturnType<typeof setTimeout> | undefined;
+let isPolling = false;
+let notBeforeMs = 0;
+
+/** Runs a query now and then at each interval, until the returned function is called. */
+export function watch<Name extends keyof Queries>(
+  name: Name,
+  input: () => Input<Name>,
+  intervalMs: number,
+  onOutput: (output: Output<Name>) => void,
+): () => void {
+  // The server answers each call with the output of its name.
+  const entry = { name, input, intervalMs, onOutput: onOutput as Watch["onOutput"], dueMs: 0 };
+  watches.add(entry);
+  schedule();
+  return () => void watches.delete(entry);
+}
+
+/**
+ * The latest output of a query; undefined before the first, and without an input. After the input
+ * has changed, the old output stays until the new one arrives. An equal output renders nothing.
+ */
+export function useQuery<Name extends keyof Queries>(
+  name: Name,
+  input: Input<Name> | undefined,
+  intervalMs: number,
+): Output<Name> | undefined {
+  const [output, setOutput] = useState<Output<Name> | undefined>(undefined);
+  const [latest] = useState({ input, json: "", ask: () => {} });
+  latest.input = input;
+  const isEnabled = input !== undefined;
+  const inputJson = JSON.stringify(input);
+
+  useLayoutEffect(() => {
+    if (!isEnabled) return undefined;
+    const entry: Watch = {
+      name,
+      input: () => latest.input,
+      intervalMs,
+      dueMs: 0,
+      onOutput(next) {
+        const json = JSON.stringify(next);
+        // The server answers each call with the output of its name.
+        if (json !== latest.json) setOutput(next as Output<Name>);
+        latest.json = json;
+      },
+    };
+    watches.add(entry);
+    // One entry serves all inputs. Otherwise a quick scrub would discard every response.
+    latest.ask = () => {
+      entry.dueMs = 0;
+      schedule();
+    };
+    return () => void watches.delete(entry);
+  }, [name, isEnabled, intervalMs]);
+  useLayoutEffect(() => latest.ask(), [name, inputJson, intervalMs]);
+  return isEnabled ? output : undefined;
+}
+
+/** Runs a command, or a query once. Rejects with the server's error. */
+export async function command<Name extends keyof Commands | keyof Queries>(
+  name: Name,
+  input: Input<Name>,
+): Promise<Output<Name>> {
+  const [result] = await post([{ name, input }]);
+  if (result === undefined) throw new Error("The console sent no result.");
+  if ("error" in result) throw new Error(result.error);
+  // The server answers each call with the output of its name.
+  return result.output as Output<Name>;
+}
+
+export function startPolling(): void {
+  document.addEventListener("visibilitychange", schedule);
+  token.subscribe(() => {
+    notBeforeMs = 0;
+    if (token.peek() === undefined) connection.value = "refused";
+    else if (connection.peek() === "refused") connection.value = "opening";
+    schedule();
+  });
+}
+
+function schedule(): void {
+  clearTimeout(timer);
+  if (isPolling || document.hidden || connection.peek() === "refused") return;
+  const dueMs = Math.max(notBeforeMs, Math.min(...[...watches].map((entry) => entry.dueMs)));
+  if (dueMs !== Infinity) timer = setTimeout(() => void poll(), dueMs - performance.now());
+}
+
+async function poll(): Promise<void> {
+  const startMs = performance.now();
+  const due = [...watches]
+    .filter((entry) => entry.dueMs <= startMs + earlyMs)
+    .sort((left, right) => left.dueMs - right.dueMs)
+    .slice(0, callsMax);
+  if (due.length === 0) return schedule();
+  for (const entry of due) {
+    entry.dueMs = Math.round((startMs + entry.intervalMs) / liveMs) * liveMs;
+  }
+  isPolling = true;
+  const usedToken = token.peek();
+  const calls = due.map(({ name, input }) => ({ name, input: input() }));
+  const results = await post(calls, AbortSignal.timeout(timeoutMs)).catch((error: unknown) => {
+    for (const entry of due) entry.dueMs = 0;
+    if (token.peek() !== usedToken) return;
+    connection.value = error instanceof RefusedError ? "refused" : "lost";
+    notBeforeMs = performance.now() + retryMs;
+  });
+  isPolling = false;
+  if (results !== undefined) {
+    // No more than one response for each frame, and time left for a busy server's other work.
+    notBeforeMs = startMs + Math.max(16, Math.min(1.5 * (performance.now() - startMs), retryMs));
+    batch(() => deliver(due, results));
+  }
+  schedule();
+}
+
+function deliver(due: readonly Watch[], results: readonly Result[]): void {
+  connection.value = "open";
+  for (const [index, entry] of due.entries()) {
+    const result = results[index];
+    if (result === undefined || !watches.has(entry)) continue;
+    entry.error = "error" in result ? result.error : undefined;
+    if ("output" in result) entry.onOutput(result.output);
+  }
+  queryError.value = [...watches].find((entry) => entry.error !== undefined)?.error;
+}
+
+class RefusedError extends Error {}
+
+async function post(calls: readonly unknown[], abort?: AbortSignal): Promise<readonly Result[]> {
+  const response = await fetch("/api", {
+    method: "POST",
+    headers: { authorization: `Bearer ${token.peek() ?? ""}`, "content-type": "application/json" },
+    body: JSON.stringify(calls),
+    signal: abort ?? null,
+  });
+  if (response.status === 401) throw new RefusedError("The console refused this page's token.");
+  if (!response.ok) {
+    const error = `${response.status} ${await response.text()}`;
+    return calls.map(() => ({ error }));
+  }
+  // The server is ours, and follows api.ts.
+  return (await response.json()) as Result[];
+}

@@ -1,0 +1,146 @@
+/** What the page shows, as signals that are mirrored in the URL's fragment. */
+import { batch, effect, type Signal, signal } from "@preact/signals";
+import { takeToken } from "./token.ts";
+
+const tabs = ["values", "messages", "schema", "code"] as const;
+const panes = ["values", "types", "map", "why", "send"] as const;
+const spans = ["15m", "1m", "1h", "all"] as const;
+const scopes = ["type", "all"] as const;
+export const comparedMax = 4;
+
+export type Tab = (typeof tabs)[number];
+export type Pane = (typeof panes)[number];
+export type Span = (typeof spans)[number];
+
+export interface Compared {
+  readonly topic: string;
+  readonly key?: string | undefined;
+  /** Default: the main field. */
+  readonly field?: string | undefined;
+}
+
+interface View {
+  /** Undefined until the user selects a type; the page then chooses one. */
+  readonly topic: Signal<string | undefined>;
+  readonly key: Signal<string | undefined>;
+  readonly tab: Signal<Tab>;
+  readonly field: Signal<string | undefined>;
+  readonly compared: Signal<readonly Compared[]>;
+  readonly span: Signal<Span>;
+  /** The paused moment; undefined while live. */
+  readonly atMs: Signal<number | undefined>;
+  readonly search: Signal<string>;
+  readonly scope: Signal<(typeof scopes)[number]>;
+  /** The visible part on a phone. */
+  readonly pane: Signal<Pane>;
+}
+
+export const view: View = {
+  topic: signal(undefined),
+  key: signal(undefined),
+  tab: signal("values"),
+  field: signal(undefined),
+  compared: signal([]),
+  span: signal("15m"),
+  atMs: signal(undefined),
+  search: signal(""),
+  scope: signal("type"),
+  pane: signal("values"),
+};
+
+export function select(topic: string, key?: string): void {
+  batch(() => {
+    if (topic !== view.topic.value) {
+      view.field.value = undefined;
+      view.compared.value = [];
+    }
+    view.topic.value = topic;
+    view.key.value = key;
+    if (view.pane.value === "types") view.pane.value = "values";
+  });
+}
+
+/** Accepts what a URL or a drop contains, which may be anything. */
+export function parseCompared(json: string): Compared | undefined {
+  try {
+    const parts: unknown = JSON.parse(json);
+    if (!Array.isArray(parts)) return undefined;
+    const [topic, key, field] = parts.map((part: unknown) =>
+      typeof part === "string" ? part : undefined,
+    );
+    return topic === undefined ? undefined : { topic, key, field };
+  } catch {
+    return undefined;
+  }
+}
+
+export function comparedText({ topic, key, field }: Compared): string {
+  return JSON.stringify([topic, key, field]);
+}
+
+export function mirrorViewInUrl(): void {
+  takeToken();
+  read();
+  let place = currentPlace();
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  addEventListener("hashchange", () => {
+    clearTimeout(timer);
+    // The URL of a restarted console brings only a token; the view stays.
+    if (takeToken() && location.hash === "") return history.replaceState(null, "", fragment());
+    batch(() => {
+      read();
+      place = currentPlace();
+    });
+  });
+  effect(() => {
+    const [next, nextPlace] = [fragment(), currentPlace()];
+    clearTimeout(timer);
+    if (nextPlace !== place) history.pushState(null, "", next);
+    // Browsers limit how often the URL may change, and scrubbing would exceed that.
+    else timer = setTimeout(() => history.replaceState(null, "", next), 100);
+    place = nextPlace;
+  });
+}
+
+/** The part of the view whose changes the back button undoes. */
+function currentPlace(): string {
+  return JSON.stringify([view.topic.value, view.key.value, view.tab.value, view.pane.value]);
+}
+
+function read(): void {
+  const parameters = new URLSearchParams(location.hash.slice(1));
+  const oneOf = <T extends string>(name: string, choices: readonly [T, ...T[]]): T =>
+    choices.find((choice) => choice === parameters.get(name)) ?? choices[0];
+  const atMs = Number(parameters.get("at"));
+  view.topic.value = parameters.get("topic") ?? undefined;
+  view.key.value = parameters.get("key") ?? undefined;
+  view.field.value = parameters.get("field") ?? undefined;
+  view.tab.value = oneOf("tab", tabs);
+  view.span.value = oneOf("span", spans);
+  view.scope.value = oneOf("scope", scopes);
+  view.pane.value = oneOf("pane", panes);
+  view.search.value = parameters.get("search") ?? "";
+  view.atMs.value = atMs > 0 && atMs < 8e15 ? atMs : undefined;
+  view.compared.value = parameters
+    .getAll("compare")
+    .flatMap((json) => parseCompared(json) ?? [])
+    .slice(0, comparedMax);
+}
+
+function fragment(): string {
+  const parameters = new URLSearchParams();
+  const add = (name: string, value: string | number | undefined, usual?: string): void => {
+    if (value !== undefined && value !== usual) parameters.append(name, String(value));
+  };
+  add("topic", view.topic.value);
+  add("key", view.key.value);
+  add("tab", view.tab.value, tabs[0]);
+  add("field", view.field.value);
+  for (const compared of view.compared.value) add("compare", comparedText(compared));
+  add("span", view.span.value, spans[0]);
+  add("at", view.atMs.value);
+  add("search", view.search.value, "");
+  add("scope", view.scope.value, scopes[0]);
+  add("pane", view.pane.value, panes[0]);
+  return `#${parameters.toString()}`;
+}
