@@ -22,7 +22,12 @@ const alias = Object.entries(manifest.exports).flatMap(([key, target]) => {
 export default defineConfig({
   resolve: { alias },
   test: {
-    include: ["src/**/*.test.ts", "test/**/*.test.ts", "scripts/**/*.test.ts"],
+    include: [
+      "src/**/*.test.ts",
+      "console/**/*.test.ts",
+      "test/**/*.test.ts",
+      "scripts/**/*.test.ts",
+    ],
     exclude: ["test/browsers/**", "test/interop/**", "test/mqtt/**", "test/nats/**"],
     setupFiles: ["test/support/fixed-chance.ts", "test/support/warnings.ts"],
     tags: [

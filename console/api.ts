@@ -273,6 +273,8 @@ export interface Timeline {
 
 export interface Sent {
   readonly timeMs: number;
+  /** A sentence for each receiver that will refuse the value, although another accepts it. */
+  readonly warnings?: readonly string[];
 }
 
 export type Asked = { readonly durationMs: number } & (

@@ -9,7 +9,13 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 
 /** What the build loads. */
-const tools = ["@typescript/native/package.json", "rolldown", "rollup", "rollup-plugin-dts"];
+const tools = [
+  "@typescript/native/package.json",
+  "esbuild",
+  "rolldown",
+  "rollup",
+  "rollup-plugin-dts",
+];
 
 /** True if this folder, or one around it, has what the build needs. */
 export function hasTools() {

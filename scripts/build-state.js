@@ -5,9 +5,11 @@ import { join } from "node:path";
 /** What a build reads besides the programs. A folder stands for everything in it. */
 const sources = [
   "src",
+  "console",
   "package.json",
   "package-lock.json",
   "scripts/bundle.js",
+  "scripts/bundle-console.js",
   "scripts/short-lines.js",
   "scripts/bundle-declarations.js",
   "tsconfig.base.json",

@@ -10,18 +10,20 @@ const before = new Date(startedMs - 1);
 const after = new Date(startedMs + 1);
 const files = [
   "src/io/listener.ts",
+  "console/api.ts",
   "bench/pair.ts",
   "test/support/relay.ts",
   "package.json",
   "package-lock.json",
   "scripts/bundle.js",
+  "scripts/bundle-console.js",
   "scripts/short-lines.js",
   "scripts/bundle-declarations.js",
   "tsconfig.base.json",
   "tsconfig.build.json",
   "tsconfig.programs.json",
 ];
-const sources = [...files, "src/io", "src", "bench"];
+const sources = [...files, "src/io", "src", "console", "bench"];
 
 const checkout = process.cwd();
 let folder: string;

@@ -40,11 +40,16 @@ async function build() {
   ]);
   // Imported only when needed, since they load compilers of their own.
   const { bundle } = await import("./bundle.js");
+  const { bundleConsole } = await import("./bundle-console.js");
   const { bundleDeclarations } = await import("./bundle-declarations.js");
-  // Wait for both, even if one fails: otherwise the other would still write while the next build
+  // Wait for all, even if one fails: otherwise the others would still write while the next build
   // begins.
-  const [isWhole, bundled] = await Promise.allSettled([compiling, bundle(dist)]);
-  if (bundled.status === "rejected") throw bundled.reason;
+  const [isWhole, ...bundles] = await Promise.allSettled([
+    compiling,
+    bundle(dist),
+    bundleConsole(`${dist}/console`).catch((error) => tell(`no console: ${error}`)),
+  ]);
+  for (const bundled of bundles) if (bundled.status === "rejected") throw bundled.reason;
   if (isWhole.status === "rejected" || !isWhole.value) process.exit(1);
   await bundleDeclarations(types, dist);
   rmSync(types, { recursive: true });

@@ -6,6 +6,7 @@ import { addAsk } from "./commands/ask/command.ts";
 import { addBridge } from "./commands/bridge/command.ts";
 import { PathArgument } from "./commands/completion/command-words.ts";
 import { completionOf, type ShellName, shells } from "./commands/completion/completion.ts";
+import { addConsole } from "./commands/console/command.ts";
 import { addDoctor } from "./commands/doctor/command.ts";
 import { echo } from "./commands/echo/echo.ts";
 import { keygen } from "./commands/keygen.ts";
@@ -133,6 +134,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
   addAnswer(program, shell, finish);
   addBridge(program, shell, finish);
   addListCommands(program, shell, finish);
+  addConsole(program, shell, finish);
   program
     .command("hz")
     .summary("measure message rates")

@@ -1,0 +1,110 @@
+/** The commands `send` and `ask`: the only code of the console that acts on the network. */
+import {
+  AnswerError,
+  bytesCodec,
+  Namespace,
+  Neuron,
+  NoAnswerError,
+  type Plexus,
+  Question,
+  UsageError,
+} from "plexo";
+import type { Monitor } from "plexo/monitor";
+import type { Network, NetworkType, TypeListener, TypeSender } from "plexo/network";
+import type { Asked, Commands, Input, Sent } from "../api.ts";
+import type { Handlers } from "./calls.ts";
+import { contentOf, encode, type Reader, type SchemaLoader } from "./payloads.ts";
+
+export interface CommandOptions {
+  readonly plexus: Plexus;
+  readonly monitor: Monitor;
+  readonly readSchema: SchemaLoader;
+}
+
+/** How long a command waits for a receiver, for room in a queue, and for a reply. */
+const timeoutMs = 10_000;
+
+export function createCommands(options: CommandOptions): Handlers<keyof Commands> {
+  return { send: (input) => send(input, options), ask: (input) => ask(input, options) };
+}
+
+async function send(
+  input: Input<"send">,
+  { plexus, monitor, readSchema }: CommandOptions,
+): Promise<Sent> {
+  const { topic } = input;
+  const { network } = monitor;
+  const { listeners, senders, kept } = typeOf(topic, network);
+  const hasSchema = listeners.some(({ schema }) => schema !== undefined);
+  const readers = readersOf(hasSchema ? listeners : senders, network);
+  const { payload, warnings } = await encode(input, readers, readSchema);
+  // A kept value needs no receiver yet.
+  if (kept === undefined) await awaitReceiver(plexus, topic);
+  await plexus.transmitRaw(topic, payload, { timeoutMs });
+  return { timeMs: Date.now(), ...(warnings.length > 0 && { warnings }) };
+}
+
+/** A publisher stores nothing for an absent subscriber, and a pair would deliver at any later time. */
+async function awaitReceiver(plexus: Plexus, topic: string): Promise<void> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    await plexus.ready(topic, { receivers: 1, watchers: true, signal });
+  } catch (cause) {
+    // A `UsageError` means that the transport cannot count its receivers, so there may be some.
+    if (cause instanceof UsageError) return;
+    if (!signal.aborted) throw cause;
+    throw new Error(`nothing was sent: the console reaches no receiver of ${topic}`, { cause });
+  }
+}
+
+async function ask(
+  input: Input<"ask">,
+  { plexus, monitor: { network }, readSchema }: CommandOptions,
+): Promise<Asked> {
+  const { topic } = input;
+  const { listeners } = typeOf(topic, network);
+  const { answerTopic, answerSchema } = listeners.find((each) => each.answerTopic) ?? {};
+  if (answerTopic === undefined) {
+    return { durationMs: 0, reason: "nobody", message: `no program handles requests of ${topic}` };
+  }
+  const responders = readersOf(
+    listeners.filter((each) => each.answerTopic === answerTopic),
+    network,
+  );
+  const { payload } = await encode(input, responders, readSchema);
+  const question = new Question(rawNeuron(topic), rawNeuron(answerTopic));
+  const startMs = performance.now();
+  try {
+    const bytes = await plexus.ask(question, payload, { timeoutMs });
+    const durationMs = performance.now() - startMs;
+    const reply = await contentOf(answerTopic, answerSchema, bytes);
+    // `ask` does not say which of several responders has replied.
+    const responderName = responders.length === 1 ? responders[0]?.name : undefined;
+    return { durationMs, reply, ...(responderName !== undefined && { responderName }) };
+  } catch (error) {
+    const durationMs = performance.now() - startMs;
+    if (error instanceof NoAnswerError) {
+      return { durationMs, reason: error.reason, message: error.message };
+    }
+    if (!(error instanceof AnswerError)) throw error;
+    const data = error.data === undefined ? "" : `: ${JSON.stringify(error.data)}`;
+    return { durationMs, reason: "error", message: `${error.message}${data}` };
+  }
+}
+
+function typeOf(topic: string, network: Network): NetworkType {
+  const type = network.type(topic);
+  if (type !== undefined) return type;
+  throw new Error(`nothing was sent: no program on the network describes ${topic} now`);
+}
+
+function readersOf(uses: readonly (TypeListener | TypeSender)[], network: Network): Reader[] {
+  const names = new Map(network.nodes.map(({ id, name }) => [id, name]));
+  return uses.map(({ node, schema }) => ({ name: names.get(node) ?? node, schema }));
+}
+
+function rawNeuron(topic: string): Neuron<Uint8Array> {
+  const parts = topic.split(".");
+  const [type = "", name = ""] = parts.splice(-2);
+  return new Neuron(type, new Namespace(parts.join(".")), { ...bytesCodec, name });
+}

@@ -1,0 +1,134 @@
+/** The HTTP server: it serves the page's files to anyone, and `/api` to those who have the token. */
+import { Buffer } from "node:buffer";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { Result } from "../api.ts";
+import type { PageFile } from "./page-files.ts";
+import type { RequestGuard } from "./request-guard.ts";
+
+export interface HttpServerOptions {
+  readonly guard: RequestGuard;
+  readonly files: ReadonlyMap<string, PageFile>;
+  /** Runs one call, which is not validated yet. */
+  readonly call: (call: unknown) => Promise<Result>;
+}
+
+const bodyBytesMax = 1024 * 1024;
+const callsMax = 64;
+const connectionsMax = 256;
+/** For a whole request to arrive. The response may take longer. */
+const requestMsMax = 30_000;
+
+const policy = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self' data:",
+  "connect-src 'self'",
+  "worker-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join("; ");
+
+const commonHeaders = {
+  "content-security-policy": policy,
+  "x-frame-options": "DENY",
+  "x-content-type-options": "nosniff",
+  "referrer-policy": "no-referrer",
+  "cross-origin-resource-policy": "same-origin",
+  "cache-control": "no-store",
+};
+
+class HttpError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+export function createHttpServer(options: HttpServerOptions): Server {
+  const limits = { requestTimeout: requestMsMax, connectionsCheckingInterval: 5_000 };
+  const server = createServer(limits, (request, response) => {
+    contentFor(request, options).then(
+      (content) => respond(response, 200, content),
+      (error: unknown) => {
+        // The rest of a refused request is not worth keeping the connection for.
+        if (!request.complete) response.setHeader("connection", "close");
+        const body = error instanceof Error ? error.message : String(error);
+        const status = error instanceof HttpError ? error.status : 500;
+        respond(response, status, { contentType: "text/plain; charset=utf-8", body });
+      },
+    );
+  });
+  server.maxConnections = connectionsMax;
+  // A connection that never sends a byte, or never reads, must not keep its slot.
+  server.timeout = 2 * requestMsMax;
+  return server;
+}
+
+function respond(response: ServerResponse, status: number, { contentType, body }: PageFile): void {
+  const length = Buffer.byteLength(body);
+  response.writeHead(status, {
+    ...commonHeaders,
+    "content-type": contentType,
+    "content-length": length,
+  });
+  response.end(body);
+}
+
+/** @throws {HttpError} */
+async function contentFor(
+  request: IncomingMessage,
+  { guard, files, call }: HttpServerOptions,
+): Promise<PageFile> {
+  const { method, headers, url = "" } = request;
+  const refusal = guard.refusalOf(headers);
+  if (refusal !== undefined) throw new HttpError(403, refusal);
+  const [path = ""] = url.split("?");
+  if (path !== "/api") {
+    const file = files.get(path);
+    if (file === undefined) throw new HttpError(404, "there is no such file");
+    if (method !== "GET" && method !== "HEAD") throw new HttpError(405, "use GET");
+    return file;
+  }
+  if (method !== "POST") throw new HttpError(405, "use POST");
+  if (!guard.hasToken(headers)) {
+    throw new HttpError(
+      401,
+      "the token is missing or wrong; open the URL that the console printed",
+    );
+  }
+  const results: Result[] = [];
+  for (const each of callsIn(await readBody(request))) {
+    // A client that has gone would not learn the outcome of further commands.
+    if (request.socket.destroyed) break;
+    results.push(await call(each));
+  }
+  return { contentType: "application/json", body: JSON.stringify(results) };
+}
+
+/** Reads an oversized body to its end without storing it, so that the client gets the error. */
+async function readBody(request: AsyncIterable<Uint8Array>): Promise<string> {
+  const chunks: Uint8Array[] = [];
+  let byteCount = 0;
+  for await (const chunk of request) {
+    byteCount += chunk.length;
+    if (byteCount <= bodyBytesMax) chunks.push(chunk);
+  }
+  if (byteCount <= bodyBytesMax) return Buffer.concat(chunks).toString();
+  throw new HttpError(413, `the request has ${byteCount} bytes; the limit is ${bodyBytesMax}`);
+}
+
+function callsIn(body: string): readonly unknown[] {
+  let calls: unknown;
+  try {
+    calls = JSON.parse(body);
+  } catch {
+    throw new HttpError(400, "the request is not JSON");
+  }
+  if (!Array.isArray(calls)) throw new HttpError(400, "the request must be an array of calls");
+  if (calls.length <= callsMax) return calls;
+  throw new HttpError(413, `the request has ${calls.length} calls; the limit is ${callsMax}`);
+}
