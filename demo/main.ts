@@ -10,6 +10,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { audit } from "./accounts/audit.ts";
 import { countLines, sizeOf } from "./accounts/log.ts";
+import { runBrewery } from "./console/launch.ts";
 import { interruption } from "./launch/interruption.ts";
 import { type Meeting, onNetwork } from "./launch/meeting.ts";
 import { Mesh, takesSockets } from "./launch/mesh.ts";
@@ -24,7 +25,8 @@ import { type Line, lineText, showsColours } from "./view/line.ts";
 import { showCursor } from "./view/live-screen.ts";
 import { summaryOf, survivalLine } from "./view/summary.ts";
 
-process.exitCode = await main();
+const args = process.argv.slice(2);
+process.exitCode = args.includes("--console") ? await runBrewery(args) : await main();
 
 /**
  * Runs the demo. Returns the exit status: 0 if nothing was lost, 1 otherwise, 2 if the options are
@@ -33,7 +35,7 @@ process.exitCode = await main();
 async function main(): Promise<number> {
   let options: DemoOptions;
   try {
-    options = readOptions(process.argv.slice(2));
+    options = readOptions(args);
   } catch (cause) {
     // `parseArgs` throws a TypeError for unknown options.
     if (!(cause instanceof TypeError)) throw cause;

@@ -27,6 +27,7 @@ that every message has arrived, and that a set-point has survived its killed con
               sockets or at ports of 127.0.0.1, or the URL of another multicast network, or of a
               NATS server
   --log FILE  append the messages to FILE, which stays
+  --console   instead, show a simulated brewery in a browser; has its own --help
   --help      print this`;
 
 /**

@@ -1,0 +1,15 @@
+/** Handles stock requests, prints alerts, and publishes an encrypted recipe. */
+import { AnswerError } from "plexo";
+import { every, join } from "../program.ts";
+import { Alert, Count, Recipe } from "../types.ts";
+
+const plexus = await join("office");
+const bottles = { A: 1320, B: 860, C: 2140 };
+
+plexus.answer(Count, ({ tank }) => {
+  if (tank === "D") throw new AnswerError("tank D has not been bottled yet");
+  return { bottles: bottles[tank] };
+});
+plexus.react(Alert, ({ text }) => console.log(text));
+plexus.react(Recipe, ({ name }) => console.log(`brewing ${name}`));
+every(5000, () => plexus.transmit(Recipe, { name: "Cellar Pils", hops: ["Saaz", "Tettnang"] }));
