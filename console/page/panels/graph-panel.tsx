@@ -1,0 +1,78 @@
+/** "Who talks to whom": the senders and receivers of one type, or of all. */
+import type { VNode } from "preact";
+import { useMemo } from "preact/hooks";
+import type { Graph, TypeDetail } from "../../api.ts";
+import { useQuery } from "../client.ts";
+import { Choice } from "../controls.tsx";
+import { formatRate } from "../format.ts";
+import { view } from "../view.ts";
+import { type Arrow, type Diagram, diagramOf } from "./graph/diagram.ts";
+import { Drawing } from "./graph/drawing.tsx";
+import { useRows } from "./graph/use-rows.ts";
+
+const scopes = [
+  ["type", "This type"],
+  ["all", "Everything"],
+] as const;
+const nothing: Graph = { programs: [], types: [] };
+
+export function GraphPanel({ detail }: { readonly detail: TypeDetail }): VNode {
+  const scope = view.scope.value;
+  return (
+    <>
+      <div class="row">
+        <h2>Who talks to whom</h2>
+        <Choice
+          label="Scope"
+          class="push"
+          options={scopes}
+          value={scope}
+          onChange={(next) => (view.scope.value = next)}
+        />
+      </div>
+      <Links key={scope} topic={scope === "type" ? detail.topic : undefined} />
+    </>
+  );
+}
+
+function Links({ topic }: { readonly topic: string | undefined }): VNode {
+  const isAll = topic === undefined;
+  const atMs = view.atMs.value;
+  const graph = useQuery("graph", isAll ? { atMs } : { atMs, topic }, isAll ? 2000 : 500);
+  const diagram = useMemo(() => diagramOf(graph ?? nothing, topic), [graph, topic]);
+  const rows = useRows(diagram, isAll);
+  return (
+    <>
+      <div class={`graph ${isAll ? "whole" : ""}`} role="group" aria-label="Diagram" tabIndex={0}>
+        <Drawing diagram={diagram} rows={rows} />
+        <ul class="unseen">
+          {sentencesOf(diagram).map((sentence) => (
+            <li>{sentence}</li>
+          ))}
+        </ul>
+      </div>
+      {(diagram.isGrouped || diagram.omittedCount > 0) && (
+        <p class="faint small">
+          {diagram.isGrouped && "Types are grouped by namespace. "}
+          {diagram.omittedCount > 0 && `${diagram.omittedCount} more boxes do not fit.`}
+        </p>
+      )}
+    </>
+  );
+}
+
+/** The text alternative of the drawing. */
+function sentencesOf({ boxes, arrows }: Diagram): readonly string[] {
+  const byId = new Map(boxes.map((box) => [box.id, box]));
+  const programText = (id: string, state: Arrow["state"]): string => {
+    const { label, perSecond } = byId.get(id) ?? {};
+    if (state !== "ok") return `${label} (${state === "silent" ? "silent" : "broken link"})`;
+    return perSecond === undefined ? `${label}` : `${label} (${formatRate(perSecond)}/s)`;
+  };
+  return boxes.flatMap(({ id, column, label }) => {
+    if (column !== "type") return [];
+    const senders = arrows.flatMap(({ from, to, state }) => (to === id ? programText(from, state) : []));
+    const receivers = arrows.flatMap(({ from, to, state }) => (from === id ? programText(to, state) : []));
+    return `${label} goes from ${senders.join(", ") || "nobody"} to ${receivers.join(", ") || "nobody"}.`;
+  });
+}

@@ -1,0 +1,75 @@
+/** The message that the user is editing, as a form or as JSON. */
+import { useMemo, useState } from "preact/hooks";
+import type { TypeDetail } from "../../../api.ts";
+import { indented, syntaxErrorOf } from "../json-text.ts";
+import { type Shape, shapeOf } from "../schema/shape.ts";
+import { type Draft, draftOf, jsonOf, type Problems } from "./draft.ts";
+import { problemsOf } from "./validate.ts";
+
+export type Editing =
+  | { readonly mode: "form"; readonly shape: Shape; readonly draft: Draft }
+  | { readonly mode: "json"; readonly text: string };
+
+interface Message {
+  readonly editing: Editing;
+  readonly json: string;
+  /** Whether the schema allows a form. */
+  readonly hasForm: boolean;
+  /** Why the last change of mode was refused. */
+  readonly refusal: string | undefined;
+  readonly check: () => Problems;
+  readonly edit: (editing: Editing) => void;
+  readonly setMode: (mode: Editing["mode"]) => void;
+}
+
+/** @param earlierJson A message to start from, instead of the type's example. */
+export function useMessage(detail: TypeDetail, earlierJson: string | undefined): Message {
+  const { formSchema, example } = detail;
+  const shape = useMemo(() => shapeOf(formSchema ?? ""), [formSchema]);
+  const formShape = shape?.kind === "other" ? undefined : shape;
+  // The example follows the live value. Only the first is used, so the form never changes by itself.
+  const initial = useMemo((): Editing => {
+    const json = earlierJson ?? example;
+    const draft = formShape && json !== undefined ? draftOf(formShape, json) : undefined;
+    if (formShape && (draft || earlierJson === undefined)) {
+      return { mode: "form", shape: formShape, draft: draft ?? new Map() };
+    }
+    return { mode: "json", text: indented(json ?? "{}") };
+  }, [formShape]);
+  const [edited, setEdited] = useState<Editing | undefined>(undefined);
+  const [refusal, setRefusal] = useState<string | undefined>(undefined);
+  const editing = edited ?? initial;
+  const { json, problems } =
+    editing.mode === "form"
+      ? jsonOf(editing.shape, editing.draft)
+      : { json: editing.text, problems: new Map<string, string>() };
+
+  const edit = (next: Editing): void => {
+    setRefusal(undefined);
+    setEdited(next);
+  };
+  return {
+    editing,
+    json,
+    refusal,
+    edit,
+    hasForm: formShape !== undefined || editing.mode === "form",
+    check() {
+      const all = new Map(problemsOf(json, formSchema));
+      for (const [pointer, problem] of problems) {
+        // The field is left out of the JSON, which its parent need not report again.
+        all.delete(pointer.slice(0, pointer.lastIndexOf("/")));
+        all.set(pointer, problem);
+      }
+      return all;
+    },
+    setMode(mode) {
+      if (mode === editing.mode) return;
+      if (mode === "json") return edit({ mode, text: indented(json) });
+      const draft = formShape && draftOf(formShape, json);
+      if (formShape && draft) return edit({ mode, shape: formShape, draft });
+      const what = syntaxErrorOf(json) === undefined ? "these fields or values" : "invalid JSON";
+      setRefusal(`The form cannot hold ${what}.`);
+    },
+  };
+}
