@@ -71,8 +71,12 @@ function sentencesOf({ boxes, arrows }: Diagram): readonly string[] {
   };
   return boxes.flatMap(({ id, column, label }) => {
     if (column !== "type") return [];
-    const senders = arrows.flatMap(({ from, to, state }) => (to === id ? programText(from, state) : []));
-    const receivers = arrows.flatMap(({ from, to, state }) => (from === id ? programText(to, state) : []));
+    const senders = arrows.flatMap(({ from, to, state }) =>
+      to === id ? programText(from, state) : [],
+    );
+    const receivers = arrows.flatMap(({ from, to, state }) =>
+      from === id ? programText(to, state) : [],
+    );
     return `${label} goes from ${senders.join(", ") || "nobody"} to ${receivers.join(", ") || "nobody"}.`;
   });
 }

@@ -45,7 +45,8 @@ export function MessagesTab({ detail }: { readonly detail: TypeDetail }): VNode 
           The last {formatCount(messages.length, "message")}
           {key !== undefined && ` of key ${key}`}
           {atMs !== undefined && ` until ${formatClock(atMs)}`}
-          {droppedCount > 0 && `; the history has dropped ${formatCount(droppedCount, "older one")}`}
+          {droppedCount > 0 &&
+            `; the history has dropped ${formatCount(droppedCount, "older one")}`}
         </span>
         {isHeld && <span class="push">Held while you read</span>}
       </p>
@@ -98,7 +99,11 @@ function Message({ message, isExpanded, onExpand }: MessageProps): VNode {
           {role !== "message" && <i> {role}</i>}
         </span>
         <Payload content={content} previousJson={previousJson} isExpanded={isExpanded} />
-        <CopyButton text={textOf(content)} label={isWhole ? "Copy" : "Copy start"} class="link small" />
+        <CopyButton
+          text={textOf(content)}
+          label={isWhole ? "Copy" : "Copy start"}
+          class="link small"
+        />
       </li>
     ),
     [id, timeMs, senderName, content.kind, previousJson, isExpanded],

@@ -28,7 +28,9 @@ export function SchemaTab({ detail }: { readonly detail: TypeDetail }): VNode {
     ) : (
       <Empty icon="info" title="No schema">
         <p>No program announces one. Give the codec a schema to get fields, units and a form:</p>
-        <pre class="listing">{'jsonCodec(z.object({\n  celsius: z.number().meta({ unit: "°C" }),\n}))'}</pre>
+        <pre class="listing">
+          {'jsonCodec(z.object({\n  celsius: z.number().meta({ unit: "°C" }),\n}))'}
+        </pre>
       </Empty>
     );
   }

@@ -79,7 +79,11 @@ function optionsOf(all: readonly TreeType[]): VNode[] {
   for (const { namespace, topic, name } of all) {
     const group = groups.get(namespace) ?? [];
     groups.set(namespace, group);
-    group.push(<option key={topic} value={topic}>{name}</option>);
+    group.push(
+      <option key={topic} value={topic}>
+        {name}
+      </option>,
+    );
   }
   return [...groups].map(([namespace, group]) => (
     <optgroup key={namespace} label={namespace}>

@@ -22,7 +22,9 @@ export function WhyPanel({ detail }: { readonly detail: TypeDetail }): VNode {
   const { topic, name } = detail;
   const findings = useQuery("why", { topic }, 1000);
   const graph = useQuery("graph", { topic }, 1000);
-  const cards = graph ? [...cardsOf(findings ?? [], topic, graph), ...silentCards(detail, graph)] : [];
+  const cards = graph
+    ? [...cardsOf(findings ?? [], topic, graph), ...silentCards(detail, graph)]
+    : [];
   cards.sort((a, b) => looks[a.tone].rank - looks[b.tone].rank);
   const wrongCount = cards.filter(({ tone }) => tone === "wrong").length;
   useEffect(() => {
@@ -38,7 +40,9 @@ export function WhyPanel({ detail }: { readonly detail: TypeDetail }): VNode {
       </div>
       {cards.length === 0 && (
         <p class="faint small finding-none">
-          {status.value?.isRecording ? "Only a live network can be diagnosed." : "Watching the programs…"}
+          {status.value?.isRecording
+            ? "Only a live network can be diagnosed."
+            : "Watching the programs…"}
         </p>
       )}
       {cards.map(({ tone, title, names, lines }) => (

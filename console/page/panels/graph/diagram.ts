@@ -56,7 +56,15 @@ export function diagramOf({ programs, types }: Graph, firstTopic?: string): Diag
   const connect = (type: Box, column: Column, { program, state, perSecond }: GraphLink): void => {
     const { name = "unknown", host = "", silentSinceMs } = programsById.get(program) ?? {};
     const id = `${column} ${program}`;
-    const box = add({ id, column, label: name, title: host, silentSinceMs, state, perSecond: undefined });
+    const box = add({
+      id,
+      column,
+      label: name,
+      title: host,
+      silentSinceMs,
+      state,
+      perSecond: undefined,
+    });
     if (box === undefined) return;
     if (state === "broken" || box.state === "silent") box.state = state;
     if (perSecond !== undefined) box.perSecond = (box.perSecond ?? 0) + perSecond;

@@ -28,7 +28,11 @@ export function Drawing({ diagram, rows }: { diagram: Diagram; rows: Rows }): VN
   const senders = new Set(diagram.boxes.flatMap((box) => (box.column === "sender" ? box.id : [])));
 
   return (
-    <div ref={element} class={`diagram ${isNarrow ? "narrow" : ""}`} style={{ height: `${height}px` }}>
+    <div
+      ref={element}
+      class={`diagram ${isNarrow ? "narrow" : ""}`}
+      style={{ height: `${height}px` }}
+    >
       <svg width={width} height={height} aria-hidden="true">
         {diagram.arrows.map(({ from, to, state }) => {
           const [x1, x2] = senders.has(from)
@@ -52,7 +56,13 @@ export function Drawing({ diagram, rows }: { diagram: Diagram; rows: Rows }): VN
         };
         if (column !== "type") {
           return (
-            <div key={id} class={`program ${state}`} style={style} title={`${label} on ${title}`} aria-hidden="true">
+            <div
+              key={id}
+              class={`program ${state}`}
+              style={style}
+              title={`${label} on ${title}`}
+              aria-hidden="true"
+            >
               <b class="clip">{label}</b>
               <span>{noteOf(box)}</span>
             </div>
@@ -60,7 +70,11 @@ export function Drawing({ diagram, rows }: { diagram: Diagram; rows: Rows }): VN
         }
         return (
           <div key={id} class={`pill ${state}`} style={style} title={title}>
-            {!targets.has(id) && <span class="before" aria-hidden="true">nobody sends</span>}
+            {!targets.has(id) && (
+              <span class="before" aria-hidden="true">
+                nobody sends
+              </span>
+            )}
             {topic === undefined ? (
               <span class="clip">{label}</span>
             ) : (
@@ -68,7 +82,11 @@ export function Drawing({ diagram, rows }: { diagram: Diagram; rows: Rows }): VN
                 {label}
               </button>
             )}
-            {!sources.has(id) && <span class="after" aria-hidden="true">nobody listens</span>}
+            {!sources.has(id) && (
+              <span class="after" aria-hidden="true">
+                nobody listens
+              </span>
+            )}
           </div>
         );
       })}

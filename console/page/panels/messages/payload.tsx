@@ -37,7 +37,9 @@ export function Payload({ content, previousJson, isExpanded }: PayloadProps): VN
     return <Noted note={note}>{clipped(`${content.start}…`)}</Noted>;
   }
   if (!isExpanded && Math.max(content.json.length, previousJson?.length ?? 0) > comparedLengthMax) {
-    return <Noted note={`${size}. Expand it to see the differences.`}>{clipped(content.json)}</Noted>;
+    return (
+      <Noted note={`${size}. Expand it to see the differences.`}>{clipped(content.json)}</Noted>
+    );
   }
   const { tokens, removed } = differenceOf(content.json, previousJson);
   const shown = tokens.slice(0, isExpanded ? tokensMax.expanded : tokensMax.collapsed);
@@ -70,8 +72,7 @@ function marked({ text, kind, change, previous }: MarkedToken): ComponentChildre
   if (previous === undefined) return <ins title="New field">{text}</ins>;
   return (
     <>
-      <del>{previous.length > 40 ? `${previous.slice(0, 40)}…` : previous}</del>{" "}
-      <ins>{text}</ins>
+      <del>{previous.length > 40 ? `${previous.slice(0, 40)}…` : previous}</del> <ins>{text}</ins>
     </>
   );
 }

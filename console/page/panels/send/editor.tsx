@@ -43,7 +43,9 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
   // A schema's patterns are another program's code, so nothing is checked before the user acts.
   const problems = useMemo(() => {
     if (hasTried) return message.check();
-    return touched.size === 0 ? none : new Map([...message.check()].filter(([at]) => touched.has(at)));
+    return touched.size === 0
+      ? none
+      : new Map([...message.check()].filter(([at]) => touched.has(at)));
   }, [editing, hasTried, touched, formSchema]);
   const shownAtFields = editing.mode === "form" ? pointersOf(editing.shape) : [];
   const otherProblems = [...problems].flatMap(([pointer, problem]) => {
@@ -79,13 +81,23 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
   return (
     <div ref={element} class="editor" onKeyDown={onKeyDown} onFocusOut={touch}>
       {message.hasForm && (
-        <Choice label="Editor" class="editor-mode" options={modes} value={editing.mode} onChange={message.setMode} />
+        <Choice
+          label="Editor"
+          class="editor-mode"
+          options={modes}
+          value={editing.mode}
+          onChange={message.setMode}
+        />
       )}
       <fieldset class="form" aria-label="Message">
         {needsKey && (
           <label class="entry">
             <span class="row entry-heading">Key of the kept value</span>
-            <input class="box" value={key} onInput={({ currentTarget }) => setKey(currentTarget.value)} />
+            <input
+              class="box"
+              value={key}
+              onInput={({ currentTarget }) => setKey(currentTarget.value)}
+            />
           </label>
         )}
         {editing.mode === "form" ? (
@@ -108,7 +120,9 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
               rows={6}
               spellcheck={false}
               value={editing.text}
-              onInput={({ currentTarget }) => message.edit({ mode: "json", text: currentTarget.value })}
+              onInput={({ currentTarget }) =>
+                message.edit({ mode: "json", text: currentTarget.value })
+              }
             />
           </div>
         )}
@@ -152,7 +166,9 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
 function audienceOf({ answerTopic, responders, receivers, kept }: TypeDetail): ComponentChildren {
   const names = answerTopic === undefined ? receivers : responders;
   if (names.length === 0) {
-    return answerTopic === undefined ? "No program subscribes to it." : "No program handles it now.";
+    return answerTopic === undefined
+      ? "No program subscribes to it."
+      : "No program handles it now.";
   }
   return (
     <>

@@ -38,7 +38,11 @@ function Field({ shape, draft, problems, onChange }: FieldProps): VNode {
   const id = useId();
   const { kind, path, unit, range, isOptional, description, choices, typeText } = shape;
   const pointer = pointerOf(path);
-  const [name, value, problem] = [path.at(-1) ?? "value", draft.get(pointer) ?? "", problems.get(pointer)];
+  const [name, value, problem] = [
+    path.at(-1) ?? "value",
+    draft.get(pointer) ?? "",
+    problems.get(pointer),
+  ];
   const isNumber = kind === "number" || kind === "integer";
   const hint = isOptional ? "optional" : kind === "other" ? `${typeText}, as JSON` : range;
   const options = choices.map((choice) => [choice, choiceText(choice)] as const);
@@ -73,7 +77,13 @@ function Field({ shape, draft, problems, onChange }: FieldProps): VNode {
     if (kind === "other") return <textarea class="box" rows={2} spellcheck={false} {...common} />;
     return (
       <span class="box row">
-        <input type="text" autocomplete="off" spellcheck={false} placeholder={isOptional ? range : undefined} {...common} />
+        <input
+          type="text"
+          autocomplete="off"
+          spellcheck={false}
+          placeholder={isOptional ? range : undefined}
+          {...common}
+        />
         <span id={`${id}-unit`} class="faint unit">
           {unit}
         </span>
@@ -83,7 +93,13 @@ function Field({ shape, draft, problems, onChange }: FieldProps): VNode {
   return (
     <div class={`entry ${isNumber ? "half" : ""} ${problem ? "invalid" : ""}`} title={description}>
       <div class="row entry-heading">
-        {isSegmented ? <span class="clip">{name}</span> : <label class="clip" for={id}>{name}</label>}
+        {isSegmented ? (
+          <span class="clip">{name}</span>
+        ) : (
+          <label class="clip" for={id}>
+            {name}
+          </label>
+        )}
         <span id={`${id}-hint`} class="faint push clip">
           {hint}
         </span>

@@ -38,7 +38,10 @@ let count = 0;
 export async function submit(outgoing: Outgoing): Promise<void> {
   const [id, timeMs] = [++count, status.peek()?.nowMs ?? Date.now()];
   const waiting = { text: outgoing.isRequest ? "Waiting for the reply…" : "Sending…" };
-  entries.value = [{ id, timeMs, outgoing, outcome: waiting }, ...entries.value].slice(0, entriesMax);
+  entries.value = [{ id, timeMs, outgoing, outcome: waiting }, ...entries.value].slice(
+    0,
+    entriesMax,
+  );
   const outcome = await outcomeOf(outgoing).catch((cause: unknown): Outcome => {
     // `fetch` throws a TypeError, perhaps after the server has acted.
     const text =
@@ -53,8 +56,9 @@ export async function submit(outgoing: Outgoing): Promise<void> {
 async function outcomeOf({ topic, json, key, isRequest }: Outgoing): Promise<Outcome> {
   const input = { topic, json: compact(json) };
   if (!isRequest) {
-    await command("send", key === undefined ? input : { ...input, key });
-    return { text: "Sent" };
+    const { warnings = [] } = await command("send", key === undefined ? input : { ...input, key });
+    if (warnings.length === 0) return { text: "Sent" };
+    return { text: `Sent, with a warning: ${warnings.join(" ")}`, isFailure: true };
   }
   const asked = await command("ask", input);
   if ("reply" in asked) {
@@ -76,7 +80,9 @@ export function Recent({ onEdit }: { readonly onEdit: (outgoing: Outgoing) => vo
             Edit again
           </button>
           <div class="outcome">
-            {outcome.reply && <Payload content={outcome.reply} isExpanded={outcome.reply.byteCount > 200} />}
+            {outcome.reply && (
+              <Payload content={outcome.reply} isExpanded={outcome.reply.byteCount > 200} />
+            )}
             <p class={outcome.isFailure ? "problem" : "faint"}>{outcome.text}</p>
           </div>
         </div>
@@ -87,5 +93,8 @@ export function Recent({ onEdit }: { readonly onEdit: (outgoing: Outgoing) => vo
 
 function summaryOf({ name, json }: Outgoing): string {
   const values = tokensOf(json).filter(({ kind }) => kind === "value");
-  return `${name} ${values.slice(0, 6).map(({ text }) => choiceText(text)).join(", ")}`;
+  return `${name} ${values
+    .slice(0, 6)
+    .map(({ text }) => choiceText(text))
+    .join(", ")}`;
 }

@@ -20,7 +20,9 @@ export function problemsOf(json: string, schemaText: string | undefined): Proble
     const isConsequence =
       error.keyword === "false" &&
       errors.some(({ keyword, instanceLocation }) => {
-        return keyword !== "false" && `${instanceLocation}/`.startsWith(`${error.instanceLocation}/`);
+        return (
+          keyword !== "false" && `${instanceLocation}/`.startsWith(`${error.instanceLocation}/`)
+        );
       });
     if (!isConsequence && !problems.has(pointer)) problems.set(pointer, sentenceOf(error));
   }

@@ -25,9 +25,15 @@ export function listOf(names: readonly string[]): string {
 }
 
 /** @param graph The type and those with nearly the same name. */
-export function cardsOf(findings: readonly Finding[], topic: string, graph: Graph): readonly Card[] {
+export function cardsOf(
+  findings: readonly Finding[],
+  topic: string,
+  graph: Graph,
+): readonly Card[] {
   const own = graph.types.find((type) => type.topic === topic);
-  const arrivals = findings.filter(({ state, text }) => state === "ok" && text.includes(` gets ${topic}`));
+  const arrivals = findings.filter(
+    ({ state, text }) => state === "ok" && text.includes(` gets ${topic}`),
+  );
   const isMerged = arrivals.length > 1;
   const cards = findings.flatMap((finding): Card | [] => {
     if (isMerged && arrivals.includes(finding)) return [];
@@ -54,7 +60,9 @@ function nearMissCard(finding: Finding, own: GraphType, graph: Graph): Card | un
   const [sent, wanted] = isOwnSent ? [own, other] : [other, own];
   const namesOf = (links: readonly GraphLink[]): readonly string[] => {
     const live = links.filter((link) => link.state !== "silent");
-    return graph.programs.flatMap(({ id, name }) => (live.some((link) => link.program === id) ? name : []));
+    return graph.programs.flatMap(({ id, name }) =>
+      live.some((link) => link.program === id) ? name : [],
+    );
   };
   const [senders, receivers] = [namesOf(sent.senders), namesOf(wanted.receivers)];
   if (senders.length === 0 || receivers.length === 0) return undefined;
@@ -77,7 +85,8 @@ function nearMissCard(finding: Finding, own: GraphType, graph: Graph): Card | un
 
 /** A capital letter would falsify a name or a command, so only known words get one. */
 function sentencesOf(...texts: readonly (string | undefined)[]): readonly string[] {
-  const word = /^(?:a|the|it|its|they|in|no|only|share|give|check|make|start|compare|change|correct|use) /;
+  const word =
+    /^(?:a|the|it|its|they|in|no|only|share|give|check|make|start|compare|change|correct|use) /;
   return texts.flatMap((text) => {
     if (text === undefined) return [];
     return word.test(text) ? `${text.charAt(0).toUpperCase()}${text.slice(1)}.` : text;

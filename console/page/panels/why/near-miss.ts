@@ -14,7 +14,9 @@ export function runsOf(name: string, other: string): readonly Run[] {
   for (let i = own.length - 1; i >= 0; i--) {
     for (let j = theirs.length - 1; j >= 0; j--) {
       lengths[i * width + j] =
-        own[i] === theirs[j] ? common(i + 1, j + 1) + 1 : Math.max(common(i + 1, j), common(i, j + 1));
+        own[i] === theirs[j]
+          ? common(i + 1, j + 1) + 1
+          : Math.max(common(i + 1, j), common(i, j + 1));
     }
   }
   const runs: { text: string; isDifferent: boolean }[] = [];
