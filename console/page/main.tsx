@@ -1,7 +1,14 @@
+import { render } from "preact";
+import { App } from "./app.tsx";
 import { startPolling } from "./client.ts";
 import { watchNetwork } from "./network.ts";
+import { chooseAutomatically } from "./selection.ts";
+import { applyTheme } from "./theme.ts";
 import { mirrorViewInUrl } from "./view.ts";
 
+applyTheme();
 mirrorViewInUrl();
 watchNetwork();
+chooseAutomatically();
 startPolling();
+render(<App />, document.body.appendChild(document.createElement("div")));

@@ -17,12 +17,23 @@ export const shownMs: ReadonlySignal<number> = computed(
   () => view.atMs.value ?? status.value?.nowMs ?? 0,
 );
 
+let statusAtMs = 0;
+
+/** The server's clock between two polls of the status. */
+export function estimateNowMs(): number {
+  const { nowMs = 0, isRecording = false } = status.peek() ?? {};
+  return isRecording ? nowMs : nowMs + performance.now() - statusAtMs;
+}
+
 export function watchNetwork(): void {
   watch(
     "status",
     () => ({}),
     500,
-    (output) => (status.value = output),
+    (output) => {
+      statusAtMs = performance.now();
+      status.value = output;
+    },
   );
   watchTree("", liveMs, types);
   effect(() => {

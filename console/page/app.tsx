@@ -1,0 +1,108 @@
+/** The layout. CSS decides which panes a narrow screen shows. */
+import type { VNode } from "preact";
+import { useEffect } from "preact/hooks";
+import { connection, useQuery } from "./client.ts";
+import { Empty } from "./controls.tsx";
+import { Header } from "./header.tsx";
+import { Icon, type IconName } from "./icon.tsx";
+import { problemCount, types } from "./network.ts";
+import { Notices } from "./notices.tsx";
+import { GraphPanel, SendPanel, WhyPanel } from "./panels/index.ts";
+import { shownTopic } from "./selection.ts";
+import { Timeline } from "./timeline.tsx";
+import { TypeTree } from "./tree/type-tree.tsx";
+import { TypeView } from "./type-view.tsx";
+import { type Pane, view } from "./view.ts";
+import { EmptyNetwork, NoAccess } from "./welcome.tsx";
+
+const panes: readonly (readonly [Pane, IconName, string])[] = [
+  ["types", "list", "Types"],
+  ["values", "plot", "Values"],
+  ["map", "map", "Map"],
+  ["why", "why", "Why"],
+  ["send", "send", "Send"],
+];
+
+export function App(): VNode {
+  const hasTypes = (types.value?.length ?? 0) > 0;
+  return (
+    <div class="app" data-pane={view.pane.value} data-connection={connection.value}>
+      <Header />
+      <Notices />
+      {hasTypes ? (
+        <>
+          <Workspace />
+          <Timeline />
+          <Navigation />
+        </>
+      ) : (
+        <main class="sheet welcome">
+          {types.value === undefined ? <NoAccess /> : <EmptyNetwork />}
+        </main>
+      )}
+    </div>
+  );
+}
+
+function Workspace(): VNode {
+  const topic = shownTopic.value ?? "";
+  const detail = useQuery("type", { topic, atMs: view.atMs.value }, 500);
+  useEffect(() => {
+    document.title = detail ? `${detail.name} · plexo console` : "plexo console";
+  }, [detail?.name]);
+  return (
+    <main class="workspace">
+      <h1 class="unseen pane-title">{detail?.name ?? "Types"}</h1>
+      <TypeTree keysOf={detail ?? undefined} />
+      <div class="sheet center">
+        {detail === null && (
+          <Empty icon="find" title="No such type">
+            <h1 class="unseen">Unknown type</h1>
+            <code>{topic}</code>
+            <p>No program has used it since the console started. It opens here when one does.</p>
+          </Empty>
+        )}
+        {detail && <TypeView detail={detail} />}
+        {detail && (
+          <div id="map">
+            <GraphPanel key={detail.topic} detail={detail} />
+          </div>
+        )}
+      </div>
+      <div class="side">
+        {detail && (
+          <>
+            <div id="why">
+              <WhyPanel key={detail.topic} detail={detail} />
+            </div>
+            <div id="send">
+              <SendPanel detail={detail} />
+            </div>
+          </>
+        )}
+      </div>
+    </main>
+  );
+}
+
+function Navigation(): VNode {
+  return (
+    <nav class="panes" aria-label="Views">
+      {panes.map(([pane, icon, text]) => (
+        <button
+          key={pane}
+          type="button"
+          data-pane={pane}
+          aria-current={pane === view.pane.value}
+          onClick={() => (view.pane.value = pane)}
+        >
+          <Icon name={icon} />
+          {text}
+          {pane === "why" && problemCount.value > 0 && (
+            <span class="dot" role="img" aria-label="has problems" />
+          )}
+        </button>
+      ))}
+    </nav>
+  );
+}

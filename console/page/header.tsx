@@ -1,0 +1,117 @@
+import type { VNode } from "preact";
+import { command, connection } from "./client.ts";
+import { download } from "./controls.tsx";
+import { formatNumber } from "./format.ts";
+import { Icon } from "./icon.tsx";
+import { status } from "./network.ts";
+import { actionError } from "./notices.tsx";
+import { switchTheme, theme } from "./theme.ts";
+
+export function Header(): VNode {
+  const themeLabel = `Switch to the ${theme.value === "dark" ? "light" : "dark"} theme`;
+  return (
+    <header class="top row">
+      <div class="brand row">
+        <svg width="22" height="22" viewBox="0 0 22 22" aria-hidden="true">
+          <path d="M5 15 11 5l6 11z" fill="none" stroke="currentColor" stroke-width="1.5" />
+          <g fill="currentColor">
+            <circle cx="5" cy="15" r="3" />
+            <circle cx="11" cy="5" r="2.3" />
+            <circle cx="17" cy="16" r="2.3" />
+          </g>
+        </svg>
+        plexo
+      </div>
+      <Places />
+      <Totals />
+      <span class="push" />
+      <TypesButton />
+      <button
+        type="button"
+        id="theme"
+        class="button square"
+        aria-label={themeLabel}
+        title={themeLabel}
+        onClick={switchTheme}
+      >
+        <Icon name="theme" />
+      </button>
+    </header>
+  );
+}
+
+function Places(): VNode | null {
+  if (status.value === undefined) return null;
+  const { places, troubles, readOnlyReason } = status.value;
+  const isWell = troubles.length === 0 && connection.value === "open";
+  const first = places[0] ?? "";
+  return (
+    <>
+      <button type="button" class="button places" popovertarget="places">
+        {isWell ? <span class="dot" /> : <Icon name="warning" label="Failing" class="wrong-ink" />}
+        <code class="clip">{/^[\w+]+:\/\//.exec(first)?.[0] ?? first}</code>
+        {places.length > 1 && <span class="faint small">+{places.length - 1}</span>}
+        <Icon name="open" class="faint" />
+      </button>
+      <div id="places" popover="auto">
+        <b>The console observes</b>
+        {places.map((place) => (
+          <code key={place}>{place}</code>
+        ))}
+        <Totals />
+        {readOnlyReason !== undefined && <p class="faint small">{readOnlyReason}</p>}
+      </div>
+    </>
+  );
+}
+
+function Totals(): VNode | null {
+  if (status.value === undefined) return null;
+  const { programCount, silentCount, typeCount, perSecond, lostCount } = status.value;
+  return (
+    <div class="totals row">
+      <span>
+        <b>{formatNumber(programCount)}</b> {programCount === 1 ? "program" : "programs"}
+        {silentCount > 0 && (
+          <>
+            , <b>{formatNumber(silentCount)}</b> silent
+          </>
+        )}
+      </span>
+      <span>
+        <b>{formatNumber(typeCount)}</b> {typeCount === 1 ? "type" : "types"}
+      </span>
+      <span>
+        <b>
+          {formatNumber(perSecond < 10 ? Math.round(perSecond * 10) / 10 : Math.round(perSecond))}
+        </b>{" "}
+        messages/s
+      </span>
+      <span>
+        <b class={lostCount > 0 ? "wrong-ink" : ""}>{formatNumber(lostCount)}</b> lost
+      </span>
+    </div>
+  );
+}
+
+function TypesButton(): VNode | null {
+  if (!status.value?.typeCount) return null;
+  const save = (): void => {
+    command("code", {}).then(
+      (code) => download("types.ts", code),
+      (error: unknown) => (actionError.value = `Cannot write types.ts. ${String(error)}`),
+    );
+  };
+  return (
+    <button
+      type="button"
+      id="save-types"
+      class="button"
+      title="Download all types as a TypeScript module"
+      onClick={save}
+    >
+      <Icon name="save" />
+      types.ts
+    </button>
+  );
+}

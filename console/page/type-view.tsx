@@ -1,0 +1,83 @@
+/** The heading and the tabs of the selected type. */
+import type { VNode } from "preact";
+import type { TypeDetail } from "../api.ts";
+import { Tabs } from "./controls.tsx";
+import { formatBytes, formatCount, formatRate } from "./format.ts";
+import { Icon } from "./icon.tsx";
+import { CodeTab, MessagesTab, SchemaTab } from "./panels/index.ts";
+import { ValuesTab } from "./values/values-tab.tsx";
+import { select, view } from "./view.ts";
+
+const contents = { values: ValuesTab, messages: MessagesTab, schema: SchemaTab, code: CodeTab };
+const tabs = [
+  ["values", "Values"],
+  ["messages", "Messages"],
+  ["schema", "Schema"],
+  ["code", "Code"],
+] as const;
+
+export function TypeView({ detail }: { readonly detail: TypeDetail }): VNode {
+  const [tab, key] = [view.tab.value, view.key.value];
+  const Content = contents[tab];
+  return (
+    <div id="type">
+      <div class="row">
+        <h1 class="clip" title={detail.name}>
+          {detail.name}
+        </h1>
+        {key !== undefined && (
+          <button
+            type="button"
+            class="chip"
+            aria-label={`Key ${key}: show all keys`}
+            onClick={() => select(detail.topic)}
+          >
+            <span class="clip">{key}</span>
+            <Icon name="close" />
+          </button>
+        )}
+      </div>
+      <div class="about row">
+        <code class="clip" title={detail.topic}>
+          {detail.topic}
+        </code>
+        {detail.kept && (
+          <span class="row">
+            <Icon name="kept" />
+            {detail.kept.isDurable ? "kept durably" : "kept"}
+            {detail.keyCount > 0 && `, ${formatCount(detail.keyCount, "key")}`}
+          </span>
+        )}
+        {detail.answerTopic !== undefined && (
+          <span class="row">
+            <Icon name="ask" />
+            request
+          </span>
+        )}
+        {detail.readability === "encrypted" && (
+          <span class="row">
+            <Icon name="lock" />
+            encrypted
+          </span>
+        )}
+        <span class="roomy">{formatRate(detail.perSecond)} messages/s</span>
+        {detail.messageCount > 0 && <span class="roomy">{formatBytes(detail.bytesEach)} each</span>}
+      </div>
+      <Tabs
+        label="About this type"
+        options={tabs}
+        value={tab}
+        onChange={(next) => (view.tab.value = next)}
+      />
+      <div
+        id="tab-panel"
+        role="tabpanel"
+        aria-labelledby={`tab-${tab}`}
+        data-tab={tab}
+        tabIndex={0}
+      >
+        <Content key={detail.topic} detail={detail} />
+      </div>
+    </div>
+  );
+}

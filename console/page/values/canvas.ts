@@ -1,0 +1,124 @@
+/** Draws the lines and axes of a scene with uPlot. Its legend and cursor are off: labels are SVG. */
+import uPlot from "uplot";
+import { formatClock } from "../format.ts";
+import { resolveColor } from "../theme.ts";
+import { type Scene, type Trace, valueText } from "./scene.ts";
+
+const font = "11px Inter, system-ui, sans-serif";
+const tickFormat = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 10 });
+
+export class PlotCanvas {
+  readonly #parent: HTMLElement;
+  #plot: uPlot | undefined;
+  #shape = "";
+  #scene: Scene;
+
+  constructor(parent: HTMLElement, scene: Scene) {
+    this.#parent = parent;
+    this.#scene = scene;
+  }
+
+  draw(scene: Scene, theme: string): void {
+    this.#scene = scene;
+    const { width, height, left, right, traces, field } = scene;
+    const looks = traces.map(({ tint, scale, isCompared, isStep }) => [
+      tint,
+      scale,
+      isCompared,
+      isStep,
+    ]);
+    const shape = JSON.stringify([theme, width, height, left, right, looks, field]);
+    const data: uPlot.AlignedData = traces.length === 0 ? [[]] : uPlot.join(traces.map(table));
+    if (shape === this.#shape) return this.#plot?.setData(data);
+    this.#shape = shape;
+    this.#plot?.destroy();
+    this.#plot = new uPlot(this.#options(), data, this.#parent);
+  }
+
+  close(): void {
+    this.#plot?.destroy();
+  }
+
+  #options(): uPlot.Options {
+    const { width, height, left, right, top, bottom, traces, field, ranges } = this.#scene;
+    const axis = { font, stroke: resolveColor("--faint"), ticks: { show: false } };
+    const { states } = field;
+    const scales: uPlot.Scales = {
+      x: { time: true, range: () => [this.#scene.fromMs, this.#scene.toMs] },
+    };
+    for (const scale of ranges.keys())
+      scales[scale] = { range: () => this.#scene.ranges.get(scale) ?? [0, 1] };
+    return {
+      width,
+      height,
+      ms: 1,
+      padding: [top, width - right, 0, 0],
+      legend: { show: false },
+      cursor: { show: false },
+      scales,
+      series: [{}, ...traces.map(series)],
+      axes: [
+        {
+          ...axis,
+          size: height - bottom,
+          gap: 8,
+          space: 96,
+          grid: { show: false },
+          border: { show: true, stroke: resolveColor("--edge"), width: 1 },
+          values: (_plot, ticks, _axis, _space, stepMs) =>
+            ticks.map((tick) => formatClock(tick, stepMs < 60_000 ? "seconds" : "minutes")),
+        },
+        {
+          ...axis,
+          size: left,
+          space: 36,
+          grid: { stroke: resolveColor("--line"), width: 1 },
+          ...(states && {
+            splits: states
+              .map((_, index) => index)
+              .filter((index) => index % Math.ceil(states.length / 10) === 0),
+          }),
+          values: (_plot, ticks) =>
+            ticks.map((tick) =>
+              states || Math.abs(tick) >= 1e12
+                ? valueText(field, tick)
+                : tickFormat.format(tick + 0),
+            ),
+        },
+      ],
+    };
+  }
+}
+
+/** Joining merges equal times, which would drop a spike or the point before a gap. */
+function table({ times, values }: Trace): uPlot.AlignedData {
+  let previous = -Infinity;
+  return [times.map((time) => (previous = Math.max(time, previous + 0.001))), [...values]];
+}
+
+function series({ tint, scale, isCompared, isStep }: Trace): uPlot.Series {
+  const stroke = resolveColor(tint);
+  const paths = isStep ? uPlot.paths.stepped?.({ align: 1 }) : undefined;
+  return {
+    scale,
+    stroke,
+    width: 1.75,
+    pxAlign: false,
+    points: { show: false, size: 4, fill: stroke, filter: lonePoints },
+    ...(isCompared && { dash: [5, 4] }),
+    ...(paths && { paths }),
+  };
+}
+
+/** A value between two gaps has no line, so it gets a dot. */
+function lonePoints(plot: uPlot, seriesIndex: number): number[] | null {
+  const lone: number[] = [];
+  let [runLength, lastIndex] = [0, 0];
+  // Undefined stands where only another line has a point.
+  for (const [index, value] of Array.from(plot.data[seriesIndex] ?? []).entries()) {
+    if (value === undefined) continue;
+    if (value === null && runLength === 1) lone.push(lastIndex);
+    [runLength, lastIndex] = [value === null ? 0 : runLength + 1, index];
+  }
+  return lone.length === 0 ? null : lone;
+}

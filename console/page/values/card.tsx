@@ -1,0 +1,79 @@
+import type { StaleReason } from "plexo";
+import type { VNode } from "preact";
+import type { Field, TypeDetail, ValueEntry } from "../../api.ts";
+import { formatAge, formatClock, formatDuration, formatNumber } from "../format.ts";
+import { Icon } from "../icon.tsx";
+import { shownMs } from "../network.ts";
+import { tintOf } from "../theme.ts";
+
+/** Each follows the sender's name. */
+const reasons: Record<StaleReason, string> = {
+  closed: "closed",
+  "connection-lost": "lost its connection",
+  silent: "fell silent without closing",
+  expired: "did not update it in time",
+  marked: "marked it stale",
+  restored: "has not been seen since it was stored",
+};
+
+interface Props {
+  readonly entry: ValueEntry;
+  readonly index: number;
+  readonly detail: TypeDetail;
+  /** Replaces the main field. */
+  readonly field: Field | undefined;
+}
+
+export function Card({ entry, index, detail, field }: Props): VNode {
+  const { key, stale, senderName = "A non-plexo client" } = entry;
+  const { text, unit } = field ? { text: fieldText(entry, field), unit: field.unit } : entry;
+  const keyField = detail.kept?.keyField;
+  const title = key === undefined ? senderName : keyField ? `${keyField} ${key}` : key;
+  const position = key === undefined ? -1 : detail.keys.indexOf(key);
+  const tint = stale ? "--faint" : tintOf(position < 0 ? index : position);
+  const age = formatAge(shownMs.value - entry.timeMs);
+  return (
+    <div
+      class={`card ${stale ? "is-stale" : ""} ${text.length > 9 ? "is-long" : ""}`}
+      role="listitem"
+    >
+      <div class="row">
+        {detail.fields.length > 0 && <i style={{ background: `var(${tint})` }} />}
+        <span class="clip" title={title}>
+          {title}
+        </span>
+        {stale && (
+          <span class="stale-flag row push">
+            <Icon name="clock" />
+            Stale for {formatDuration(shownMs.value - stale.sinceMs)}
+          </span>
+        )}
+      </div>
+      <div class="big clip" title={text}>
+        {text}
+        {unit !== undefined && <span>{unit}</span>}
+      </div>
+      {stale ? (
+        <p>
+          <b>{senderName}</b> {reasons[stale.reason]}, {formatClock(stale.sinceMs)}
+        </p>
+      ) : (
+        <p class="clip">{key === undefined ? age : `${senderName}, ${age}`}</p>
+      )}
+    </div>
+  );
+}
+
+function fieldText({ content }: ValueEntry, { path }: Field): string {
+  if (content.kind !== "json") return "–";
+  // A number is rounded for display, so the digits that parsing loses do not matter.
+  let value: unknown;
+  try {
+    value = JSON.parse(content.json);
+  } catch {
+    return "–";
+  }
+  for (const step of path.split(".")) value = Reflect.get(Object(value) as object, step);
+  if (typeof value === "number") return formatNumber(value);
+  return typeof value === "string" || typeof value === "boolean" ? String(value) : "–";
+}

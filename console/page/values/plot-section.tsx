@@ -1,0 +1,212 @@
+/** The plot with its controls: field, compared fields and span. */
+import type { VNode } from "preact";
+import { useMemo, useRef, useState } from "preact/hooks";
+import type { Field, Plot, TypeDetail } from "../../api.ts";
+import { Choice } from "../controls.tsx";
+import { formatNumber, shorten } from "../format.ts";
+import { Icon } from "../icon.tsx";
+import { types } from "../network.ts";
+import { compare, dragType, startDrag } from "../selection.ts";
+import { useSize } from "../use-size.ts";
+import { type Compared, comparedText, parseCompared, view } from "../view.ts";
+import { Chart } from "./chart.tsx";
+import { usePlots } from "./use-plots.ts";
+
+interface Props {
+  readonly detail: TypeDetail;
+  readonly field: Field;
+}
+
+const spans = [
+  ["1m", "1 min"],
+  ["15m", "15 min"],
+  ["1h", "1 h"],
+  ["all", "All"],
+] as const;
+const fieldButtonsMax = 4;
+
+export function PlotSection({ detail, field }: Props): VNode {
+  const [isOver, setOver] = useState(false);
+  const onDragOver = (event: DragEvent): void => {
+    if (!event.dataTransfer?.types.includes(dragType)) return;
+    event.preventDefault();
+    setOver(true);
+  };
+  const onDrop = (event: DragEvent): void => {
+    event.preventDefault();
+    setOver(false);
+    const dropped = parseCompared(event.dataTransfer?.getData(dragType) ?? "");
+    if (dropped !== undefined) compare(dropped);
+  };
+  return (
+    <div
+      class="plot-section"
+      data-over={isOver}
+      onDragOver={onDragOver}
+      onDragLeave={() => setOver(false)}
+      onDrop={onDrop}
+    >
+      <div class="plot-head row">
+        <Fields detail={detail} field={field} />
+        <span class="plot-hint faint small clip roomy">
+          {field.description ?? "Drop a type or a field here to compare."}
+        </span>
+        <CompareMenu detail={detail} field={field} />
+        <Choice
+          label="Span"
+          options={spans}
+          value={view.span.value}
+          onChange={(span) => (view.span.value = span)}
+        />
+      </div>
+      <Drawing detail={detail} field={field} />
+    </div>
+  );
+}
+
+function Fields({ detail: { topic, fields }, field }: Props): VNode {
+  if (fields.length === 1) return <h2 class="clip">{field.path || "value"}</h2>;
+  if (fields.length > fieldButtonsMax) {
+    return (
+      <select
+        class="plot-menu is-title"
+        aria-label="Field"
+        value={field.path}
+        onChange={(event) => (view.field.value = event.currentTarget.value)}
+      >
+        {fields.map(({ path }) => (
+          <option key={path} value={path}>
+            {shorten(path, 60)}
+          </option>
+        ))}
+      </select>
+    );
+  }
+  return (
+    <div class="plot-fields row" role="group" aria-label="Field">
+      {fields.map(({ path }) => (
+        <button
+          key={path}
+          type="button"
+          class="clip"
+          aria-pressed={path === field.path}
+          draggable
+          onDragStart={(event) => startDrag(event, { topic, key: view.key.value, field: path })}
+          onClick={() => (view.field.value = path)}
+        >
+          {path}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+function CompareMenu({ detail, field }: Props): VNode {
+  const [isUsed, setUsed] = useState(false);
+  // There may be thousands, so they are listed only once the menu is used.
+  const otherTypes = useMemo(
+    () =>
+      (isUsed ? (types.value ?? []) : [])
+        .filter(({ topic, isEncrypted }) => topic !== detail.topic && !isEncrypted)
+        .map(({ topic, name, namespace }) => (
+          <option key={topic} value={comparedText({ topic })}>
+            {shorten(`${name} (${namespace})`, 60)}
+          </option>
+        )),
+    [types.value, isUsed],
+  );
+  const onChange = ({ currentTarget }: { currentTarget: HTMLSelectElement }): void => {
+    const chosen = parseCompared(currentTarget.value);
+    currentTarget.value = "";
+    if (chosen !== undefined) compare(chosen);
+  };
+  return (
+    <select
+      id="compare"
+      class="plot-menu push"
+      aria-label="Compare with"
+      onFocus={() => setUsed(true)}
+      onPointerDown={() => setUsed(true)}
+      onChange={onChange}
+    >
+      <option value="">Compare</option>
+      {detail.fields
+        .filter(({ path }) => path !== field.path)
+        .map(({ path }) => (
+          <option
+            key={path}
+            value={comparedText({ topic: detail.topic, key: view.key.value, field: path })}
+          >
+            {shorten(path, 60)}
+          </option>
+        ))}
+      {otherTypes}
+    </select>
+  );
+}
+
+function Drawing({ detail, field }: Props): VNode {
+  const element = useRef<HTMLDivElement>(null);
+  const size = useSize(element);
+  const compared = view.compared.value;
+  const plots = usePlots(
+    [{ topic: detail.topic, key: view.key.value, field: field.path }, ...compared],
+    size.width,
+  );
+  const nameOf = ({ topic, key, field: path }: Compared): string => {
+    const type = types.value?.find((each) => each.topic === topic);
+    return [topic === detail.topic && path ? "" : (type?.name ?? topic), path, key]
+      .filter(Boolean)
+      .join(" ");
+  };
+  const [main] = plots;
+  return (
+    <>
+      {compared.length > 0 && (
+        <div class="plot-compared row">
+          <span class="faint small">Dashed:</span>
+          {compared.map((each, index) => (
+            <button
+              key={comparedText(each)}
+              type="button"
+              class="chip"
+              aria-label={`Remove ${nameOf(each)}`}
+              onClick={() => (view.compared.value = compared.filter((other) => other !== each))}
+            >
+              <span class="clip">
+                {nameOf(each)}
+                {plots[index + 1] === null && ": nothing to plot"}
+              </span>
+              <Icon name="close" />
+            </button>
+          ))}
+        </div>
+      )}
+      <div ref={element} class="plot">
+        {main && size.width > 0 && (
+          <Chart
+            main={main}
+            compared={compared.flatMap((each, index) => {
+              const plot = plots[index + 1];
+              return plot ? [{ name: nameOf(each), plot }] : [];
+            })}
+            keys={detail.keys}
+            size={size}
+          />
+        )}
+      </div>
+      {main && <Thinning plot={main} />}
+    </>
+  );
+}
+
+function Thinning({ plot }: { readonly plot: Plot }): VNode | null {
+  const drawnCount = plot.lines.reduce((sum, { times }) => sum + times.length, 0);
+  const notes = [
+    plot.lineCount > plot.lines.length &&
+      `${plot.lines.length} of ${formatNumber(plot.lineCount)} lines. Select a key in the tree to see another.`,
+    plot.pointCount > 2 * drawnCount &&
+      `${formatNumber(plot.pointCount)} values, drawn as the minimum and maximum of each interval.`,
+  ].filter(Boolean);
+  return notes.length === 0 ? null : <p class="plot-note faint small">{notes.join(" ")}</p>;
+}

@@ -1,0 +1,76 @@
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Plot } from "../../api.ts";
+import { liveMs, watch } from "../client.ts";
+import { estimateNowMs } from "../network.ts";
+import { type Compared, comparedText, view } from "../view.ts";
+
+const spansMs = { "1m": 60_000, "15m": 900_000, "1h": 3_600_000, all: Infinity };
+export const spanMinMs = 10_000;
+
+/** A plot for each source: undefined while it loads, null if the source has nothing to plot. */
+export function usePlots(
+  sources: readonly Compared[],
+  width: number,
+): readonly (Plot | null | undefined)[] {
+  const [plots, setPlots] = useState<ReadonlyMap<string, Plot | null>>(new Map());
+  const ids = sources.map(comparedText);
+  const span = view.span.value;
+  const bucketCount = Math.min(500, Math.ceil(width / 100) * 50);
+
+  useLayoutEffect(() => {
+    if (bucketCount === 0) return undefined;
+    // Data that is younger than the span fills the width, so it needs finer intervals.
+    let firstMs = Infinity;
+    const spanMs = (): number | undefined => {
+      const ageMs = (view.atMs.peek() ?? estimateNowMs()) - firstMs;
+      // In steps, because intervals that change with each poll would make the lines flicker.
+      const fitMs =
+        spanMinMs *
+        1.5 ** Math.ceil(Math.log(Math.max(1, (ageMs + 2000) / spanMinMs)) / Math.log(1.5));
+      const wantedMs = Math.min(spansMs[span], firstMs === Infinity ? Infinity : fitMs);
+      return wantedMs === Infinity ? undefined : wantedMs;
+    };
+    const store = (id: string, plot: Plot | null): void =>
+      setPlots((old) => new Map([...old].filter(([other]) => ids.includes(other))).set(id, plot));
+    const stops: (() => void)[] = [];
+    const follow = ({ topic, key }: Compared, field: string, id: string): void => {
+      const input = () => ({
+        topic,
+        key,
+        field,
+        bucketCount,
+        toMs: view.atMs.peek(),
+        spanMs: spanMs(),
+      });
+      stops.push(
+        watch("plot", input, 2 * liveMs, (plot) => {
+          firstMs = Math.min(firstMs, ...plot.lines.map(({ times }) => times[0] ?? Infinity));
+          store(id, plot);
+        }),
+      );
+    };
+    for (const [index, source] of sources.entries()) {
+      const id = comparedText(source);
+      if (index === 0) {
+        follow(source, source.field ?? "", id);
+        continue;
+      }
+      // A compared type may be unknown yet, or lack the field.
+      const stop = watch(
+        "type",
+        () => ({ topic: source.topic }),
+        1000,
+        (detail) => {
+          const field = detail?.fields.find(({ path }) => path === (source.field ?? path));
+          if (field === undefined) return store(id, null);
+          stop();
+          follow(source, field.path, id);
+        },
+      );
+      stops.push(stop);
+    }
+    return () => stops.forEach((stop) => stop());
+  }, [ids.join(), span, bucketCount]);
+
+  return ids.map((id) => plots.get(id));
+}

@@ -1,0 +1,96 @@
+/** What the page shows before there is a type to show. */
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { connection } from "./client.ts";
+import { CopyButton } from "./controls.tsx";
+import { Icon } from "./icon.tsx";
+import { status } from "./network.ts";
+import { setToken, token } from "./token.ts";
+
+export function EmptyNetwork(): VNode {
+  if (status.value?.isRecording) return <h1>This recording has no messages</h1>;
+  const program = firstProgram(status.value?.places[0] ?? "multicast://");
+  return (
+    <div class="intro">
+      <Icon name="plot" />
+      <h1>Waiting for the first message</h1>
+      <p>
+        No program has announced a type yet. Save these eight lines as <code>hello.mjs</code> and
+        run <code>node hello.mjs</code>. Its plot appears here by itself.
+      </p>
+      <pre class="listing">{program}</pre>
+      <div class="row">
+        <CopyButton text={program} />
+        <span class="faint small">
+          Already running? Start the console with your programs' URL:{" "}
+          <code>plexo console --via URL</code>
+        </span>
+      </div>
+    </div>
+  );
+}
+
+function firstProgram(url: string): string {
+  return `import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
+import * as z from "zod";
+const codec = jsonCodec(z.object({ celsius: z.number().meta({ unit: "°C" }) }));
+const Temperature = new Neuron("Temperature", new Namespace("dev.hello"), codec);
+const url = ${JSON.stringify(url)};
+const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+setInterval(() => plexus.transmit(Temperature, { celsius: 20 + Math.random() }), 200);
+`;
+}
+
+export function NoAccess(): VNode {
+  if (connection.value === "refused") {
+    return (
+      <div class="intro">
+        <Icon name="lock" />
+        <h1>{token.value === undefined ? "This page needs a token" : "This token is not valid"}</h1>
+        <p>
+          Each start of <code>plexo console</code> prints a URL with a new token, which keeps other
+          websites out of your network. Open that URL, or paste it here.
+        </p>
+        <TokenForm />
+      </div>
+    );
+  }
+  if (connection.value === "lost") {
+    return (
+      <div class="intro">
+        <Icon name="warning" />
+        <h1>The console does not respond</h1>
+        <p>
+          Check that <code>plexo console</code> is running. The page reconnects by itself.
+        </p>
+      </div>
+    );
+  }
+  return <h1 class="unseen">Connecting</h1>;
+}
+
+export function TokenForm(): VNode {
+  const [text, setText] = useState("");
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    setToken(/token=([^&\s]+)/.exec(text)?.[1] ?? text.trim());
+  };
+  return (
+    <form class="token row" onSubmit={submit}>
+      <span class="box row">
+        <input
+          aria-label="URL or token"
+          placeholder="URL or token"
+          autocomplete="off"
+          required
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+      </span>
+      <button type="submit" class="button go">
+        Connect
+      </button>
+    </form>
+  );
+}
