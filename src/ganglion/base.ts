@@ -114,14 +114,26 @@ export abstract class GanglionBase<S extends Synapse> extends GanglionCore<S> im
     const topic = topicOf(target, "the target given to reactRaw");
     checkTarget("reactRaw", topic);
     checkReactant("reactRaw", reactant, options);
-    const receptor = new Receptor(undefined, reactant, options);
-    if (isPattern(topic)) {
-      this.checkOpen();
-      checkPattern(topic);
-      return this.#subscriptions.addPattern(topic, receptor, options.signal);
+    return this.subscribeReceptor(
+      target,
+      new Receptor(undefined, reactant, options),
+      options.signal,
+    );
+  }
+
+  /** @internal Connects a receptor to the messages of a neuron, a topic or a pattern. */
+  subscribeReceptor(
+    target: Neuron | TopicPattern,
+    receptor: Receptor,
+    signal?: AbortSignal,
+  ): Subscription {
+    if (typeof target !== "string") return this.addReceptor(target, receptor, signal);
+    if (!isPattern(target)) {
+      return this.#subscriptions.add(this.obtainSynapse(target, undefined), receptor, signal);
     }
-    const synapse = this.obtainSynapse(topic, typeof target === "string" ? undefined : target);
-    return this.#subscriptions.add(synapse, receptor, options.signal);
+    this.checkOpen();
+    checkPattern(target);
+    return this.#subscriptions.addPattern(target, receptor, signal);
   }
 
   transmit<First extends object>(

@@ -45,6 +45,16 @@ import { programName } from "./program-name.ts";
 import { RequestLoader } from "./requests/loader.ts";
 import { Stamper, type StamperOptions } from "./stamper.ts";
 
+/** @internal */
+export interface PlexusInternals {
+  readonly host: PlexusHost;
+  readonly control: ControlLoader<typeof controlCode, controlCode.ControlServices>;
+  readonly synapses: {
+    values(): Iterable<PlexusSynapse>;
+    find(topic: string): PlexusSynapse | undefined;
+  };
+}
+
 export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   /** @internal The sender id of the messages that are transmitted on this plexus. */
   protected readonly impulseOrigin: Origin = new Origin();
@@ -426,6 +436,11 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
 
   #recountTroubles(): void {
     this.#troubles.recount((topic) => this.statsOf(topic));
+  }
+
+  /** @internal What a monitor reads from its plexus. */
+  get internals(): PlexusInternals {
+    return { host: this.#host, control: this.#control, synapses: this.synapses };
   }
 
   // Control messages.

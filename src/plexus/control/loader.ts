@@ -127,9 +127,17 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     const junction = this.#host.junction();
     this.#parent =
       junction?.heard &&
-      new NestedControl("inner", origin.text, (message, peer) => {
-        junction.heard?.(message, plexus, peer);
-      });
+      new NestedControl(
+        "inner",
+        origin.text,
+        (message, peer) => void junction.heard?.(message, plexus, peer),
+        // While backpressure pauses a transport, missing heartbeats do not show that a sender is gone.
+        () =>
+          this.#host
+            .outermost()
+            .ganglia()
+            .some(({ control }) => control?.isHeld),
+      );
   }
 
   /** Creates the carrier through which the parent plexus sends control messages to this one. */

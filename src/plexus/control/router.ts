@@ -37,6 +37,8 @@ export interface ControlHandler {
    * @param isNew False for the renewal of a subscription.
    */
   subscriptionReceived?(topic: string, isNew: boolean): void;
+  /** A control message has arrived. The protocol has not processed it yet. */
+  messageReceived?(message: KeptMessage): void;
   /** A snapshot has delivered a value, which is still encoded. */
   valueReceived?(topic: string, sender: PlexusId, value: ReceivedValue): void;
   /** A part of a snapshot for this plexus has been processed. */
@@ -279,6 +281,7 @@ export class ControlRouter implements ClosingRouter {
       return;
     }
     if (message.kind === "follow") this.#handleSubscription(message.topic, message.isNew, channel);
+    for (const handler of this.#handlers) handler.messageReceived?.(message);
     const driver = this.driverOf(message.topic);
     const line =
       driver === this.#perConnection ? this.#neighbours.channelTo(channel, peer) : channel;
