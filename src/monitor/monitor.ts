@@ -81,6 +81,7 @@ export class Monitor implements AsyncDisposable {
   readonly #subscriber: KeptSubscriber;
   readonly #kept: KeptTopics;
   readonly #descriptions: StateSource<Description>;
+  readonly #programs: Programs;
   readonly #types: Types;
   readonly #ownTypes: OwnTypes;
   readonly #losses: Losses;
@@ -126,9 +127,9 @@ export class Monitor implements AsyncDisposable {
     this.#descriptions = plexus.state(networkNeuron).source;
     this.#types = new Types(queue, this.#descriptions);
     this.#timer = background.startTimer(checkIntervalMs, () => this.#check());
-    const programs = new Programs(queue, (node) => this.#wasRunning(node));
+    this.#programs = new Programs(queue, (node) => this.#wasRunning(node));
     const watch = this.#descriptions.watch((key) => {
-      if (key === keyOf.node) programs.compare(this.#descriptions.all(key));
+      if (key === keyOf.node) this.#programs.compare(this.#descriptions.all(key));
       else this.#described(key);
     });
     void watch.ended.then(() => this.close());
@@ -277,6 +278,10 @@ export class Monitor implements AsyncDisposable {
     const isKnown = this.#topics.find(topic) !== undefined;
     if (!isKnown && (!isTopic(topic) || !this.#topics.isMonitored(topic))) return;
     const descriptions = this.#types.descriptionsOf(topic);
+    // A program describes its types before itself, but its name should be known first.
+    if (!this.#programs.hasAll(descriptions.keys())) {
+      this.#programs.compare(this.#descriptions.all(keyOf.node));
+    }
     this.#types.compare(topic, descriptions);
     this.#kept.described(topic, descriptions);
     const record = this.#topics.obtain(topic);

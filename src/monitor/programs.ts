@@ -17,6 +17,11 @@ export class Programs {
     this.#wasRunning = wasRunning;
   }
 
+  hasAll(ids: Iterable<string>): boolean {
+    for (const id of ids) if (!this.#online.has(id)) return false;
+    return true;
+  }
+
   /** @param entries The descriptions of all nodes. */
   compare(entries: readonly SourceEntry<Description>[]): void {
     const gone = new Map(this.#online);
