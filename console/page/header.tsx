@@ -60,6 +60,9 @@ function Places(): VNode | null {
         ))}
         <Totals />
         {readOnlyReason !== undefined && <p class="faint small">{readOnlyReason}</p>}
+        <a class="link small" href="licenses.txt" target="_blank" rel="noreferrer">
+          Licenses of this page's libraries
+        </a>
       </div>
     </>
   );

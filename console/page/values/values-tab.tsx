@@ -5,6 +5,7 @@ import type { Content, TypeDetail } from "../../api.ts";
 import { liveMs, useQuery } from "../client.ts";
 import { Empty } from "../controls.tsx";
 import { formatBytes, formatNumber } from "../format.ts";
+import { indented } from "../panels/json-text.ts";
 import { view } from "../view.ts";
 import { Card } from "./card.tsx";
 import { PlotSection } from "./plot-section.tsx";
@@ -94,7 +95,7 @@ function Payload({ content, detail }: Props & { readonly content: Content }): VN
     return (
       <div class="payload">
         <h2>Last message</h2>
-        <pre class="listing">{content.json}</pre>
+        <pre class="listing">{indented(content.json)}</pre>
         <p class="faint small">This type has no number or state to plot.</p>
       </div>
     );
