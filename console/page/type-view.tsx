@@ -4,7 +4,9 @@ import type { TypeDetail } from "../api.ts";
 import { Tabs } from "./controls.tsx";
 import { formatBytes, formatCount, formatRate } from "./format.ts";
 import { Icon } from "./icon.tsx";
-import { CodeTab, MessagesTab, SchemaTab } from "./panels/index.ts";
+import { CodeTab } from "./panels/code-tab.tsx";
+import { MessagesTab } from "./panels/messages-tab.tsx";
+import { SchemaTab } from "./panels/schema-tab.tsx";
 import { ValuesTab } from "./values/values-tab.tsx";
 import { select, view } from "./view.ts";
 

@@ -60,7 +60,12 @@ test("a payload that cannot be shown says why", async () => {
     await picture(tab, neuron.name.toLowerCase());
   };
   await show(
-    new Neuron("Encrypted", cellar, encryptedCodec(jsonCodec(), randomBytes(32)), kept),
+    new Neuron(
+      "Encrypted",
+      cellar,
+      encryptedCodec(jsonCodec(), [{ id: 1, key: randomBytes(32) }]),
+      kept,
+    ),
     "hops",
     /Encrypted The console has no key/,
   );
