@@ -1,0 +1,113 @@
+import { execFileSync } from "node:child_process";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { needs } from "../../../test/support/platform.ts";
+import { compact, indented } from "./json-text.ts";
+import { differenceOf } from "./messages/difference.ts";
+import { shapeOf } from "./schema/shape.ts";
+import { commandOf } from "./send/command.ts";
+import { draftOf, jsonOf } from "./send/draft.ts";
+import { problemsOf } from "./send/validate.ts";
+import { runsOf } from "./why/near-miss.ts";
+
+const schema = JSON.stringify(
+  z.toJSONSchema(
+    z.object({
+      id: z.number(),
+      "a/b": z.string().max(3).optional(),
+      cone: z.object({ isOn: z.boolean(), depth: z.number().gt(-1.5) }).optional(),
+      tags: z.array(z.string()).optional(),
+      owner: z.string().nullable().optional(),
+    }),
+  ),
+);
+const shape = shapeOf(schema);
+
+test("indenting and compacting agree with JSON.stringify", () => {
+  fc.assert(
+    fc.property(fc.jsonValue({ maxDepth: 8 }), (value) => {
+      const [short, long] = [JSON.stringify(value), JSON.stringify(value, null, 2)];
+      expect([indented(short), compact(long)]).toEqual([long, short]);
+    }),
+  );
+});
+
+test("a difference finds the last digit of a long integer, and tells dotted names from nesting", () => {
+  const { tokens, removed } = differenceOf(
+    '{"n":[1,9007199254740993],"a.b":1}',
+    '{"a":{"b":1},"n":[1,9007199254740992]}',
+  );
+  expect(tokens.filter(({ change }) => change)).toMatchObject([
+    { change: "changed", text: "9007199254740993", previous: "9007199254740992" },
+    { change: "added", text: "1" },
+  ]);
+  expect(removed).toEqual(["a.b"]);
+});
+
+test.each([
+  '{"id":18446744073709551615}',
+  '{"id":1,"a/b":"x","cone":{"isOn":false,"depth":0},"tags":["a,b"],"owner":null}',
+])("a form gives back %s", (json) => {
+  expect(jsonOf(shape, draftOf(shape, json))).toEqual({ json, problems: new Map() });
+});
+
+test.each(['{"id":1,"other":2}', '{"id":"1"}', '{"id":1,"a/b":""}', '{"a/b":"\\n"}', "[]", "{"])(
+  "a form refuses %s, which it would change",
+  (json) => expect(draftOf(shape, json)).toBeUndefined(),
+);
+
+test("a number may be typed loosely, but not with a comma", () => {
+  const read = (text) => jsonOf(shape, new Map([["/id", text]]));
+  expect([" −.5 ", "+007", "1e3"].map((text) => read(text).json)).toEqual([
+    '{"id":-0.5}',
+    '{"id":7}',
+    '{"id":1e3}',
+  ]);
+  for (const text of ["1,500", "0x10", "1e999", ""]) expect(read(text).problems.size).toBe(1);
+});
+
+test("each problem is reported once, at its field", () => {
+  const json = '{"id":1,"a/b":"long","cone":{"isOn":true,"depth":-2},"owner":1,"extra":0}';
+  expect(Object.fromEntries(problemsOf(json, schema))).toEqual({
+    "/a~1b": "Too long: the maximum length is 3.",
+    "/cone/depth": "Must be above −1.5.",
+    "/owner": expect.stringMatching(/^Must .*type/),
+    "/extra": "The schema has no such field.",
+  });
+});
+
+test("a schema that refers to itself many times has a bounded form", () => {
+  const properties = Object.fromEntries(Array.from({ length: 50 }, (_, at) => [at, { $ref: "#" }]));
+  const count = ({ children }) => children.reduce((sum, child) => sum + count(child), 1);
+  expect(count(shapeOf(JSON.stringify({ properties })))).toBeLessThan(1000);
+});
+
+test("a shell passes the words of a copied command unchanged", () => {
+  needs("shell");
+  const text = "-it's \"$HOME\" `id` \\' ! *\n\u001b[201~\u0003";
+  const topic = "dev.$(id).Log.string_UTF-8";
+  const json = JSON.stringify(text);
+  const command = commandOf({
+    verb: "send",
+    topic,
+    codec: "string_UTF-8",
+    json,
+    places: ["a?b&c"],
+  });
+  expect(command).not.toMatch(/[^\P{Cc}\n]/u);
+  const printed = execFileSync("sh", ["-c", `npx() { printf '%s|' "$@"; }; ${command}`]);
+  expect(String(printed)).toBe(`plexo|send|--via|a?b&c|--|${topic}|${text}|`);
+});
+
+test.each([
+  ["Temperature", "Temprature", "Temp[e]rature"],
+  ["Temprature", "Temperature", "Temprature"],
+  ["SetPoint", "Setpoint", "Set[P]oint"],
+  ["Readings", "Reading", "Reading[s]"],
+])("%s beside %s is marked as %s", (name, other, marked) => {
+  const runs = runsOf(name, other);
+  expect(runs.map(({ text, isDifferent }) => (isDifferent ? `[${text}]` : text)).join("")).toBe(
+    marked,
+  );
+});

@@ -1,0 +1,60 @@
+/** What the tests of the panels share. */
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { Namespace } from "plexo";
+import type { Page } from "puppeteer-core";
+import { expect } from "vitest";
+import { openNetwork, type TestNetwork } from "../../console/network.ts";
+import { startConsole } from "../../console/running-console.ts";
+import type { TestBrowser } from "../harness.ts";
+import { textOf } from "./fixture.ts";
+
+export const brewery = new Namespace("dev.brewery");
+export const markup = "<img src=x onerror=alert(1)>";
+
+/** Opens the console on a view. The tab records what it copies in `globalThis.copied`. */
+export async function openView(
+  browser: TestBrowser,
+  view: Record<string, string>,
+  { network, args = [] }: { network?: TestNetwork; args?: readonly string[] } = {},
+) {
+  const { via, program } = network ?? (await openNetwork());
+  const server = await startConsole(["--via", via, ...args]);
+  const tab = await browser.open(`${server.url}&${new URLSearchParams(view)}`);
+  await tab.setViewport({ width: 1440, height: 900 });
+  await tab.evaluate(
+    "navigator.clipboard.writeText = async (text) => { globalThis.copied = text }",
+  );
+  return { via, program, server, tab };
+}
+
+export function expectText(tab: Page, selector: string) {
+  return expect.poll(() => textOf(tab, selector), { timeout: 60_000 });
+}
+
+export async function textsOf(tab: Page, selector: string): Promise<string[]> {
+  return await tab.$$eval(selector, (elements) => elements.map((each) => each.textContent));
+}
+
+/** Presses a button by keyboard, which also works while it moves. */
+export async function press(tab: Page, selector: string): Promise<void> {
+  await (await tab.waitForSelector(selector))?.press("Enter");
+}
+
+export async function copiedBy(tab: Page, selector: string): Promise<string> {
+  await press(tab, selector);
+  return String(await tab.evaluate("globalThis.copied"));
+}
+
+/** Checks a part of the page with axe, in both themes. */
+export async function expectAccessible(tab: Page, selector: string): Promise<void> {
+  await tab.evaluate(
+    readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"),
+  );
+  for (const value of ["dark", "light"]) {
+    await tab.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
+    const found = await tab.evaluate(`axe.run(${JSON.stringify(selector)}).then(({ violations }) =>
+      violations.map(({ id, nodes }) => id + ": " + nodes.map(({ html }) => html).join()))`);
+    expect(found, `findings of axe, ${value}`).toEqual([]);
+  }
+}
