@@ -11,7 +11,9 @@ const bytesMax = 200_000;
 const via = "multicast://?interface=127.0.0.1";
 
 // Not a static import, because the file exists only after a build.
-const { launch } = await import(new URL("../build/test/browsers/launch.js", import.meta.url).href);
+/** @type {unknown} */
+const built = await import(new URL("../build/test/browsers/launch.js", import.meta.url).href);
+const { launch } = /** @type {typeof import("../test/browsers/launch.ts")} */ (built);
 const options = ["--console", "--no-open", "--port", "0", "--kill-after", "45", "--via", via];
 const demo = spawn(process.execPath, ["build/demo/main.js", ...options], {
   stdio: ["ignore", "pipe", "inherit"],
@@ -36,7 +38,6 @@ async function printedUrl() {
 
 /** @param {string} url */
 async function photograph(url) {
-  /** @type {import("../test/browsers/launch.ts").RunningBrowser} */
   const { browser, close } = await launch("chromium", ["--disable-lcd-text"]);
   try {
     const tab = await browser.newPage();

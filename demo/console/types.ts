@@ -1,6 +1,6 @@
 /** The message types of the brewery. Units and descriptions travel with the schemas to the console. */
 import { randomBytes } from "node:crypto";
-import { Namespace, Neuron, Question } from "plexo";
+import { type Codec, Namespace, Neuron, Question } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
@@ -17,7 +17,7 @@ function quantity(unit: string, description: string) {
   return z.number().meta({ unit, description });
 }
 
-function json<Shape extends z.ZodRawShape>(shape: Shape) {
+function json<Shape extends z.ZodRawShape>(shape: Shape): Codec<z.infer<z.ZodObject<Shape>>> {
   return jsonCodec(z.object(shape));
 }
 

@@ -84,7 +84,7 @@ test("a schema that refers to itself many times has a bounded form", () => {
 });
 
 test("a shell passes the words of a copied command unchanged", () => {
-  needs("shell");
+  needs("a POSIX shell");
   const text = "-it's \"$HOME\" `id` \\' ! *\n\u001b[201~\u0003";
   const topic = "dev.$(id).Log.string_UTF-8";
   const json = JSON.stringify(text);

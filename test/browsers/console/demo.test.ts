@@ -13,9 +13,10 @@ const browser = useBrowser("chromium");
 test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt subscriber", {
   timeout: 180_000,
 }, async () => {
-  needs("signals");
-  const { via, program } = await openNetwork();
-  const observer = await program("observer");
+  needs("POSIX signals");
+  const network = await openNetwork();
+  const { via } = network;
+  const observer = await network.program("observer");
   const temperatures = observer.state(Temperature);
   const alerts: string[] = [];
   observer.react(Alert, ({ text }) => void alerts.push(text));
@@ -56,7 +57,7 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
 
   // Like a terminal's Ctrl-C, this reaches the whole process group.
   await tab.close();
-  process.kill(-demo.pid, "SIGINT");
+  process.kill(-Number(demo.pid), "SIGINT");
   expect(await exit).toEqual([0, null]);
-  expect(() => process.kill(-demo.pid, 0)).toThrow("ESRCH");
+  expect(() => process.kill(-Number(demo.pid), 0)).toThrow("ESRCH");
 });

@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { Namespace } from "plexo";
 import type { Page } from "puppeteer-core";
 import { expect } from "vitest";
-import { openNetwork, type TestNetwork } from "../../console/network.ts";
+import { openNetwork } from "../../console/network.ts";
 import { startConsole } from "../../console/running-console.ts";
 import type { TestBrowser } from "../harness.ts";
 import { textOf } from "./fixture.ts";
@@ -16,24 +16,25 @@ export const markup = "<img src=x onerror=alert(1)>";
 export async function openView(
   browser: TestBrowser,
   view: Record<string, string>,
-  { network, args = [] }: { network?: TestNetwork; args?: readonly string[] } = {},
+  args: readonly string[] = [],
 ) {
-  const { via, program } = network ?? (await openNetwork());
-  const server = await startConsole(["--via", via, ...args]);
-  const tab = await browser.open(`${server.url}&${new URLSearchParams(view)}`);
+  const network = await openNetwork();
+  const server = await startConsole(["--via", network.via, ...args]);
+  const tab = await browser.open(`${server.url}&${new URLSearchParams(view).toString()}`);
   await tab.setViewport({ width: 1440, height: 900 });
   await tab.evaluate(
     "navigator.clipboard.writeText = async (text) => { globalThis.copied = text }",
   );
-  return { via, program, server, tab };
+  return { ...network, server, tab };
 }
 
 export function expectText(tab: Page, selector: string) {
-  return expect.poll(() => textOf(tab, selector), { timeout: 60_000 });
+  return expect.poll(() => textOf(tab, selector));
 }
 
-export async function textsOf(tab: Page, selector: string): Promise<string[]> {
-  return await tab.$$eval(selector, (elements) => elements.map((each) => each.textContent));
+export async function textsOf(tab: Page, selector: string): Promise<unknown> {
+  const all = `document.querySelectorAll(${JSON.stringify(selector)})`;
+  return await tab.evaluate(`Array.from(${all}, (each) => each.textContent)`);
 }
 
 /** Presses a button by keyboard, which also works while it moves. */

@@ -5,6 +5,7 @@ import { jsonCodec } from "plexo/json";
 import type { Page } from "puppeteer-core";
 import { expect, test } from "vitest";
 import * as z from "zod";
+import { needs } from "../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
 import { brewery, copiedBy, expectAccessible, expectText, openView, press } from "./panels.ts";
 
@@ -34,6 +35,7 @@ const valueOf = (tab: Page, selector: string) => tab.$eval(selector, (input) => 
 const celsius = '#send [name="/celsius"]';
 
 test("the form validates, sends once, and can be edited again, as JSON, and as a command", async () => {
+  needs("a POSIX shell");
   const { tab, program } = await openView(browser, { topic: Setpoint.topic });
   const received: unknown[] = [];
   const cooling = await program("cooling");
@@ -121,7 +123,7 @@ test("a request shows its reply or the reason for none, and a kept value keeps i
 
 test("a read-only console disables sending, and says why", async () => {
   const view = { topic: Setpoint.topic };
-  const { tab, program, server } = await openView(browser, view, { args: ["--read-only"] });
+  const { tab, program, server } = await openView(browser, view, ["--read-only"]);
   (await program("cooling")).react(Setpoint, () => {});
   const { readOnlyReason } = await server.call("status", {});
   await expectText(tab, "#send-note").toContain(readOnlyReason);

@@ -1,20 +1,16 @@
 /** Draws a diagram: the arrows as SVG, and the boxes as HTML, which can clip long names. */
 import type { VNode } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import { formatDuration, formatRate } from "../../format.ts";
 import { shownMs } from "../../network.ts";
+import { useSize } from "../../use-size.ts";
 import { select } from "../../view.ts";
 import type { Box, Diagram } from "./diagram.ts";
 import type { Rows } from "./rows.ts";
 
 export function Drawing({ diagram, rows }: { diagram: Diagram; rows: Rows }): VNode {
   const element = useRef<HTMLDivElement>(null);
-  const [width, setWidth] = useState(0);
-  useLayoutEffect(() => {
-    const observer = new ResizeObserver(([entry]) => setWidth(entry?.contentRect.width ?? 0));
-    if (element.current) observer.observe(element.current);
-    return () => observer.disconnect();
-  }, []);
+  const { width } = useSize(element);
 
   const isNarrow = width < 520;
   const [boxWidth, typeWidth, rowHeight] = isNarrow

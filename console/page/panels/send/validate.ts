@@ -1,5 +1,5 @@
 /** Checks a value against a JSON Schema, and words the problems for the fields of a form. */
-import { type OutputUnit, Validator } from "@cfworker/json-schema";
+import { type OutputUnit, type Schema, Validator } from "@cfworker/json-schema";
 import { syntaxErrorOf } from "../json-text.ts";
 import type { Problems } from "./draft.ts";
 
@@ -33,7 +33,8 @@ export function problemsOf(json: string, schemaText: string | undefined): Proble
 function errorsOf(json: string, schemaText: string | undefined): readonly OutputUnit[] {
   if (schemaText === undefined) return [];
   try {
-    const schema = JSON.parse(schemaText);
+    // "as": the validator throws on anything else.
+    const schema = JSON.parse(schemaText) as Schema;
     const draft = String(schema.$schema).includes("draft-04") ? "4" : "2020-12";
     return new Validator(schema, draft, false).validate(JSON.parse(json)).errors;
   } catch {
