@@ -1,6 +1,6 @@
 /** The message types of the brewery. Units and descriptions travel with the schemas to the console. */
 import { randomBytes } from "node:crypto";
-import { type Codec, Namespace, Neuron, Question } from "plexo";
+import { Namespace, Neuron, Question } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
@@ -17,67 +17,78 @@ function quantity(unit: string, description: string) {
   return z.number().meta({ unit, description });
 }
 
-function json<Shape extends z.ZodRawShape>(shape: Shape): Codec<z.infer<z.ZodObject<Shape>>> {
-  return jsonCodec(z.object(shape));
-}
-
-export const reading = json({ tank, celsius: quantity("°C", "Measured in the cone.") });
+export const reading = jsonCodec(
+  z.object({ tank, celsius: quantity("°C", "Measured in the cone.") }),
+);
 export const Temperature = new Neuron("Temperature", cellar, reading, byTank);
 
-const gravity = json({ tank, gravity: quantity("SG", "Falls as the yeast consumes the sugar.") });
+const gravity = jsonCodec(
+  z.object({ tank, gravity: quantity("SG", "Falls as the yeast consumes the sugar.") }),
+);
 export const Gravity = new Neuron("Gravity", cellar, gravity, byTank);
 
-const pressure = json({ tank, bar: quantity("bar", "Rises until the relief valve opens.") });
+const pressure = jsonCodec(
+  z.object({ tank, bar: quantity("bar", "Rises until the relief valve opens.") }),
+);
 export const Pressure = new Neuron("Pressure", cellar, pressure, byTank);
 
-const humidity = json({ percent: quantity("%", "The relative humidity in the shed.") });
+const humidity = jsonCodec(
+  z.object({ percent: quantity("%", "The relative humidity in the shed.") }),
+);
 export const Humidity = new Neuron("Humidity", cellar, humidity, { keep: true });
 
 const position = z.enum(["closed", "open"]).describe("The coolant valve of tank A.");
-export const Valve = new Neuron("Valve", cellar, json({ position }), { keep: true });
+export const Valve = new Neuron("Valve", cellar, jsonCodec(z.object({ position })), { keep: true });
 
-const target = json({ tank, celsius: quantity("°C", "The temperature that the cooling holds.") });
+const target = jsonCodec(
+  z.object({ tank, celsius: quantity("°C", "The temperature that the cooling holds.") }),
+);
 export const Target = new Neuron("Target", cellar, target, byTank);
 
-const setpoint = json({
-  tank,
-  celsius: z.number().min(-2).max(30).meta({ unit: "°C" }),
-  ramp: z.int().min(0).max(600).meta({ unit: "s" }).optional(),
-  note: z.string().max(80).optional(),
-});
-const accepted = json({
-  from: quantity("°C", "The previous target."),
-  to: quantity("°C", "The new target."),
-});
+const setpoint = jsonCodec(
+  z.object({
+    tank,
+    celsius: z.number().min(-2).max(30).meta({ unit: "°C" }),
+    ramp: z.int().min(0).max(600).meta({ unit: "s" }).optional(),
+    note: z.string().max(80).optional(),
+  }),
+);
+const accepted = jsonCodec(
+  z.object({
+    from: quantity("°C", "The previous target."),
+    to: quantity("°C", "The new target."),
+  }),
+);
 /** Changes the target of a tank, at once or within `ramp` seconds. */
 export const ChangeTarget = new Question(
   new Neuron("Setpoint", cellar, setpoint),
   new Neuron("Accepted", cellar, accepted),
 );
 
-const flow = json({ flow: quantity("l/min", "Wort on its way to the kettle.") });
+const flow = jsonCodec(z.object({ flow: quantity("l/min", "Wort on its way to the kettle.") }));
 export const Flow = new Neuron("Flow", brewhouse, flow);
 
-const kettle = json({ celsius: quantity("°C", "Measured under the lid.") });
+const kettle = jsonCodec(z.object({ celsius: quantity("°C", "Measured under the lid.") }));
 export const Kettle = new Neuron("Kettle", brewhouse, kettle);
 
 export const mashSteps = ["mash in", "protein rest", "sugar rest", "mash out"] as const;
-const mashStep = json({ step: z.enum(mashSteps) });
+const mashStep = jsonCodec(z.object({ step: z.enum(mashSteps) }));
 export const MashStep = new Neuron("MashStep", brewhouse, mashStep, { keep: true });
 
-const pumpSpeed = json({ speed: quantity("rpm", "The speed of the wort pump.") });
+const pumpSpeed = jsonCodec(z.object({ speed: quantity("rpm", "The speed of the wort pump.") }));
 export const PumpSpeed = new Neuron("PumpSpeed", brewhouse, pumpSpeed);
 
-const alert = json({ text: z.string(), tank, isTooWarm: z.boolean() });
+const alert = jsonCodec(z.object({ text: z.string(), tank, isTooWarm: z.boolean() }));
 export const Alert = new Neuron("Alert", office, alert);
 
 export const Count = new Question(
-  new Neuron("Stock", office, json({ tank })),
-  new Neuron("Level", office, json({ bottles: z.int().meta({ unit: "bottles" }) })),
+  new Neuron("Stock", office, jsonCodec(z.object({ tank }))),
+  new Neuron("Level", office, jsonCodec(z.object({ bottles: z.int().meta({ unit: "bottles" }) }))),
 );
 
 // Only the office reads its recipes, so the key never leaves that process.
-const recipe = encryptedCodec(json({ name: z.string(), hops: z.array(z.string()) }), [
-  { id: 1, key: randomBytes(32) },
-]);
+const recipe = encryptedCodec(
+  jsonCodec(z.object({ name: z.string(), hops: z.array(z.string()) })),
+  [{ id: 1, key: randomBytes(32) }],
+);
 export const Recipe = new Neuron("Recipe", office, recipe);

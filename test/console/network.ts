@@ -8,7 +8,7 @@ export interface TestNetwork {
   /** For `--via`. */
   readonly via: string;
   /** Starts a program on the network, in this process. */
-  program(name: string, options?: PlexusOptions): Promise<Plexus>;
+  readonly program: (name: string, options?: PlexusOptions) => Promise<Plexus>;
 }
 
 /** Multicast on loopback, with a port of its own. */

@@ -3,15 +3,7 @@ import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { useBrowser } from "../harness.ts";
-import {
-  brewery,
-  expectAccessible,
-  expectText,
-  markup,
-  openView,
-  press,
-  textsOf,
-} from "./panels.ts";
+import { brewery, expectText, inspect, markup, openView, press, textsOf } from "./panels.ts";
 
 const browser = useBrowser("chromium");
 const codec = jsonCodec(z.object({ celsius: z.number() }));
@@ -37,7 +29,7 @@ test("the graph and the findings show a misspelt subscriber, until it is correct
   expect(await textsOf(tab, "#why mark")).toEqual(["e"]);
   await expectText(tab, '#why [data-tone="ok"]').toContain(`${markup} gets Temperature`);
   expect(await tab.$("img")).toBeNull();
-  await expectAccessible(tab, "#map, #why");
+  await inspect(tab, "links");
 
   await press(tab, "#map .pill.broken button");
   await expectText(tab, "#why").toMatch(/Does Temprature arrive\?.*panel listens to another name/s);
@@ -66,5 +58,5 @@ test("the whole graph groups many types by namespace, and a worker untangles it"
     });
   };
   await expect.poll(order).toMatch(/^(?:b[ac]{2}|[ac]{2}b)$/);
-  await expectAccessible(tab, "#map");
+  await inspect(tab, "grouped");
 });

@@ -7,15 +7,7 @@ import { transformSync } from "rolldown/utils";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { useBrowser } from "../harness.ts";
-import {
-  brewery,
-  copiedBy,
-  expectAccessible,
-  expectText,
-  markup,
-  openView,
-  textsOf,
-} from "./panels.ts";
+import { brewery, copiedBy, expectText, inspect, markup, openView, textsOf } from "./panels.ts";
 
 const browser = useBrowser("chromium");
 const reading = z.object({
@@ -39,7 +31,7 @@ test("messages show what differs from the previous one of their key, up to the p
 
   expect(await textsOf(tab, ".message:first-child :is(del, ins)")).toEqual(["11.4", "11.6"]);
   await expectText(tab, ".message").toMatch(/cellar.*Removed: probe\.depth/s);
-  await expectAccessible(tab, "#tab-panel");
+  await inspect(tab, "messages");
   expect(await copiedBy(tab, ".message .link")).toBe('{"tank":"A","celsius":11.6}');
 
   await cellar.transmit(Temperature, { tank: "A", celsius: 12.7 });
@@ -64,7 +56,7 @@ test("messages show what differs from the previous one of their key, up to the p
     markup,
   ]);
   expect(JSON.parse(await copiedBy(tab, "#tab-panel .link"))).toMatchObject({ type: "object" });
-  await expectAccessible(tab, "#tab-panel");
+  await inspect(tab, "schema");
 });
 
 test("long integers, markup, undecodable and huge payloads are shown as they are", async () => {
@@ -110,7 +102,7 @@ test("the copied code sends to and asks real programs", async () => {
     return (await promisify(execFile)(process.execPath, [`${folder}/main.js`], options)).stdout;
   };
   expect(await run("Ask")).toContain("bottles: 1320");
-  await expectAccessible(tab, "#tab-panel");
+  await inspect(tab, "code");
 
   await tab.click("#map ::-p-text(Everything)");
   await tab.locator("#map button::-p-text(Level)").click();

@@ -1,6 +1,4 @@
 /** What the tests of the panels share. */
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { Namespace } from "plexo";
 import type { Page } from "puppeteer-core";
 import { expect } from "vitest";
@@ -8,6 +6,7 @@ import { openNetwork } from "../../console/network.ts";
 import { startConsole } from "../../console/running-console.ts";
 import type { TestBrowser } from "../harness.ts";
 import { textOf } from "./fixture.ts";
+import { expectAccessible, picture, setTheme } from "./page-steps.ts";
 
 export const brewery = new Namespace("dev.brewery");
 export const markup = "<img src=x onerror=alert(1)>";
@@ -47,15 +46,11 @@ export async function copiedBy(tab: Page, selector: string): Promise<string> {
   return String(await tab.evaluate("globalThis.copied"));
 }
 
-/** Checks a part of the page with axe, in both themes. */
-export async function expectAccessible(tab: Page, selector: string): Promise<void> {
-  await tab.evaluate(
-    readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"),
-  );
-  for (const value of ["dark", "light"]) {
-    await tab.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
-    const found = await tab.evaluate(`axe.run(${JSON.stringify(selector)}).then(({ violations }) =>
-      violations.map(({ id, nodes }) => id + ": " + nodes.map(({ html }) => html).join()))`);
-    expect(found, `findings of axe, ${value}`).toEqual([]);
+/** Checks the page with axe in both themes. @param name Of the pictures that `picture` may save. */
+export async function inspect(tab: Page, name: string): Promise<void> {
+  for (const theme of ["dark", "light"]) {
+    await setTheme(tab, theme);
+    await expectAccessible(tab);
   }
+  await picture(tab, name);
 }

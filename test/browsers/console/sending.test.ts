@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import * as z from "zod";
 import { needs } from "../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
-import { brewery, copiedBy, expectAccessible, expectText, openView, press } from "./panels.ts";
+import { brewery, copiedBy, expectText, inspect, openView, press } from "./panels.ts";
 
 const browser = useBrowser("chromium");
 const setpoint = z.object({
@@ -48,7 +48,7 @@ test("the form validates, sends once, and can be edited again, as JSON, and as a
   await pressControlEnter(tab);
   await expectText(tab, "#send").toMatch(/Must be at most 30\..*Must be a whole number\./s);
   await expect.poll(() => tab.evaluate("document.activeElement.name")).toBe("/celsius");
-  await expectAccessible(tab, "#send");
+  await inspect(tab, "form-problems");
 
   // Another program changes the type's example and receivers in the middle of a number.
   await fill(tab, celsius, "1");
@@ -106,7 +106,7 @@ test("a request shows its reply or the reason for none, and a kept value keeps i
   await press(tab, "#send .go");
   await expectText(tab, "#send .outcome").toMatch(/The handler failed: .*no such tank/);
   expect(asked).toEqual(["A", "Z"]);
-  await expectAccessible(tab, "#send");
+  await inspect(tab, "reply");
 
   const targets = office.state(Target);
   await office.transmit(Target, { tank: "A", celsius: 11 });
