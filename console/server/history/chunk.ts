@@ -1,0 +1,111 @@
+/** A slab of encoded messages of one type, oldest first. Written bytes never change. */
+import type { MessageEvent } from "plexo/monitor";
+import type { Source } from "./source.ts";
+
+/** A message as it is read from the history. */
+export interface StoredMessage {
+  /** Its position among all events of the history. */
+  readonly serial: number;
+  readonly timeMs: number;
+  readonly source: Source;
+  readonly role: MessageEvent["role"];
+  readonly sequence: number | undefined;
+  readonly sentAtMs: number | undefined;
+  /** Only the beginning, if it is shorter than `byteCount`. */
+  readonly payload: Uint8Array;
+  readonly byteCount: number;
+}
+
+const roles = ["message", "snapshot", "request", "reply"] as const;
+/** The offsets of the fields in a record. Absent numbers are stored as NaN. */
+const at = {
+  serial: 0,
+  time: 8,
+  sequence: 16,
+  sentAt: 24,
+  bytes: 32,
+  stored: 36,
+  slot: 40,
+  role: 42,
+};
+export const headerBytes = 43;
+
+export class Chunk {
+  readonly firstMs: number;
+  /** The sources of its messages. A record holds an index into this list, its slot. */
+  readonly sources: Source[] = [];
+  /** What the pool was charged for it. */
+  chargedBytes = 0;
+  count = 0;
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+  #end = 0;
+
+  constructor(byteCount: number, firstMs: number) {
+    // Filling it with zeros would be wasted: only written bytes are read.
+    const { buffer } = Buffer.allocUnsafeSlow(byteCount);
+    this.#bytes = new Uint8Array(buffer);
+    this.#view = new DataView(buffer);
+    this.firstMs = firstMs;
+  }
+
+  fits(payload: Uint8Array): boolean {
+    return this.#end + headerBytes + payload.length <= this.#bytes.length;
+  }
+
+  /**
+   * @param payload The part of the event's payload that is stored.
+   * @returns The offset of the record.
+   */
+  add(event: MessageEvent, serial: number, slot: number, payload: Uint8Array): number {
+    const view = this.#view;
+    const start = this.#end;
+    view.setFloat64(start + at.serial, serial, true);
+    view.setFloat64(start + at.time, event.timeMs, true);
+    view.setFloat64(start + at.sequence, event.sequence ?? Number.NaN, true);
+    view.setFloat64(start + at.sentAt, event.sentAtMs ?? Number.NaN, true);
+    view.setUint32(start + at.bytes, event.payload.length, true);
+    view.setUint32(start + at.stored, payload.length, true);
+    view.setUint16(start + at.slot, slot, true);
+    view.setUint8(start + at.role, roles.indexOf(event.role));
+    this.#bytes.set(payload, start + headerBytes);
+    this.#end = start + headerBytes + payload.length;
+    this.count += 1;
+    return start;
+  }
+
+  /** Returns the offsets of the records up to `toMs`; with `sources`, only of theirs. */
+  offsets(toMs: number, sources?: readonly Source[]): number[] {
+    const offsets: number[] = [];
+    const view = this.#view;
+    for (let start = 0; start < this.#end; ) {
+      if (view.getFloat64(start + at.time, true) > toMs) break;
+      if (sources === undefined || sources.includes(this.sourceAt(start))) offsets.push(start);
+      start += headerBytes + view.getUint32(start + at.stored, true);
+    }
+    return offsets;
+  }
+
+  sourceAt(start: number): Source {
+    // "as": `add` is given only slots of this chunk.
+    return this.sources[this.#view.getUint16(start + at.slot, true)] as Source;
+  }
+
+  /** The payload of the result is a view into this chunk. */
+  read(start: number): StoredMessage {
+    const view = this.#view;
+    const sequence = view.getFloat64(start + at.sequence, true);
+    const sentAtMs = view.getFloat64(start + at.sentAt, true);
+    const body = start + headerBytes;
+    return {
+      serial: view.getFloat64(start + at.serial, true),
+      timeMs: view.getFloat64(start + at.time, true),
+      source: this.sourceAt(start),
+      role: roles[view.getUint8(start + at.role)] ?? "message",
+      sequence: Number.isNaN(sequence) ? undefined : sequence,
+      sentAtMs: Number.isNaN(sentAtMs) ? undefined : sentAtMs,
+      payload: this.#bytes.subarray(body, body + view.getUint32(start + at.stored, true)),
+      byteCount: view.getUint32(start + at.bytes, true),
+    };
+  }
+}

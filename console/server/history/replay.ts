@@ -1,0 +1,143 @@
+/** Turns a span of the history into events again. */
+import type { LossEvent, MonitorEvent, StatusEvent } from "plexo/monitor";
+import type { StoredMessage } from "./chunk.ts";
+import { mergeBySerial } from "./merge.ts";
+import { hasGone, type Programs } from "./programs.ts";
+import type { Source, StatusChange } from "./source.ts";
+import type { TypeHistory } from "./type-history.ts";
+
+export interface Numbered {
+  readonly serial: number;
+  readonly event: MonitorEvent;
+}
+
+export interface Replayed {
+  readonly types: readonly TypeHistory[];
+  readonly programs: Programs;
+  readonly losses: readonly Numbered[];
+  /** Events after this one are left out, even if they arrive while the result is read. */
+  readonly lastSerial: number;
+}
+
+interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** The `reason` of a loss that stands for messages which the history no longer has. */
+const droppedReason = "history-limit";
+
+/** Everything but the messages is collected at once, so the history may change during the reading. */
+export function replay(history: Replayed, span: Span): Generator<MonitorEvent> {
+  const { types, programs, losses, lastSerial } = history;
+  const { fromMs, toMs } = span;
+  const changes = programs.changes.map(({ serial, ...event }) => ({ serial, event }));
+  const others = [...changes, ...losses, ...types.flatMap(otherEventsOf)]
+    .filter(({ event }) => event.timeMs >= fromMs && event.timeMs <= toMs)
+    .sort((one, other) => one.serial - other.serial);
+  const logs = types.map(({ topic, log }) => numbered(topic, log.between(fromMs, toMs)));
+  return concat(openingOf(history, span), mergeBySerial([others, ...logs]), lastSerial);
+}
+
+function* concat(
+  opening: readonly MonitorEvent[],
+  rest: Iterable<Numbered>,
+  lastSerial: number,
+): Generator<MonitorEvent> {
+  yield* opening;
+  for (const { serial, event } of rest) {
+    if (serial > lastSerial) return;
+    yield event;
+  }
+}
+
+function* numbered(topic: string, messages: Iterable<StoredMessage>): Generator<Numbered> {
+  for (const message of messages) yield { serial: message.serial, event: eventOf(topic, message) };
+}
+
+/** The programs, types and kept values just before the span, and what is missing from it. */
+function openingOf({ types, programs }: Replayed, span: Span): readonly MonitorEvent[] {
+  const timeMs = span.fromMs;
+  // The largest earlier number, or the one before it: events at `fromMs` belong to the span.
+  const beforeMs = timeMs - Math.max(Math.abs(timeMs) * Number.EPSILON, Number.MIN_VALUE);
+  const values = types.flatMap((type) => keptValuesOf(type, beforeMs, timeMs));
+  const owners = new Set(values.map((each) => ("sender" in each ? each.sender : undefined)));
+  const present = programs
+    .at(beforeMs)
+    .filter(({ id, status }) => status !== "closed" || owners.has(id))
+    .map(({ serial: _, ...event }): MonitorEvent => {
+      return { ...event, timeMs, status: hasGone(event) ? event.status : "running" };
+    });
+  const descriptions = types
+    .flatMap(descriptionsOf)
+    .flatMap(({ event }) => (event.timeMs < timeMs ? { ...event, timeMs } : []));
+  return [...present, ...descriptions, ...values, ...types.flatMap((type) => lossOf(type, span))];
+}
+
+function keptValuesOf(type: TypeHistory, atMs: number, timeMs: number): readonly MonitorEvent[] {
+  if (!type.isKept) return [];
+  const found = sourcesOf(type).flatMap((source) => source.messageAt(atMs) ?? []);
+  return found
+    .sort((one, other) => one.serial - other.serial)
+    .flatMap((message) => {
+      const problem = message.source.problemAt(atMs);
+      if (problem?.status === "withdrawn") return [];
+      const value = eventOf(type.topic, { ...message, timeMs, role: "snapshot" });
+      if (problem === undefined) return value;
+      const sinceMs = problem.sinceMs ?? problem.timeMs;
+      return [value, statusOf(type.topic, message.source, { ...problem, timeMs, sinceMs })];
+    });
+}
+
+/** The count is an estimate. */
+function lossOf(type: TypeHistory, { fromMs, toMs }: Span): LossEvent | [] {
+  const { topic, log, lines } = type;
+  if (log.droppedUntilMs < fromMs) return [];
+  let sentCount = 0;
+  for (const { rate } of lines.senders.values()) {
+    sentCount += rate.countBetween(fromMs, Math.min(toMs, log.droppedUntilMs));
+  }
+  const count = Math.min(log.droppedCount, Math.ceil(sentCount));
+  return count === 0 ? [] : { kind: "loss", timeMs: fromMs, topic, count, reason: droppedReason };
+}
+
+/** Descriptions, changes of status, and the kept values that have outlived the log. */
+function otherEventsOf(type: TypeHistory): readonly Numbered[] {
+  const { topic } = type;
+  const events = sourcesOf(type).flatMap((source) => [
+    ...numbered(topic, type.isKept && source.base ? [source.base] : []),
+    ...source.changes
+      .filter(({ isImplied }) => isImplied !== true)
+      .map((change) => ({ serial: change.serial, event: statusOf(topic, source, change) })),
+  ]);
+  return [...descriptionsOf(type), ...events];
+}
+
+/** A description is moved before its sender's first message, so that a reader need not wait for it. */
+function descriptionsOf({ topic, lines }: TypeHistory): readonly Numbered[] {
+  return [...lines.senders.values()].flatMap(({ id, firstMs, serial, description }) => {
+    if (description === undefined) return [];
+    const { schema, kept, answerTopic } = description;
+    const about = { topic, sender: id, schema: schema?.text, kept, answerTopic };
+    return { serial: serial - 0.5, event: { kind: "type", timeMs: firstMs, ...about } } as const;
+  });
+}
+
+function sourcesOf(type: TypeHistory): readonly Source[] {
+  return type.lines.unsorted.flatMap(({ sources }) => sources);
+}
+
+/** A truncated payload would be a wrong message, so it becomes a loss. */
+function eventOf(topic: string, message: StoredMessage): MonitorEvent {
+  const { timeMs, payload, source, sequence, sentAtMs, role } = message;
+  if (payload.length < message.byteCount) {
+    return { kind: "loss", timeMs, topic, count: 1, reason: droppedReason };
+  }
+  const [sender, key] = [source.sender.id, source.key];
+  return { kind: "message", timeMs, topic, payload, sender, sequence, key, sentAtMs, role };
+}
+
+function statusOf(topic: string, { key, sender }: Source, change: StatusChange): StatusEvent {
+  const { timeMs, status, sinceMs } = change;
+  return { kind: "status", timeMs, topic, key, sender: sender.id, status, sinceMs };
+}

@@ -1,0 +1,71 @@
+/** Stores each announced schema once, and loads one decoder for each codec and schema. */
+import type { SchemaText } from "plexo/network";
+import type { CodecName } from "./codec-name.ts";
+import { Decoding } from "./decoding.ts";
+import { SchemaHints } from "./schema-hints.ts";
+
+export interface KnownSchema {
+  readonly text: SchemaText;
+  /** Present for a JSON Schema. */
+  readonly hints: SchemaHints | undefined;
+}
+
+export class Schemas {
+  readonly #known = new Map<string, KnownSchema>();
+  readonly #decodings = new Map<KnownSchema | undefined, Map<string, Decoding>>();
+  readonly #loading = new Set<Promise<void>>();
+  readonly #bytesMax: number;
+  #bytes = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Returns undefined if there is no room for another schema. */
+  intern(text: SchemaText): KnownSchema | undefined {
+    const id = idOfSchema(text);
+    let known = this.#known.get(id);
+    if (known !== undefined) return known;
+    // The id, the text, and its parsed form.
+    const bytes = 4 * id.length + 500;
+    if (this.#bytes + bytes > this.#bytesMax) return undefined;
+    this.#bytes += bytes;
+    const hints = text.notation === "json-schema" ? new SchemaHints(text.text) : undefined;
+    known = { text, hints };
+    this.#known.set(id, known);
+    return known;
+  }
+
+  /** Returns undefined if the codec is encrypted, or needs a schema and there is none. */
+  decodingOf(codec: CodecName, schema: KnownSchema | undefined): Decoding | undefined {
+    if (codec.isEncrypted || (codec.needsSchema && schema === undefined)) return undefined;
+    const needed = codec.needsSchema ? schema : undefined;
+    const byCodec = this.#decodings.get(needed) ?? new Map<string, Decoding>();
+    this.#decodings.set(needed, byCodec);
+    const name = `${codec.inner} ${codec.compression}`;
+    let decoding = byCodec.get(name);
+    if (decoding === undefined) {
+      decoding = new Decoding(codec, needed?.text);
+      byCodec.set(name, decoding);
+      const loading: Promise<void> = decoding.settled.then(
+        () => void this.#loading.delete(loading),
+      );
+      this.#loading.add(loading);
+    }
+    return decoding;
+  }
+
+  /** Resolves when the decoders that are loading now have loaded or failed. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#loading);
+  }
+}
+
+/** Equal for equal schemas. */
+export function idOfSchema({ notation, text, typeName, descriptorSet }: SchemaText): string {
+  return JSON.stringify([notation, text, typeName, descriptorSet]);
+}

@@ -1,0 +1,226 @@
+/** The values of one field of one key or sender over time. */
+import { Extremes, type PointSink } from "./extremes.ts";
+import type { Share } from "./pool.ts";
+import { countEarly } from "./sorted.ts";
+
+export interface Point {
+  readonly timeMs: number;
+  /** NaN begins a gap. */
+  readonly value: number;
+}
+
+const blockPointsMin = 4;
+const blockPointsMax = 256;
+/** Estimates of the JavaScript objects around the numbers. */
+const blockOverheadBytes = 280;
+const seriesOverheadBytes = 200;
+const lateMax = 4_096;
+
+/** Points with a summary, so that a plot need not read those that share an interval. */
+class Block {
+  /** Times and values, alternating. */
+  readonly data: Float64Array;
+  readonly firstMs: number;
+  length = 0;
+  /** Indexes into `data`, of the times. */
+  minIndex = 0;
+  maxIndex = 0;
+  min = Infinity;
+  max = -Infinity;
+  hasGap = false;
+
+  constructor(pointCount: number, firstMs: number) {
+    this.data = new Float64Array(2 * pointCount);
+    this.firstMs = firstMs;
+  }
+
+  add(timeMs: number, value: number): void {
+    const index = this.length;
+    this.data[index] = timeMs;
+    this.data[index + 1] = value;
+    this.length = index + 2;
+    if (value < this.min) {
+      this.min = value;
+      this.minIndex = index;
+    }
+    if (value > this.max) {
+      this.max = value;
+      this.maxIndex = index;
+    }
+    if (Number.isNaN(value)) this.hasGap = true;
+  }
+
+  timeAt(index: number): number {
+    return this.data[index] ?? Number.NaN;
+  }
+
+  valueAt(index: number): number {
+    return this.data[index + 1] ?? Number.NaN;
+  }
+}
+
+export class Series {
+  readonly #share: Share;
+  #blocks: Block[] = [];
+  #open: Block | undefined;
+  /** Points that were decoded after later ones. They are merged in before the next read. */
+  #late: Point[] | undefined;
+  #lastMs = -Infinity;
+  #pointCount = 0;
+  #bytes = 0;
+
+  constructor(share: Share) {
+    this.#share = share;
+    this.#charge(seriesOverheadBytes);
+  }
+
+  get pointCount(): number {
+    return this.#pointCount;
+  }
+
+  add(timeMs: number, value: number): void {
+    if (timeMs < this.#lastMs) {
+      this.#late ??= [];
+      if (this.#late.push({ timeMs, value }) >= lateMax) this.#mergeLate();
+      return;
+    }
+    let block = this.#open;
+    if (block === undefined || block.length === block.data.length) {
+      const pointCount = Math.min(blockPointsMax, Math.max(blockPointsMin, this.#pointCount));
+      block = new Block(pointCount, timeMs);
+      this.#open = block;
+      this.#blocks.push(block);
+      this.#charge(block.data.byteLength + blockOverheadBytes);
+    }
+    block.add(timeMs, value);
+    this.#pointCount += 1;
+    this.#lastMs = timeMs;
+  }
+
+  /** Returns the last point that is not later than `atMs`. */
+  at(atMs: number): Point | undefined {
+    this.#mergeLate();
+    const block = this.#blocks[countEarly(this.#blocks, ({ firstMs }) => firstMs <= atMs) - 1];
+    if (block === undefined) return undefined;
+    let index = block.length - 2;
+    while (block.timeAt(index) > atMs) index -= 2;
+    return { timeMs: block.timeAt(index), value: block.valueAt(index) };
+  }
+
+  /** Returns the last value up to `atMs`, even if a gap has begun since. */
+  valueAt(atMs: number): number | undefined {
+    this.#mergeLate();
+    const end = countEarly(this.#blocks, ({ firstMs }) => firstMs <= atMs);
+    for (const block of this.#blocks.slice(Math.max(0, end - 2), end).reverse()) {
+      for (let index = block.length - 2; index >= 0; index -= 2) {
+        const value = block.valueAt(index);
+        if (block.timeAt(index) <= atMs && !Number.isNaN(value)) return value;
+      }
+    }
+    return undefined;
+  }
+
+  /**
+   * Passes on the extremes of each interval of a span, after the last point before the span.
+   * @returns The number of stored points in the span.
+   */
+  read(span: { fromMs: number; toMs: number; widthMs: number }, sink: PointSink): number {
+    this.#mergeLate();
+    const { fromMs, toMs, widthMs } = span;
+    const before = this.at(fromMs);
+    if (before !== undefined && before.timeMs < fromMs) sink(before.timeMs, before.value);
+    const extremes = new Extremes(widthMs, sink);
+    const first = Math.max(0, countEarly(this.#blocks, ({ firstMs }) => firstMs < fromMs) - 1);
+    let count = 0;
+    for (let at = first; at < this.#blocks.length; at += 1) {
+      const block = this.#blocks[at];
+      if (block === undefined || block.firstMs > toMs) break;
+      count += readBlock(block, fromMs, toMs, extremes);
+    }
+    extremes.end();
+    return count;
+  }
+
+  /** Keeps the newest third of the points, and reduces the others to extremes. */
+  thin(): void {
+    this.#mergeLate();
+    const oldCount = Math.floor((this.#pointCount * 2) / 3);
+    const blocks = this.#clear();
+    let [index, splitMs] = [0, 0];
+    for (const block of blocks) {
+      if (index <= oldCount)
+        splitMs = block.timeAt(Math.min(block.length - 2, 2 * (oldCount - index)));
+      index += block.length / 2;
+    }
+    // With powers of two, intervals nest, and thinning again loses nothing until the width doubles.
+    const spanMs = Math.max(splitMs - (blocks[0]?.firstMs ?? 0), 0.001);
+    const widthMs = 2 ** Math.ceil(Math.log2(spanMs / Math.max(1, oldCount / 8)));
+    const extremes = new Extremes(widthMs, (timeMs, value) => this.add(timeMs, value));
+    index = 0;
+    for (const block of blocks) {
+      for (let at = 0; at < block.length; at += 2, index += 1) {
+        if (index === oldCount) extremes.end();
+        if (index < oldCount) extremes.add(block.timeAt(at), block.valueAt(at));
+        else this.add(block.timeAt(at), block.valueAt(at));
+      }
+    }
+  }
+
+  /** Returns its memory to the pool. It must not be used afterwards. */
+  release(): void {
+    this.#charge(-this.#bytes);
+  }
+
+  #mergeLate(): void {
+    const late = this.#late?.sort((one, other) => one.timeMs - other.timeMs).reverse();
+    if (late === undefined) return;
+    this.#late = undefined;
+    for (const block of this.#clear()) {
+      for (let at = 0; at < block.length; at += 2) {
+        for (let next = late.at(-1); next && next.timeMs < block.timeAt(at); next = late.at(-1)) {
+          this.add(next.timeMs, next.value);
+          late.pop();
+        }
+        this.add(block.timeAt(at), block.valueAt(at));
+      }
+    }
+  }
+
+  #clear(): readonly Block[] {
+    const blocks = this.#blocks;
+    this.#blocks = [];
+    this.#open = undefined;
+    this.#lastMs = -Infinity;
+    this.#pointCount = 0;
+    this.#charge(seriesOverheadBytes - this.#bytes);
+    return blocks;
+  }
+
+  #charge(bytes: number): void {
+    this.#bytes += bytes;
+    this.#share.charge(bytes);
+  }
+}
+
+/** Returns the number of values that are within the span. */
+function readBlock(block: Block, fromMs: number, toMs: number, extremes: Extremes): number {
+  const last = block.length - 2;
+  const lastMs = block.timeAt(last);
+  const isWithin = block.firstMs >= fromMs && lastMs <= toMs;
+  if (isWithin && !block.hasGap && extremes.joins(block.firstMs, lastMs)) {
+    const { minIndex, maxIndex } = block;
+    for (const index of [Math.min(minIndex, maxIndex), Math.max(minIndex, maxIndex), last]) {
+      extremes.add(block.timeAt(index), block.valueAt(index));
+    }
+    return block.length / 2;
+  }
+  let count = 0;
+  for (let index = 0; index <= last; index += 2) {
+    const timeMs = block.timeAt(index);
+    if (timeMs < fromMs || timeMs > toMs) continue;
+    const value = block.valueAt(index);
+    extremes.add(timeMs, value);
+    if (!Number.isNaN(value)) count += 1;
+  }
+  return count;
+}

@@ -1,0 +1,101 @@
+/** The messages that one sender has sent with one key, and the status of its kept value. */
+import type { StatusEvent } from "plexo/monitor";
+import type { Chunk, StoredMessage } from "./chunk.ts";
+import { limits } from "./limits.ts";
+import type { Share } from "./pool.ts";
+import type { Sender } from "./sender.ts";
+import { countEarly, lastAt } from "./sorted.ts";
+
+export interface StatusChange extends Pick<StatusEvent, "timeMs" | "status" | "sinceMs"> {
+  readonly serial: number;
+  /** True if it follows from a new value, and had no event of its own. */
+  readonly isImplied?: boolean;
+}
+
+/** Estimates of the JavaScript objects, with those of the line. */
+export const sourceBytes = 700;
+const changeBytes = 100;
+const baseOverheadBytes = 300;
+
+export class Source {
+  readonly key: string | undefined;
+  readonly sender: Sender;
+  readonly firstMs: number;
+  lastMs: number;
+  /** The chunks that hold its messages, oldest first, and its slot in the last one. */
+  readonly chunks: Chunk[] = [];
+  slot = 0;
+  /** The offset of its last message in the last chunk. */
+  lastOffset = 0;
+  readonly changes: StatusChange[] = [];
+  isFresh = true;
+  /** The serial of its first message that still waits for a decoder. */
+  undecodedSerial: number | undefined;
+  #base: StoredMessage | undefined;
+  #share: Share | undefined;
+  #bytes = 0;
+
+  constructor(key: string | undefined, sender: Sender, timeMs: number, share: Share) {
+    this.key = key;
+    this.sender = sender;
+    this.firstMs = timeMs;
+    this.lastMs = timeMs;
+    this.#share = share;
+    this.#charge(sourceBytes + 2 * (key?.length ?? 0));
+  }
+
+  /** The last of its messages that were dropped from the log. A slow key keeps its value this way. */
+  get base(): StoredMessage | undefined {
+    return this.#base;
+  }
+
+  /** Stores a copy of a message as `base`, with at most `bytesMax` of its payload. */
+  keepBase(message: StoredMessage, bytesMax: number = Infinity): void {
+    if (this.#share === undefined) return;
+    const payload = message.payload.slice(0, bytesMax);
+    this.#charge(payload.length - (this.#base?.payload.length ?? -baseOverheadBytes));
+    this.#base = { ...message, payload };
+  }
+
+  /** @returns False if an older change had to be dropped. */
+  change(change: StatusChange): boolean {
+    this.isFresh = change.status === "fresh";
+    if (this.changes.push(change) > limits.changesMax) {
+      this.changes.shift();
+      return false;
+    }
+    this.#charge(changeBytes);
+    return true;
+  }
+
+  /** Returns undefined if the value was fresh. */
+  problemAt(atMs: number): StatusChange | undefined {
+    const change = lastAt(this.changes, atMs);
+    return change?.status === "fresh" ? undefined : change;
+  }
+
+  /** Returns its last message up to `atMs`; undefined if there was none, or it has been dropped. */
+  messageAt(atMs: number): StoredMessage | undefined {
+    const { chunks, base } = this;
+    if (atMs >= this.lastMs) return chunks.at(-1)?.read(this.lastOffset) ?? base;
+    for (let index = countEarly(chunks, ({ firstMs }) => firstMs <= atMs); index > 0; index -= 1) {
+      const chunk = chunks[index - 1];
+      const offset = chunk?.offsets(atMs, [this]).at(-1);
+      if (offset !== undefined) return chunk?.read(offset);
+    }
+    return base !== undefined && base.timeMs <= atMs ? base : undefined;
+  }
+
+  /** Returns its memory to the pool. Its messages stay in the log. */
+  release(): void {
+    this.#charge(-this.#bytes);
+    this.#share = undefined;
+    this.#base = undefined;
+    this.changes.length = 0;
+  }
+
+  #charge(bytes: number): void {
+    this.#bytes += bytes;
+    this.#share?.charge(bytes);
+  }
+}

@@ -1,0 +1,253 @@
+/** Everything that is known about one topic. */
+import type { MessageEvent, StatusEvent, TypeEvent } from "plexo/monitor";
+import type { KeptDescription } from "plexo/network";
+import { type CodecName, partsOf, readCodecName } from "./codec-name.ts";
+import type { Decoder } from "./decoding.ts";
+import { limits, type Thinning } from "./limits.ts";
+import type { Line } from "./line.ts";
+import { Lines } from "./lines.ts";
+import { MessageLog } from "./message-log.ts";
+import { Plots } from "./plots.ts";
+import type { Pool } from "./pool.ts";
+import type { KnownSchema, Schemas } from "./schemas.ts";
+import type { Sender } from "./sender.ts";
+import type { Source, StatusChange } from "./source.ts";
+
+/** What the types of a history share. */
+export interface Resources {
+  readonly pools: Readonly<Record<"messages" | "series" | "keys", Pool>>;
+  readonly schemas: Schemas;
+  readonly thinning: Thinning;
+  readonly storedBytesMax: number;
+  /** Called when a key, sender, field or description appears or goes. */
+  readonly onChange: () => void;
+}
+
+/** A sender that has not described itself by then is hidden, and the subscribers' schema is used. */
+const descriptionWaitMs = 3_000;
+
+export class TypeHistory {
+  readonly topic: string;
+  readonly codec: CodecName;
+  readonly log: MessageLog;
+  readonly lines: Lines;
+  readonly plots: Plots;
+  /** From the latest descriptions. That of a sender takes precedence over that of subscribers. */
+  schema: KnownSchema | undefined;
+  kept: KeptDescription | undefined;
+  answerTopic: string | undefined;
+  hasKeys = false;
+  /** True if a snapshot or a status shows that values are kept, even without a description. */
+  seemsKept = false;
+  hasRequests = false;
+  messageCount = 0;
+  payloadBytes = 0;
+  /** Increases when a key, sender, field or description appears or goes. */
+  version = 0;
+  readonly #resources: Resources;
+  /** The sources with messages that wait for a decoder. */
+  readonly #waiting = new Set<Source>();
+
+  constructor(topic: string, resources: Resources) {
+    const { pools, thinning } = resources;
+    const onChange = (): void => this.#changed();
+    this.topic = topic;
+    this.codec = readCodecName(partsOf(topic).codec);
+    this.#resources = resources;
+    this.log = new MessageLog(
+      pools.messages.join(() => {
+        this.log.dropOldest();
+        thinning.note("messages", topic);
+      }),
+    );
+    this.lines = new Lines({
+      share: pools.keys.join(() => {
+        if (this.lines.shrink()) thinning.note("truncated", topic);
+      }),
+      onChange,
+      onForget: (source) => {
+        this.#waiting.delete(source);
+        thinning.note("lines", topic);
+      },
+    });
+    const share = pools.series.join(() => this.plots.shrink(this.lines.unsorted));
+    const hasQuotedIntegers = this.codec.inner === "protobuf";
+    this.plots = new Plots({ topic, share, thinning, hasQuotedIntegers, onChange });
+  }
+
+  get isKept(): boolean {
+    return this.kept !== undefined || this.seemsKept;
+  }
+
+  perSecond(atMs: number): number {
+    let sum = 0;
+    for (const { rate } of this.lines.senders.values()) sum += rate.perSecond(atMs);
+    return sum;
+  }
+
+  addMessage(event: MessageEvent, serial: number): void {
+    const { timeMs, payload, role } = event;
+    const key = this.#keyOf(event);
+    const sender = this.#senderOf(event, serial);
+    const line = this.lines.get(key ?? sender) ?? this.lines.addLine(key, sender);
+    const source = sourceOf(line, sender) ?? this.lines.addSource(line, sender, timeMs, serial);
+    if (key !== undefined) this.hasKeys = true;
+    if (role === "request") this.hasRequests = true;
+    if (role === "snapshot" || key !== undefined) this.seemsKept = true;
+    if (role !== "snapshot") sender.rate.add(timeMs);
+    if (!source.isFresh) {
+      this.#change(source, {
+        serial,
+        timeMs,
+        status: "fresh",
+        sinceMs: undefined,
+        isImplied: true,
+      });
+    }
+    sender.lastMs = timeMs;
+    line.lastMs = timeMs;
+    source.lastMs = timeMs;
+    this.messageCount += 1;
+    this.payloadBytes += payload.length;
+
+    if (sender.decoding === undefined) this.#borrowSchema(sender, timeMs);
+    const decoder = sender.decoding?.decoder;
+    if (decoder !== undefined) {
+      if (source.undecodedSerial !== undefined) this.catchUp(timeMs);
+      this.#plot(decoder, line, timeMs, payload);
+    } else if (!this.codec.isEncrypted && sender.decoding?.failure === undefined) {
+      source.undecodedSerial ??= serial;
+      this.#waiting.add(source);
+    }
+
+    const isWhole = payload.length <= this.#resources.storedBytesMax;
+    if (!isWhole) this.#resources.thinning.note("truncated", this.topic);
+    this.log.add(event, serial, source, isWhole ? payload : payload.subarray(0, limits.startBytes));
+  }
+
+  addStatus(event: StatusEvent, serial: number): void {
+    const { timeMs, status, sinceMs } = event;
+    const sender = this.lines.senders.get(event.sender);
+    const id = this.#keyOf(event) ?? sender;
+    const line = id === undefined ? undefined : this.lines.get(id);
+    const source = line?.sources.find((each) => each.sender.id === event.sender);
+    if (line === undefined || source === undefined) return;
+    this.seemsKept = true;
+    const wasFresh = line.sources.some(({ isFresh }) => isFresh);
+    this.#change(source, { serial, timeMs, status, sinceMs });
+    if (wasFresh === line.sources.some(({ isFresh }) => isFresh)) return;
+    if (wasFresh) this.plots.addGap(line, Math.max(sinceMs ?? timeMs, line.lastMs));
+    else this.plots.resume(line, timeMs);
+  }
+
+  describe(event: TypeEvent, serial: number): void {
+    const { schemas, thinning } = this.#resources;
+    const sender = this.#senderOf(event, serial);
+    const announced = event.schema && schemas.intern(event.schema);
+    if (event.schema && !announced) thinning.note("schemas", this.topic);
+    const schema = announced ?? sender.description?.schema;
+    const { kept, answerTopic } = event;
+    sender.description = { schema, kept, answerTopic };
+    const isSender = event.sender !== undefined;
+    this.schema = isSender ? (schema ?? this.schema) : (this.schema ?? schema);
+    this.kept = isSender ? (kept ?? this.kept) : (this.kept ?? kept);
+    this.answerTopic = answerTopic ?? this.answerTopic;
+    if (this.kept?.hasKeys === true && !this.codec.isEncrypted) this.hasKeys = true;
+    if (this.schema?.hints !== undefined) this.plots.useHints(this.schema.hints);
+    if (schema !== undefined) sender.decoding = schemas.decodingOf(this.codec, schema);
+    this.#changed();
+  }
+
+  /** Plots the messages that arrived before their decoder was available. */
+  catchUp(nowMs: number): void {
+    if (this.#waiting.size === 0) return;
+    const ready = new Set<Source>();
+    for (const source of this.#waiting) {
+      if (source.sender.decoding === undefined) this.#borrowSchema(source.sender, nowMs);
+      if (source.sender.decoding?.failure !== undefined) this.#waiting.delete(source);
+      if (source.sender.decoding?.decoder !== undefined) ready.add(source);
+    }
+    if (ready.size === 0) return;
+    const fromMs = [...ready].reduce((min, { firstMs }) => Math.min(min, firstMs), Infinity);
+    const bases = [...ready].flatMap(({ base }) => base ?? []);
+    if (bases.some(({ serial, source }) => serial > (source.undecodedSerial ?? serial))) {
+      this.#resources.thinning.note("undecoded", this.topic);
+    }
+    for (const messages of [bases, this.log.between(fromMs, Infinity)]) {
+      for (const { source, serial, timeMs, payload, byteCount } of messages) {
+        if (!ready.has(source) || serial < (source.undecodedSerial ?? Infinity)) continue;
+        const line = this.lines.get(source.key ?? source.sender);
+        const decoder = source.sender.decoding?.decoder;
+        if (line && decoder && payload.length === byteCount)
+          this.#plot(decoder, line, timeMs, payload);
+      }
+    }
+    for (const source of ready) this.#finishWaiting(source);
+    this.#resources.pools.series.enforce();
+  }
+
+  /** Adds the gaps that had no series to go into. */
+  #finishWaiting(source: Source): void {
+    const line = this.lines.get(source.key ?? source.sender);
+    if (line?.sources.length === 1) {
+      for (const { status, timeMs, isImplied } of source.changes) {
+        if (status !== "fresh") this.plots.addGap(line, timeMs);
+        else if (isImplied !== true) this.plots.resume(line, timeMs);
+      }
+    }
+    source.undecodedSerial = undefined;
+    this.#waiting.delete(source);
+  }
+
+  #plot(decoder: Decoder, line: Line, timeMs: number, payload: Uint8Array): void {
+    if (payload.length > limits.decodedBytesMax) {
+      this.#resources.thinning.note("huge", this.topic);
+      return;
+    }
+    let value: unknown;
+    try {
+      value = decoder.toValue(payload);
+    } catch {
+      // It is plotted as a gap. The list of messages shows the reason.
+      value = null;
+    }
+    this.plots.add(line, timeMs, value, this.isKept);
+  }
+
+  #borrowSchema(sender: Sender, nowMs: number): void {
+    if (nowMs - sender.firstMs < descriptionWaitMs && sender.description === undefined) return;
+    const schema = this.lines.senders.get(undefined)?.description?.schema;
+    sender.decoding = this.#resources.schemas.decodingOf(this.codec, schema);
+  }
+
+  #senderOf({ sender: id, timeMs }: MessageEvent | TypeEvent, serial: number): Sender {
+    let sender = this.lines.senders.get(id);
+    if (sender === undefined) {
+      sender = this.lines.addSender(id, timeMs, serial);
+      sender.decoding = this.#resources.schemas.decodingOf(this.codec, undefined);
+    }
+    return sender;
+  }
+
+  #keyOf({ key }: MessageEvent | StatusEvent): string | undefined {
+    if (key === undefined || key.length <= limits.keyLengthMax) return key;
+    this.#resources.thinning.note("keyLength", this.topic);
+    // A slice would keep the whole string alive.
+    return Buffer.from(key.slice(0, limits.keyLengthMax)).toString();
+  }
+
+  #change(source: Source, change: StatusChange): void {
+    if (!source.change(change)) this.#resources.thinning.note("changes", this.topic);
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.version += 1;
+    this.#resources.onChange();
+  }
+}
+
+function sourceOf(line: Line, sender: Sender): Source | undefined {
+  for (const source of line.sources) if (source.sender.id === sender.id) return source;
+  return undefined;
+}

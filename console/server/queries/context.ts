@@ -1,0 +1,94 @@
+/** What all queries read: the history, the network if there is one, and the time. */
+import type { Network, NetworkType } from "plexo/network";
+import type { History } from "../history/index.ts";
+import type { TypeHistory } from "../history/type-history.ts";
+
+/** A type as the two sources know it. At least one of them does. */
+export interface KnownType {
+  readonly topic: string;
+  readonly past: TypeHistory | undefined;
+  readonly live: NetworkType | undefined;
+}
+
+/** Listing the network's types takes milliseconds, and their counters change all the time. */
+const listMsMax = 500;
+
+export class Context {
+  readonly history: History;
+  readonly network: Network | undefined;
+  readonly #startedMs = Date.now();
+  readonly #ownId: string | undefined;
+  #liveTypes: readonly NetworkType[] = [];
+  #listedMs = -Infinity;
+
+  constructor(history: History, network: Network | undefined, ownId: string | undefined) {
+    this.history = history;
+    this.network = network;
+    this.#ownId = ownId;
+  }
+
+  /** Without a network, the time of the last event. */
+  get nowMs(): number {
+    const lastMs = this.history.lastMs ?? 0;
+    return this.network === undefined ? lastMs : Math.max(Date.now(), lastMs);
+  }
+
+  get firstMs(): number {
+    const { firstMs } = this.history;
+    return this.network === undefined
+      ? (firstMs ?? 0)
+      : Math.min(this.#startedMs, firstMs ?? Infinity);
+  }
+
+  /** The same list for half a second. */
+  get liveTypes(): readonly NetworkType[] {
+    if (this.network !== undefined && performance.now() - this.#listedMs >= listMsMax) {
+      this.#liveTypes = this.network.types;
+      this.#listedMs = performance.now();
+    }
+    return this.#liveTypes;
+  }
+
+  /** All types, unsorted. A type that has had no message goes with its last listener. */
+  get types(): readonly KnownType[] {
+    const { types } = this.history;
+    const found = new Map<string, KnownType>();
+    for (const live of this.liveTypes) {
+      found.set(live.topic, { topic: live.topic, past: types.get(live.topic), live });
+    }
+    for (const [topic, past] of types) {
+      if (found.has(topic) || (this.network !== undefined && past.messageCount === 0)) continue;
+      found.set(topic, { topic, past, live: undefined });
+    }
+    return [...found.values()];
+  }
+
+  momentOf(atMs: number | undefined): number {
+    return Math.min(atMs ?? Infinity, this.nowMs);
+  }
+
+  /** Returns the history of a type, with everything plotted that can be. */
+  pastOf(topic: string): TypeHistory | undefined {
+    const past = this.history.types.get(topic);
+    past?.catchUp(this.nowMs);
+    return past;
+  }
+
+  typeOf(topic: string): KnownType | undefined {
+    const [past, live] = [this.pastOf(topic), this.network?.type(topic)];
+    return past === undefined && live === undefined ? undefined : { topic, past, live };
+  }
+
+  nameOf(id: string | undefined): string | undefined {
+    if (id === undefined) return undefined;
+    if (id === this.#ownId) return "console";
+    return (
+      this.history.programs.nameOf(id) ?? this.network?.nodes.find((each) => each.id === id)?.name
+    );
+  }
+
+  /** Like `nameOf`, with a substitute for a sender that has not described itself. */
+  labelOf(id: string | undefined): string {
+    return this.nameOf(id) ?? (id === undefined ? "non-plexo client" : id.slice(0, 8));
+  }
+}

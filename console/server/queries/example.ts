@@ -1,0 +1,48 @@
+/** Makes a value to start from out of a JSON Schema. */
+import { isObject, listOf, type SchemaHints } from "../history/schema-hints.ts";
+
+const depthMax = 6;
+/** A small schema with references can describe a vast value. */
+const valuesMax = 500;
+
+export function exampleOf(hints: SchemaHints): string {
+  let valuesLeft = valuesMax;
+  const valueOf = (schema: unknown, depth: number): unknown => {
+    valuesLeft -= 1;
+    if (depth > depthMax || valuesLeft < 0) return null;
+    const nodes = hints.variantsOf([schema]);
+    const read = (keyword: string): unknown => nodes.find((each) => keyword in each)?.[keyword];
+    const given = [
+      read("default"),
+      read("const"),
+      listOf(read("examples"))[0],
+      listOf(read("enum"))[0],
+    ];
+    const first = given.find((each) => each !== undefined);
+    if (first !== undefined) return first;
+    const [properties, required] = [read("properties"), listOf(read("required"))];
+    if (isObject(properties)) {
+      const members = Object.entries(properties).filter(([name]) => required.includes(name));
+      return Object.fromEntries(members.map(([name, each]) => [name, valueOf(each, depth + 1)]));
+    }
+    const type = nodes
+      .flatMap((each) => [each["type"]].flat())
+      .find((each) => each && each !== "null");
+    if (type === "array")
+      return listOf(read("prefixItems")).map((each) => valueOf(each, depth + 1));
+    if (type === "number" || type === "integer") return numberOf(read);
+    if (type === "object") return {};
+    return type === "string" ? "" : type === "boolean" ? false : null;
+  };
+  return JSON.stringify(valueOf(hints.root, 0));
+}
+
+/** Returns the allowed number that is nearest to 0. */
+function numberOf(read: (keyword: string) => unknown): number {
+  const bound = (keyword: string, offset: number): number[] => {
+    const value = read(keyword);
+    return typeof value === "number" ? [value + offset] : [];
+  };
+  const least = Math.max(0, ...bound("minimum", 0), ...bound("exclusiveMinimum", 1));
+  return Math.min(least, ...bound("maximum", 0), ...bound("exclusiveMaximum", -1));
+}

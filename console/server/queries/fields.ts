@@ -1,0 +1,108 @@
+/** Ranks the fields of a type by their interest, and describes them. */
+import type { Field } from "../../api.ts";
+import type { FieldNode } from "../history/field.ts";
+import type { Line } from "../history/line.ts";
+import type { TypeHistory } from "../history/type-history.ts";
+
+export interface RankedFields {
+  /** The main field first. */
+  readonly plotted: readonly FieldNode[];
+  /** What a row shows: the main field, or a text if no plotted field is of interest. */
+  readonly shown: FieldNode | undefined;
+}
+
+/** Matched against the last word of a name, so that `sentAt` is a time and `heat` is not. */
+const bookkeeping =
+  /^(?:id|uuid|key|index|idx|seq|sequence|serial|counter|tick|nonce|version|n|i|t|ts|at|time|timestamp|stamp|date|epoch|uptime|nanos)$/;
+const secondary =
+  /^(?:count|number|no|min|max|step|unit|name|platform|class|device|manufacturer|model|command|rssi|linkquality)$/;
+const primary = /^(?:value|state|status|text|message)$/;
+const opposites = new Map([
+  ["open", "closed"],
+  ["on", "off"],
+  ["online", "offline"],
+  ["enabled", "disabled"],
+  ["locked", "unlocked"],
+  ["running", "stopped"],
+]);
+
+const cache = new WeakMap<TypeHistory, RankedFields & { readonly version: number }>();
+
+export function rankedFields(type: TypeHistory): RankedFields {
+  const cached = cache.get(type);
+  if (cached?.version === type.version) return cached;
+  const ranked = type.plots.fields
+    .filter(({ isKey, path }) => path === "" || !(isKey || path === type.kept?.keyField))
+    .map((field) => ({ field, score: scoreOf(type, field) }))
+    .sort((one, other) => other.score - one.score)
+    .map(({ field }) => field);
+  const plotted = ranked.filter(({ kind, index }) => kind !== "text" && index >= 0);
+  const result = { plotted, shown: ranked[0], version: type.version };
+  cache.set(type, result);
+  return result;
+}
+
+function scoreOf(type: TypeHistory, field: FieldNode): number {
+  const word = wordsOf(field.name).at(-1) ?? "";
+  let score = { number: 3, boolean: 2, state: 2, text: 0 }[field.kind ?? "text"];
+  if (type.plots.hintOf(field)?.unit !== undefined) score += 4;
+  if (primary.test(word)) score += word === "value" ? 8 : 2.5;
+  if (secondary.test(word)) score -= 2;
+  if (bookkeeping.test(word) || field.isTime) score -= 10;
+  return score - field.names.length / 100;
+}
+
+function wordsOf(name: string): readonly string[] {
+  return name
+    .replaceAll(/(\p{Ll})(\p{Lu})/gu, "$1 $2")
+    .toLowerCase()
+    .split(/[ _-]+/);
+}
+
+/** @param lines A member called `unit` counts if it is the same in all of these. */
+export function describeField(type: TypeHistory, field: FieldNode, lines: readonly Line[]): Field {
+  const description = type.plots.hintOf(field)?.description;
+  const units = new Set(lines.map((line) => unitOf(type, field, line)));
+  const [unit] = units.size > 1 ? [] : units.size === 1 ? units : [unitOf(type, field)];
+  const states = statesOf(type, field);
+  return {
+    path: field.path,
+    ...(unit !== undefined && { unit }),
+    ...(description !== undefined && { description }),
+    ...(states !== undefined && { states }),
+  };
+}
+
+export function unitOf(type: TypeHistory, field: FieldNode, line?: Line): string | undefined {
+  if (field.kind !== "number") return undefined;
+  const declared = type.plots.hintOf(field)?.unit;
+  const { parent } = field;
+  if (declared !== undefined || parent === undefined) return declared;
+  const unit = line?.units?.get(parent.path);
+  if (!unit) return undefined;
+  const isMeant = parent.children.has("value")
+    ? /^(?:value|min|max|step)$/.test(field.name)
+    : rankedFields(type).plotted.find((each) => each.parent === parent) === field;
+  return isMeant ? unit : undefined;
+}
+
+/** The labels of 0, 1 and so on. An enumeration has the order of its schema. */
+export function statesOf(type: TypeHistory, field: FieldNode): readonly string[] | undefined {
+  if (field.kind === "state") {
+    return [...new Set([...(type.plots.hintOf(field)?.states ?? []), ...field.states])];
+  }
+  if (field.kind !== "boolean") return undefined;
+  const words = wordsOf(field.name);
+  const label = (words[0] === "is" ? words.slice(1) : words).join(" ");
+  const opposite = opposites.get(label);
+  if (opposite !== undefined) return [opposite, label];
+  return words[0] === "is" && label !== "" ? [`not ${label}`, label] : ["false", "true"];
+}
+
+/** Returns a function from a stored number to a plotted one, which is null in a gap. */
+export function scaleOf(type: TypeHistory, field: FieldNode): (value: number) => number | null {
+  if (field.kind !== "state") return (value) => (Number.isNaN(value) ? null : value);
+  const states = statesOf(type, field) ?? [];
+  const positions = field.states.map((label) => states.indexOf(label));
+  return (value) => positions[value] ?? null;
+}

@@ -1,0 +1,80 @@
+/** Answers the page's queries from a history, and from the network if there is one. */
+import type { Network } from "plexo/network";
+import type { Input, Output, Queries, Status } from "../../api.ts";
+import type { History } from "../history/index.ts";
+import { hasGone } from "../history/programs.ts";
+import { code } from "./code.ts";
+import { Context } from "./context.ts";
+import { detail } from "./detail.ts";
+import { graph } from "./graph.ts";
+import { messages } from "./messages.ts";
+import { plot } from "./plot.ts";
+import { rows } from "./rows.ts";
+import { timeline } from "./timeline.ts";
+import { Trees } from "./tree.ts";
+import { values } from "./values.ts";
+import { Explainer } from "./why.ts";
+
+export interface QueriesOptions {
+  readonly history: History;
+  /** Absent for a recording. "Now" is then the time of the last event. */
+  readonly network?: Network | undefined;
+  /** `Monitor.id`. The console's own plexus is hidden, so no event gives its name. */
+  readonly ownId?: string | undefined;
+  readonly places: readonly string[];
+  readonly readOnlyReason?: string | undefined;
+  readonly troubles: () => readonly string[];
+}
+
+/** Only `why` and `code` wait, for libraries. */
+export type QueryHandlers = {
+  readonly [Name in keyof Queries]: (
+    input: Input<Name>,
+  ) => Name extends "why" | "code" ? Promise<Output<Name>> : Output<Name>;
+};
+
+export function createQueries(options: QueriesOptions): QueryHandlers {
+  const { history, network, ownId } = options;
+  const context = new Context(history, network, ownId);
+  const trees = new Trees(context);
+  const explainer = network && new Explainer(network);
+  return {
+    status: () => statusOf(context, options, trees.typeCount),
+    tree: (query) => trees.query(query),
+    rows: (query) => rows(context, query),
+    type: (query) => detail(context, query),
+    values: (query) => values(context, query),
+    plot: (query) => plot(context, query),
+    messages: (query) => messages(context, query),
+    graph: (query) => graph(context, query),
+    why: async ({ topic }) => (await explainer?.explain(topic)) ?? [],
+    timeline: (query) => timeline(context, query),
+    code: (query) => code(context, query),
+  };
+}
+
+function statusOf(context: Context, options: QueriesOptions, typeCount: number): Status {
+  const { history, network, firstMs, nowMs } = context;
+  const { places, readOnlyReason } = options;
+  const programs = history.programs.at(nowMs);
+  const running = programs.filter((each) => !hasGone(each));
+  const placeOf = ({ name, host }: { name: string; host: string }): string => `${name} ${host}`;
+  // A program that has restarted is no longer missing.
+  const taken = new Set(running.map(placeOf));
+  const silent = programs.filter(({ status }) => status === "silent").map(placeOf);
+  const silentCount = new Set(silent.filter((each) => !taken.has(each))).size;
+  return {
+    places,
+    isRecording: network === undefined,
+    ...(readOnlyReason !== undefined && { readOnlyReason }),
+    firstMs,
+    nowMs,
+    programCount: running.length + silentCount,
+    silentCount,
+    typeCount,
+    perSecond: history.rate.perSecond(nowMs),
+    lostCount: history.lostCount,
+    thinning: history.thinning.sentences,
+    troubles: options.troubles(),
+  };
+}

@@ -1,0 +1,52 @@
+/** Selects the keys or senders of a type that a query is about. */
+import type { StaleReason } from "plexo";
+import type { Line, Reading } from "../history/line.ts";
+import type { TypeHistory } from "../history/type-history.ts";
+import type { Context } from "./context.ts";
+
+const present = new WeakMap<TypeHistory, { version: number; lines: readonly Line[] }>();
+
+/** Returns the lines that had a value at `atMs`, sorted; with `key`, at most that one. */
+export function linesAt(
+  context: Context,
+  type: TypeHistory,
+  atMs: number,
+  key?: string,
+): readonly Line[] {
+  if (key !== undefined) return linesOf(type, key).filter((line) => line.existsAt(atMs));
+  if (!type.hasKeys) return withoutPredecessors(context, type, atMs);
+  // A type may have thousands of keys, and most polls are about the present.
+  const isPresent = atMs >= (context.history.lastMs ?? 0);
+  const cached = present.get(type);
+  if (isPresent && cached?.version === type.version) return cached.lines;
+  const lines = type.lines.all.filter((line) => line.existsAt(atMs));
+  if (isPresent) present.set(type, { version: type.version, lines });
+  return lines;
+}
+
+/** Returns all lines, also the withdrawn ones; with `key`, at most that one. */
+export function linesOf(type: TypeHistory, key: string | undefined): readonly Line[] {
+  if (key === undefined) return type.lines.all;
+  const line = type.lines.get(key);
+  return line === undefined ? [] : [line];
+}
+
+/** A program that has restarted has a new id, and its value replaces that of its predecessor. */
+function withoutPredecessors(context: Context, type: TypeHistory, atMs: number): readonly Line[] {
+  const lines = type.lines.all.filter((line) => line.existsAt(atMs));
+  const nameOf = ({ sources }: Line): string => context.labelOf(sources[0]?.sender.id);
+  const latest = new Map(lines.map((line) => [nameOf(line), line]));
+  return lines.filter((line) => {
+    const status = context.history.programs.statusOf(line.sources[0]?.sender.id, atMs)?.status;
+    return latest.get(nameOf(line)) === line || status === "running" || status === "joined";
+  });
+}
+
+export function stalenessOf({
+  problem,
+}: Reading): { reason: StaleReason; sinceMs: number } | undefined {
+  if (problem === undefined || problem.status === "fresh" || problem.status === "withdrawn") {
+    return undefined;
+  }
+  return { reason: problem.status, sinceMs: problem.sinceMs ?? problem.timeMs };
+}

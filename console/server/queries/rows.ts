@@ -1,0 +1,106 @@
+/** The summaries of the rows in the tree. */
+import type { Input, RowId, RowSummary } from "../../api.ts";
+import { isBetter, type Line, type Reading } from "../history/line.ts";
+import type { TypeHistory } from "../history/type-history.ts";
+import type { Context } from "./context.ts";
+import { rankedFields, scaleOf } from "./fields.ts";
+import { formatCount } from "./format.ts";
+import { linesAt } from "./lines.ts";
+import { answerTopicOf, respondersOf } from "./requests.ts";
+import { summaryOf } from "./summary.ts";
+
+const rowsMax = 200;
+const sparkMs = 60_000;
+const sparkPointCount = 30;
+
+export function rows(context: Context, query: Input<"rows">): readonly RowSummary[] {
+  const atMs = context.momentOf(query.atMs);
+  return query.rows.slice(0, rowsMax).map((row) => rowOf(context, row, atMs));
+}
+
+function rowOf(context: Context, { topic, key }: RowId, atMs: number): RowSummary {
+  const type = context.pastOf(topic);
+  const lines = type === undefined ? [] : linesAt(context, type, atMs, key);
+  if (key === undefined) {
+    const phrase =
+      lines.length === 0 || type?.answerTopic ? phraseOf(context, topic, atMs) : undefined;
+    if (phrase !== undefined) return phrase;
+    if (type?.hasKeys === true) return { text: formatCount(lines.length, "key"), tone: "note" };
+  }
+  let best: { line: Line; reading: Reading } | undefined;
+  for (const line of lines) {
+    const reading = line.readingAt(atMs);
+    if (reading && (best === undefined || isBetter(reading, best.reading)))
+      best = { line, reading };
+  }
+  if (type === undefined || best === undefined) return { text: "no value", tone: "note" };
+  const { line, reading } = best;
+  return {
+    ...summaryOf(type, line, reading, atMs),
+    ...(reading.problem && { tone: "stale" }),
+    ...sparkOf(type, line, atMs),
+  };
+}
+
+/** The text for a request type, or for a type without a value. */
+function phraseOf(context: Context, topic: string, atMs: number): RowSummary | undefined {
+  const type = context.typeOf(topic);
+  if (type === undefined) return undefined;
+  const { past, live } = type;
+  if (answerTopicOf(type) !== undefined) {
+    const [first, ...others] = respondersOf(context, type, atMs);
+    if (first === undefined) {
+      const isKnown = context.network !== undefined;
+      return isKnown
+        ? { text: "nobody answers", tone: "problem" }
+        : { text: "request", tone: "note" };
+    }
+    const text = others.length === 0 ? `${first} answers` : `${others.length + 1} programs answer`;
+    return { text, tone: "note" };
+  }
+  if (past !== undefined && past.messageCount > 0) return undefined;
+  const described = [...(past?.lines.senders.keys() ?? [])].some((id) => id !== undefined);
+  const hasSender = live === undefined ? described : live.senders.length > 0;
+  return hasSender
+    ? { text: "no message yet", tone: "note" }
+    : { text: "nobody sends", tone: "problem" };
+}
+
+function sparkOf(
+  type: TypeHistory,
+  line: Line,
+  toMs: number,
+): Pick<RowSummary, "spark" | "isStep"> {
+  const { plotted, shown } = rankedFields(type);
+  const [field] = plotted;
+  const series = field === shown && field !== undefined ? line.series[field.index] : undefined;
+  if (field === undefined || series === undefined) return {};
+  // A young type fills the whole width.
+  const ageMs = toMs - Math.min(...line.sources.map(({ firstMs }) => firstMs));
+  const widthMs =
+    Math.min(sparkMs, 7_500 * 2 ** Math.ceil(Math.log2(Math.max(1, ageMs / 7_500)))) /
+    sparkPointCount;
+  const fromMs = (Math.floor(toMs / widthMs) + 1 - sparkPointCount) * widthMs;
+  const slots = Array.from({ length: sparkPointCount + 1 }, (): number[] => []);
+  let lastMs = -Infinity;
+  series.read({ fromMs, toMs, widthMs }, (timeMs, value) => {
+    slots[Math.max(0, Math.floor((timeMs - fromMs) / widthMs) + 1)]?.push(value);
+    lastMs = timeMs;
+  });
+  const endMs = !type.isKept && line.isOverdue(toMs - lastMs) ? lastMs : Infinity;
+  const scale = scaleOf(type, field);
+  let held = slots.shift()?.at(-1) ?? Number.NaN;
+  const spark = slots.map((values, index) => {
+    const value = index === slots.length - 1 ? (values.at(-1) ?? held) : farthestFrom(held, values);
+    held = values.at(-1) ?? held;
+    return fromMs + index * widthMs > endMs ? null : scale(value);
+  });
+  return { spark, ...(field.kind !== "number" && { isStep: true }) };
+}
+
+/** Of the extremes of an interval, the one that makes a spike visible. */
+function farthestFrom(held: number, values: readonly number[]): number {
+  const numbers = values.filter((value) => !Number.isNaN(value));
+  if (numbers.length === 0) return values.length === 0 ? held : Number.NaN;
+  return numbers.reduce((far, each) => (Math.abs(each - held) > Math.abs(far - held) ? each : far));
+}

@@ -1,0 +1,74 @@
+/** The short text of a value: its main field, or why there is none. */
+import type { RowSummary } from "../../api.ts";
+import type { StoredMessage } from "../history/chunk.ts";
+import type { FieldNode } from "../history/field.ts";
+import type { Line, Reading } from "../history/line.ts";
+import { memberOf } from "../history/schema-hints.ts";
+import type { TypeHistory } from "../history/type-history.ts";
+import { isHuge } from "./content.ts";
+import { rankedFields, statesOf, unitOf } from "./fields.ts";
+import { formatBytes, formatNumber, shorten } from "./format.ts";
+
+export type Summary = Pick<RowSummary, "text" | "unit" | "tone">;
+
+export function summaryOf(type: TypeHistory, line: Line, reading: Reading, atMs: number): Summary {
+  const { message } = reading;
+  if (message === undefined) return summaryFromPlot(type, line, atMs);
+  const size = formatBytes(message.byteCount);
+  const { decoding } = message.source.sender;
+  if (type.codec.isEncrypted) return { text: `encrypted, ${size}`, tone: "note" };
+  if (decoding === undefined) return { text: `no schema, ${size}`, tone: "note" };
+  if (decoding.decoder === undefined || isHuge(message)) return { text: size, tone: "note" };
+  try {
+    const value = decoding.decoder.toValue(message.payload);
+    return summaryOfValue(type, line, value) ?? summaryOfJson(message);
+  } catch {
+    // The list of messages shows the reason.
+    return { text: `undecodable, ${size}`, tone: "problem" };
+  }
+}
+
+function summaryOfValue(type: TypeHistory, line: Line, value: unknown): Summary | undefined {
+  const { shown, plotted } = rankedFields(type);
+  // Another sender's schema, or an optional field, may lack the first choice.
+  for (const field of shown === undefined ? [] : [shown, ...plotted]) {
+    const member = field.names.reduce(memberOf, value);
+    if (member === null) return { text: "no value", tone: "note" };
+    const summary = summaryOfMember(type, line, field, member);
+    if (summary !== undefined) return summary;
+  }
+  return undefined;
+}
+
+function summaryOfMember(
+  type: TypeHistory,
+  line: Line,
+  field: FieldNode,
+  member: unknown,
+): Summary | undefined {
+  if (typeof member === "boolean") {
+    const states = field.kind === "boolean" ? statesOf(type, field) : undefined;
+    return { text: states?.[Number(member)] ?? String(member), tone: "value" };
+  }
+  const isQuoted = field.kind === "number" && typeof member === "string" && /^-?\d+$/.test(member);
+  if (typeof member === "string" && !isQuoted) return { text: shorten(member), tone: "value" };
+  if (typeof member !== "number" && typeof member !== "bigint" && !isQuoted) return undefined;
+  const unit = unitOf(type, field, line);
+  return { text: formatNumber(Number(member)), ...(unit !== undefined && { unit }), tone: "value" };
+}
+
+function summaryOfJson({ source, payload }: StoredMessage): Summary {
+  return { text: shorten(source.sender.decoding?.decoder?.toJson(payload) ?? ""), tone: "value" };
+}
+
+/** Plots reach further back than messages do. */
+function summaryFromPlot(type: TypeHistory, line: Line, atMs: number): Summary {
+  const missing = { text: "no longer stored", tone: "note" } as const;
+  const [field] = rankedFields(type).plotted;
+  const value = field && line.series[field.index]?.valueAt(atMs);
+  if (field === undefined || value === undefined) return missing;
+  const member = field.kind === "state" ? field.states[value] : value;
+  return (
+    summaryOfMember(type, line, field, field.kind === "boolean" ? value === 1 : member) ?? missing
+  );
+}
