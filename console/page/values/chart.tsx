@@ -1,7 +1,7 @@
 /** The canvas, and above it the end labels, the stale spans and the cursor. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Plot } from "../../api.ts";
+import type { Plot, TypeDetail } from "../../api.ts";
 import { formatClock, formatDuration, shorten } from "../format.ts";
 import { theme } from "../theme.ts";
 import type { Size } from "../use-size.ts";
@@ -11,16 +11,16 @@ import { makeScene, type NamedPlot, type Scene, type Trace, valueText, xOf, yOf 
 interface Props {
   readonly main: Plot;
   readonly compared: readonly NamedPlot[];
-  readonly keys: readonly string[];
+  readonly detail: TypeDetail;
   readonly size: Size;
 }
 
 const labelPixels = 13;
 
-export function Chart({ main, compared, keys, size }: Props): VNode {
+export function Chart({ main, compared, detail, size }: Props): VNode {
   const parent = useRef<HTMLDivElement>(null);
   const canvas = useRef<PlotCanvas | undefined>(undefined);
-  const scene = makeScene(main, compared, keys, size);
+  const scene = makeScene(main, compared, detail, size);
   const currentTheme = theme.value;
   useLayoutEffect(() => {
     if (parent.current !== null) canvas.current ??= new PlotCanvas(parent.current, scene);
@@ -67,6 +67,16 @@ function LineEnd({ scene, trace, labelY }: { scene: Scene; trace: Trace; labelY:
   const isTight = scene.right - x < 110;
   return (
     <g class={stale ? "plot-end is-stale" : "plot-end"} style={{ color: `var(${trace.tint})` }}>
+      {trace.outages.map(({ fromMs, toMs, value }) => (
+        <rect
+          key={fromMs}
+          x={xOf(scene, fromMs)}
+          y={yOf(scene, trace, value) - 6}
+          width={xOf(scene, toMs) - xOf(scene, fromMs)}
+          height="12"
+          fill="url(#plot-hatch)"
+        />
+      ))}
       {stale && (
         <rect x={x} y={y - 6} width={scene.right - x} height="12" fill="url(#plot-hatch)" />
       )}

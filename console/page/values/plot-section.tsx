@@ -190,7 +190,7 @@ function Drawing({ detail, field }: Props): VNode {
               const plot = plots[index + 1];
               return plot ? [{ name: nameOf(each), plot }] : [];
             })}
-            keys={detail.keys}
+            detail={detail}
             size={size}
           />
         )}

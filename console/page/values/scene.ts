@@ -1,5 +1,5 @@
 /** Turns plots into lines and scales, which the canvas and the labels above it share. */
-import type { Field, Plot, PlotLine } from "../../api.ts";
+import type { Field, Plot, PlotLine, TypeDetail } from "../../api.ts";
 import { formatNumber, shorten } from "../format.ts";
 import { tintOf } from "../theme.ts";
 import type { Size } from "../use-size.ts";
@@ -15,6 +15,8 @@ export interface Trace extends Pick<PlotLine, "label" | "times" | "values" | "st
   readonly isStep: boolean;
   readonly last: { readonly timeMs: number; readonly value: number };
   readonly endLabel: string;
+  /** Earlier spans in which a kept value was not fresh. */
+  readonly outages: readonly { fromMs: number; toMs: number; value: number }[];
 }
 
 export interface Scene extends Size {
@@ -40,7 +42,7 @@ const characterPixels = 6.6;
 export function makeScene(
   main: Plot,
   compared: readonly NamedPlot[],
-  keys: readonly string[],
+  { keys, kept }: TypeDetail,
   size: Size,
 ): Scene {
   const { toMs, field } = main;
@@ -51,7 +53,9 @@ export function makeScene(
     const kind = kindOf(plot.field);
     const scale =
       !isCompared || (kind !== undefined && kind === kindOf(field)) ? "y" : `y ${kind ?? name}`;
-    for (const [index, line] of plot.lines.entries()) {
+    const isKept = !isCompared && kept !== undefined;
+    for (const [index, given] of plot.lines.entries()) {
+      const line = isKept ? withHolds(given, Math.max(2500, (toMs - plot.fromMs) / 25)) : given;
       const lastIndex = line.values.findLastIndex((value) => value !== null);
       const [timeMs, value] = [line.times[lastIndex], line.values[lastIndex]];
       if (timeMs === undefined || typeof value !== "number") continue;
@@ -76,6 +80,7 @@ export function makeScene(
           values: [...line.values.slice(0, lastIndex + 1), value],
         }),
         label,
+        outages: isKept ? outagesOf(line) : [],
         field: plot.field,
         tint: line.stale ? "--faint" : tintOf(position),
         scale,
@@ -129,6 +134,30 @@ export function yOf(scene: Scene, { scale }: Trace, value: number): number {
 
 export function valueText(field: Field, value: number): string {
   return shorten(field.states?.[value] ?? formatNumber(value), 14);
+}
+
+/** A set-point that changes after a long pause has jumped: a slope would show values it never had. */
+function withHolds(line: PlotLine, pauseMs: number): PlotLine {
+  const points = line.times.flatMap((timeMs, index) => {
+    const [beforeMs = timeMs, before = null] = [line.times[index - 1], line.values[index - 1]];
+    const point = { timeMs, value: line.values[index] ?? null };
+    const isHeld = before !== null && (point.value === null || timeMs - beforeMs > pauseMs);
+    return isHeld ? [{ timeMs, value: before }, point] : [point];
+  });
+  return {
+    ...line,
+    times: points.map(({ timeMs }) => timeMs),
+    values: points.map(({ value }) => value),
+  };
+}
+
+function outagesOf({ times, values }: PlotLine): Trace["outages"] {
+  return times.flatMap((fromMs, index) => {
+    const value = values[index - 1];
+    if (values[index] !== null || typeof value !== "number") return [];
+    const toMs = times.find((_, later) => later > index && values[later] !== null);
+    return toMs === undefined ? [] : [{ fromMs, toMs, value }];
+  });
 }
 
 function kindOf({ unit, states }: Field): string | undefined {

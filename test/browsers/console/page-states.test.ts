@@ -1,8 +1,10 @@
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { Neuron } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { startConsole } from "../../console/running-console.ts";
 import { useBrowser } from "../harness.ts";
@@ -41,6 +43,16 @@ test("a lost console is announced, and the URL of its restart brings the same vi
   await tab.evaluate(`location.href = ${JSON.stringify(restarted.url)}`);
   await expectTexts(tab, ".plot-label", ["A 650"]);
   await expectTexts(tab, ".notice", []);
+});
+
+test("a failing transport is announced", async () => {
+  const rude = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  onTestFinished(() => void rude.close());
+  await once(rude, "listening");
+  const place = `127.0.0.1:${(rude.address() as AddressInfo).port}`;
+  const { tab } = await openConsole(browser, { args: ["--via", `ws://${place}`] });
+  await expectText(tab, ".notices", new RegExp(`A transport is failing.*${place}`));
+  await picture(tab, "failing-transport");
 });
 
 test("a payload that cannot be shown says why", async () => {
