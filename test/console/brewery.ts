@@ -1,0 +1,61 @@
+/** A program for the console to observe and to command, and the checks that every transport passes. */
+import { Namespace, Neuron, type Plexus, Question } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { expect } from "vitest";
+import * as z from "zod";
+import type { RunningConsole } from "./running-console.ts";
+
+export const namespace = new Namespace("dev.brewery");
+export const valve = new Neuron(
+  "Valve",
+  namespace,
+  jsonCodec(z.object({ percent: z.number().max(100) })),
+);
+export const ping = new Neuron("Ping", namespace, jsonCodec(z.number()));
+const pong = new Neuron("Pong", namespace, jsonCodec(z.number()));
+export const level = new Neuron("Level", namespace, jsonCodec(z.number()), { keep: true });
+
+export async function startBrewery(plexus: Plexus) {
+  const valves: unknown[] = [];
+  const pings: number[] = [];
+  plexus.react(valve, (value) => void valves.push(value));
+  plexus.answer(new Question(ping, pong), (value) => {
+    pings.push(value);
+    if (value < 0) throw new Error("too low");
+    return value + 1;
+  });
+  await plexus.transmit(level, 7);
+  return {
+    valves,
+    pings,
+    /** Resolves when the console shows the kept value, and knows how to send and to ask. */
+    async seenBy({ call }: RunningConsole): Promise<void> {
+      const values = () => call("values", { topic: level.topic, limit: 1 });
+      await expect.poll(values).toMatchObject({ entries: [{ content: { json: "7" } }] });
+      await expect
+        .poll(() => call("type", { topic: valve.topic }))
+        .toMatchObject({ formSchema: expect.stringContaining("percent") });
+      await expect
+        .poll(() => call("type", { topic: ping.topic }))
+        .toMatchObject({ answerTopic: pong.topic });
+    },
+  };
+}
+
+/** The console sees the program, and a message and a request each reach it once. */
+export async function expectFullUse(server: RunningConsole, plexus: Plexus): Promise<void> {
+  const brewery = await startBrewery(plexus);
+  await brewery.seenBy(server);
+  await server.call("send", { topic: valve.topic, json: '{"percent":40}' });
+  const asked = await server.call("ask", { topic: ping.topic, json: "1" });
+  expect(asked).toMatchObject({ reply: { kind: "json", json: "2" } });
+  await expect.poll(() => brewery.valves).toEqual([{ percent: 40 }]);
+  expect(brewery.pings).toEqual([1]);
+  const status = await server.call("status", {});
+  expect(status.troubles).toEqual([]);
+  expect(status.readOnlyReason).toBeUndefined();
+}
+
+export function troublesOf({ call }: RunningConsole) {
+  return expect.poll(async () => (await call("status", {})).troubles);
+}
