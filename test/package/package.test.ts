@@ -1,9 +1,13 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, stat, symlink } from "node:fs/promises";
 import { posix, resolve } from "node:path";
+import { gzipSync } from "node:zlib";
 import { rolldown } from "rolldown";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { tsc } from "../../scripts/compiler.js";
+import { expectFullUse } from "../console/brewery.ts";
+import { openNetwork } from "../console/network.ts";
+import { startConsole } from "../console/running-console.ts";
 import { loadPage } from "../runtimes/load-page.ts";
 import { has } from "../support/platform.ts";
 import { EmptyProject, manifest } from "./empty-project.ts";
@@ -43,6 +47,27 @@ async function linksOf(top: string, page: string): Promise<readonly string[]> {
   return [...text.matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)].map(([, target = ""]) =>
     posix.join(posix.dirname(page), target),
   );
+}
+
+/** Runs Node with these arguments, and returns the URLs of the modules that it imports. */
+async function modulesLoadedBy(...args: readonly string[]): Promise<readonly string[]> {
+  const trace = "loaded.txt";
+  await project.write(trace, "");
+  await project.write(
+    "trace.mjs",
+    `import { appendFileSync } from "node:fs";
+    export async function resolve(name, context, next) {
+      const resolved = await next(name, context);
+      appendFileSync("${trace}", resolved.url + "\\n");
+      return resolved;
+    }`,
+  );
+  await project.write(
+    "start.mjs",
+    'import { register } from "node:module"; register("./trace.mjs", import.meta.url);',
+  );
+  await project.node("--import", "./start.mjs", ...args);
+  return (await readFile(project.path(trace), "utf8")).trim().split("\n");
 }
 
 test("the package contains the build, the licence and the manual, but no source or test", async () => {
@@ -122,7 +147,10 @@ describe("stack traces", () => {
 
   test("no line of the code fills a screen", async () => {
     const folder = "node_modules/plexo/dist";
-    const files = [...(await filesIn(folder)).keys()].filter((file) => file.endsWith(".js"));
+    // Node never prints a line of the console's page.
+    const files = [...(await filesIn(folder)).keys()].filter(
+      (file) => file.endsWith(".js") && !file.startsWith("console/page/"),
+    );
     const texts = await Promise.all(
       files.map((file) => readFile(project.path(folder, file), "utf8")),
     );
@@ -137,6 +165,41 @@ test("the command runs, and prints the package's version", async () => {
   // On Windows npm writes scripts instead of a link.
   const command = has.Windows ? "node_modules/plexo/dist/cli/main.js" : "node_modules/.bin/plexo";
   expect(await project.node(command, "--version")).toBe(`${manifest.version}\n`);
+});
+
+describe("the console", () => {
+  const main = "node_modules/plexo/dist/cli/main.js";
+  const page = "node_modules/plexo/dist/console/page";
+
+  test("it serves its page, observes and sends, without the optional packages", async () => {
+    const { via, program } = await openNetwork();
+    const server = await startConsole(["--via", via], { main: project.path(main) });
+    await expectFullUse(server, await program("cellar"));
+    const get = async (path: string) => await (await fetch(`${server.origin}/${path}`)).text();
+    expect(await get("")).toContain("main.js");
+    for (const name of ["main.js", "style.css", "layout-worker.js"]) {
+      expect(await get(name)).toBe(await readFile(project.path(page, name), "utf8"));
+    }
+    const licenses = (await get("licenses.txt")).split("\n---\n").slice(1);
+    expect(licenses.join()).toMatch(/\npreact \d.*\nuplot \d/s);
+    for (const each of licenses) expect(each).toContain("Copyright");
+  });
+
+  test("its page is below 150 kB, gzipped", async () => {
+    const names = [...(await filesIn(page)).keys()];
+    const files = await Promise.all(names.map((name) => readFile(project.path(page, name))));
+    expect(files.reduce((sum, file) => sum + gzipSync(file).length, 0)).toBeLessThan(150_000);
+  });
+
+  test("other commands and the package itself load nothing of it", async () => {
+    await project.write("entry.mjs", 'import "plexo";');
+    const { via } = await openNetwork();
+    for (const args of [["entry.mjs"], [main, "ls", "--via", via], [main, "help", "console"]]) {
+      const loaded = await modulesLoadedBy(...args);
+      expect(loaded).toContainEqual(expect.stringContaining("/plexo/dist/index.js"));
+      expect(loaded.filter((url) => /\/dist\/.*(?:console|monitor)/.test(url))).toEqual([]);
+    }
+  });
 });
 
 test("every entry point can be imported without the optional packages", async () => {
@@ -258,24 +321,8 @@ describe("without sockets and libraries", () => {
   });
 
   test.each(names)("%s loads no other package", async (name) => {
-    const trace = "loaded.txt";
-    await project.write(trace, "");
-    await project.write(
-      "trace.mjs",
-      `import { appendFileSync } from "node:fs";
-      export async function resolve(name, context, next) {
-        const resolved = await next(name, context);
-        appendFileSync("${trace}", resolved.url + "\\n");
-        return resolved;
-      }`,
-    );
-    await project.write(
-      "start.mjs",
-      'import { register } from "node:module"; register("./trace.mjs", import.meta.url);',
-    );
     await project.write("entry.mjs", `import "${name}";`);
-    await project.node("--import", "./start.mjs", "entry.mjs");
-    const loaded = (await readFile(project.path(trace), "utf8")).trim().split("\n");
+    const loaded = await modulesLoadedBy("entry.mjs");
     const packages = loaded.flatMap(
       (url) => /\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(url)?.[1] ?? [],
     );

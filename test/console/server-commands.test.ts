@@ -1,0 +1,106 @@
+/** The commands `send` and `ask` of the console, with real receivers. */
+import { Neuron, Question } from "plexo";
+import { avroCodec } from "plexo/avro";
+import { jsonCodec } from "plexo/json";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { namespace, ping, startBrewery, valve } from "./brewery.ts";
+import { openNetwork } from "./network.ts";
+import { startConsole } from "./running-console.ts";
+
+async function start() {
+  const { via, program } = await openNetwork();
+  const [server, cellar] = await Promise.all([startConsole(["--via", via]), program("cellar")]);
+  const receiversOf = ({ topic }: Neuron) =>
+    expect.poll(async () => {
+      const detail = await server.call("type", { topic });
+      const hasSchema = detail?.schema !== undefined;
+      return hasSchema ? [...new Set([...detail.receivers, ...detail.responders])].sort() : [];
+    });
+  return { server, cellar, program, receiversOf };
+}
+
+test("a value that its receiver would refuse is not sent, and the error names the field", async () => {
+  const { server, cellar } = await start();
+  const brewery = await startBrewery(cellar);
+  await brewery.seenBy(server);
+  const send = (json: string, topic = valve.topic) => server.call("send", { topic, json });
+  await expect(send('{"percent":101}')).rejects.toThrow(/cellar .*percent must be at most 100/);
+  await expect(send("{")).rejects.toThrow("JSON");
+  for (const topic of ["dev.brewery.Unknown.json", "dev.brewery.>", ""]) {
+    await expect(send("1", topic)).rejects.toThrow("nothing was sent");
+  }
+  await expect(server.call("ask", { topic: ping.topic, json: '"1"' })).rejects.toThrow("a number");
+  await send('{"percent":100}');
+  await expect.poll(() => brewery.valves).toEqual([{ percent: 100 }]);
+  expect(cellar.stats().decodeErrors).toBe(0);
+});
+
+test("a value that only some receivers accept is sent with a warning", async () => {
+  const { server, cellar, program, receiversOf } = await start();
+  const brewery = await startBrewery(cellar);
+  await brewery.seenBy(server);
+  const older = new Neuron("Valve", namespace, jsonCodec(z.object({ isOpen: z.boolean() })));
+  (await program("logger")).react(older, () => {});
+  await receiversOf(valve).toEqual(["cellar", "logger"]);
+  await expect
+    .poll(() => server.call("send", { topic: valve.topic, json: '{"percent":1}' }))
+    .toMatchObject({ warnings: [expect.stringMatching(/^logger .*isOpen/)] });
+  await expect.poll(() => brewery.valves).toContainEqual({ percent: 1 });
+});
+
+test("a binary request and its reply use the responder's schemas", async () => {
+  const { server, cellar, receiversOf } = await start();
+  const record = (name: string, field: string, type: "string" | "int") =>
+    new Neuron(
+      name,
+      namespace,
+      avroCodec({ type: "record", name, fields: [{ name: field, type }] }),
+    );
+  const [stock, count] = [record("Stock", "beer", "string"), record("Count", "bottles", "int")];
+  cellar.answer(new Question(stock, count), ({ beer }) => ({ bottles: beer.length }));
+  await receiversOf(stock).toEqual(["cellar"]);
+  expect(await server.call("ask", { topic: stock.topic, json: '{"beer":"stout"}' })).toMatchObject({
+    reply: { kind: "json", json: '{"bottles":5}' },
+    responderName: "cellar",
+  });
+  await expect(server.call("ask", { topic: stock.topic, json: "{}" })).rejects.toThrow("beer");
+});
+
+test("a request that fails runs once, and gives its reason", async () => {
+  const { server, cellar } = await start();
+  const brewery = await startBrewery(cellar);
+  await brewery.seenBy(server);
+  expect(await server.call("ask", { topic: ping.topic, json: "-1" })).toMatchObject({
+    reason: "error",
+    message: expect.stringContaining("too low"),
+  });
+  expect(brewery.pings).toEqual([-1]);
+  const json = '{"percent":1}';
+  expect(await server.call("ask", { topic: valve.topic, json })).toMatchObject({
+    reason: "nobody",
+  });
+});
+
+test("a kept value gets its key, reaches a late subscriber, and is stale after the console", async () => {
+  const { server, cellar, program } = await start();
+  const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
+  const setPoint = new Neuron("SetPoint", namespace, codec, { keep: ({ tank }) => tank });
+  const { topic } = setPoint;
+  await cellar.transmit(setPoint, { tank: "A", celsius: 12 });
+  await expect
+    .poll(() => server.call("type", { topic }))
+    .toMatchObject({ kept: { keyField: "tank" }, schema: { notation: "json-schema" } });
+  const json = '{"tank":"B","celsius":4}';
+  await expect(server.call("send", { topic, json, key: "A" })).rejects.toThrow("tank");
+  await server.call("send", { topic, json });
+  await expect
+    .poll(() => server.call("values", { topic, limit: 10 }))
+    .toMatchObject({ entries: [{ key: "A" }, { key: "B", content: { json } }] });
+
+  const state = (await program("cooler")).state(setPoint);
+  await expect.poll(() => state.get("B")).toEqual({ tank: "B", celsius: 4 });
+  expect(state.entry("B")?.isStale).toBe(false);
+  await server.stop();
+  await expect.poll(() => state.entry("B")?.isStale).toBe(true);
+});
