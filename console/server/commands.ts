@@ -21,7 +21,7 @@ export interface CommandOptions {
   readonly readSchema: SchemaLoader;
 }
 
-/** How long a command waits for a receiver, for room in a queue, and for a reply. */
+/** How long a command waits for a receiver, or for a reply. */
 const timeoutMs = 10_000;
 
 export function createCommands(options: CommandOptions): Handlers<keyof Commands> {
@@ -38,10 +38,22 @@ async function send(
   const hasSchema = listeners.some(({ schema }) => schema !== undefined);
   const readers = readersOf(hasSchema ? listeners : senders, network);
   const { payload, warnings } = await encode(input, readers, readSchema);
+  const key = keyOf(input, kept?.hasKeys ? kept.keyField : undefined);
   // A kept value needs no receiver yet.
   if (kept === undefined) await awaitReceiver(plexus, topic);
-  await plexus.transmitRaw(topic, payload, { timeoutMs });
+  await monitor.send(topic, payload, { key });
   return { timeMs: Date.now(), ...(warnings.length > 0 && { warnings }) };
+}
+
+/** @throws {Error} if the given key contradicts the value, which would then replace another one. */
+function keyOf({ json, key }: Input<"send">, keyField: string | undefined): string | undefined {
+  if (keyField === undefined) return key;
+  // "as": any JSON value but null can be indexed.
+  const field = (JSON.parse(json) as Record<string, unknown> | null)?.[keyField];
+  if (typeof field !== "string" && !Number.isSafeInteger(field)) return key;
+  const own = String(field);
+  if (key === undefined || key === own) return own;
+  throw new Error(`nothing was sent: the key is ${key}, but the field ${keyField} is ${own}`);
 }
 
 /** A publisher stores nothing for an absent subscriber, and a pair would deliver at any later time. */

@@ -31,7 +31,7 @@ export interface RunningConsole {
   readonly url: string;
   readonly isLoopback: boolean;
   readonly readOnlyReason: string | undefined;
-  close(): void;
+  close(): Promise<void>;
 }
 
 const remoteReason =
@@ -70,10 +70,10 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
     url: `${originOf(address)}/#token=${guard.token}`,
     isLoopback: isLocal,
     readOnlyReason,
-    close() {
+    async close() {
       server.close();
       server.closeAllConnections();
-      monitor.close();
+      await monitor.close();
       history.close();
     },
   };

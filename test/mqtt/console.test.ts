@@ -12,6 +12,6 @@ test("the console observes and sends, and shows an outage while it lasts", async
   await expectFullUse(running, await startProgram("cellar", via));
   await broker.stop();
   await troublesOf(running).toEqual([expect.stringContaining(broker.url.slice("mqtt://".length))]);
-  await broker.start();
+  await broker.restart();
   await troublesOf(running).toEqual([]);
 });

@@ -12,6 +12,6 @@ test("the console observes and sends, and shows an outage while it lasts", async
   await expectFullUse(running, await startProgram("cellar", via));
   await server.stop();
   await troublesOf(running).toEqual([expect.stringContaining(server.address)]);
-  await server.start();
+  await server.restart();
   await troublesOf(running).toEqual([]);
 });

@@ -67,7 +67,7 @@ export async function runConsole(
     const removeFile = flags.open ? openBrowser(running.url, shell) : undefined;
     await stopped;
     removeFile?.();
-    running.close();
+    await running.close();
     return exitCodes.done;
   } finally {
     stopReports();

@@ -21,7 +21,7 @@ export interface ServerModule {
     readonly url: string;
     readonly isLoopback: boolean;
     readonly readOnlyReason: string | undefined;
-    close(): void;
+    close(): Promise<void>;
   }>;
 }
 
