@@ -30,14 +30,14 @@ export async function startBrewery(plexus: Plexus) {
     pings,
     /** Resolves when the console shows the kept value, and knows how to send and to ask. */
     async seenBy({ call }: RunningConsole): Promise<void> {
-      const values = () => call("values", { topic: level.topic, limit: 1 });
+      const values = () => call("values", { topic: level.name, limit: 1 });
       await expect.poll(values).toMatchObject({ entries: [{ content: { json: "7" } }] });
       await expect
-        .poll(() => call("type", { topic: valve.topic }))
+        .poll(() => call("type", { topic: valve.name }))
         .toMatchObject({ formSchema: expect.stringContaining("percent") });
       await expect
-        .poll(() => call("type", { topic: ping.topic }))
-        .toMatchObject({ answerTopic: pong.topic });
+        .poll(() => call("type", { topic: ping.name }))
+        .toMatchObject({ answerTopic: pong.name });
     },
   };
 }
@@ -46,8 +46,8 @@ export async function startBrewery(plexus: Plexus) {
 export async function expectFullUse(server: RunningConsole, plexus: Plexus): Promise<void> {
   const brewery = await startBrewery(plexus);
   await brewery.seenBy(server);
-  await server.call("send", { topic: valve.topic, json: '{"percent":40}' });
-  const asked = await server.call("ask", { topic: ping.topic, json: "1" });
+  await server.call("send", { topic: valve.name, json: '{"percent":40}' });
+  const asked = await server.call("ask", { topic: ping.name, json: "1" });
   expect(asked).toMatchObject({ reply: { kind: "json", json: "2" } });
   await expect.poll(() => brewery.valves).toEqual([{ percent: 40 }]);
   expect(brewery.pings).toEqual([1]);

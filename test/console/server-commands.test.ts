@@ -11,7 +11,7 @@ import { startConsole } from "./running-console.ts";
 async function start() {
   const { via, program } = await openNetwork();
   const [server, cellar] = await Promise.all([startConsole(["--via", via]), program("cellar")]);
-  const receiversOf = ({ topic }: Neuron) =>
+  const receiversOf = ({ name: topic }: Neuron) =>
     expect.poll(async () => {
       const detail = await server.call("type", { topic });
       const hasSchema = detail?.schema !== undefined;
@@ -24,13 +24,13 @@ test("a value that its receiver would refuse is not sent, and the error names th
   const { server, cellar } = await start();
   const brewery = await startBrewery(cellar);
   await brewery.seenBy(server);
-  const send = (json: string, topic = valve.topic) => server.call("send", { topic, json });
+  const send = (json: string, topic = valve.name) => server.call("send", { topic, json });
   await expect(send('{"percent":101}')).rejects.toThrow(/cellar .*percent must be at most 100/);
   await expect(send("{")).rejects.toThrow("JSON");
   for (const topic of ["dev.brewery.Unknown.json", "dev.brewery.>", ""]) {
     await expect(send("1", topic)).rejects.toThrow("nothing was sent");
   }
-  await expect(server.call("ask", { topic: ping.topic, json: '"1"' })).rejects.toThrow("a number");
+  await expect(server.call("ask", { topic: ping.name, json: '"1"' })).rejects.toThrow("a number");
   await send('{"percent":100}');
   await expect.poll(() => brewery.valves).toEqual([{ percent: 100 }]);
   expect(cellar.stats().decodeErrors).toBe(0);
@@ -42,9 +42,9 @@ test("a value that only some receivers accept is sent with a warning", async () 
   await brewery.seenBy(server);
   const older = new Neuron("Valve", namespace, jsonCodec(z.object({ isOpen: z.boolean() })));
   (await program("logger")).react(older, () => {});
-  await receiversOf(valve).toEqual(["cellar", "logger"]);
+  await expect.poll(() => receiversOf(valve)).toEqual(["cellar", "logger"]);
   await expect
-    .poll(() => server.call("send", { topic: valve.topic, json: '{"percent":1}' }))
+    .poll(() => server.call("send", { topic: valve.name, json: '{"percent":1}' }))
     .toMatchObject({ warnings: [expect.stringMatching(/^logger .*isOpen/)] });
   await expect.poll(() => brewery.valves).toContainEqual({ percent: 1 });
 });
@@ -59,25 +59,25 @@ test("a binary request and its reply use the responder's schemas", async () => {
     );
   const [stock, count] = [record("Stock", "beer", "string"), record("Count", "bottles", "int")];
   cellar.answer(new Question(stock, count), ({ beer }) => ({ bottles: beer.length }));
-  await receiversOf(stock).toEqual(["cellar"]);
-  expect(await server.call("ask", { topic: stock.topic, json: '{"beer":"stout"}' })).toMatchObject({
+  await expect.poll(() => receiversOf(stock)).toEqual(["cellar"]);
+  expect(await server.call("ask", { topic: stock.name, json: '{"beer":"stout"}' })).toMatchObject({
     reply: { kind: "json", json: '{"bottles":5}' },
     responderName: "cellar",
   });
-  await expect(server.call("ask", { topic: stock.topic, json: "{}" })).rejects.toThrow("beer");
+  await expect(server.call("ask", { topic: stock.name, json: "{}" })).rejects.toThrow("beer");
 });
 
 test("a request that fails runs once, and gives its reason", async () => {
   const { server, cellar } = await start();
   const brewery = await startBrewery(cellar);
   await brewery.seenBy(server);
-  expect(await server.call("ask", { topic: ping.topic, json: "-1" })).toMatchObject({
+  expect(await server.call("ask", { topic: ping.name, json: "-1" })).toMatchObject({
     reason: "error",
     message: expect.stringContaining("too low"),
   });
   expect(brewery.pings).toEqual([-1]);
   const json = '{"percent":1}';
-  expect(await server.call("ask", { topic: valve.topic, json })).toMatchObject({
+  expect(await server.call("ask", { topic: valve.name, json })).toMatchObject({
     reason: "nobody",
   });
 });
@@ -86,7 +86,7 @@ test("a kept value gets its key, reaches a late subscriber, and is stale after t
   const { server, cellar, program } = await start();
   const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
   const setPoint = new Neuron("SetPoint", namespace, codec, { keep: ({ tank }) => tank });
-  const { topic } = setPoint;
+  const topic = setPoint.name;
   await cellar.transmit(setPoint, { tank: "A", celsius: 12 });
   await expect
     .poll(() => server.call("type", { topic }))

@@ -181,11 +181,11 @@ describe("read-only", () => {
     await Promise.all([server, writable].map((each) => brewery.seenBy(each)));
     expect((await server.call("status", {})).readOnlyReason).toContain(reason);
     const json = '{"percent":1}';
-    await expect(server.call("send", { topic: valve.topic, json })).rejects.toThrow(reason);
-    await expect(server.call("ask", { topic: ping.topic, json: "1" })).rejects.toThrow(reason);
+    await expect(server.call("send", { topic: valve.name, json })).rejects.toThrow(reason);
+    await expect(server.call("ask", { topic: ping.name, json: "1" })).rejects.toThrow(reason);
 
     expect(String(writable.command.stderr)).toContain("not encrypted");
-    await writable.call("send", { topic: valve.topic, json: '{"percent":2}' });
+    await writable.call("send", { topic: valve.name, json: '{"percent":2}' });
     await expect.poll(() => brewery.valves).toEqual([{ percent: 2 }]);
     expect(brewery.pings).toEqual([]);
   });

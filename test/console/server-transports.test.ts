@@ -28,7 +28,7 @@ test("pub/sub shows the values, and says why it cannot send", async () => {
   const server = await startConsole(["--via", via]);
   await brewery.seenBy(server);
   expect((await server.call("status", {})).readOnlyReason).toContain("only subscribes");
-  const sending = server.call("send", { topic: valve.topic, json: '{"percent":1}' });
+  const sending = server.call("send", { topic: valve.name, json: '{"percent":1}' });
   await expect(sending).rejects.toThrow("only subscribes");
 });
 
@@ -38,15 +38,15 @@ test("with two transports it sees and commands both, and forwards nothing", asyn
   const [office, cellar] = await Promise.all([first.program("office"), second.program("cellar")]);
   const levels: number[] = [];
   office.react(level, (value) => void levels.push(value));
-  await expect.poll(() => server.call("type", { topic: level.topic })).not.toBeNull();
+  await expect.poll(() => server.call("type", { topic: level.name })).not.toBeNull();
   await expectFullUse(server, cellar);
   expect((await server.call("status", {})).places).toHaveLength(2);
   await cellar.transmit(level, 8);
   await expect
-    .poll(() => server.call("values", { topic: level.topic, limit: 1 }))
+    .poll(() => server.call("values", { topic: level.name, limit: 1 }))
     .toMatchObject({ entries: [{ content: { json: "8" } }] });
   // A forwarded message would have arrived before this one.
-  await server.call("send", { topic: level.topic, json: "9" });
+  await server.call("send", { topic: level.name, json: "9" });
   await expect.poll(() => levels).toEqual([9]);
 });
 
@@ -56,11 +56,11 @@ test.each([
 ])("%s is a trouble while its peer is away", async (own, peers) => {
   const address = `127.0.0.1:${await freePort()}`;
   const server = await startConsole(["--via", own.replace("ADDRESS", address)]);
-  await troublesOf(server).toEqual([expect.stringContaining(address)]);
+  await expect.poll(() => troublesOf(server)).toEqual([expect.stringContaining(address)]);
   const peer = await startProgram("cellar", peers.replace("ADDRESS", address));
-  await troublesOf(server).toEqual([]);
+  await expect.poll(() => troublesOf(server)).toEqual([]);
   await peer.close();
-  await troublesOf(server).toHaveLength(1);
+  await expect.poll(() => troublesOf(server)).toHaveLength(1);
 });
 
 test("a WebSocket server is a trouble while it is away", async () => {
@@ -68,7 +68,7 @@ test("a WebSocket server is a trouble while it is away", async () => {
   const first = await startProgram("site", `${via}?bind`);
   const server = await startConsole(["--via", via]);
   await first.close();
-  await troublesOf(server).toHaveLength(1);
+  await expect.poll(() => troublesOf(server)).toHaveLength(1);
   await startProgram("site", `${via}?bind`);
-  await troublesOf(server).toEqual([]);
+  await expect.poll(() => troublesOf(server)).toEqual([]);
 });

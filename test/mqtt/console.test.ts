@@ -11,7 +11,9 @@ test("the console observes and sends, and shows an outage while it lasts", async
   const running = await startConsole(["--via", via]);
   await expectFullUse(running, await startProgram("cellar", via));
   await broker.stop();
-  await troublesOf(running).toEqual([expect.stringContaining(broker.url.slice("mqtt://".length))]);
+  await expect
+    .poll(() => troublesOf(running))
+    .toEqual([expect.stringContaining(broker.url.slice("mqtt://".length))]);
   await broker.restart();
-  await troublesOf(running).toEqual([]);
+  await expect.poll(() => troublesOf(running)).toEqual([]);
 });

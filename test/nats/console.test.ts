@@ -11,7 +11,7 @@ test("the console observes and sends, and shows an outage while it lasts", async
   const running = await startConsole(["--via", via]);
   await expectFullUse(running, await startProgram("cellar", via));
   await server.stop();
-  await troublesOf(running).toEqual([expect.stringContaining(server.address)]);
+  await expect.poll(() => troublesOf(running)).toEqual([expect.stringContaining(server.address)]);
   await server.restart();
-  await troublesOf(running).toEqual([]);
+  await expect.poll(() => troublesOf(running)).toEqual([]);
 });
