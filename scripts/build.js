@@ -47,7 +47,7 @@ async function build() {
   const [isWhole, ...bundles] = await Promise.allSettled([
     compiling,
     bundle(dist),
-    bundleConsole(`${dist}/console`).catch((error) => tell(`no console: ${error}`)),
+    bundleConsole(`${dist}/console`),
   ]);
   for (const bundled of bundles) if (bundled.status === "rejected") throw bundled.reason;
   if (isWhole.status === "rejected" || !isWhole.value) process.exit(1);

@@ -51,16 +51,17 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
   const readOnlyReason =
     options.readOnlyReason ?? (isLocal || options.allowsRemoteWrites ? undefined : remoteReason);
 
-  const history = new History(bytesMax === undefined ? {} : { bytesMax });
+  const history = new History({ bytesMax });
   const monitor = new Monitor(plexus, { onEvent: (event) => history.add(event) });
   const { network } = monitor;
   const handlers: Handlers = {
     ...createQueries({
       history,
       network,
+      ownId: monitor.id,
       places,
       troubles,
-      ...(readOnlyReason && { readOnlyReason }),
+      readOnlyReason,
     }),
     ...(readOnlyReason === undefined
       ? createCommands({ plexus, monitor, readSchema })

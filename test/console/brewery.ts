@@ -56,6 +56,6 @@ export async function expectFullUse(server: RunningConsole, plexus: Plexus): Pro
   expect(status.readOnlyReason).toBeUndefined();
 }
 
-export function troublesOf({ call }: RunningConsole) {
-  return expect.poll(async () => (await call("status", {})).troubles);
+export async function troublesOf({ call }: RunningConsole): Promise<readonly string[]> {
+  return (await call("status", {})).troubles;
 }

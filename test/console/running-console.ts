@@ -12,7 +12,7 @@ export interface RunningConsole {
   readonly token: string;
   readonly command: RunningCommand;
   /** Calls the API as the page does. Rejects with the error of the call. */
-  call<Name extends keyof Api>(name: Name, input: Input<Name>): Promise<Output<Name>>;
+  readonly call: <Name extends keyof Api>(name: Name, input: Input<Name>) => Promise<Output<Name>>;
   /** Presses Ctrl-C. @returns The exit code. */
   stop(): Promise<number | undefined>;
 }

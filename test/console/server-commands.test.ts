@@ -11,12 +11,11 @@ import { startConsole } from "./running-console.ts";
 async function start() {
   const { via, program } = await openNetwork();
   const [server, cellar] = await Promise.all([startConsole(["--via", via]), program("cellar")]);
-  const receiversOf = ({ name: topic }: Neuron) =>
-    expect.poll(async () => {
-      const detail = await server.call("type", { topic });
-      const hasSchema = detail?.schema !== undefined;
-      return hasSchema ? [...new Set([...detail.receivers, ...detail.responders])].sort() : [];
-    });
+  const receiversOf = async ({ name: topic }: Neuron) => {
+    const detail = await server.call("type", { topic });
+    const hasSchema = detail?.schema !== undefined;
+    return hasSchema ? [...new Set([...detail.receivers, ...detail.responders])].sort() : [];
+  };
   return { server, cellar, program, receiversOf };
 }
 

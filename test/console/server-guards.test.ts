@@ -54,11 +54,11 @@ test("another origin or host is refused even with the token", async () => {
   expect(await statusWith({ host: "localhost:8000", origin: "http://localhost:8000" })).toBe(200);
   const origins = ["null", "", "http://127.0.0.1", "http://127.0.0.1:1", `${server.origin}0`];
   for (const origin of [...origins, `http://localhost:${port}`, "https://shop.example"]) {
-    expect(await statusWith({ origin }), origin).toBe(403);
+    expect([origin, await statusWith({ origin })]).toEqual([origin, 403]);
   }
   for (const name of ["shop.example", "localhost.shop.example", "127.0.0.1.shop.example"]) {
     const headers = { host: `${name}:${port}`, origin: `http://${name}:${port}` };
-    expect(await statusWith(headers), name).toBe(403);
+    expect([name, await statusWith(headers)]).toEqual([name, 403]);
     expect((await send(server, { method: "GET", path: "/", headers })).status).toBe(403);
   }
 });
@@ -93,7 +93,7 @@ test("only the page's files are served", async () => {
   expect((await get("/main.js?1")).headers["content-type"]).toMatch(/^text\/javascript/);
   expect((await get("/style.css")).headers["content-type"]).toMatch(/^text\/css/);
   const paths = ["/../server.js", "/..%2fserver.js", "/..\\server.js", "//", "/%", "/constructor"];
-  for (const path of paths) expect((await get(path)).status, path).toBe(404);
+  for (const path of paths) expect([path, (await get(path)).status]).toEqual([path, 404]);
   expect((await get("/api")).status).toBe(405);
   expect((await send(server, { path: "/" })).status).toBe(405);
 });
@@ -103,7 +103,11 @@ test("a malformed or oversized request gets its reason", async () => {
   const cases = [
     ["", 400, "not JSON"],
     ["{}", 400, "an array of calls"],
-    [JSON.stringify(Array(65).fill({ name: "status", input: {} })), 413, "65 calls"],
+    [
+      JSON.stringify(Array.from({ length: 65 }, () => ({ name: "status", input: {} }))),
+      413,
+      "65 calls",
+    ],
     [statusCall.padEnd(1024 * 1024 + 1), 413, "1048577 bytes"],
   ] as const;
   for (const [body, status, reason] of cases) {
@@ -123,7 +127,10 @@ test("an invalid call fails alone, and names the member", async () => {
     [{ name: "status" }, "must be an object"],
     [{ name: "status", input: { extra: 1 } }, "unknown member extra"],
     [{ name: "tree", input: { search: 1 } }, "search must be"],
-    [{ name: "rows", input: { rows: Array(201).fill({ topic }) } }, "rows must be"],
+    [
+      { name: "rows", input: { rows: Array.from({ length: 201 }, () => ({ topic })) } },
+      "rows must be",
+    ],
     [{ name: "rows", input: { rows: [{ topic, key: 1 }] } }, "rows must be"],
     [{ name: "type", input: { topic, atMs: "now" } }, "atMs must be"],
     [{ name: "values", input: { topic, limit: 1e9 } }, "limit must be"],

@@ -46,7 +46,11 @@ export function addConsole(
         "allow sending although --host is not loopback",
       ).conflicts("readOnly"),
     )
-    .option("--history-mb <number>", "the memory for the history, in megabytes", parseCount)
+    .option(
+      "--history-mb <number>",
+      "the memory for the history, in MiB (default: 256)",
+      parseCount,
+    )
     .addOption(quietOption())
     .addHelpText("after", help)
     .action(async (flags: ConsoleFlags) => {

@@ -55,7 +55,7 @@ export async function runConsole(
       portCount: port === undefined ? portsMax : 1,
       readOnlyReason: flags.readOnly ? "the console was started with --read-only" : whyMute(urls),
       allowsRemoteWrites: flags.allowRemoteWrites === true,
-      historyBytesMax: historyMb === undefined ? undefined : historyMb * 1_000_000,
+      historyBytesMax: historyMb === undefined ? undefined : historyMb * 2 ** 20,
       readSchema,
       troubles: () => troubles.current,
     });
