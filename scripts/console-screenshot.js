@@ -14,7 +14,7 @@ const via = "multicast://?interface=127.0.0.1";
 /** @type {unknown} */
 const built = await import(new URL("../build/test/browsers/launch.js", import.meta.url).href);
 const { launch } = /** @type {typeof import("../test/browsers/launch.ts")} */ (built);
-const options = ["--console", "--no-open", "--port", "0", "--kill-after", "45", "--via", via];
+const options = ["--console", "--no-open", "--port", "0", "--kill-after", "35", "--via", via];
 const demo = spawn(process.execPath, ["build/demo/main.js", ...options], {
   stdio: ["ignore", "pipe", "inherit"],
 });
@@ -55,7 +55,7 @@ async function photograph(url) {
     await tab.locator('#send [name="/note"]').fill("Too warm for day four");
     await tab.click("#send .go");
     await tab.waitForSelector("#send .outcome code");
-    await tab.click("h1");
+    await tab.evaluate("document.activeElement.blur()");
     // Tank B needs this long to cool visibly.
     await sleep(10_000);
     await tab.screenshot({ path });

@@ -1,7 +1,6 @@
 /** What the programs of the brewery have in common. */
 import process from "node:process";
 import { openGanglion, Plexus } from "plexo";
-import { printIncidents } from "../launch/incidents.ts";
 import { usualVia } from "../launch/meeting.ts";
 
 const timers: NodeJS.Timeout[] = [];
@@ -12,7 +11,10 @@ const timers: NodeJS.Timeout[] = [];
  */
 export async function join(name: string): Promise<Plexus> {
   const plexus = new Plexus({ name, ganglia: [await openGanglion(process.argv[2] ?? usualVia)] });
-  printIncidents(plexus);
+  plexus.on("incident", ({ kind, reason, message }) => {
+    // The programs start in any order, so a subscriber may be late.
+    if (kind !== "nobody-listens" && reason !== "unclaimed") console.error(`${name}: ${message}`);
+  });
   const end = (): void => {
     for (const timer of timers) clearInterval(timer);
     void plexus.close().finally(() => process.exit());

@@ -75,6 +75,11 @@ export function diagramOf({ programs, types }: Graph, firstTopic?: string): Diag
     }
   };
 
+  const nameOf = ({ program }: GraphLink) => `${programsById.get(program)?.name} ${program}`;
+  const byName = (links: readonly GraphLink[]) => {
+    return links.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  };
+
   // Broken types come early, so that the limits do not hide them.
   const rankOf = (type: GraphType) => (type.topic === firstTopic ? 0 : isBroken(type) ? 1 : 2);
   for (const type of types.toSorted((a, b) => rankOf(a) - rankOf(b))) {
@@ -90,8 +95,8 @@ export function diagramOf({ programs, types }: Graph, firstTopic?: string): Diag
     });
     if (box === undefined) continue;
     if (isBroken(type)) box.state = "broken";
-    for (const link of type.senders) connect(box, "sender", link);
-    for (const link of type.receivers) connect(box, "receiver", link);
+    for (const link of byName(type.senders)) connect(box, "sender", link);
+    for (const link of byName(type.receivers)) connect(box, "receiver", link);
   }
   return {
     boxes: [...boxes.values()],

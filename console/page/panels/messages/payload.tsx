@@ -24,7 +24,7 @@ export function Payload({ content, previousJson, isExpanded }: PayloadProps): VN
       : `${text.slice(0, collapsedLengthMax)}…`;
   };
   if (content.kind === "bytes") {
-    const hex = content.hex.replace(/\s/g, "");
+    const { hex } = content;
     const rest = hex.length / 2 < content.byteCount ? " …" : "";
     return (
       <Noted note={`${content.why ?? "Encrypted"}, ${size}`}>

@@ -19,7 +19,7 @@ const lists = new Intl.ListFormat("en-GB");
 const namesMax = 5;
 
 export function listOf(names: readonly string[]): string {
-  const unique = [...new Set(names)];
+  const unique = [...new Set(names)].sort();
   if (unique.length <= namesMax) return lists.format(unique);
   return lists.format([...unique.slice(0, namesMax - 1), `${unique.length - namesMax + 1} more`]);
 }
@@ -43,7 +43,7 @@ export function cardsOf(
     return (own && nearMissCard(finding, own, graph)) ?? plain;
   });
   if (isMerged) {
-    const names = arrivals.map(({ text }) => text.slice(0, text.indexOf(` gets ${topic}`))).sort();
+    const names = arrivals.map(({ text }) => text.slice(0, text.indexOf(` gets ${topic}`)));
     const lines = ["Their handlers were called while the console watched."];
     cards.push({ tone: "ok", title: `${listOf(names)} get it`, lines });
   }
