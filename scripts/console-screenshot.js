@@ -1,10 +1,11 @@
 /** Makes docs/console.png from the brewery demo. Needs `npm run build` and Chromium, and takes a minute. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { statSync } from "node:fs";
+import { statSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
+import { crc32, deflateSync, inflateSync } from "node:zlib";
 
 const path = "docs/console.png";
 const bytesMax = 200_000;
@@ -58,8 +59,24 @@ async function photograph(url) {
     await tab.evaluate("document.activeElement.blur()");
     // Tank B needs this long to cool visibly.
     await sleep(10_000);
-    await tab.screenshot({ path });
+    writeFileSync(path, recompressed(Buffer.from(await tab.screenshot())));
   } finally {
     await close();
   }
+}
+
+/**
+ * Chromium compresses a PNG quickly rather than well.
+ * @param {Buffer} png
+ */
+function recompressed(png) {
+  const starts = [];
+  for (let at = 8; at < png.length; at += png.readUInt32BE(at) + 12) starts.push(at);
+  const images = starts.filter((at) => png.toString("latin1", at + 4, at + 8) === "IDAT");
+  const parts = images.map((at) => png.subarray(at + 8, at + 8 + png.readUInt32BE(at)));
+  const data = deflateSync(inflateSync(Buffer.concat(parts)), { level: 9, memLevel: 9 });
+  const chunk = Buffer.concat([Buffer.from("....IDAT"), data, Buffer.alloc(4)]);
+  chunk.writeUInt32BE(data.length);
+  chunk.writeUInt32BE(crc32(chunk.subarray(4, -4)), chunk.length - 4);
+  return Buffer.concat([png.subarray(0, images[0]), chunk, png.subarray(starts.at(-1))]);
 }

@@ -90,9 +90,9 @@ export function Drawing({ diagram, rows }: { diagram: Diagram; rows: Rows }): VN
   );
 }
 
-function noteOf({ state, silentSinceMs, perSecond }: Box): string {
+function noteOf({ column, state, silentSinceMs, perSecond }: Box): string {
   if (silentSinceMs !== undefined) return `silent ${formatDuration(shownMs.value - silentSinceMs)}`;
   if (state === "broken") return perSecond ? "has a problem" : "gets nothing";
-  if (state === "silent") return "silent";
+  if (state === "silent") return column === "receiver" ? "no sender" : "silent";
   return perSecond === undefined ? "" : `${formatRate(perSecond)}/s`;
 }
