@@ -109,12 +109,13 @@ function TypesButton(): VNode | null {
     <button
       type="button"
       id="save-types"
+      aria-label="Download types.ts"
       class="button"
       title="Download all types as a TypeScript module"
       onClick={save}
     >
       <Icon name="save" />
-      types.ts
+      <span class="roomy">types.ts</span>
     </button>
   );
 }

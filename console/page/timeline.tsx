@@ -107,7 +107,7 @@ function Scrubber(): VNode {
       {activity && (
         <svg width={width} height="36" aria-hidden="true">
           <path class="bars" d={bars(activity.counts, width)} />
-          <text y="11">{formatClock(fromMs, "minutes")}</text>
+          <text y="11">{formatClock(fromMs, toMs - fromMs < 300_000 ? "seconds" : "minutes")}</text>
           {marks(activity, x, width)}
           {atMs !== undefined && (
             <g class="thumb" transform={`translate(${x(position)})`}>
@@ -131,7 +131,7 @@ function bars(counts: readonly number[], width: number): string {
 
 /** Every mark has a line. Where labels would overlap, warnings and then later marks get theirs. */
 function marks(activity: Activity, x: (timeMs: number) => number, width: number): VNode[] {
-  const taken: [number, number][] = [[-10, 34]];
+  const taken: [number, number][] = [[-10, 52]];
   return activity.marks
     .filter(({ timeMs }) => timeMs >= activity.fromMs)
     .sort(

@@ -5,6 +5,10 @@ import { resolveColor } from "../theme.ts";
 import { type Scene, type Trace, valueText } from "./scene.ts";
 
 const font = "11px Inter, system-ui, sans-serif";
+const dayMs = 86_400_000;
+const stepsMs = [
+  2, 5, 10, 15, 30, 60, 120, 180, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200,
+].map((seconds) => seconds * 1000);
 const tickFormat = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 10 });
 
 export class PlotCanvas {
@@ -62,16 +66,18 @@ export class PlotCanvas {
           ...axis,
           size: height - bottom,
           gap: 8,
-          space: 96,
+          splits: (_plot, _axis, fromMs, toMs) => timeTicks(fromMs, toMs, (right - left) / 90),
           grid: { show: false },
           border: { show: true, stroke: resolveColor("--edge"), width: 1 },
-          values: (_plot, ticks, _axis, _space, stepMs) =>
-            ticks.map((tick) => formatClock(tick, stepMs < 60_000 ? "seconds" : "minutes")),
+          values: (_plot, ticks) =>
+            ticks.map((tick) =>
+              formatClock(tick, ticks.some((each) => each % 60_000 !== 0) ? "seconds" : "minutes"),
+            ),
         },
         {
           ...axis,
           size: left,
-          space: 36,
+          space: 48,
           grid: { stroke: resolveColor("--line"), width: 1 },
           ...(states && {
             splits: states
@@ -88,6 +94,22 @@ export class PlotCanvas {
       ],
     };
   }
+}
+
+/** Round local times. uPlot's own ticks fall on odd seconds. */
+function timeTicks(fromMs: number, toMs: number, countMax: number): number[] {
+  const stepMs =
+    stepsMs.find((step) => (toMs - fromMs) / step <= countMax) ??
+    Math.ceil((toMs - fromMs) / dayMs) * dayMs;
+  const offsetMs = new Date(toMs).getTimezoneOffset() * 60_000;
+  const ticks: number[] = [];
+  for (
+    let tick = Math.ceil((fromMs - offsetMs) / stepMs) * stepMs + offsetMs;
+    tick <= toMs;
+    tick += stepMs
+  )
+    ticks.push(tick);
+  return ticks;
 }
 
 /** Joining merges equal times, which would drop a spike or the point before a gap. */

@@ -28,7 +28,12 @@ export function Card({ entry, index, detail, field }: Props): VNode {
   const { key, stale, senderName = "A non-plexo client" } = entry;
   const { text, unit } = field ? { text: fieldText(entry, field), unit: field.unit } : entry;
   const keyField = detail.kept?.keyField;
-  const title = key === undefined ? senderName : keyField ? `${keyField} ${key}` : key;
+  const title =
+    key === undefined
+      ? senderName
+      : keyField
+        ? `${keyField.charAt(0).toUpperCase()}${keyField.slice(1)} ${key}`
+        : key;
   const position = key === undefined ? -1 : detail.keys.indexOf(key);
   const tint = stale ? "--faint" : tintOf(position < 0 ? index : position);
   const age = formatAge(shownMs.value - entry.timeMs);

@@ -31,7 +31,8 @@ function Cards({ detail }: Props): VNode | null {
   const [key, atMs] = [view.key.value, view.atMs.value];
   const input = { topic: detail.topic, atMs, limit, ...(key === undefined ? {} : { key }) };
   const values = useQuery("values", input, limit === cardsFew ? liveMs : 5 * liveMs);
-  if (values === undefined) return null;
+  // It holds the place of the cards, so that the plot does not jump.
+  if (values === undefined) return <div class="no-value" />;
   const { entries, totalCount } = values;
   const latest = entries.toSorted((left, right) => right.timeMs - left.timeMs)[0];
   if (latest === undefined) return <NoValue detail={detail} />;
@@ -67,7 +68,7 @@ function Cards({ detail }: Props): VNode | null {
           </button>
         </p>
       )}
-      {(!hasPlot || latest.content.kind === "bytes") && (
+      {(!hasPlot || (latest.content.kind === "bytes" && latest.content.hex !== "")) && (
         <Payload content={latest.content} detail={detail} />
       )}
     </>
@@ -104,10 +105,7 @@ function Payload({ content, detail }: Props & { readonly content: Content }): VN
   const start =
     content.kind === "huge"
       ? `${content.start.slice(0, 400)}…`
-      : content.hex
-          .replaceAll(/\s/g, "")
-          .slice(0, 128)
-          .replaceAll(/(..)(?=.)/g, "$1 ");
+      : content.hex.slice(0, 128).replaceAll(/(..)(?=.)/g, "$1 ");
   return (
     <Empty icon={detail.readability === "encrypted" ? "lock" : "warning"} title={title}>
       <p>{text}</p>
@@ -126,6 +124,7 @@ function explain(
       `The last message has ${formatBytes(content.byteCount)}. It begins like this:`,
     ];
   }
+  if (content.hex === "" && content.why !== undefined) return ["No content to show", content.why];
   switch (detail.readability) {
     case "encrypted":
       return ["Encrypted", "The console has no key. It sees only who sends, when, and how much."];

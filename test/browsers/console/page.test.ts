@@ -87,7 +87,7 @@ test("plots: a line for each key, a cursor, other fields, and a comparison by me
     [...document.querySelectorAll(".type")].at(-1).dispatchEvent(new DragEvent("dragstart", init));
     document.querySelector(".plot").dispatchEvent(new DragEvent("drop", init));
   }`);
-  await expectTexts(tab, ".plot-label", ["A 11.4", "B 19.8", "Valve true"]);
+  await expectTexts(tab, ".plot-label", ["A 11.4", "B 19.8", "Valve open"]);
   await picture(tab, "compare");
   await tab.click(".plot-compared button");
   await tab.click(".plot-fields button:last-child");
@@ -161,7 +161,7 @@ test("layouts: the keyboard reaches every view, the URL holds it, and back and f
   await press("/", "ArrowDown", "ArrowDown", "Enter");
   await expectTexts(tab, ".plot-label", ["A 11.4"]);
   await press("End", "c");
-  await expectTexts(tab, ".plot-label", ["A 11.4", "Valve true"]);
+  await expectTexts(tab, ".plot-label", ["A 11.4", "Valve open"]);
   await expectTrue(tab, `location.hash.includes("compare=")`);
   await press("Enter");
   await expectText(tab, "#type h1", "Valve");
@@ -170,7 +170,7 @@ test("layouts: the keyboard reaches every view, the URL holds it, and back and f
   expect(await tab.evaluate("location.hash")).toBe(`#topic=${Valve.topic}&tab=messages`);
 
   await tab.evaluate("history.go(-2)");
-  await expectTexts(tab, ".plot-label", ["A 11.4", "Valve true"]);
+  await expectTexts(tab, ".plot-label", ["A 11.4", "Valve open"]);
   const copied = String(await tab.evaluate("location.href"));
   expect(copied).not.toContain(server.token);
   await tab.evaluate("history.forward()");
@@ -186,7 +186,7 @@ test("layouts: the keyboard reaches every view, the URL holds it, and back and f
   await expectAccessible(other);
   await picture(other, "no-token");
   await other.type("input", `${server.url}\n`);
-  await expectTexts(other, ".plot-label", ["A 11.4", "Valve true"]);
+  await expectTexts(other, ".plot-label", ["A 11.4", "Valve open"]);
 });
 
 test("load: 1,000 busy types are a screenful of rows, with one poll at a time and none while hidden", async () => {
