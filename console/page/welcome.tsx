@@ -7,9 +7,18 @@ import { Icon } from "./icon.tsx";
 import { status } from "./network.ts";
 import { setToken, token } from "./token.ts";
 
+const program = `import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
+import * as z from "zod";
+const codec = jsonCodec(z.object({ celsius: z.number().meta({ unit: "°C" }) }));
+const Temperature = new Neuron("Temperature", new Namespace("dev.hello"), codec);
+const url = process.argv[2] ?? "multicast://";
+const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+setInterval(() => plexus.transmit(Temperature, { celsius: 20 + Math.random() }), 200);
+`;
+
 export function EmptyNetwork(): VNode {
   if (status.value?.isRecording) return <h1>This recording has no messages</h1>;
-  const program = firstProgram(status.value?.places[0] ?? "multicast://");
   return (
     <div class="intro">
       <Icon name="plot" />
@@ -22,24 +31,12 @@ export function EmptyNetwork(): VNode {
       <div class="row">
         <CopyButton text={program} />
         <span class="faint small">
-          Already running? Start the console with your programs' URL:{" "}
-          <code>plexo console --via URL</code>
+          If you started the console with <code>--via</code>, give the program a URL of the same
+          network: <code>node hello.mjs URL</code>
         </span>
       </div>
     </div>
   );
-}
-
-function firstProgram(url: string): string {
-  return `import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
-import { jsonCodec } from "plexo/json";
-import * as z from "zod";
-const codec = jsonCodec(z.object({ celsius: z.number().meta({ unit: "°C" }) }));
-const Temperature = new Neuron("Temperature", new Namespace("dev.hello"), codec);
-const url = ${JSON.stringify(url)};
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
-setInterval(() => plexus.transmit(Temperature, { celsius: 20 + Math.random() }), 200);
-`;
 }
 
 export function NoAccess(): VNode {

@@ -25,7 +25,7 @@ interface Props {
 }
 
 export function Card({ entry, index, detail, field }: Props): VNode {
-  const { key, stale, senderName = "A non-plexo client" } = entry;
+  const { key, stale, senderName = "Unnamed sender" } = entry;
   const { text, unit } = field ? { text: fieldText(entry, field), unit: field.unit } : entry;
   const keyField = detail.kept?.keyField;
   const title =

@@ -1,12 +1,11 @@
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { Neuron } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import * as z from "zod";
 import { startConsole } from "../../console/running-console.ts";
+import { freePort } from "../../interop/free-port.ts";
 import { useBrowser } from "../harness.ts";
 import { openConsole } from "./fixture.ts";
 import {
@@ -46,11 +45,8 @@ test("a lost console is announced, and the URL of its restart brings the same vi
 });
 
 test("a failing transport is announced", async () => {
-  const rude = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
-  onTestFinished(() => void rude.close());
-  await once(rude, "listening");
-  const place = `127.0.0.1:${(rude.address() as AddressInfo).port}`;
-  const { tab } = await openConsole(browser, { args: ["--via", `ws://${place}`] });
+  const place = `127.0.0.1:${await freePort()}`;
+  const { tab } = await openConsole(browser, { args: ["--via", `pair://${place}`] });
   await expectText(tab, ".notices", new RegExp(`A transport is failing.*${place}`));
   await picture(tab, "failing-transport");
 });
@@ -67,9 +63,9 @@ test("a payload that cannot be shown says why", async () => {
   const garbage = Uint8Array.of(0xff, 0x00, 0x7b, 0xfe);
   const show = async <T>(neuron: Neuron<T>, value: T, expected: RegExp) => {
     await sender.transmit(neuron, value);
-    await openType(tab, neuron.topic);
+    await openType(tab, neuron.name);
     await expectText(tab, "#tab-panel", expected);
-    await picture(tab, neuron.name.toLowerCase());
+    await picture(tab, neuron.typeName.toLowerCase());
   };
   await show(
     new Neuron(

@@ -1,9 +1,12 @@
+import { spawn } from "node:child_process";
+import process from "node:process";
 import { Namespace, Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
+import { endWithUs } from "../../support/end-with-us.ts";
 import { hide, useBrowser } from "../harness.ts";
-import { openConsole } from "./fixture.ts";
+import { openConsole, textOf } from "./fixture.ts";
 import {
   Alert,
   expectAccessible,
@@ -28,22 +31,29 @@ async function openCellar() {
   await set("A", 11.4);
   await set("B", 19.8);
   await expectTexts(scene.tab, ".plot-label", ["A 11.4", "B 19.8"]);
+  // The schema may follow the first messages.
+  await expectText(scene.tab, ".big", "°C");
   await sender.transmit(Valve, { isOpen: true });
-  await expectText(scene.tab, ".tree", "Valve");
+  await expectText(scene.tab, ".tree", /Valve.*open/);
   return { ...scene, sender, set };
 }
 
 test("start: an empty network shows what to type, and the first plottable type opens by itself", async () => {
   const { tab, program, server, via } = await openConsole(browser);
   await expectText(tab, "main", "Waiting for the first message");
-  await expectText(tab, "pre", via);
   await expectAccessible(tab);
   await picture(tab, "empty");
+  const source = await textOf(tab, "pre");
   const sender = await program("cellar");
   await sender.transmit(Alert, { text: "no number here" });
   await expectText(tab, "#type", "no number or state to plot");
   await sender.transmit(Temperature, { tank: "A", celsius: 11.4, litres: 700 });
   await expectTexts(tab, ".plot-label", ["A 11.4"]);
+
+  const hello = spawn(process.execPath, ["--input-type=module", "-e", source, "hello.mjs", via]);
+  endWithUs(hello);
+  onTestFinished(() => void hello.kill("SIGKILL"));
+  await expectText(tab, ".tree", /dev\.hello 1 Temperature.*2[01][.\d]* °C/);
   const origins = `[...new Set(performance.getEntriesByType("resource").map(({ name }) => new URL(name).origin))]`;
   expect(await tab.evaluate(origins)).toEqual([server.origin]);
 });
@@ -79,7 +89,7 @@ test("plots: a line for each key, a cursor, other fields, and a comparison by me
   await tab.keyboard.press("End");
   await expectTexts(tab, ".plot-reading", ["11.4", "19.8"]);
 
-  await tab.select("#compare", JSON.stringify([Temperature.topic, null, "litres"]));
+  await tab.select("#compare", JSON.stringify([Temperature.name, null, "litres"]));
   await expectTexts(tab, ".plot-label", ["A 11.4", "B 19.8", "litres A 700", "litres B 700"]);
   await tab.click(".plot-compared button");
   await tab.evaluate(`{
@@ -103,7 +113,7 @@ test("going back: a pause holds tree, cards and plot, survives a reload, and scr
   await expect
     .poll(
       async () =>
-        (await server.call("values", { topic: Temperature.topic, limit: 1 })).entries[0]?.text,
+        (await server.call("values", { topic: Temperature.name, limit: 1 })).entries[0]?.text,
     )
     .toMatch("30");
   await tab.reload();
@@ -167,7 +177,7 @@ test("layouts: the keyboard reaches every view, the URL holds it, and back and f
   await expectText(tab, "#type h1", "Valve");
   await press("Tab", "ArrowRight");
   await expectTexts(tab, "[role=tab][aria-selected=true]:focus", ["Messages"]);
-  expect(await tab.evaluate("location.hash")).toBe(`#topic=${Valve.topic}&tab=messages`);
+  expect(await tab.evaluate("location.hash")).toBe(`#topic=${Valve.name}&tab=messages`);
 
   await tab.evaluate("history.go(-2)");
   await expectTexts(tab, ".plot-label", ["A 11.4", "Valve open"]);
