@@ -3,6 +3,9 @@
 /** Receives points in time order. A value of NaN begins a gap. */
 export type PointSink = (timeMs: number, value: number) => void;
 
+/** A time since 1970 has too few digits left for narrower intervals. */
+const widthMsMin = 2 ** -8;
+
 /**
  * An interval yields its extremes. It also yields its last point if a long pause or a gap follows,
  * because that value is the one that holds: a valve that opened briefly must not stay open.
@@ -21,7 +24,7 @@ export class Extremes {
 
   /** Intervals begin at multiples of `widthMs`, so that a moving plot does not flicker. */
   constructor(widthMs: number, sink: PointSink) {
-    this.#widthMs = widthMs;
+    this.#widthMs = Math.max(widthMs, widthMsMin);
     this.#sink = sink;
   }
 

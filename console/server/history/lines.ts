@@ -8,7 +8,8 @@ import { Source } from "./source.ts";
 export interface LinesOptions {
   readonly share: Share;
   readonly onChange: () => void;
-  readonly onForget: (source: Source) => void;
+  /** Called for each forgotten source, and with undefined for each forgotten sender. */
+  readonly onForget: (source: Source | undefined) => void;
 }
 
 export class Lines {
@@ -97,6 +98,7 @@ export class Lines {
       this.#options.share.charge(-senderBytes);
       const line = this.#lines.get(sender);
       if (line !== undefined) this.#forgetLine(sender, line);
+      this.#options.onForget(undefined);
     }
   }
 

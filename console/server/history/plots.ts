@@ -25,7 +25,7 @@ export interface PlotsOptions {
 export class Plots {
   /** The fields that have held a number, a boolean or a string, in the order of their appearance. */
   readonly fields: FieldNode[] = [];
-  readonly #root = new FieldNode();
+  readonly root: FieldNode = new FieldNode();
   readonly #options: PlotsOptions;
   readonly #hintCache = new Map<FieldNode, Hint>();
   #hints: SchemaHints | undefined;
@@ -64,7 +64,7 @@ export class Plots {
       line.plottedMs = timeMs;
       line.plottedCount += 1;
     }
-    this.#visit(this.#root, value, line, timeMs);
+    this.#visit(this.root, value, line, timeMs);
   }
 
   addGap(line: Line, timeMs: number): void {
@@ -206,6 +206,7 @@ export class Plots {
     const child = new FieldNode(parent, name);
     parent.children.set(name, child);
     this.#nodeCount += 1;
+    this.#options.onChange();
     return child;
   }
 }

@@ -13,6 +13,8 @@ export class Rate {
   #widthMs = tickMs;
   #tick = 0;
   #count = 0;
+  /** Messages of the current tick that the arrays do not hold yet. */
+  #pendingCount = 0;
 
   /** @param bucketCount An even number. */
   constructor(bucketCount: number) {
@@ -28,18 +30,9 @@ export class Rate {
     if (this.#count === 0) this.#firstMs = timeMs;
     this.#count += 1;
     this.#lastMs = timeMs;
-    const ageMs = timeMs - this.#firstMs;
-    while (ageMs >= this.#widthMs * this.#buckets.length) this.#widen();
-    const bucket = Math.floor(ageMs / this.#widthMs);
-    this.#buckets[bucket] = (this.#buckets[bucket] ?? 0) + 1;
-
-    const tick = Math.floor(ageMs / tickMs);
-    const skippedCount = Math.min(tick - this.#tick, recentTickCount);
-    for (let back = 0; back < skippedCount; back += 1) {
-      this.#recent[(tick - back) % recentTickCount] = 0;
-    }
-    this.#tick = tick;
-    this.#recent[tick % recentTickCount] = (this.#recent[tick % recentTickCount] ?? 0) + 1;
+    const tick = Math.floor((timeMs - this.#firstMs) / tickMs);
+    if (tick > this.#tick) this.#advance(tick);
+    this.#pendingCount += 1;
   }
 
   /** The mean rate of the five seconds before `atMs`. */
@@ -53,6 +46,7 @@ export class Rate {
 
   /** An estimate: a bucket that is partly within the span counts in proportion. */
   countBetween(fromMs: number, toMs: number): number {
+    this.#flush();
     const [from, to] = [Math.max(0, fromMs - this.#firstMs), toMs - this.#firstMs];
     const last = this.#lastMs - this.#firstMs;
     const isRecent = from / tickMs >= this.#tick - recentTickCount + 1;
@@ -70,6 +64,24 @@ export class Rate {
       sum += part * (counts[index % counts.length] ?? 0);
     }
     return sum;
+  }
+
+  #advance(tick: number): void {
+    this.#flush();
+    const skippedCount = Math.min(tick - this.#tick, recentTickCount);
+    for (let back = 0; back < skippedCount; back += 1) {
+      this.#recent[(tick - back) % recentTickCount] = 0;
+    }
+    this.#tick = tick;
+    while (tick * tickMs >= this.#widthMs * this.#buckets.length) this.#widen();
+  }
+
+  #flush(): void {
+    const bucket = Math.floor((this.#tick * tickMs) / this.#widthMs);
+    const slot = this.#tick % recentTickCount;
+    this.#buckets[bucket] = (this.#buckets[bucket] ?? 0) + this.#pendingCount;
+    this.#recent[slot] = (this.#recent[slot] ?? 0) + this.#pendingCount;
+    this.#pendingCount = 0;
   }
 
   #widen(): void {

@@ -65,8 +65,9 @@ function openingOf({ types, programs }: Replayed, span: Span): readonly MonitorE
   const present = programs
     .at(beforeMs)
     .filter(({ id, status }) => status !== "closed" || owners.has(id))
-    .map(({ serial: _, ...event }): MonitorEvent => {
-      return { ...event, timeMs, status: hasGone(event) ? event.status : "running" };
+    .map((program): MonitorEvent => {
+      const { kind, id, name, host, status } = program;
+      return { kind, timeMs, id, name, host, status: hasGone(program) ? status : "running" };
     });
   const descriptions = types
     .flatMap(descriptionsOf)

@@ -22,12 +22,11 @@ class Block {
   readonly data: Float64Array;
   readonly firstMs: number;
   length = 0;
-  /** Indexes into `data`, of the times. */
+  /** The summary: indexes into `data`, of the times. Call `summarize` first. */
   minIndex = 0;
   maxIndex = 0;
-  min = Infinity;
-  max = -Infinity;
   hasGap = false;
+  #summarizedLength = 0;
 
   constructor(pointCount: number, firstMs: number) {
     this.data = new Float64Array(2 * pointCount);
@@ -39,15 +38,17 @@ class Block {
     this.data[index] = timeMs;
     this.data[index + 1] = value;
     this.length = index + 2;
-    if (value < this.min) {
-      this.min = value;
-      this.minIndex = index;
+  }
+
+  /** Most blocks are never plotted, so this is not done for each new point. */
+  summarize(): void {
+    for (let index = this.#summarizedLength; index < this.length; index += 2) {
+      const value = this.valueAt(index);
+      if (value < this.valueAt(this.minIndex)) this.minIndex = index;
+      if (value > this.valueAt(this.maxIndex)) this.maxIndex = index;
+      if (Number.isNaN(value)) this.hasGap = true;
     }
-    if (value > this.max) {
-      this.max = value;
-      this.maxIndex = index;
-    }
-    if (Number.isNaN(value)) this.hasGap = true;
+    this.#summarizedLength = this.length;
   }
 
   timeAt(index: number): number {
@@ -207,11 +208,14 @@ function readBlock(block: Block, fromMs: number, toMs: number, extremes: Extreme
   const last = block.length - 2;
   const lastMs = block.timeAt(last);
   const isWithin = block.firstMs >= fromMs && lastMs <= toMs;
-  if (isWithin && !block.hasGap && extremes.joins(block.firstMs, lastMs)) {
+  const isOneInterval = isWithin && extremes.joins(block.firstMs, lastMs);
+  if (isOneInterval) block.summarize();
+  if (isOneInterval && !block.hasGap) {
     const { minIndex, maxIndex } = block;
-    for (const index of [Math.min(minIndex, maxIndex), Math.max(minIndex, maxIndex), last]) {
-      extremes.add(block.timeAt(index), block.valueAt(index));
-    }
+    const [first, second] = minIndex < maxIndex ? [minIndex, maxIndex] : [maxIndex, minIndex];
+    extremes.add(block.timeAt(first), block.valueAt(first));
+    if (second > first) extremes.add(block.timeAt(second), block.valueAt(second));
+    if (last > second) extremes.add(block.timeAt(last), block.valueAt(last));
     return block.length / 2;
   }
   let count = 0;

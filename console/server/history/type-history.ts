@@ -47,6 +47,9 @@ export class TypeHistory {
   readonly #resources: Resources;
   /** The sources with messages that wait for a decoder. */
   readonly #waiting = new Set<Source>();
+  /** Of the last message. The next usually has the same, which saves the look-ups. */
+  #lastLine: Line | undefined;
+  #lastSource: Source | undefined;
 
   constructor(topic: string, resources: Resources) {
     const { pools, thinning } = resources;
@@ -66,7 +69,8 @@ export class TypeHistory {
       }),
       onChange,
       onForget: (source) => {
-        this.#waiting.delete(source);
+        if (source !== undefined) this.#waiting.delete(source);
+        this.#lastSource = undefined;
         thinning.note("lines", topic);
       },
     });
@@ -88,9 +92,15 @@ export class TypeHistory {
   addMessage(event: MessageEvent, serial: number): void {
     const { timeMs, payload, role } = event;
     const key = this.#keyOf(event);
-    const sender = this.#senderOf(event, serial);
-    const line = this.lines.get(key ?? sender) ?? this.lines.addLine(key, sender);
-    const source = sourceOf(line, sender) ?? this.lines.addSource(line, sender, timeMs, serial);
+    let [line, source] = [this.#lastLine, this.#lastSource];
+    if (!line || !source || source.key !== key || source.sender.id !== event.sender) {
+      const found = this.#senderOf(event, serial);
+      line = this.lines.get(key ?? found) ?? this.lines.addLine(key, found);
+      source = sourceOf(line, found) ?? this.lines.addSource(line, found, timeMs, serial);
+      this.#lastLine = line;
+      this.#lastSource = source;
+    }
+    const { sender } = source;
     if (key !== undefined) this.hasKeys = true;
     if (role === "request") this.hasRequests = true;
     if (role === "snapshot" || key !== undefined) this.seemsKept = true;
@@ -130,7 +140,7 @@ export class TypeHistory {
     const sender = this.lines.senders.get(event.sender);
     const id = this.#keyOf(event) ?? sender;
     const line = id === undefined ? undefined : this.lines.get(id);
-    const source = line?.sources.find((each) => each.sender.id === event.sender);
+    const source = line?.sources.findLast((each) => each.sender.id === event.sender);
     if (line === undefined || source === undefined) return;
     this.seemsKept = true;
     const wasFresh = line.sources.some(({ isFresh }) => isFresh);
@@ -248,6 +258,6 @@ export class TypeHistory {
 }
 
 function sourceOf(line: Line, sender: Sender): Source | undefined {
-  for (const source of line.sources) if (source.sender.id === sender.id) return source;
+  for (const source of line.sources) if (source.sender === sender) return source;
   return undefined;
 }

@@ -37,7 +37,10 @@ export function rankedFields(type: TypeHistory): RankedFields {
     .sort((one, other) => other.score - one.score)
     .map(({ field }) => field);
   const plotted = ranked.filter(({ kind, index }) => kind !== "text" && index >= 0);
-  const result = { plotted, shown: ranked[0], version: type.version };
+  // A device's value is null until it reports. Its name or unit is no substitute.
+  const value = type.plots.root.children.get("value");
+  const isAwaited = value !== undefined && value.kind === undefined && value.children.size === 0;
+  const result = { plotted, shown: isAwaited ? value : ranked[0], version: type.version };
   cache.set(type, result);
   return result;
 }
