@@ -66,7 +66,7 @@ async function photograph(url) {
 }
 
 /**
- * Chromium compresses a PNG quickly rather than well.
+ * Undoes the row filters of a PNG, which suit photographs: text on plain colours is smaller without.
  * @param {Buffer} png
  */
 function recompressed(png) {
@@ -74,9 +74,32 @@ function recompressed(png) {
   for (let at = 8; at < png.length; at += png.readUInt32BE(at) + 12) starts.push(at);
   const images = starts.filter((at) => png.toString("latin1", at + 4, at + 8) === "IDAT");
   const parts = images.map((at) => png.subarray(at + 8, at + 8 + png.readUInt32BE(at)));
-  const data = deflateSync(inflateSync(Buffer.concat(parts)), { level: 9, memLevel: 9 });
+  const rows = inflateSync(Buffer.concat(parts));
+  unfilter(rows, png.readUInt32BE(16), png.readUInt32BE(20));
+  const data = deflateSync(rows, { level: 9, memLevel: 9 });
   const chunk = Buffer.concat([Buffer.from("....IDAT"), data, Buffer.alloc(4)]);
   chunk.writeUInt32BE(data.length);
   chunk.writeUInt32BE(crc32(chunk.subarray(4, -4)), chunk.length - 4);
   return Buffer.concat([png.subarray(0, images[0]), chunk, png.subarray(starts.at(-1))]);
+}
+
+/**
+ * @param {Buffer} rows
+ * @param {number} width
+ * @param {number} height
+ */
+function unfilter(rows, width, height) {
+  const stride = rows.length / height;
+  const step = (stride - 1) / width;
+  for (let start = 0; start < rows.length; start += stride) {
+    for (let at = start + 1; at < start + stride; at++) {
+      const up = rows[at - stride] ?? 0;
+      const [left = 0, corner = 0] = at - step > start ? [rows[at - step], rows[at - step - stride]] : [];
+      const guess = left + up - corner;
+      const [paeth] = [left, up, corner].sort((a, b) => Math.abs(guess - a) - Math.abs(guess - b));
+      const predicted = [0, left, up, (left + up) >> 1, paeth][rows.readUInt8(start)] ?? 0;
+      rows[at] = rows.readUInt8(at) + predicted;
+    }
+    rows[start] = 0;
+  }
 }

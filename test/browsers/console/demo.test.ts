@@ -30,7 +30,7 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
   demo.stdout.on("data", (text) => (output += text));
   const patiently = { timeout: 60_000 };
   await expect.poll(() => output, patiently).toMatch(/^http:.*\n/m);
-  const tab = await browser.open(`${/^http:.*/m.exec(output)?.[0]}&topic=${Temperature.topic}`);
+  const tab = await browser.open(`${/^http:.*/m.exec(output)?.[0]}&topic=${Temperature.name}`);
   await tab.setViewport({ width: 1440, height: 900 });
 
   await expectText(tab, "#tab-panel").toMatch(/A.*°C.*B.*°C.*C.*°C.*D.*°C/s);

@@ -10,7 +10,7 @@ const codec = jsonCodec(z.object({ celsius: z.number() }));
 const Temperature = new Neuron("Temperature", brewery, codec);
 
 test("the graph and the findings show a misspelt subscriber, until it is corrected", async () => {
-  const { tab, program } = await openView(browser, { topic: Temperature.topic });
+  const { tab, program } = await openView(browser, { topic: Temperature.name });
   const [cellar, office, panel] = await Promise.all(
     ["cellar", markup, "panel"].map((name) => program(name)),
   );

@@ -20,7 +20,7 @@ const Temperature = new Neuron("Temperature", brewery, jsonCodec(reading), {
 });
 
 test("messages show what differs from the previous one of their key, up to the paused moment", async () => {
-  const { tab, program } = await openView(browser, { topic: Temperature.topic, tab: "messages" });
+  const { tab, program } = await openView(browser, { topic: Temperature.name, tab: "messages" });
   const cellar = await program("cellar");
   await cellar.transmit(Temperature, { tank: "A", celsius: 11.4, probe: { depth: 2 } });
   await expectText(tab, "#tab-panel").toContain("11.4");
@@ -61,7 +61,7 @@ test("messages show what differs from the previous one of their key, up to the p
 
 test("long integers, markup, undecodable and huge payloads are shown as they are", async () => {
   const Raw = new Neuron("Raw", brewery, { ...bytesCodec, name: "json" });
-  const { tab, program } = await openView(browser, { topic: Raw.topic, tab: "messages" });
+  const { tab, program } = await openView(browser, { topic: Raw.name, tab: "messages" });
   const sender = await program("sender");
   await sender.ready(Raw, { watchers: true, receivers: 1 });
   const send = (text: string) => sender.transmit(Raw, new TextEncoder().encode(text));
@@ -81,7 +81,7 @@ test("long integers, markup, undecodable and huge payloads are shown as they are
 test("the copied code sends to and asks real programs", async () => {
   const Level = new Neuron("Level", brewery, jsonCodec(z.object({ bottles: z.number() })));
   const Stock = new Neuron("Stock", brewery, jsonCodec(z.object({ tank: z.enum(["C"]) })));
-  const { tab, program } = await openView(browser, { topic: Stock.topic, tab: "code" });
+  const { tab, program } = await openView(browser, { topic: Stock.name, tab: "code" });
   const office = await program("office");
   office.answer(new Question(Stock, Level), ({ tank }) => ({ bottles: tank === "C" ? 1320 : 0 }));
   const levels: unknown[] = [];

@@ -36,7 +36,7 @@ const celsius = '#send [name="/celsius"]';
 
 test("the form validates, sends once, and can be edited again, as JSON, and as a command", async () => {
   needs("a POSIX shell");
-  const { tab, program } = await openView(browser, { topic: Setpoint.topic });
+  const { tab, program } = await openView(browser, { topic: Setpoint.name });
   const received: unknown[] = [];
   const cooling = await program("cooling");
   cooling.react(Setpoint, (value) => void received.push(value));
@@ -90,7 +90,7 @@ test("a request shows its reply or the reason for none, and a kept value keeps i
   const Stock = new Neuron("Stock", brewery, jsonCodec(z.object({ tank: z.string() })));
   const Level = new Neuron("Level", brewery, jsonCodec(z.object({ bottles: z.number() })));
   const Target = new Neuron("Target", brewery, jsonCodec(setpoint), { keep: ({ tank }) => tank });
-  const { tab, program } = await openView(browser, { topic: Stock.topic });
+  const { tab, program } = await openView(browser, { topic: Stock.name });
   const office = await program("office");
   const asked: string[] = [];
   office.answer(new Question(Stock, Level), ({ tank }) => {
@@ -110,8 +110,8 @@ test("a request shows its reply or the reason for none, and a kept value keeps i
 
   const targets = office.state(Target);
   await office.transmit(Target, { tank: "A", celsius: 11 });
-  await tab.waitForSelector(`#send option[value="${Target.topic}"]`);
-  await tab.select("#send select", Target.topic);
+  await tab.waitForSelector(`#send option[value="${Target.name}"]`);
+  await tab.select("#send select", Target.name);
   await expectText(tab, "#send").toContain("kept only as long as this console runs");
   await expectText(tab, "#send").not.toContain("Key of the kept value");
   await press(tab, '#send [aria-label="tank"] button:nth-child(2)');
@@ -122,7 +122,7 @@ test("a request shows its reply or the reason for none, and a kept value keeps i
 });
 
 test("a read-only console disables sending, and says why", async () => {
-  const view = { topic: Setpoint.topic };
+  const view = { topic: Setpoint.name };
   const { tab, program, server } = await openView(browser, view, ["--read-only"]);
   (await program("cooling")).react(Setpoint, () => {});
   const { readOnlyReason } = await server.call("status", {});
