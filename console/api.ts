@@ -273,7 +273,7 @@ export interface Timeline {
 
 export interface Sent {
   readonly timeMs: number;
-  /** A sentence for each receiver that will refuse the value, although another accepts it. */
+  /** Sentences about receivers that will refuse the value, or may not get it. */
   readonly warnings?: readonly string[];
 }
 

@@ -3,7 +3,7 @@
  * `npm run build:console` runs this file alone, and replaces only dist/console.
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
@@ -75,12 +75,22 @@ async function bundlePage(folder) {
 function licensesOf(inputs) {
   const folders = inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
   const texts = [...new Set(folders)].sort().map((folder) => {
-    const { name, version, license } = /** @type {Record<string, string>} */ (
+    const { name, version, license, author } = /** @type {Record<string, string>} */ (
       JSON.parse(readFileSync(join(folder, "package.json"), "utf8"))
     );
-    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(basename(each)));
-    const text = file === undefined ? "" : readFileSync(join(folder, file), "utf8").trim();
-    return `${name} ${version} (${license})\n\n${text}\n`;
+    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
+    if (file === undefined && license !== "MIT") throw new Error(`${name} has no licence file`);
+    const text =
+      file === undefined
+        ? `Copyright (c) ${author}\n\n${mitTerms()}`
+        : readFileSync(join(folder, file), "utf8");
+    return `${name} ${version} (${license})\n\n${text.trim()}\n`;
   });
   return ["The page of the plexo console contains these libraries.\n", ...texts].join("\n---\n\n");
+}
+
+/** For a package that names the MIT licence, but does not ship its text. */
+function mitTerms() {
+  const text = readFileSync("node_modules/preact/LICENSE", "utf8");
+  return text.slice(text.indexOf("Permission is hereby granted"));
 }

@@ -19,10 +19,15 @@ export interface CommandOptions {
   readonly plexus: Plexus;
   readonly monitor: Monitor;
   readonly readSchema: SchemaLoader;
+  readonly transportCount: number;
 }
 
 /** How long a command waits for a receiver, or for a reply. */
 const timeoutMs = 10_000;
+
+/** The transports are in one segment, so that the plexus forwards nothing between them. */
+const oneTransportWarning =
+  "the message went only through the first transport that may have a receiver";
 
 export function createCommands(options: CommandOptions): Handlers<keyof Commands> {
   return { send: (input) => send(input, options), ask: (input) => ask(input, options) };
@@ -30,14 +35,15 @@ export function createCommands(options: CommandOptions): Handlers<keyof Commands
 
 async function send(
   input: Input<"send">,
-  { plexus, monitor, readSchema }: CommandOptions,
+  { plexus, monitor, readSchema, transportCount }: CommandOptions,
 ): Promise<Sent> {
   const { topic } = input;
   const { network } = monitor;
   const { listeners, senders, kept } = typeOf(topic, network);
   const hasSchema = listeners.some(({ schema }) => schema !== undefined);
   const readers = readersOf(hasSchema ? listeners : senders, network);
-  const { payload, warnings } = await encode(input, readers, readSchema);
+  const { payload, warnings: refusals } = await encode(input, readers, readSchema);
+  const warnings = transportCount > 1 ? [...refusals, oneTransportWarning] : refusals;
   const key = keyOf(input, kept?.hasKeys ? kept.keyField : undefined);
   // A kept value needs no receiver yet.
   if (kept === undefined) await awaitReceiver(plexus, topic);

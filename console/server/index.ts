@@ -64,7 +64,7 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
       readOnlyReason,
     }),
     ...(readOnlyReason === undefined
-      ? createCommands({ plexus, monitor, readSchema })
+      ? createCommands({ plexus, monitor, readSchema, transportCount: places.length })
       : refusedCommands(readOnlyReason)),
   };
   return {

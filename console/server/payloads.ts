@@ -1,8 +1,11 @@
 /** Converts between the JSON of the page and the payloads of other programs, by their schemas. */
 import { Buffer } from "node:buffer";
+import { bytesCodec, type Codec } from "plexo";
+import { compressedCodec } from "plexo/compressed";
 import type { SchemaText } from "plexo/network";
 import { loadTranscoder } from "plexo/schemas";
 import type { Content } from "../api.ts";
+import { partsOf, readCodecName } from "./history/codec-name.ts";
 
 /** Loads the check that `plexo send` uses. It has a time limit, because schemas are not trusted. */
 export type SchemaLoader = (
@@ -43,8 +46,8 @@ export async function encode(
   readSchema: SchemaLoader,
 ): Promise<Encoded> {
   const described = readers.filter(({ schema }) => schema !== undefined);
-  const payload = await payloadOf(topic, json, described);
-  const codecName = topic.slice(topic.lastIndexOf(".") + 1);
+  const { innerTopic, codecName, packing } = layersOf(topic);
+  const payload = await payloadOf(innerTopic, json, described);
   const refusals: string[] = [];
   for (const { name, schema } of described) {
     const misfit = schema && (await misfitOf(payload, readSchema(codecName, schema)));
@@ -54,7 +57,21 @@ export async function encode(
   }
   const [refusal] = refusals;
   if (refusal !== undefined && refusals.length === described.length) throw new Error(refusal);
-  return { payload, warnings: refusals };
+  return { payload: packing.encode(payload), warnings: refusals };
+}
+
+interface Layers {
+  /** The topic and the codec without their compression. */
+  readonly innerTopic: string;
+  readonly codecName: string;
+  readonly packing: Codec<Uint8Array>;
+}
+
+function layersOf(topic: string): Layers {
+  const { namespace, name, codec } = partsOf(topic);
+  const { inner, compression } = readCodecName(codec);
+  const packing = compression === undefined ? bytesCodec : compressedCodec(bytesCodec, compression);
+  return { innerTopic: `${namespace}.${name}.${inner}`, codecName: inner, packing };
 }
 
 async function payloadOf(
@@ -90,7 +107,8 @@ export async function contentOf(
 ): Promise<Content> {
   const byteCount = payload.length;
   try {
-    const json = (await loadTranscoder(topic, schema)).toJson(payload);
+    const { innerTopic, packing } = layersOf(topic);
+    const json = (await loadTranscoder(innerTopic, schema)).toJson(packing.decode(payload));
     if (json.length <= shownCharactersMax) return { kind: "json", json, byteCount };
     return { kind: "huge", start: json.slice(0, startLength), byteCount };
   } catch (error) {

@@ -1,6 +1,7 @@
 /** The commands `send` and `ask` of the console, with real receivers. */
 import { Neuron, Question } from "plexo";
 import { avroCodec } from "plexo/avro";
+import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import * as z from "zod";
@@ -29,7 +30,9 @@ test("a value that its receiver would refuse is not sent, and the error names th
   for (const topic of ["dev.brewery.Unknown.json", "dev.brewery.>", ""]) {
     await expect(send("1", topic)).rejects.toThrow("nothing was sent");
   }
-  await expect(server.call("ask", { topic: ping.name, json: '"1"' })).rejects.toThrow("a number");
+  await expect(server.call("ask", { topic: ping.name, json: '"1"' })).rejects.toThrow(
+    "of type number",
+  );
   await send('{"percent":100}');
   await expect.poll(() => brewery.valves).toEqual([{ percent: 100 }]);
   expect(cellar.stats().decodeErrors).toBe(0);
@@ -64,6 +67,16 @@ test("a binary request and its reply use the responder's schemas", async () => {
     responderName: "cellar",
   });
   await expect(server.call("ask", { topic: stock.name, json: "{}" })).rejects.toThrow("beer");
+});
+
+test("a compressed request and its reply are JSON for the page", async () => {
+  const { server, cellar, receiversOf } = await start();
+  const codec = compressedCodec(jsonCodec(z.string()), "gzip");
+  const [word, loud] = [new Neuron("Word", namespace, codec), new Neuron("Loud", namespace, codec)];
+  cellar.answer(new Question(word, loud), (text) => text.toUpperCase());
+  await expect.poll(() => receiversOf(word)).toEqual(["cellar"]);
+  const asked = await server.call("ask", { topic: word.name, json: '"ale"' });
+  expect(asked).toMatchObject({ reply: { kind: "json", json: '"ALE"' } });
 });
 
 test("a request that fails runs once, and gives its reason", async () => {

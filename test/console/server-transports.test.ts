@@ -46,7 +46,8 @@ test("with two transports it sees and commands both, and forwards nothing", asyn
     .poll(() => server.call("values", { topic: level.name, limit: 1 }))
     .toMatchObject({ entries: [{ content: { json: "8" } }] });
   // A forwarded message would have arrived before this one.
-  await server.call("send", { topic: level.name, json: "9" });
+  const { warnings } = await server.call("send", { topic: level.name, json: "9" });
+  expect(warnings).toEqual([expect.stringContaining("only through the first transport")]);
   await expect.poll(() => levels).toEqual([9]);
 });
 

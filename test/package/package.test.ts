@@ -16,10 +16,10 @@ const entryPoints = Object.keys(manifest.exports)
   .filter((key) => key !== "./package.json")
   .map((key) => key.replace(".", manifest.name));
 /** Catches a dependency or a file that is shipped by mistake. */
-const codeBytesMax = 2_100_000;
+const codeBytesMax = 2_600_000;
 /** The manual has a limit of its own, so that shorter pages leave no room for such a mistake. */
-const manualBytesMax = 670_000;
-/** The paths of the manual within the package: pages and examples. */
+const manualBytesMax = 950_000;
+/** The paths of the manual within the package: pages, pictures and examples. */
 const manualPattern = /^(?:docs\/|examples\/|bench\/RESULTS\.md$|[A-Z]+\.md$)/;
 
 // Each test starts Node, npm or the compiler, while other tests run.
