@@ -33,8 +33,8 @@ export async function startBrewery(plexus: Plexus) {
       const values = () => call("values", { topic: level.name, limit: 1 });
       await expect.poll(values).toMatchObject({ entries: [{ content: { json: "7" } }] });
       await expect
-        .poll(() => call("type", { topic: valve.name }))
-        .toMatchObject({ formSchema: expect.stringContaining("percent") });
+        .poll(async () => (await call("type", { topic: valve.name }))?.formSchema ?? "")
+        .toContain("percent");
       await expect
         .poll(() => call("type", { topic: ping.name }))
         .toMatchObject({ answerTopic: pong.name });
