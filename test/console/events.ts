@@ -13,7 +13,7 @@ export function openHistory(options = {}) {
     history,
     queries: createQueries({ history, places: [], troubles: () => [] }),
     /** `value` is written as JSON, unless it is bytes. */
-    send(ms, value, fields = {}) {
+    send: (ms, value, fields = {}) => {
       const payload = value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value));
       add("message", ms, { topic, payload, sender: "a", role: "message", ...fields });
     },

@@ -33,6 +33,7 @@ export class Line {
   /** Whether it had a value at `atMs`, fresh or stale. */
   existsAt(atMs: number): boolean {
     return this.sources.some((each) => {
+      if (each.lacksKey) return false;
       return each.firstMs <= atMs && each.problemAt(atMs)?.status !== "withdrawn";
     });
   }

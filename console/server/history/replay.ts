@@ -82,7 +82,7 @@ function keptValuesOf(type: TypeHistory, atMs: number, timeMs: number): readonly
     .sort((one, other) => one.serial - other.serial)
     .flatMap((message) => {
       const problem = message.source.problemAt(atMs);
-      if (problem?.status === "withdrawn") return [];
+      if (problem?.status === "withdrawn" || message.source.lacksKey) return [];
       const value = eventOf(type.topic, { ...message, timeMs, role: "snapshot" });
       if (problem === undefined) return value;
       const sinceMs = problem.sinceMs ?? problem.timeMs;

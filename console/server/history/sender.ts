@@ -21,6 +21,8 @@ export class Sender {
   readonly serial: number;
   readonly rate: Rate = new Rate(128);
   lastMs: number;
+  /** True once it has sent a value with a key. */
+  hasKeys = false;
   description: Description | undefined;
   /** Undefined while its codec needs a schema, and none is known. */
   decoding: Decoding | undefined;

@@ -44,6 +44,14 @@ export class Source {
     this.#charge(sourceBytes + 2 * (key?.length ?? 0));
   }
 
+  /**
+   * True for the first messages of a sender with keys, if they arrived without their keys. They are
+   * listed as messages, but are no value of their own.
+   */
+  get lacksKey(): boolean {
+    return this.key === undefined && this.sender.hasKeys;
+  }
+
   /** The last of its messages that were dropped from the log. A slow key keeps its value this way. */
   get base(): StoredMessage | undefined {
     return this.#base;

@@ -36,6 +36,7 @@ export class TypeHistory {
   schema: KnownSchema | undefined;
   kept: KeptDescription | undefined;
   answerTopic: string | undefined;
+  /** True once a value with a key has arrived. */
   hasKeys = false;
   /** True if a snapshot or a status shows that values are kept, even without a description. */
   seemsKept = false;
@@ -101,7 +102,11 @@ export class TypeHistory {
       this.#lastSource = source;
     }
     const { sender } = source;
-    if (key !== undefined) this.hasKeys = true;
+    if (key !== undefined && !sender.hasKeys) {
+      sender.hasKeys = true;
+      this.hasKeys = true;
+      this.#changed();
+    }
     if (role === "request") this.hasRequests = true;
     if (role === "snapshot" || key !== undefined) this.seemsKept = true;
     if (role !== "snapshot") sender.rate.add(timeMs);
@@ -162,7 +167,6 @@ export class TypeHistory {
     this.schema = isSender ? (schema ?? this.schema) : (this.schema ?? schema);
     this.kept = isSender ? (kept ?? this.kept) : (this.kept ?? kept);
     this.answerTopic = answerTopic ?? this.answerTopic;
-    if (this.kept?.hasKeys === true && !this.codec.isEncrypted) this.hasKeys = true;
     if (this.schema?.hints !== undefined) this.plots.useHints(this.schema.hints);
     if (schema !== undefined) sender.decoding = schemas.decodingOf(this.codec, schema);
     this.#changed();

@@ -8,7 +8,7 @@ import { contentOf } from "./content.ts";
 import type { Context, KnownType } from "./context.ts";
 import { exampleOf } from "./example.ts";
 import { describeField, rankedFields } from "./fields.ts";
-import { linesAt } from "./lines.ts";
+import { keyCountOf, linesAt } from "./lines.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 
 const keysMax = 500;
@@ -19,7 +19,7 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
   const { topic, past, live } = type;
   const atMs = context.momentOf(query.atMs);
   const lines = past === undefined ? [] : linesAt(context, past, atMs);
-  const keyed = past?.hasKeys === true ? lines : [];
+  const keyed = lines.slice(lines.length - keyCountOf(lines));
   const schema = past?.schema?.text ?? live?.schema;
   const kept = keptOf(type);
   const answerTopic = answerTopicOf(type);
@@ -45,7 +45,8 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
     receivers: listeners
       // A request handler counts as one reactant.
       .filter((each) => each.reactantCount > (each.answerTopic === undefined ? 0 : 1))
-      .map(({ node }) => context.labelOf(node)),
+      .map(({ node }) => context.labelOf(node))
+      .sort(),
     responders: respondersOf(context, type, atMs),
     ...(formSchema !== undefined && { formSchema }),
     ...(example !== undefined && { example }),

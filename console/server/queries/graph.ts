@@ -48,13 +48,15 @@ function lacksSide({ past, live }: KnownType): boolean {
 
 function graphTypeOf(context: Context, type: KnownType, atMs: number): GraphType {
   const { namespace, name } = partsOf(type.topic);
-  const senders = sendersOf(context, type, atMs);
+  const keyOf = ({ program }: GraphLink): string => `${context.labelOf(program)} ${program}`;
+  const byName = (one: GraphLink, other: GraphLink): number => (keyOf(one) < keyOf(other) ? -1 : 1);
+  const senders = sendersOf(context, type, atMs).toSorted(byName);
   return {
     topic: type.topic,
     namespace,
     name,
     senders,
-    receivers: receiversOf(context, type, senders, atMs),
+    receivers: receiversOf(context, type, senders, atMs).toSorted(byName),
   };
 }
 

@@ -24,6 +24,12 @@ export function linesAt(
   return lines;
 }
 
+/** Lines without a key, such as that of a non-plexo client, are sorted first. */
+export function keyCountOf(lines: readonly Line[]): number {
+  const first = lines.findIndex(({ key }) => key !== undefined);
+  return first < 0 ? 0 : lines.length - first;
+}
+
 /** Returns all lines, also the withdrawn ones; with `key`, at most that one. */
 export function linesOf(type: TypeHistory, key: string | undefined): readonly Line[] {
   if (key === undefined) return type.lines.all;

@@ -126,6 +126,21 @@ test("scrubbing shows values, staleness and keys as they were, and plots have th
   expect(then.lines[0]).toMatchObject({ isHeld: false, stale: { ...stale, senderName: "shed" } });
 });
 
+test("a first message that arrives without its key does not become a key of its own", () => {
+  const { queries, send, describe } = openHistory();
+  send(0, { tank: "A", celsius: 1 });
+  describe(1, { kept: keptByTank });
+  send(2, { tank: "A", celsius: 2 }, { key: "A" });
+  expect(rowOf(queries).text).toBe("1 key");
+  expect(queries.values({ topic, limit: 9 }).entries).toMatchObject([{ key: "A" }]);
+  expect(linesOf(queries, "celsius")).toMatchObject([{ label: "A" }]);
+  expect(queries.messages({ topic, limit: 9 }).messages).toHaveLength(2);
+
+  send(3, { tank: "B", celsius: 3 }, { sender: undefined });
+  expect(queries.type({ topic })).toMatchObject({ keys: ["A"], keyCount: 1 });
+  expect(linesOf(queries, "celsius").map(({ label }) => label)).toEqual(["non-plexo client", "A"]);
+});
+
 test("a pause far longer than usual is a gap, unless the value is kept", () => {
   const gapsOf = (kept) => {
     const { queries, send, describe } = openHistory();
@@ -230,7 +245,7 @@ test.each(
   })),
 )("a payload of $codec reads $text", async ({ codec, payload, readability, content, text }) => {
   const { history, queries, send } = openHistory();
-  const about = { topic: `dev.Thing.${codec}` };
+  const about = { topic: `dev.Thing.${codec as string}` };
   send(0, payload, about);
   await history.settled();
   expect(queries.type(about).readability).toBe(readability);

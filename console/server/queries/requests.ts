@@ -22,5 +22,7 @@ export function responderIdsOf(context: Context, type: KnownType, atMs: number):
 }
 
 export function respondersOf(context: Context, type: KnownType, atMs: number): readonly string[] {
-  return responderIdsOf(context, type, atMs).map((id) => context.labelOf(id));
+  return responderIdsOf(context, type, atMs)
+    .map((id) => context.labelOf(id))
+    .sort();
 }

@@ -5,7 +5,7 @@ import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
 import { rankedFields, scaleOf } from "./fields.ts";
 import { formatCount } from "./format.ts";
-import { linesAt } from "./lines.ts";
+import { keyCountOf, linesAt } from "./lines.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 import { summaryOf } from "./summary.ts";
 
@@ -25,7 +25,8 @@ function rowOf(context: Context, { topic, key }: RowId, atMs: number): RowSummar
     const phrase =
       lines.length === 0 || type?.answerTopic ? phraseOf(context, topic, atMs) : undefined;
     if (phrase !== undefined) return phrase;
-    if (type?.hasKeys === true) return { text: formatCount(lines.length, "key"), tone: "note" };
+    if (type?.hasKeys === true)
+      return { text: formatCount(keyCountOf(lines), "key"), tone: "note" };
   }
   let best: { line: Line; reading: Reading } | undefined;
   for (const line of lines) {

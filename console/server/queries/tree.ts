@@ -4,7 +4,7 @@ import type { Input, Tree, TreeType } from "../../api.ts";
 import { partsOf, readCodecName } from "../history/codec-name.ts";
 import type { Context, KnownType } from "./context.ts";
 import { keptOf } from "./detail.ts";
-import { linesAt } from "./lines.ts";
+import { keyCountOf, linesAt } from "./lines.ts";
 import { answerTopicOf } from "./requests.ts";
 import { matcherOf } from "./search.ts";
 
@@ -97,7 +97,7 @@ export class Trees {
         isRequest: answerTopicOf(type) !== undefined || past?.hasRequests === true,
         isEncrypted: (past?.codec ?? readCodecName(codec)).isEncrypted,
         isNew: nowMs - (this.#listedMs.get(topic) ?? -Infinity) < newMs,
-        keyCount: past?.hasKeys === true ? linesAt(context, past, Infinity).length : 0,
+        keyCount: past?.hasKeys === true ? keyCountOf(linesAt(context, past, Infinity)) : 0,
         ...(match !== "" && { match }),
       };
     });
