@@ -15,6 +15,7 @@ const scripts = [
   "bench:nats",
   "bench:mqtt",
   "bench:websocket",
+  "bench:console",
   "bench:multicast -- throughput ready quiet",
   "bench:epgm -- --fast",
   "bench:kept -- newcomer stale durable",

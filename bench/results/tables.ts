@@ -1,4 +1,6 @@
 /** Chooses what bench/RESULTS.md shows of all results. */
+
+import { consoleTables } from "../console/table.ts";
 import { machine } from "../machine.ts";
 import type { Result } from "../results-file.ts";
 import { npmVersion } from "../versions.ts";
@@ -80,6 +82,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "QoS 1": "MQTT, one way, 64 B, QoS 1",
     }),
     websocket: webSocketTable(read),
+    console: consoleTables(read),
     multicast: read.matrix("transport", {
       "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",
       "64 B, 3 receivers": "Multicast, 3 receivers, 64 B",

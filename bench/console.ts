@@ -1,0 +1,52 @@
+/**
+ * `npm run bench:console`: the real `plexo console` with Chromium, on a busy network. It needs Linux.
+ * `-- start`, `-- load` or `-- million` runs one part. The load lasts a minute, or `-- --minutes 10`.
+ * With `-- --quick` the runs are short, and their results are not saved. `-- --publish` also replaces
+ * the console's tables of bench/RESULTS.md.
+ */
+import { readFile, writeFile } from "node:fs/promises";
+import { parseArgs } from "node:util";
+import { launch } from "../test/browsers/launch.ts";
+import { underLoad } from "./console/load.ts";
+import { millionPoints } from "./console/million.ts";
+import { starting } from "./console/start.ts";
+import { consoleTables } from "./console/table.ts";
+import { machine } from "./machine.ts";
+import { ResultReader } from "./results/reader.ts";
+import { savedResults, tell } from "./results-file.ts";
+
+const { values, positionals } = parseArgs({
+  options: {
+    quick: { type: "boolean" },
+    publish: { type: "boolean" },
+    minutes: { type: "string" },
+  },
+  allowPositionals: true,
+});
+const isQuick = values.quick === true;
+const minutes = Number(values.minutes ?? (isQuick ? 0.1 : 1));
+if (!(minutes > 0)) throw new Error(`--minutes needs a positive number, not ${values.minutes}`);
+const parts = new Map(Object.entries({ start: starting, load: underLoad, million: millionPoints }));
+
+const { browser, close } = await launch("chromium");
+try {
+  console.log(
+    `Made by \`npm run bench:console\` on ${machine}, with ${await browser.version()}.\n`,
+  );
+  for (const name of positionals.length > 0 ? positionals : parts.keys()) {
+    const run = parts.get(name);
+    if (run === undefined) throw new Error(`the parts are ${[...parts.keys()].join(", ")}`);
+    await tell([await run({ browser, isQuick, durationMs: minutes * 60_000 })], {
+      keeps: !isQuick,
+    });
+  }
+} finally {
+  await close();
+}
+
+if (values.publish) {
+  const file = new URL("../../bench/RESULTS.md", import.meta.url);
+  const tables = consoleTables(new ResultReader(await savedResults()));
+  const block = /(?<=<!-- console -->\n)[^]*?(?=<!-- end -->)/;
+  await writeFile(file, (await readFile(file, "utf8")).replace(block, `\n${tables}\n\n`));
+}

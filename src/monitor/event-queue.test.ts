@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { EventQueue } from "./event-queue.ts";
+import type { MessageEvent, MonitorEvent } from "./events.ts";
+
+function messageOf(payload: Uint8Array): MessageEvent {
+  const unknown = { sender: undefined, sequence: undefined, key: undefined, sentAtMs: undefined };
+  return { kind: "message", timeMs: 0, topic: "a.B.bytes", payload, role: "message", ...unknown };
+}
+
+test("a full queue drops messages and reports them, and queued payloads are copies", async () => {
+  const events: MonitorEvent[] = [];
+  const queue = new EventQueue(
+    async (event) => events.push(event),
+    () => {},
+  );
+  const buffer = new Uint8Array(1);
+  for (let count = 0; count < 200_011; count++) queue.push(messageOf(buffer.fill(count % 256)));
+  expect(queue.wait).toBeDefined();
+  await queue.idle();
+  expect(queue.wait).toBeUndefined();
+  expect(events).toHaveLength(200_002);
+  expect(events[5]).toMatchObject({ payload: Uint8Array.of(5) });
+  expect(events.at(-1)).toMatchObject({ kind: "loss", count: 10, reason: "queue-full" });
+});
