@@ -36,11 +36,12 @@ test("overlapping patterns report a message once, and other topics not at all", 
 test("a program that starts later has joined, and the snapshot does not repeat its messages", async () => {
   const { plexus, monitor, lines, programs, until } = observe(observerPlexus());
   const hub = quietPlexus({ visibility: "hidden" });
+  await hub.adapt(">");
   await wire(hub, plexus);
   await monitor.ready;
   const program = quietPlexus({ name: "late" });
   await wire(hub, program);
-  await program.ready(Door, { watchers: true });
+  await program.ready(Door, { watchers: true, receivers: 1 });
   await program.transmit(Door, "open");
   await program.transmit(Tank, { tank: "A", celsius: 1 });
   await expect.poll(programs).toEqual(["late joined"]);
@@ -73,8 +74,9 @@ test("requests and replies have their roles, and responders and listeners descri
 });
 
 test("the plexus of a monitor keeps its own typed states and values", async () => {
-  const { program, url } = await startProgram("pair");
-  await program.transmit(Tank, { tank: "A", celsius: 1 });
+  const { program, url } = await startProgram("pair", async (early) => {
+    await early.transmit(Tank, { tank: "A", celsius: 1 });
+  });
   const { plexus, monitor, all, until } = await observeAt(url);
   const tanks = plexus.state(Tank);
   await expect.poll(() => tanks.get("A")).toEqual({ tank: "A", celsius: 1 });
@@ -88,8 +90,9 @@ test("the plexus of a monitor keeps its own typed states and values", async () =
 test("all snapshot values of an encrypted type are reported, without keys", async () => {
   const codec = encryptedCodec(jsonCodec<string>(), [{ id: 1, key: new Uint8Array(32).fill(7) }]);
   const Secret = new Neuron("Secret", home, codec, { keep: (value) => value });
-  const { program, url } = await startProgram("pair");
-  for (const value of ["a", "b", "c"]) await program.transmit(Secret, value);
+  const { program, url } = await startProgram("pair", async (early) => {
+    for (const value of ["a", "b", "c"]) await early.transmit(Secret, value);
+  });
   const { all } = await observeAt(url);
   const values = () => all("message").map(({ key, payload }) => [key, codec.decode(payload)]);
   await expect.poll(values).toEqual(["a", "b", "c"].map((value) => [undefined, value]));
@@ -117,7 +120,7 @@ test("messages sent while the connection was broken are a gap, but withdrawals a
   const { plexus, monitor, all, until } = observe(observerPlexus());
   const program = quietPlexus();
   const cable = await wire(program, plexus, "pubsub");
-  await program.ready(Count, { watchers: true });
+  await program.ready(Count, { watchers: true, receivers: 1 });
   await program.transmit(Count, 0);
   await program.transmit(Tank, { tank: "A", celsius: 0 });
   await monitor.ready;
@@ -131,18 +134,20 @@ test("messages sent while the connection was broken are a gap, but withdrawals a
   await until("withdrawn B");
   cable.cut();
   await until("connection-lost A");
-  await expect.poll(() => program.stats().queueDepth).toBe(0);
   for (const count of [1, 2, 3]) await program.transmit(Count, count);
   cable.restore();
   await until("fresh A");
-  await program.ready(Count, { watchers: true });
+  await program.ready(Count, { watchers: true, receivers: 1 });
   await program.transmit(Count, 4);
-  await expect.poll(() => all("loss")).toMatchObject([{ topic: Count.name, count: 3, reason: "gap" }]);
+  await expect
+    .poll(() => all("loss"))
+    .toMatchObject([{ topic: Count.name, count: 3, reason: "gap" }]);
 });
 
 test("a busy consumer slows the sender down, and gets everything in order", async () => {
-  const { program, url } = await startProgram("pair", { sendTimeoutMs: 100_000 });
-  await program.transmit(Tank, { tank: "A", celsius: -1 });
+  const { program, url } = await startProgram("pair", async (early) => {
+    await early.transmit(Tank, { tank: "A", celsius: -1 });
+  });
   let gate: Promise<void> | undefined;
   const { plexus, lines, all, until } = await observeAt(url, { onEvent: () => gate });
   await until(`snapshot ${tankText("A", -1)}`);

@@ -1,5 +1,5 @@
 /** A monitor whose events a test can read, and the networks that it is tested on. */
-import { Namespace, Neuron, openGanglion, type Plexus, type PlexusOptions } from "plexo";
+import { Namespace, Neuron, openGanglion, type Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { Monitor, type MonitorEvent, type MonitorOptions } from "plexo/monitor";
 import { expect } from "vitest";
@@ -31,10 +31,13 @@ export function observerUrlOf(url: string, name: string): string {
   return protocol === "pubsub:" ? `pubsub://?peers=${host}` : `${protocol}//${host}`;
 }
 
-export async function startProgram(transport: Transport, options: PlexusOptions = {}) {
+/** @param before Runs without a transport, because a pair would queue its messages for the monitor. */
+export async function startProgram(transport: Transport, before?: (program: Plexus) => unknown) {
+  const program = quietPlexus({ name: "cellar", sendTimeoutMs: 100_000 });
+  await before?.(program);
   const url = await urlOf(transport);
   const ganglion = await openGanglion(url);
-  const program = quietPlexus({ name: "cellar", ...options, ganglia: [ganglion] });
+  program.infuse(ganglion);
   return { program, url: observerUrlOf(url, ganglion.name) };
 }
 

@@ -35,8 +35,9 @@ async function spawnProgram(url: string, celsius: number) {
     import { jsonCodec } from ${moduleOf("codec/json.js")};
     const Tank = new Neuron("Tank", new Namespace("dev.plexo.test"), jsonCodec(), { keep: (v) => v.tank });
     const ganglion = await openGanglion(${JSON.stringify(url)});
-    const plexus = new Plexus({ name: "cellar", ganglia: [ganglion] });
+    const plexus = new Plexus({ name: "cellar" });
     await plexus.transmit(Tank, { tank: "A", celsius: ${celsius} });
+    plexus.infuse(ganglion);
     console.log(ganglion.name);
     process.stdin.resume().on("end", () => process.exit());`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", code]);
@@ -47,9 +48,10 @@ async function spawnProgram(url: string, celsius: number) {
 
 describe.each(transports)("over %s", (transport) => {
   test("the snapshot, messages, marks, withdrawals and the end of a program are reported once each", async () => {
-    const { program, url } = await startProgram(transport);
-    await program.transmit(Tank, { tank: "A", celsius: 1 });
-    await program.transmit(Tank, { tank: "A", celsius: 2 });
+    const { program, url } = await startProgram(transport, async (early) => {
+      await early.transmit(Tank, { tank: "A", celsius: 1 });
+      await early.transmit(Tank, { tank: "A", celsius: 2 });
+    });
     const { monitor, events, all, lines, programs, until } = await observeAt(url);
     await until(`snapshot ${tankText("A", 2)}`);
     await program.transmit(Tank, { tank: "B", celsius: 3 });
@@ -86,14 +88,15 @@ describe.each(transports)("over %s", (transport) => {
   });
 
   test("a monitor may get its transport later", async () => {
-    const { program, url } = await startProgram(transport);
-    await program.transmit(Door, "open");
+    const { program, url } = await startProgram(transport, async (early) => {
+      await early.transmit(Door, "open");
+    });
     const { plexus, monitor, lines, programs, until } = observe(observerPlexus());
     await monitor.network.ready;
     plexus.infuse(await openGanglion(url));
     await monitor.ready;
     await until('snapshot - "open"');
-    await program.ready(Count, { watchers: true });
+    await program.ready(Count, { watchers: true, receivers: 1 });
     await program.transmit(Count, 1);
     await expect.poll(lines).toContain("message - 1");
     expect(programs()).toEqual(["cellar running"]);
@@ -116,9 +119,10 @@ describe.each(transports)("over %s", (transport) => {
 });
 
 test("send keeps a value for programs that start later, and the monitor reports it", async () => {
-  const { program, url } = await startProgram("multicast");
-  await program.transmit(Tank, { tank: "A", celsius: 1 });
-  await program.transmit(Door, "open");
+  const { program, url } = await startProgram("multicast", async (early) => {
+    await early.transmit(Tank, { tank: "A", celsius: 1 });
+    await early.transmit(Door, "open");
+  });
   const { monitor, all, until } = await observeAt(url);
   await expect.poll(() => monitor.network.types).toHaveLength(2);
   const payload = Tank.codec.encode({ tank: "B", celsius: 2 });
