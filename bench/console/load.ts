@@ -140,8 +140,10 @@ function memoryRow(what: string, bytes: readonly number[]): Row {
 async function countMessages(server: RunningConsole): Promise<number> {
   const tree = await server.call("tree", { search: "" });
   let count = 0;
-  for (const { topic } of tree?.types ?? []) {
-    count += (await server.call("type", { topic }))?.messageCount ?? 0;
+  const inputs = (tree?.types ?? []).map(({ topic }) => ({ topic }));
+  while (inputs.length > 0) {
+    const details = await server.callEach("type", inputs.splice(0, 50));
+    for (const detail of details) count += detail?.messageCount ?? 0;
   }
   return count;
 }

@@ -6,6 +6,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { Browser, Page } from "puppeteer-core";
 import type { Api, Input, Output, Result } from "../../console/api.ts";
+import { endWithUs } from "../../test/support/end-with-us.ts";
 
 export interface Settings {
   readonly browser: Browser;
@@ -27,6 +28,7 @@ export class RunningConsole implements Disposable {
   static async start(via: string): Promise<RunningConsole> {
     const args = [command, "console", "--via", via, "--port", "0", "--no-open"];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
+    endWithUs(child);
     for await (const line of createInterface(child.stdout)) {
       return new RunningConsole(child, new URL(line));
     }
@@ -39,6 +41,15 @@ export class RunningConsole implements Disposable {
   }
 
   async call<Name extends keyof Api>(name: Name, input: Input<Name>): Promise<Output<Name>> {
+    // "as": there is an output for each input.
+    return (await this.callEach(name, [input]))[0] as Output<Name>;
+  }
+
+  /** @param inputs At most 64. */
+  async callEach<Name extends keyof Api>(
+    name: Name,
+    inputs: readonly Input<Name>[],
+  ): Promise<Output<Name>[]> {
     const token = new URLSearchParams(this.url.hash.slice(1)).get("token");
     const response = await fetch(new URL("/api", this.url), {
       method: "POST",
@@ -47,13 +58,14 @@ export class RunningConsole implements Disposable {
         origin: this.url.origin,
         "content-type": "application/json",
       },
-      body: JSON.stringify([{ name, input }]),
+      body: JSON.stringify(inputs.map((input) => ({ name, input }))),
     });
     if (!response.ok) throw new Error(`${name} has failed: ${await response.text()}`);
     // "as": this is the contract of the API.
-    const [result] = (await response.json()) as [Result<Output<Name>>];
-    if ("error" in result) throw new Error(`${name} has failed: ${result.error}`);
-    return result.output;
+    return ((await response.json()) as Result<Output<Name>>[]).map((result) => {
+      if ("error" in result) throw new Error(`${name} has failed: ${result.error}`);
+      return result.output;
+    });
   }
 
   get residentBytes(): number {

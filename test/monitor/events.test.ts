@@ -74,7 +74,7 @@ test("requests and replies have their roles, and responders and listeners descri
 });
 
 test("the plexus of a monitor keeps its own typed states and values", async () => {
-  const { program, url } = await startProgram("pair", async (early) => {
+  const { url } = await startProgram("pair", async (early) => {
     await early.transmit(Tank, { tank: "A", celsius: 1 });
   });
   const { plexus, monitor, all, until } = await observeAt(url);
@@ -175,14 +175,15 @@ test("an error of onEvent is an incident, and later events still come", async ()
   const plexus = quietPlexus();
   const causes: unknown[] = [];
   plexus.on("incident", ({ cause }) => causes.push(cause));
-  const onEvent = ({ kind }: { kind: string }) => kind === "message" && Promise.reject("broken");
+  const broken = new Error("broken");
+  const onEvent = ({ kind }: { kind: string }) => kind === "message" && Promise.reject(broken);
   const { monitor, lines } = observe(plexus, { onEvent });
   await plexus.transmit(Count, 1);
   await plexus.transmit(Count, 2);
   await monitor.close();
   await plexus.transmit(Count, 3);
   expect(lines()).toEqual(["message - 1", "message - 2"]);
-  expect(causes.filter((cause) => cause === "broken")).toHaveLength(2);
+  expect(causes.filter((cause) => cause === broken)).toHaveLength(2);
   await expect(monitor.send(Count.name, new Uint8Array())).rejects.toThrow("closed");
 });
 

@@ -8,8 +8,8 @@ import { freeUdpPort } from "../support/multicast.ts";
 import { quietPlexus } from "../support/wired.ts";
 
 export const home = new Namespace("dev.plexo.test");
-const tank = z.object({ tank: z.string(), celsius: z.number().meta({ unit: "°C" }) });
-export const Tank = new Neuron("Tank", home, jsonCodec(tank), { keep: (value) => value.tank });
+const schema = z.object({ tank: z.string(), celsius: z.number().meta({ unit: "°C" }) });
+export const Tank = new Neuron("Tank", home, jsonCodec(schema), { keep: (value) => value.tank });
 export const Door = new Neuron("Door", home, jsonCodec(), { keep: true });
 export const Count = new Neuron("Count", home, jsonCodec(z.number()));
 
@@ -65,7 +65,9 @@ export function observe(plexus: Plexus, { topics, onEvent }: Partial<MonitorOpti
       return `${event.role} ${event.key ?? "-"} ${new TextDecoder().decode(event.payload)}`;
     });
   const programs = (): string[] => all("program").map(({ name, status }) => `${name} ${status}`);
-  const until = (line: string) => expect.poll(lines, { interval: 5 }).toContain(line);
+  const until = async (line: string) => {
+    await expect.poll(lines, { interval: 5 }).toContain(line);
+  };
   return { plexus, monitor, events, all, lines, programs, until };
 }
 

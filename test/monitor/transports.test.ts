@@ -119,7 +119,7 @@ describe.each(transports)("over %s", (transport) => {
 });
 
 test("send keeps a value for programs that start later, and the monitor reports it", async () => {
-  const { program, url } = await startProgram("multicast", async (early) => {
+  const { url } = await startProgram("multicast", async (early) => {
     await early.transmit(Tank, { tank: "A", celsius: 1 });
     await early.transmit(Door, "open");
   });
