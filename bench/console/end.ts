@@ -1,6 +1,6 @@
 /** A sending program of the console's benchmarks. Its parent calls its jobs. */
 import process from "node:process";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { type Neuron, openGanglion, Plexus } from "plexo";
 import { type Reading, readingNeuron, spikeCelsius } from "./readings.ts";
 
@@ -17,8 +17,8 @@ function readingOf(index: number): Reading {
 
 const jobs = {
   /** @returns The name of the transport, which has its port. */
-  async open(url: string): Promise<string> {
-    const ganglion = await openGanglion(url);
+  async open(url: string, policy?: "block"): Promise<string> {
+    const ganglion = await openGanglion(url, policy && { queue: { policy } });
     plexus.infuse(ganglion);
     return ganglion.name;
   },
@@ -36,11 +36,12 @@ const jobs = {
     let count = 0;
     while (performance.now() < startMs + durationMs) {
       const dueCount = (Math.min(durationMs, performance.now() - startMs) * perSecond) / 1_000;
-      for (; count < dueCount && performance.now() < startMs + durationMs; count++) {
+      // A sender that is behind must still let its socket write.
+      for (const endCount = Math.min(dueCount, count + 500); count < endCount; count++) {
         const neuron = neurons[count % neurons.length];
         if (neuron) await plexus.transmit(neuron, readingOf(Math.floor(count / neurons.length)));
       }
-      await sleep(5);
+      await (count < dueCount ? setImmediate() : sleep(5));
     }
     await plexus.flush();
     return count;

@@ -15,7 +15,7 @@ export async function millionPoints({ browser, isQuick }: Settings): Promise<Tex
   const page = await browser.newPage();
   let running: RunningConsole | undefined;
   try {
-    const server = await RunningConsole.start(`pubsub://?peers=${await sender.publish()}`);
+    const server = await RunningConsole.start(`pubsub://?peers=${await sender.publish("block")}`);
     running = server;
     const startMs = performance.now();
     await sender.call("series", number, count);

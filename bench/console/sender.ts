@@ -5,9 +5,12 @@ import type { Jobs } from "./end.ts";
 export class Sender implements Disposable {
   readonly #child = fork(new URL("end.js", import.meta.url));
 
-  /** Publishes on a free port. @returns Its host and port. */
-  async publish(): Promise<string> {
-    return new URL(await this.call("open", "pubsub://127.0.0.1:0")).host;
+  /**
+   * Publishes on a free port. By default it drops what a slow subscriber cannot take.
+   * @returns Its host and port.
+   */
+  async publish(...policy: ["block"] | []): Promise<string> {
+    return new URL(await this.call("open", "pubsub://127.0.0.1:0", ...policy)).host;
   }
 
   /** Runs one job at a time. */
