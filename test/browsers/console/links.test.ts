@@ -34,9 +34,9 @@ test("the graph and the findings show a misspelt subscriber, until it is correct
   await press(tab, "#map .pill.broken button");
   await expectText(tab, "#why").toMatch(/Does Temprature arrive\?.*panel listens to another name/s);
 
+  await press(tab, "#map .pill.ok button");
   await panel.close();
   (await program("panel")).react(Temperature, () => {});
-  await press(tab, "#map .pill.ok button");
   await expectText(tab, "#why").toMatch(/and panel get it/);
   await expectText(tab, "#why").not.toContain("another name");
 });

@@ -1,11 +1,12 @@
 import { execFile } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { bytesCodec, Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { transformSync } from "rolldown/utils";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
+import { loopbackName } from "../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
 import { brewery, copiedBy, expectText, inspect, markup, openView, textsOf } from "./panels.ts";
 
@@ -98,6 +99,7 @@ test("the copied code sends to and asks real programs", async () => {
       const source = await copiedBy(tab, `#tab-panel [aria-label="${label}"] button`);
       writeFileSync(`${folder}/${file}`, transformSync("copied.ts", source).code);
     }
+    expect(readFileSync(`${folder}/main.js`, "utf8")).toContain(`interface=${loopbackName}`);
     const options = { timeout: 60_000 };
     return (await promisify(execFile)(process.execPath, [`${folder}/main.js`], options)).stdout;
   };

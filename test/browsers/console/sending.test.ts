@@ -5,7 +5,7 @@ import { jsonCodec } from "plexo/json";
 import type { Page } from "puppeteer-core";
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { needs } from "../../support/platform.ts";
+import { loopbackName, needs } from "../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
 import { brewery, copiedBy, expectText, inspect, openView, press } from "./panels.ts";
 
@@ -81,7 +81,7 @@ test("the form validates, sends once, and can be edited again, as JSON, and as a
   await tab.waitForSelector(celsius);
   const command = await copiedBy(tab, "#send .send-actions .push");
   const local = command.replace(/^npx plexo /, '"$0" dist/cli/main.js ');
-  expect(local).toContain("interface=127.0.0.1");
+  expect(local).toContain(`interface=${loopbackName}`);
   await promisify(execFile)("sh", ["-c", local, process.execPath], { timeout: 60_000 });
   await expect.poll(() => received.slice(1)).toEqual([first, second, first]);
 });
