@@ -1,6 +1,6 @@
 /** All types by namespace, with their live values. */
 import type { VNode } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { TypeDetail } from "../../api.ts";
 import { Empty } from "../controls.tsx";
 import { Icon } from "../icon.tsx";
@@ -33,9 +33,14 @@ export function TypeTree({ keysOf }: { readonly keysOf: TypeDetail | undefined }
   const items = virtualizer.getVirtualItems();
   const summaries = useSummaries(items.flatMap(({ index }) => rows[index] ?? []));
 
-  useEffect(() => {
+  const revealedId = useRef("");
+  useLayoutEffect(() => {
+    if (selectedIndex < 0 || revealedId.current === selectedId) return;
+    revealedId.current = selectedId;
+    // The page's own choice must not move a user who is walking through the tree.
+    if (view.topic.peek() === undefined && activeId !== undefined) return;
     setActiveId(undefined);
-    if (selectedIndex >= 0) virtualizer.scrollToIndex(selectedIndex);
+    virtualizer.scrollToIndex(selectedIndex);
   }, [selectedId, selectedIndex >= 0]);
   // A match must not hide in a closed namespace.
   useEffect(() => setClosed(new Set()), [view.search.value]);

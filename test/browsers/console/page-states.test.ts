@@ -92,6 +92,7 @@ test("a payload that cannot be shown says why", async () => {
     { text: "malt ".repeat(100_000) },
     /Too large to show.*500\.0 kB/,
   );
+  await expectText(tab, ".notices", "Data is thinned out");
   await setTheme(tab, "dark");
   await expectAccessible(tab);
 });
