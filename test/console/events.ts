@@ -1,31 +1,35 @@
 /** Monitor events for tests of the console's history and queries. Times are relative to `startMs`. */
-import { History } from "../../console/server/history/index.ts";
+import type { MonitorEvent } from "plexo/monitor";
+import { History, type HistoryOptions } from "../../console/server/history/index.ts";
 import { createQueries } from "../../console/server/queries/index.ts";
 
 export const startMs = 1_800_000_000_000;
 export const topic = "dev.cellar.Temperature.json";
 
 /** Returns a history without a network, as for a recording, and functions that add events. */
-export function openHistory(options = {}) {
+export function openHistory(options: HistoryOptions = {}) {
   const history = new History(options);
-  const add = (kind, ms, fields) => history.add({ kind, timeMs: startMs + ms, ...fields });
+  const add = (kind: string, ms: number, fields: object) =>
+    // "as": the members that a test leaves out are undefined.
+    history.add({ kind, timeMs: startMs + ms, ...fields } as MonitorEvent);
   return {
     history,
     queries: createQueries({ history, places: [], troubles: () => [] }),
     /** `value` is written as JSON, unless it is bytes. */
-    send: (ms, value, fields = {}) => {
+    send: (ms: number, value: unknown, fields = {}) => {
       const payload = value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value));
       add("message", ms, { topic, payload, sender: "a", role: "message", ...fields });
     },
-    describe: (ms, fields = {}) => add("type", ms, { topic, sender: "a", ...fields }),
-    status: (ms, status, fields = {}) =>
+    describe: (ms: number, fields = {}) => add("type", ms, { topic, sender: "a", ...fields }),
+    status: (ms: number, status: string, fields = {}) =>
       add("status", ms, { topic, sender: "a", status, ...fields }),
-    program: (ms, id, name, status) => add("program", ms, { id, name, host: "host", status }),
-    lose: (ms, count) => add("loss", ms, { topic, count, reason: "gap" }),
+    program: (ms: number, id: string, name: string, status: string) =>
+      add("program", ms, { id, name, host: "host", status }),
+    lose: (ms: number, count: number) => add("loss", ms, { topic, count, reason: "gap" }),
   };
 }
 
-export function jsonSchemaOf(document) {
+export function jsonSchemaOf(document: object) {
   return { notation: "json-schema", text: JSON.stringify(document) };
 }
 

@@ -15,8 +15,7 @@ import {
   topic,
 } from "../../../test/console/events.ts";
 
-const rowOf = (queries, row = { topic }, atMs = undefined) =>
-  queries.rows({ rows: [row], atMs })[0];
+const rowOf = (queries, row = { topic }, atMs?: number) => queries.rows({ rows: [row], atMs })[0];
 const linesOf = (queries, field, about = topic) =>
   queries.plot({ topic: about, field, bucketCount: 1000 }).lines;
 
