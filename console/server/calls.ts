@@ -1,5 +1,5 @@
 /** Validates the calls of the API, and runs them. */
-import type { Api, Commands, Input, Output, Result } from "../api.ts";
+import type { Api, Call, Commands, Input, Output, Result } from "../api.ts";
 
 export type Handlers<Names extends keyof Api = keyof Api> = {
   readonly [Name in Names]: (input: Input<Name>) => Output<Name> | Promise<Output<Name>>;
@@ -78,7 +78,7 @@ export async function runCall(handlers: Handlers, call: unknown): Promise<Result
     return { error: `the name of a call must be one of: ${Object.keys(inputChecks).join(", ")}` };
   }
   // "as": the name is a key of the table, and the table checks the input.
-  const callName = given as keyof Api;
+  const callName = given as Call["name"];
   const problem = problemOf(input, inputChecks[callName]);
   if (problem !== undefined) return { error: `${callName}: ${problem}` };
   try {

@@ -45,9 +45,9 @@ test.each(documents)("all headings that %s links to exist", (document) => {
 });
 
 test("all files that ARCHITECTURE.md names exist", () => {
-  const sources = readdirSync("src", { encoding: "utf8", recursive: true }).map(
-    (path) => `/${path.replaceAll("\\", "/")}`,
-  );
+  const sources = ["src", "console"]
+    .flatMap((folder) => readdirSync(folder, { encoding: "utf8", recursive: true }))
+    .map((path) => `/${path.replaceAll("\\", "/")}`);
   const named = [...readFileSync("ARCHITECTURE.md", "utf8").matchAll(/`([\w/-]+\.ts)`/g)];
   expect(named.length).toBeGreaterThan(10);
   const missing = named

@@ -1,6 +1,6 @@
 /**
  * Loads the console's server. It is a program of its own, built from console/server, so its types are
- * repeated here; test/types/console.ts holds the two together.
+ * repeated here; a test in test/types compares the two.
  */
 import type { Plexus } from "plexo";
 import type { readSchema } from "../../payload/schema-reader.ts";
