@@ -42,6 +42,10 @@ const standInPrefix = "\0\0";
 export class KeptTopic {
   /** False if the type is known to have one value per sender. */
   mayHaveKeys = true;
+  /** True if a sender describes the type as having keys. */
+  isKeyed = false;
+  #hasHadKey = false;
+  #hasHadStandIn = false;
   readonly #topic: string;
   readonly #owner: KeptTopicOwner;
   readonly #neuron: Neuron<Uint8Array>;
@@ -78,6 +82,7 @@ export class KeptTopic {
     for (const { sender, last } of this.#owner.topics.obtain(this.#topic).sequences.values()) {
       if (last < 0) continue;
       this.#remember("", "", sender, last, false);
+      if (this.#awaitsKeys) continue;
       const label = { ...originOfText(sender), sequence: last, hops: 1 };
       this.#owner.subscriber.record(this.#neuron, label, { key: "" });
     }
@@ -92,9 +97,19 @@ export class KeptTopic {
       isNew = last?.isSnapshot !== true || last.sequence !== label.sequence;
       if (isNew) this.#remember(key, key, sender, label.sequence, false);
     }
+    if (key !== "") this.#hasHadKey = true;
+    else if (label !== undefined && this.#awaitsKeys) return isNew;
     const metadata = { key, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog };
     if (isNew) this.#owner.subscriber.record(this.#neuron, label, metadata);
     return isNew;
+  }
+
+  /**
+   * Multicast leaves the key out of a message while a receiver may not understand it. The state must
+   * miss such a message, so that it requests the value, which then comes with its key.
+   */
+  get #awaitsKeys(): boolean {
+    return (this.isKeyed || this.#hasHadKey) && !this.#hasHadStandIn;
   }
 
   /** Compares the keys whose messages the state has ignored. Call it regularly. */
@@ -129,6 +144,8 @@ export class KeptTopic {
 
   #compare(stateKey: string): void {
     const key = stateKey.startsWith(standInPrefix) ? "" : stateKey;
+    if (key !== stateKey) this.#hasHadStandIn = true;
+    else if (key !== "") this.#hasHadKey = true;
     const entries: readonly Entry[] = this.#source.all(stateKey);
     for (const entry of entries) this.#compareEntry(key, entry);
     const bySender = this.#reported.get(key);
@@ -136,6 +153,11 @@ export class KeptTopic {
       if (reported.stateKey !== stateKey || entries.some((each) => each.sender === sender))
         continue;
       if (!reported.isConfirmed && this.#isDisputed(reported)) continue;
+      if (!reported.isConfirmed && key === "" && this.isKeyed && !this.#hasHadKey) {
+        // It may be a value of an encrypted type that has yet to come in a snapshot.
+        this.#unsettled.add(stateKey);
+        continue;
+      }
       bySender?.delete(sender);
       if (bySender?.size === 0) this.#reported.delete(key);
       // The values of a restarted program replace the stale ones of its predecessor.

@@ -32,28 +32,32 @@ export class KeptTopics {
   /**
    * Subscribes to the kept values of a topic, unless that has been done.
    * @param hasKeys Undefined if that is unknown.
+   * @param isKeyed True if the type certainly has keys.
    */
-  subscribe(topic: string, hasKeys?: boolean): void {
+  subscribe(topic: string, hasKeys?: boolean, isKeyed = false): void {
     const isNew = !this.#topics.has(topic);
     const kept = isNew ? this.#add(topic) : this.#topics.get(topic);
     if (kept === undefined) return;
     if (hasKeys !== undefined) kept.mayHaveKeys = hasKeys;
+    kept.isKeyed = isKeyed;
     if (isNew) kept.recordEarlier();
   }
 
   described(topic: string, descriptions: TypeDescriptions): void {
     let isKept = false;
     let hasKeys = false;
+    let isKeyed = false;
     for (const [sender, description] of descriptions) {
       const { kept } = description;
       const sends = isSender(description);
       if (kept && sends) this.#owner.topics.sequenceOfSender(topic, sender).isKept = true;
+      if (kept && sends && kept.hasKeys) isKeyed = true;
       // Earlier versions do not report whether they keep a type.
       const mayKeep = kept === undefined && sends;
       isKept ||= mayKeep || Boolean(kept);
       hasKeys ||= mayKeep || (kept ? kept.hasKeys : false);
     }
-    if (isKept) this.subscribe(topic, hasKeys);
+    if (isKept) this.subscribe(topic, hasKeys, isKeyed);
   }
 
   /** Resolves when the snapshots of the topics so far have arrived. */

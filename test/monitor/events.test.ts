@@ -3,8 +3,9 @@ import { Neuron, Plexus, Question } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import { Monitor } from "plexo/monitor";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { z } from "zod";
+import { Impulse } from "../../src/impulse.ts";
 import { quietPlexus, wire } from "../support/wired.ts";
 import {
   Count,
@@ -98,6 +99,24 @@ test("all snapshot values of an encrypted type are reported, without keys", asyn
   await expect.poll(values).toEqual(["a", "b", "c"].map((value) => [undefined, value]));
   await program.close({ lingerMs: 10_000 });
   await expect.poll(() => all("status")).toMatchObject([{ key: undefined, status: "closed" }]);
+});
+
+test("a kept value whose message had no key follows with its key", async () => {
+  const { plexus, monitor, lines, until } = observe(observerPlexus());
+  const program = quietPlexus();
+  await program.transmit(Tank, { tank: "A", celsius: 1 });
+  await wire(program, plexus);
+  await until(`snapshot ${tankText("A", 1)}`);
+  await monitor.ready;
+  // As multicast does for receivers that may not understand metadata.
+  const arrive = plexus.arrive.bind(plexus);
+  vi.spyOn(plexus, "arrive").mockImplementation(({ topic, bytes, source, label }, from) =>
+    arrive(Impulse.ofBytes(topic, bytes, source, label), from),
+  );
+  await program.transmit(Tank, { tank: "B", celsius: 2 });
+  await until(`snapshot ${tankText("B", 2)}`);
+  await until("withdrawn -");
+  expect(lines()).toContain('message - {"tank":"B","celsius":2}');
 });
 
 test("a value expires, and one whose connection returns is fresh again", async () => {
