@@ -94,7 +94,8 @@ function unfilter(rows, width, height) {
   for (let start = 0; start < rows.length; start += stride) {
     for (let at = start + 1; at < start + stride; at++) {
       const up = rows[at - stride] ?? 0;
-      const [left = 0, corner = 0] = at - step > start ? [rows[at - step], rows[at - step - stride]] : [];
+      const [left = 0, corner = 0] =
+        at - step > start ? [rows[at - step], rows[at - step - stride]] : [];
       const guess = left + up - corner;
       const [paeth] = [left, up, corner].sort((a, b) => Math.abs(guess - a) - Math.abs(guess - b));
       const predicted = [0, left, up, (left + up) >> 1, paeth][rows.readUInt8(start)] ?? 0;

@@ -13,7 +13,7 @@ Starts a simulated brewery, and shows it in a browser until Ctrl-C.
   --no-open            only print the console's URL
   --port PORT          the console's port
   --via URL            another multicast network, or a NATS server
-  --kill-after SECONDS when the program "shed" is killed (default: 20)
+  --kill-after SECONDS when the program "shed" is killed (default: 20); SIGUSR2 kills it at once
   --no-console         run only the brewery
   --help               print this`;
 
@@ -50,11 +50,11 @@ export async function runBrewery(args: readonly string[]): Promise<number> {
 
   console.log(`A brewery of ${names.length} programs runs on this machine. Ctrl-C ends it.`);
   const shed = children.get("shed");
-  shed?.once("message", () => {
-    setTimeout(() => {
-      if (shed.kill("SIGKILL")) console.log('Killed "shed": the values of tank D become stale.');
-    }, options.killAfterMs).unref();
-  });
+  const killShed = (): void => {
+    if (shed?.kill("SIGKILL")) console.log('Killed "shed": the values of tank D become stale.');
+  };
+  shed?.once("message", () => setTimeout(killShed, options.killAfterMs).unref());
+  process.on("SIGUSR2", killShed);
 
   let status = 0;
   const watch = async ([name, child]: [string, ChildProcess]): Promise<void> => {

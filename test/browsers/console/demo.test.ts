@@ -21,7 +21,7 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
   const alerts: string[] = [];
   observer.react(Alert, ({ text }) => void alerts.push(text));
 
-  const options = ["--console", "--no-open", "--port", "0", "--via", via, "--kill-after", "8"];
+  const options = ["--console", "--no-open", "--port", "0", "--via", via, "--kill-after", "9999"];
   const demo = spawn(process.execPath, ["build/demo/main.js", ...options], { detached: true });
   endWithUs(demo);
   const exit = once(demo, "exit");
@@ -35,6 +35,9 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
 
   await expectText(tab, "#tab-panel").toMatch(/A.*°C.*B.*°C.*C.*°C.*D.*°C/s);
   await expectText(tab, "#why").toContain("panel listens to another name");
+  // Only now, because a busy machine may start the console later than any fixed time.
+  await expectText(tab, "#map ul").toMatch(/shed \([\d.]+\/s\)/);
+  demo.kill("SIGUSR2");
 
   await tab.waitForSelector('#send option[value="dev.brewery.office.Stock.json"]');
   await tab.select("#send select", "dev.brewery.office.Stock.json");
