@@ -4,6 +4,8 @@ import { Namespace, Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
+import { startProgram } from "../../console/network.ts";
+import { freePort } from "../../interop/free-port.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { hide, useBrowser } from "../harness.ts";
 import { openConsole, textOf } from "./fixture.ts";
@@ -200,7 +202,10 @@ test("layouts: the keyboard reaches every view, the URL holds it, and back and f
 });
 
 test("load: 1,000 busy types are a screenful of rows, with one poll at a time and none while hidden", async () => {
-  const { tab, program } = await openConsole(browser);
+  // Over TCP: on a loaded machine, multicast takes too long to set up so many types.
+  const url = `pair://127.0.0.1:${await freePort()}`;
+  const network = { via: `${url}?bind`, program: (name: string) => startProgram(name, url) };
+  const { tab, program } = await openConsole(browser, { network });
   await tab.setViewport(sizes.desktop);
   await tab.evaluate(`{
     const original = fetch;
