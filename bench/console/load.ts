@@ -85,12 +85,12 @@ async function measureRun(
   let countBefore = 0;
   await until(async () => (countBefore = await countMessages(server)) >= typeCount / 2, 30_000);
   await page.evaluate(observeFrames);
-  const cpuBeforeMs = server.cpuMs;
+  const [cpuBeforeMs, startMs] = [server.cpuMs, performance.now()];
   const [sentCount, memory] = await Promise.all([
     send(durationMs),
     sampleMemory(server, page, durationMs),
   ]);
-  const cpuShare = (server.cpuMs - cpuBeforeMs) / durationMs;
+  const cpuShare = (server.cpuMs - cpuBeforeMs) / (performance.now() - startMs);
   // "as": `observeFrames` has set it.
   const { count, slowCount, longestTaskMs } = (await page.evaluate("benchFrames")) as Frames;
   let lostCount = sentCount;
