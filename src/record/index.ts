@@ -1,2 +1,12 @@
 /** The entry point `plexo/record`: records a network into MCAP files, replays and exports them. */
 export type { MonitorEvent } from "../monitor/events.ts";
+export type {
+  OpenRecordingOptions,
+  RecordedFile,
+  RecordedTopic,
+  Recording,
+  RecordingEventsOptions,
+  RecordingFile,
+  RecordingFileOptions,
+  RecordingInfo,
+} from "./file/types.ts";

@@ -1,0 +1,67 @@
+/** Parses `--from` and `--to`, which select a part of a recording. */
+import { UsageError } from "plexo";
+
+const unitMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
+const offsetSyntax = /^(-?)(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/;
+const isoSyntax = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;
+
+/** A time that may depend on the span of a recording. */
+export interface TimePoint {
+  readonly origin: "start" | "end" | "epoch";
+  readonly offsetMs: number;
+}
+
+/** For the help of an option. */
+export const timePointHelp = "90s after the start, -5m before the end, or an ISO time";
+
+/**
+ * Parses an offset from the start (`90s`) or from the end (`-5m`), or an ISO 8601 time. A time without
+ * a zone is local.
+ * @throws {UsageError}
+ */
+export function parseTimePoint(text: string): TimePoint {
+  const [, sign, digits, unit = "s"] = offsetSyntax.exec(text) ?? [];
+  if (digits !== undefined) {
+    // "as": the regular expression accepts no other unit.
+    const offsetMs = Number(digits) * unitMs[unit as keyof typeof unitMs];
+    return sign === "" ? { origin: "start", offsetMs } : { origin: "end", offsetMs: -offsetMs };
+  }
+  const [, day, time = "00:00", zone = ""] = isoSyntax.exec(text) ?? [];
+  const offsetMs = Date.parse(`${day}T${time}${zone}`);
+  // Date.parse takes February 30 for a day in March.
+  if (day !== undefined && Number.isFinite(offsetMs) && new Date(day).toJSON().startsWith(day)) {
+    return { origin: "epoch", offsetMs };
+  }
+  throw new UsageError(
+    `${JSON.stringify(text)} is not a time such as 90s (after the start), -5m (before the end) or 2026-03-01T14:30`,
+    { details: { text } },
+  );
+}
+
+/**
+ * Gives the options of `Recording.events`.
+ * @throws {UsageError} if the span is reversed, or lies outside the recording.
+ */
+export function resolveTimeSpan(
+  { from, to }: { readonly from?: TimePoint | undefined; readonly to?: TimePoint | undefined },
+  { firstMs, lastMs }: { readonly firstMs: number; readonly lastMs: number },
+): { fromMs?: number; toMs?: number } {
+  const origins = { start: firstMs, end: lastMs, epoch: 0 };
+  const fromMs = from && origins[from.origin] + from.offsetMs;
+  const toMs = to && origins[to.origin] + to.offsetMs;
+  const span = `the recording lasts from ${new Date(firstMs).toJSON()} to ${new Date(lastMs).toJSON()}`;
+  const details = { fromMs, toMs, firstMs, lastMs };
+  if (fromMs !== undefined && fromMs > lastMs) {
+    throw new UsageError(`--from is after the end; ${span}`, { details });
+  }
+  if (toMs !== undefined && toMs < firstMs) {
+    throw new UsageError(`--to is before the start; ${span}`, { details });
+  }
+  if (fromMs !== undefined && toMs !== undefined && toMs < fromMs) {
+    throw new UsageError("--to is before --from", { details });
+  }
+  return {
+    ...(fromMs !== undefined && fromMs > firstMs && { fromMs }),
+    ...(toMs !== undefined && { toMs }),
+  };
+}
