@@ -1,5 +1,13 @@
 /** The entry point `plexo/record`: records a network into MCAP files, replays and exports them. */
 export type { MonitorEvent } from "../monitor/events.ts";
+export { exportTables } from "./export/export-tables.ts";
+export type {
+  ExportedTable,
+  ExportOptions,
+  ExportProgress,
+  ExportResult,
+  ExportSource,
+} from "./export/options.ts";
 export type {
   OpenRecordingOptions,
   RecordedFile,

@@ -1,0 +1,24 @@
+/** The rows of a table, before and after its columns are known. */
+
+export type Cell = string | number | boolean | null;
+
+/** A tuple, because it is spooled as JSON. */
+export type Row = readonly [
+  /** What the time zone's clock shows, in milliseconds since 1970 on that clock. */
+  clockMs: number,
+  offsetMs: number,
+  key: string | null,
+  sender: string | null,
+  messageCount: number,
+  note: string | null,
+  fields: readonly (Cell | undefined)[],
+];
+
+/** A finished table. The first cell of each row is its `clockMs`. */
+export interface Sheet {
+  readonly topic: string;
+  readonly headings: readonly string[];
+  readonly rowCount: number;
+  /** Yields the rows in batches. */
+  batches(): AsyncIterable<readonly Cell[][]>;
+}
