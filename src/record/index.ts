@@ -8,6 +8,8 @@ export type {
   ExportResult,
   ExportSource,
 } from "./export/options.ts";
+export { openRecording } from "./file/recording.ts";
+export { type RepairOptions, repairRecording } from "./file/repair.ts";
 export type {
   OpenRecordingOptions,
   RecordedFile,
@@ -18,3 +20,4 @@ export type {
   RecordingFileOptions,
   RecordingInfo,
 } from "./file/types.ts";
+export { createRecordingFile } from "./file/writer.ts";

@@ -1,0 +1,158 @@
+/** Files that are too large for memory: one is written from start to end, the other read by offset. */
+import { randomUUID } from "node:crypto";
+import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { basename, dirname } from "node:path";
+import { StoreError, UsageError } from "../errors.ts";
+import { explainSystemError, hasErrorCode } from "./system-error.ts";
+
+export class LargeFile {
+  readonly path: string;
+  readonly #handle: FileHandle;
+  #byteCount: number;
+
+  private constructor(path: string, handle: FileHandle, byteCount: number) {
+    this.path = path;
+    this.#handle = handle;
+    this.#byteCount = byteCount;
+  }
+
+  /** @throws {UsageError} if the file exists, unless `overwrite`. @throws {StoreError} */
+  static async create(path: string, overwrite: boolean): Promise<LargeFile> {
+    try {
+      return new LargeFile(path, await open(path, overwrite ? "w" : "wx"), 0);
+    } catch (cause) {
+      throw hasErrorCode(cause, "EEXIST") ? existsError(path) : fileError("write", path, cause);
+    }
+  }
+
+  /** A nameless file on the same disk as `path`, which vanishes with the process. */
+  static async temporary(path: string): Promise<LargeFile> {
+    const name = temporaryPathOf(path);
+    try {
+      const handle = await open(name, "wx+");
+      await rm(name);
+      return new LargeFile(path, handle, 0);
+    } catch (cause) {
+      throw fileError("write", path, cause);
+    }
+  }
+
+  /** @throws {StoreError} */
+  static async open(path: string): Promise<LargeFile> {
+    try {
+      // Opening a named pipe would wait for its writer.
+      const stats = await stat(path);
+      if (!stats.isFile()) throw new Error("it is not a file");
+      return new LargeFile(path, await open(path, "r"), stats.size);
+    } catch (cause) {
+      throw fileError("read", path, cause);
+    }
+  }
+
+  /** The size when it was opened, plus what has been appended. */
+  get byteCount(): number {
+    return this.#byteCount;
+  }
+
+  /** Calls must not overlap. @throws {StoreError} */
+  async append(pieces: readonly Uint8Array[]): Promise<void> {
+    const bytes = Buffer.concat(pieces);
+    try {
+      for (let at = 0; at < bytes.length; ) {
+        at += (await this.#handle.write(bytes, at)).bytesWritten;
+      }
+    } catch (cause) {
+      throw fileError("write", this.path, cause);
+    }
+    this.#byteCount += bytes.length;
+  }
+
+  /** Gives fewer bytes at the end of the file. @throws {StoreError} */
+  async read(offset: number, byteCount: number): Promise<Uint8Array> {
+    const bytes = new Uint8Array(Math.max(0, Math.min(byteCount, this.#byteCount - offset)));
+    try {
+      for (let at = 0; at < bytes.length; ) {
+        const { bytesRead } = await this.#handle.read(bytes, at, bytes.length - at, offset + at);
+        if (bytesRead === 0) return bytes.subarray(0, at);
+        at += bytesRead;
+      }
+    } catch (cause) {
+      throw fileError("read", this.path, cause);
+    }
+    return bytes;
+  }
+
+  /** @throws {StoreError} */
+  async sync(): Promise<void> {
+    try {
+      await this.#handle.datasync();
+    } catch (cause) {
+      // Pipes, devices and some network file systems cannot sync.
+      if (!hasErrorCode(cause, "EINVAL", "ENOTSUP")) throw fileError("write", this.path, cause);
+    }
+  }
+
+  /** @throws {StoreError} */
+  async close(): Promise<void> {
+    await this.#handle.close().catch((cause: unknown) => {
+      throw fileError("write", this.path, cause);
+    });
+  }
+}
+
+/**
+ * Has `write` create a temporary file, and gives that the name `path` only when it is complete.
+ * @throws {UsageError} if the file exists, unless `overwrite`. @throws {StoreError}
+ */
+export async function writeAtomically(
+  path: string,
+  overwrite: boolean,
+  write: (temporaryPath: string) => Promise<void>,
+): Promise<void> {
+  // An empty file reserves the name.
+  if (!overwrite) await (await LargeFile.create(path, false)).close();
+  const temporaryPath = temporaryPathOf(path);
+  try {
+    await write(temporaryPath);
+    await rename(temporaryPath, path).catch((cause: unknown) => {
+      throw fileError("write", path, cause);
+    });
+  } catch (error) {
+    await rm(temporaryPath, { force: true });
+    if (!overwrite) await rm(path, { force: true });
+    throw error;
+  }
+}
+
+export async function fileExists(path: string): Promise<boolean> {
+  return stat(path).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** The entries of the folder that has `path`, spelt like `path`; none if it cannot be read. */
+export async function siblingsOf(path: string): Promise<string[]> {
+  const prefix = path.slice(0, path.length - basename(path).length);
+  const names = await readdir(dirname(path)).catch(() => []);
+  return names.map((name) => prefix + name);
+}
+
+function temporaryPathOf(path: string): string {
+  return `${path}.${randomUUID().slice(0, 8)}.tmp`;
+}
+
+function existsError(path: string): UsageError {
+  return new UsageError(
+    `${path} exists; choose another name, or replace it with the option overwrite (--force)`,
+    { details: { path, code: "EEXIST" } },
+  );
+}
+
+function fileError(operation: "read" | "write", path: string, cause: unknown): StoreError {
+  const { text, codes } = explainSystemError(operation, cause);
+  return new StoreError(`cannot ${operation} ${path}: ${text}`, {
+    cause,
+    details: { path, code: codes },
+  });
+}

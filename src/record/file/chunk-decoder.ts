@@ -1,0 +1,150 @@
+/** Turns a chunk back into events. */
+import type { MonitorEvent } from "../../monitor/events.ts";
+import { Fields, getTime, getUint64, jsonOfBytes, timeMsMax, viewOf } from "./bytes.ts";
+import { decompress, type Zstd } from "./compression.ts";
+import { eventOfJson, text } from "./event-json.ts";
+import {
+  detailFlags,
+  eventsChannelId,
+  messageHeaderBytes,
+  opcodes,
+  prefixBytes,
+  roles,
+} from "./layout.ts";
+
+/** A chunk of 1 MiB has at most 34,000. */
+const eventsMax = 200_000;
+/** Far beyond a topic and the id of a sender. It bounds the table of 65,536 channels. */
+const channelBytesMax = 4_096;
+
+/** By id. */
+export type Channels = Map<number, { readonly topic: string; readonly sender: string | undefined }>;
+
+export interface DecodedChunk {
+  readonly events: MonitorEvent[];
+  /** The events that repeat the state at the end of the previous part. */
+  readonly repeated: Set<MonitorEvent>;
+}
+
+/** @throws {RangeError} if the record is malformed. */
+export function addChannel(channels: Channels, content: Uint8Array): void {
+  const fields = new Fields(content.subarray(0, channelBytesMax));
+  const id = fields.uint16();
+  fields.uint16();
+  const topic = fields.string();
+  fields.string();
+  channels.set(id, { topic, sender: fields.map().get("sender") });
+}
+
+/**
+ * @param content A chunk record without its prefix.
+ * @param channels Gets the channels that the chunk defines.
+ * @throws {Error} if the chunk is damaged.
+ */
+export function decodeChunk(zstd: Zstd, content: Uint8Array, channels: Channels): DecodedChunk {
+  const fields = new Fields(content);
+  fields.bytes(16);
+  const expected = { byteCount: fields.uint64(), crc: fields.uint32() };
+  if (fields.string() !== "zstd") throw new Error("the compression is unknown");
+  return decodeRecords(decompress(zstd, fields.bytes(fields.uint64()), expected), channels);
+}
+
+function decodeRecords(bytes: Uint8Array, channels: Channels): DecodedChunk {
+  const view = viewOf(bytes);
+  const decoder = new MessageDecoder(bytes, channels);
+  let detailsAt = 0;
+  for (let end = 0; end < bytes.length; ) {
+    const opcode = bytes[end];
+    const at = end + prefixBytes;
+    end = at + getUint64(view, end + 1);
+    if (end > bytes.length) throw new RangeError("a record exceeds its chunk");
+    if (opcode === opcodes.message) {
+      decoder.add(at, end, detailsAt);
+      detailsAt = 0;
+    } else if (opcode === opcodes.details) detailsAt = at;
+    else if (opcode === opcodes.text) decoder.addText(bytes.subarray(at, end));
+    else if (opcode === opcodes.channel) addChannel(channels, bytes.subarray(at, end));
+  }
+  return decoder.finish();
+}
+
+class MessageDecoder {
+  readonly #events: MonitorEvent[] = [];
+  readonly #repeated = new Set<MonitorEvent>();
+  readonly #texts: (string | undefined)[] = [];
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+  readonly #channels: Channels;
+  #lastMs = 0;
+  /** Messages whose channel was defined in a damaged part of the file. */
+  #orphanCount = 0;
+
+  constructor(bytes: Uint8Array, channels: Channels) {
+    this.#bytes = bytes;
+    this.#view = viewOf(bytes);
+    this.#channels = channels;
+  }
+
+  addText(json: Uint8Array): void {
+    const value = jsonOfBytes(json);
+    const count = this.#texts.push(value === null ? undefined : text(value));
+    if (count > eventsMax) throw new RangeError("a chunk has too many texts");
+  }
+
+  /** @param detailsAt 0 if the message has no details. */
+  add(at: number, end: number, detailsAt: number): void {
+    if (end - at < messageHeaderBytes) throw new RangeError("a message is too short");
+    if (this.#events.length >= eventsMax) throw new RangeError("a chunk has too many messages");
+    const view = this.#view;
+    const channelId = view.getUint16(at, true);
+    const channel = this.#channels.get(channelId);
+    const flags = detailsAt === 0 ? 0 : view.getUint8(detailsAt);
+    let next = detailsAt + 1;
+    let topic = channel?.topic;
+    let sender = channel?.sender;
+    let key: string | undefined;
+    if (flags & detailFlags.key) {
+      key = this.#texts[view.getUint32(next, true)];
+      next += 4;
+    }
+    if (flags & detailFlags.address) {
+      topic = this.#texts[view.getUint32(next, true)];
+      sender = this.#texts[view.getUint32(next + 4, true)];
+      next += 8;
+    }
+    let timeMs = getTime(view, at + 6);
+    let sequence = sender === undefined ? undefined : view.getUint32(at + 2, true);
+    let sentAtMs: number | undefined = getTime(view, at + 14);
+    if (flags & detailFlags.numbers) {
+      sequence = unlessNan(view.getFloat64(next, true));
+      sentAtMs = unlessNan(view.getFloat64(next + 8, true));
+      timeMs = view.getFloat64(next + 16, true);
+    } else if (sentAtMs === timeMs) sentAtMs = undefined;
+    if (!(timeMs >= this.#lastMs && timeMs <= timeMsMax)) throw new RangeError("a time is wrong");
+    this.#lastMs = timeMs;
+    const payload = this.#bytes.subarray(at + messageHeaderBytes, end);
+    let event: MonitorEvent | undefined;
+    if (channelId === eventsChannelId) event = eventOfJson(jsonOfBytes(payload), timeMs);
+    else if (topic === undefined) this.#orphanCount += 1;
+    else {
+      const role = roles[flags & detailFlags.role] ?? "message";
+      event = { kind: "message", timeMs, topic, payload, sender, sequence, key, sentAtMs, role };
+    }
+    if (event === undefined) return;
+    this.#events.push(event);
+    if (flags & detailFlags.repeated) this.#repeated.add(event);
+  }
+
+  finish(): DecodedChunk {
+    if (this.#orphanCount > 0) this.#events.push(damageLoss(this.#lastMs, this.#orphanCount));
+    return { events: this.#events, repeated: this.#repeated };
+  }
+}
+
+export function damageLoss(timeMs: number, count: number): MonitorEvent {
+  return { kind: "loss", timeMs, topic: undefined, count: Math.max(1, count), reason: "damaged" };
+}
+
+function unlessNan(value: number): number | undefined {
+  return Number.isNaN(value) ? undefined : value;
+}

@@ -1,0 +1,170 @@
+/** Reads one or more files as one recording. */
+import { wrongArgument } from "../../checks/arguments.ts";
+import { checkOptions } from "../../checks/options.ts";
+import { ClosedError, UsageError } from "../../errors.ts";
+import { fileExists, siblingsOf } from "../../io/large-file.ts";
+import type { MonitorEvent } from "../../monitor/events.ts";
+import { loadZstd } from "./compression.ts";
+import { Contents } from "./contents.ts";
+import { Part } from "./part.ts";
+import { parsePartPath, partPath } from "./part-names.ts";
+import { flatten, Selection } from "./selection.ts";
+import type {
+  OpenRecordingOptions,
+  Recording,
+  RecordingEventsOptions,
+  RecordingInfo,
+} from "./types.ts";
+
+/**
+ * Opens a recording, also one that is cut or still being written. Several files are read as one, and so
+ * are the parts of a rotating recorder if you give the name that the recorder got.
+ * @throws {StoreError} if a file cannot be read, is not a recording, or has a later format.
+ * @throws {UsageError} if the files overlap in time.
+ */
+export async function openRecording(
+  pathOrPaths: string | readonly string[],
+  options: OpenRecordingOptions = {},
+): Promise<Recording> {
+  checkOptions("openRecording", options, { verify: "a boolean" });
+  const given = [pathOrPaths].flat();
+  if (given.length === 0 || given.some((path) => typeof path !== "string")) {
+    throw wrongArgument("the path of a recording", pathOrPaths, "a string, or a list of strings");
+  }
+  const zstd = await loadZstd();
+  const parts: Part[] = [];
+  for (const name of given) {
+    for (const path of await pathsOf(name)) {
+      try {
+        parts.push(await Part.open(path, zstd, options.verify ?? false));
+      } catch (error) {
+        // A running recorder deletes its oldest parts.
+        if (path === name || (await fileExists(path))) throw error;
+      }
+    }
+  }
+  return new PartsRecording(inOrder(parts));
+}
+
+async function pathsOf(path: string): Promise<string[]> {
+  if (await fileExists(path)) return [path];
+  const parts = (await siblingsOf(path)).filter((each) => {
+    const number = parsePartPath(each)?.number;
+    return number !== undefined && partPath(path, number) === each;
+  });
+  return parts.length === 0 ? [path] : parts;
+}
+
+/** By how much the number of `part` exceeds that of `other`; undefined unless they are siblings. */
+function distance(other: Part | undefined, part: Part): number | undefined {
+  const [before, after] = [parsePartPath(other?.file.path ?? ""), parsePartPath(part.file.path)];
+  return after && before?.stem === after.stem ? after.number - before.number : undefined;
+}
+
+function inOrder(parts: Part[]): Part[] {
+  // The numbers hold even if the clock was set back between two runs of a recorder.
+  const areSiblings = parts.every((part) => distance(parts[0], part) !== undefined);
+  parts.sort((one, other) => {
+    return (areSiblings ? 0 : one.all.firstMs - other.all.firstMs) || (distance(other, one) ?? 0);
+  });
+  const filled = parts.filter(({ all }) => !all.isEmpty);
+  for (const [at, part] of filled.entries()) {
+    const before = filled[at - 1];
+    if (before === undefined) continue;
+    const paths = [before.file.path, part.file.path];
+    if (paths[0] === paths[1] || (!areSiblings && part.all.firstMs < before.all.lastMs)) {
+      const message = `${paths.join(" and ")} overlap in time; open them separately`;
+      throw new UsageError(message, { details: { paths } });
+    }
+  }
+  return parts;
+}
+
+class PartsRecording implements Recording {
+  readonly info: RecordingInfo;
+  readonly #parts: readonly Part[];
+  readonly #readers = new Set<AsyncGenerator>();
+  #isClosed = false;
+
+  constructor(parts: readonly Part[]) {
+    this.#parts = parts;
+    const contents = new Contents();
+    for (const [at, part] of parts.entries())
+      contents.merge(this.#follows(at) ? part.own : part.all);
+    const files = parts.map(({ file }) => file);
+    this.info = {
+      ...contents.info,
+      byteCount: files.reduce((sum, { byteCount }) => sum + byteCount, 0),
+      isComplete: files.every(({ isComplete }) => isComplete),
+      files,
+    };
+  }
+
+  events(options: RecordingEventsOptions = {}): AsyncIterable<MonitorEvent> {
+    return flatten(this.batches(options));
+  }
+
+  batches(options: RecordingEventsOptions = {}): AsyncIterable<readonly MonitorEvent[]> {
+    Selection.check(options);
+    this.#checkOpen();
+    return {
+      [Symbol.asyncIterator]: () => {
+        const reader: AsyncGenerator<MonitorEvent[]> = this.#read(options, () => {
+          this.#readers.delete(reader);
+        });
+        this.#readers.add(reader);
+        return reader;
+      },
+    };
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#readers].map((reader) => reader.return(undefined)));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async *#read(options: RecordingEventsOptions, onEnd: () => void): AsyncGenerator<MonitorEvent[]> {
+    const { fromMs, toMs = Number.POSITIVE_INFINITY } = options;
+    const selection = new Selection(options);
+    // Each part begins with the state, so the earlier parts are not needed.
+    const last = this.#parts.findLastIndex(
+      ({ all }) => !all.isEmpty && all.firstMs < (fromMs ?? 0),
+    );
+    const start = Math.max(0, last);
+    try {
+      this.#checkOpen();
+      for (const [at, part] of this.#parts.entries()) {
+        if (at < start || part.all.firstMs > toMs) continue;
+        const skipsRepeated = at > start && this.#follows(at);
+        for await (const chunk of part.chunks(at === start ? fromMs : undefined, toMs)) {
+          const { events, repeated } = chunk;
+          const batch = selection.select(
+            skipsRepeated && repeated.size > 0
+              ? events.filter((each) => !repeated.has(each))
+              : events,
+          );
+          if (batch.length > 0) yield batch;
+        }
+      }
+      const rest = selection.finish();
+      if (rest.length > 0) yield rest;
+    } finally {
+      onEnd();
+    }
+  }
+
+  /** Whether the previous part has all that led to the state at the start of this one. */
+  #follows(at: number): boolean {
+    const [before, part] = [this.#parts[at - 1], this.#parts[at]];
+    if (before === undefined || part === undefined || !before.file.isComplete) return false;
+    return distance(before, part) === 1;
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new ClosedError("the recording is closed");
+  }
+}

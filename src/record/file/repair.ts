@@ -1,0 +1,50 @@
+/** Copies what can be read of a file into a complete one. */
+import { wrongArgument } from "../../checks/arguments.ts";
+import { checkOptions } from "../../checks/options.ts";
+import { writeAtomically } from "../../io/large-file.ts";
+import { loadZstd } from "./compression.ts";
+import { Part } from "./part.ts";
+import { openRecording } from "./recording.ts";
+import type { RecordingInfo } from "./types.ts";
+import { createRecordingFile } from "./writer.ts";
+
+export interface RepairOptions {
+  /** Replaces an existing `target`, which may be the original. Default: false. */
+  readonly overwrite?: boolean | undefined;
+  /** Stops the repair, and removes the unfinished copy. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Writes the whole chunks of a cut or damaged file into `target`, with an index. Damage becomes a `loss`
+ * event with the reason `damaged`. An existing `target` is replaced only when the copy is complete.
+ * @returns The description of `target`.
+ * @throws {UsageError} if `target` exists, unless `overwrite` is set.
+ * @throws {StoreError} if a file cannot be read or written.
+ */
+export async function repairRecording(
+  path: string,
+  target: string,
+  options: RepairOptions = {},
+): Promise<RecordingInfo> {
+  for (const each of [path, target]) {
+    if (typeof each !== "string") throw wrongArgument("the path of a recording", each, "a string");
+  }
+  checkOptions("repairRecording", options, { overwrite: "a boolean", signal: "an AbortSignal" });
+  await writeAtomically(target, options.overwrite ?? false, async (temporaryPath) => {
+    const part = await Part.open(path, await loadZstd(), false);
+    const file = await createRecordingFile(temporaryPath);
+    try {
+      for await (const { events, repeated } of part.chunks(undefined, Number.POSITIVE_INFINITY)) {
+        options.signal?.throwIfAborted();
+        for (const event of events) {
+          const wait = repeated.has(event) ? file.repeat(event) : file.write(event);
+          if (wait !== undefined) await wait;
+        }
+      }
+    } finally {
+      await file.close();
+    }
+  });
+  return (await openRecording(target)).info;
+}
