@@ -15,6 +15,16 @@ export interface DirectoryLock {
   release(): void;
 }
 
+export class DirectoryInUse extends Error {
+  /** Such as `process 12 on pi`. */
+  readonly holder: string;
+
+  constructor(holder: string) {
+    super(`it is in use by ${holder}; give each plexus its own directory`);
+    this.holder = holder;
+  }
+}
+
 /** The flags with which `open` takes a lock. Node passes them on, but has no names for them. */
 const lockFlagsByPlatform: Partial<Record<NodeJS.Platform, number>> = {
   // O_EXLOCK and O_NONBLOCK; see open(2).
@@ -26,7 +36,7 @@ const lockFlagsByPlatform: Partial<Record<NodeJS.Platform, number>> = {
   win32: 0x1000_0000,
 };
 
-/** @throws {Error} naming the holder, if there is one; also system errors. */
+/** @throws {DirectoryInUse} if it has a holder; also system errors. */
 export function lockDirectory(directory: string): DirectoryLock {
   const self = `${process.pid}@${hostname().replaceAll(/[^\w.-]/g, "_")}`.slice(0, 56);
   const flags = lockFlagsByPlatform[process.platform];
@@ -36,7 +46,7 @@ export function lockDirectory(directory: string): DirectoryLock {
   const [, pid, host] = /^(\d+)@(.*)$/.exec(result) ?? [];
   const holder = host === undefined ? "another process" : `process ${pid} on ${onOneLine(host)}`;
   const note = result === self ? ", which may be this process" : "";
-  throw new Error(`it is in use by ${holder}${note}; give each plexus its own directory`);
+  throw new DirectoryInUse(holder + note);
 }
 
 /** Returns the lock, or the name of its holder. */

@@ -19,6 +19,7 @@ import { type DeliveryRecorder, Receptor } from "../receptor.ts";
 import type { StateReadiness, StateSource } from "../state.ts";
 import type { Subscription } from "../subscription.ts";
 import { checkPattern, isPattern, isTopic, type TopicPattern } from "../topic.ts";
+import { makeLatch } from "../waiting/latch.ts";
 import type { Wait } from "../waiting/wait.ts";
 import { EventQueue } from "./event-queue.ts";
 import type { MonitorEvent } from "./events.ts";
@@ -74,6 +75,9 @@ export class Monitor implements AsyncDisposable {
   readonly network: Network;
   /** The `sender` of the messages that the monitor's own plexus sends. */
   readonly id: string;
+  /** Resolves when the monitor or its plexus has been closed, and `onEvent` has finished all events. */
+  readonly closed: Promise<void>;
+  readonly #closeCalled = makeLatch();
   readonly #plexus: Plexus;
   readonly #internals: PlexusInternals;
   readonly #queue: EventQueue;
@@ -102,6 +106,7 @@ export class Monitor implements AsyncDisposable {
    */
   constructor(plexus: Plexus, options: MonitorOptions) {
     const patterns = checkedPatterns(plexus, options);
+    this.closed = this.#closeCalled.opened.then(() => this.#closing);
     this.#plexus = plexus;
     this.#internals = plexus.internals;
     const { host } = this.#internals;
@@ -178,6 +183,7 @@ export class Monitor implements AsyncDisposable {
   close(): Promise<void> {
     // Deferred, because `onEvent` may call this while other events are being reported.
     this.#closing ??= Promise.resolve().then(() => this.#close());
+    this.#closeCalled.open();
     return this.#closing;
   }
 

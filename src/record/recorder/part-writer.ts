@@ -1,0 +1,127 @@
+/** Writes events into one file after another, each of which can be read alone. */
+import type { MonitorEvent } from "../../monitor/events.ts";
+import type { Wait } from "../../waiting/wait.ts";
+import { createRecordingFile, type RecordingFile } from "../file/recording-file.ts";
+import { Moment } from "../moment.ts";
+import type { Destination } from "./destination.ts";
+import type { Settings } from "./options.ts";
+
+interface Part {
+  readonly file: RecordingFile;
+  /** When the next part is due. Undefined until the first event. */
+  endMs: number | undefined;
+  bytesMax: number;
+  /** How many uncompressed bytes certainly fit. After them, the real size is checked. */
+  roomBytes: number;
+}
+
+/** A part counts as full with this share left, so that it does not end in many tiny chunks. */
+const slack = 1 / 32;
+
+/** Calls must not overlap: a returned promise has to settle before the next call. */
+export class PartWriter {
+  /** The current or last file. */
+  path: string | undefined;
+  partCount = 0;
+  messageCount = 0;
+  lostCount = 0;
+  readonly #settings: Settings;
+  readonly #destination: Destination;
+  readonly #moment = new Moment();
+  #part: Part | undefined;
+  #finishedBytes = 0;
+
+  constructor(settings: Settings, destination: Destination) {
+    this.#settings = settings;
+    this.#destination = destination;
+  }
+
+  get byteCount(): number {
+    return this.#finishedBytes + (this.#part?.file.byteCount ?? 0);
+  }
+
+  /** Opens the next file. */
+  async open(): Promise<Part> {
+    const { hasParts, overwrite, partBytesMax } = this.#settings;
+    const path = await this.#destination.nextPath();
+    const file = await createRecordingFile(path, { overwrite: overwrite && !hasParts });
+    this.path = path;
+    this.partCount += 1;
+    this.#part = { file, endMs: undefined, bytesMax: partBytesMax, roomBytes: 0 };
+    return this.#part;
+  }
+
+  write(event: MonitorEvent): Wait {
+    const part = this.#part;
+    if (part !== undefined && fits(part, event)) return this.#append(part, event);
+    // The payload is valid only during this call.
+    return this.#writeLater(
+      event.kind === "message" ? { ...event, payload: new Uint8Array(event.payload) } : event,
+    );
+  }
+
+  /** Writes only what the event leaves behind, at the start of the next part. */
+  skip(event: MonitorEvent): void {
+    this.#moment.add(event);
+  }
+
+  /** Starts a part with the types, programs and kept values that hold at `timeMs`. */
+  async begin(timeMs: number): Promise<Part> {
+    const { partMs, partBytesMax } = this.#settings;
+    const part = this.#part ?? (await this.open());
+    part.endMs = (Math.floor(timeMs / partMs) + 1) * partMs;
+    for (const event of this.#moment.events(timeMs)) {
+      const wait = part.file.write(event);
+      if (wait !== undefined) await wait;
+    }
+    await part.file.flush();
+    // Otherwise kept values that fill a part would be repeated for every message.
+    part.bytesMax = Math.max(partBytesMax, 2 * part.file.byteCount);
+    part.roomBytes = part.bytesMax - part.file.byteCount;
+    return part;
+  }
+
+  /** Completes the current file. The next event opens another. */
+  async finish(): Promise<void> {
+    const file = this.#part?.file;
+    if (file === undefined) return;
+    try {
+      await file.close();
+    } finally {
+      this.#part = undefined;
+      this.#finishedBytes += file.byteCount;
+    }
+  }
+
+  async #writeLater(event: MonitorEvent): Promise<void> {
+    let part = this.#part;
+    if (part?.endMs !== undefined) {
+      await part.file.flush();
+      part.roomBytes = part.bytesMax - part.file.byteCount;
+      if (part.roomBytes < slack * part.bytesMax || !fits(part, event)) await this.finish();
+    }
+    part = this.#part;
+    if (part?.endMs === undefined) part = await this.begin(event.timeMs);
+    await this.#append(part, event);
+  }
+
+  #append(part: Part, event: MonitorEvent): Wait {
+    part.roomBytes -= bytesOf(event);
+    if (this.#settings.hasParts) this.#moment.add(event);
+    if (event.kind === "message") this.messageCount += 1;
+    else if (event.kind === "loss") this.lostCount += event.count;
+    return part.file.write(event);
+  }
+}
+
+function fits({ endMs, roomBytes, bytesMax, file }: Part, event: MonitorEvent): boolean {
+  if (endMs === undefined || event.timeMs >= endMs) return false;
+  // At low rates, the chunks and their index take more room than the events.
+  return bytesOf(event) <= roomBytes && file.byteCount < (1 - slack) * bytesMax;
+}
+
+/** Roughly the most that an event takes, in a file or in memory, with `overheadBytes` for its fields. */
+export function bytesOf(event: MonitorEvent, overheadBytes = 100): number {
+  if (event.kind !== "message") return overheadBytes + JSON.stringify(event).length;
+  return overheadBytes + event.payload.length + (event.key?.length ?? 0);
+}
