@@ -1,33 +1,16 @@
-/** Finds and deletes the numbered files of a recorder. */
+/** The file operations with which a recorder manages its parts. */
 import { access, constants, lstat, open, readdir, rm } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { hasErrorCode } from "./system-error.ts";
-
-export interface PartFile {
-  readonly path: string;
-  readonly number: number;
-}
 
 /** Keeps a path valid when the working directory changes. */
 export function absolutePath(path: string): string {
   return resolve(path);
 }
 
-/** `log.mcap` and 7 give `log.part-000007.mcap`. A bare number could match a name with a date. */
-export function partPath(path: string, number: number): string {
-  return `${path.replace(/\.mcap$/i, "")}.part-${String(number).padStart(6, "0")}.mcap`;
-}
-
-/** All directory entries that have the name of a part of `path`, by ascending number. */
-export async function findParts(path: string): Promise<PartFile[]> {
-  const parts: PartFile[] = [];
-  for (const name of await readdir(dirname(path))) {
-    const number = Number(/\.part-(\d{6,15})\.mcap$/.exec(name)?.[1]);
-    if (name === partPath(basename(path), number)) {
-      parts.push({ path: join(dirname(path), name), number });
-    }
-  }
-  return parts.sort((first, second) => first.number - second.number);
+/** The paths of all entries in the directory of `path`. */
+export async function pathsBeside(path: string): Promise<string[]> {
+  return (await readdir(dirname(path))).map((name) => join(dirname(path), name));
 }
 
 /** @throws {Error} a system error, unless files can be created beside `path`. */

@@ -21,3 +21,11 @@ export type {
   RecordingInfo,
 } from "./file/types.ts";
 export { createRecordingFile } from "./file/writer.ts";
+export type { RecorderOptions } from "./recorder/options.ts";
+export { type PlexusRecorder, type RecordOptions, record } from "./recorder/record.ts";
+export {
+  createRecorder,
+  type EventRecorder,
+  type Recorder,
+  type RecorderStatus,
+} from "./recorder/recorder.ts";

@@ -1,8 +1,15 @@
 /** The name that a recorder writes to: its lock, the numbering of its parts and their total size. */
 import { PlexoError, StoreError, UsageError } from "../../errors.ts";
 import { lockFileName } from "../../io/file-name-lock.ts";
-import { checkDirectoryOf, exists, findParts, partPath, removeFile, sizeIfStartsWith } from "../../io/part-files.ts";
+import {
+  checkDirectoryOf,
+  exists,
+  pathsBeside,
+  removeFile,
+  sizeIfStartsWith,
+} from "../../io/part-files.ts";
 import { explainSystemError, hasErrorCode } from "../../io/system-error.ts";
+import { parsePartPath, partPath } from "../file/part-names.ts";
 import type { Settings } from "./options.ts";
 
 /** MCAP specification, "Magic". */
@@ -36,7 +43,9 @@ export class Destination {
         throw new UsageError(`${path} exists, so parts cannot have its name; choose another one`);
       }
       if (!hasParts && !overwrite && (await findParts(path)).length > 0) {
-        throw new UsageError(`${path} has parts; continue them with a limit, or choose another name`);
+        throw new UsageError(
+          `${path} has parts; continue them with a limit, or choose another name`,
+        );
       }
     } catch (cause) {
       lock();
@@ -88,6 +97,14 @@ export class Destination {
   release(): void {
     this.#release();
   }
+}
+
+/** All directory entries that have the name of a part of `path`, by ascending number. */
+async function findParts(path: string): Promise<{ path: string; number: number }[]> {
+  return (await pathsBeside(path))
+    .map((each) => ({ path: each, number: parsePartPath(each)?.number ?? 0 }))
+    .filter((part) => part.number > 0 && part.path === partPath(path, part.number))
+    .sort((first, second) => first.number - second.number);
 }
 
 /** Explains a system error. */

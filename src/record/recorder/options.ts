@@ -73,7 +73,8 @@ export function settingsOf(options: RecorderOptions): Settings {
   return {
     path: absolutePath(path),
     overwrite,
-    hasParts: (options.partBytesMax ?? options.partMs ?? options.totalBytesMax ?? lastMs) !== undefined,
+    hasParts:
+      (options.partBytesMax ?? options.partMs ?? options.totalBytesMax ?? lastMs) !== undefined,
     partBytesMax,
     partMs: checkCount("partMs", partMs),
     totalBytesMax,

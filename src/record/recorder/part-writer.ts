@@ -1,7 +1,8 @@
 /** Writes events into one file after another, each of which can be read alone. */
 import type { MonitorEvent } from "../../monitor/events.ts";
 import type { Wait } from "../../waiting/wait.ts";
-import { createRecordingFile, type RecordingFile } from "../file/recording-file.ts";
+import type { RecordingFile } from "../file/types.ts";
+import { createRecordingFile } from "../file/writer.ts";
 import { Moment } from "../moment.ts";
 import type { Destination } from "./destination.ts";
 import type { Settings } from "./options.ts";
@@ -27,11 +28,16 @@ export class PartWriter {
   lostCount = 0;
   readonly #settings: Settings;
   readonly #destination: Destination;
+  readonly #onError: (error: Error) => void;
   readonly #moment = new Moment();
   #part: Part | undefined;
   #finishedBytes = 0;
+  /** True if events were left out since the last part, so that the moment may contain news. */
+  #hasSkipped = false;
 
-  constructor(settings: Settings, destination: Destination) {
+  /** @param onError Called when a write in the background fails. */
+  constructor(settings: Settings, destination: Destination, onError: (error: Error) => void) {
+    this.#onError = onError;
     this.#settings = settings;
     this.#destination = destination;
   }
@@ -44,7 +50,10 @@ export class PartWriter {
   async open(): Promise<Part> {
     const { hasParts, overwrite, partBytesMax } = this.#settings;
     const path = await this.#destination.nextPath();
-    const file = await createRecordingFile(path, { overwrite: overwrite && !hasParts });
+    const file = await createRecordingFile(path, {
+      overwrite: overwrite && !hasParts,
+      onError: this.#onError,
+    });
     this.path = path;
     this.partCount += 1;
     this.#part = { file, endMs: undefined, bytesMax: partBytesMax, roomBytes: 0 };
@@ -62,6 +71,7 @@ export class PartWriter {
 
   /** Writes only what the event leaves behind, at the start of the next part. */
   skip(event: MonitorEvent): void {
+    this.#hasSkipped = true;
     this.#moment.add(event);
   }
 
@@ -71,9 +81,10 @@ export class PartWriter {
     const part = this.#part ?? (await this.open());
     part.endMs = (Math.floor(timeMs / partMs) + 1) * partMs;
     for (const event of this.#moment.events(timeMs)) {
-      const wait = part.file.write(event);
+      const wait = this.#hasSkipped ? part.file.write(event) : part.file.repeat(event);
       if (wait !== undefined) await wait;
     }
+    this.#hasSkipped = false;
     await part.file.flush();
     // Otherwise kept values that fill a part would be repeated for every message.
     part.bytesMax = Math.max(partBytesMax, 2 * part.file.byteCount);

@@ -71,10 +71,9 @@ export async function openRecorder(
   let destination: Destination | undefined;
   try {
     destination = await Destination.claim(settings);
-    const writer = new PartWriter(settings, destination);
-    if (settings.lastMs === undefined) await writer.open();
-    else await destination.checkWritable();
-    return new QueuedRecorder({ settings, destination, writer, stopSource });
+    const recorder = new QueuedRecorder({ settings, destination, stopSource });
+    await recorder.open();
+    return recorder;
   } catch (cause) {
     destination?.release();
     throw recordingFailure(settings.path, cause);
@@ -84,13 +83,13 @@ export async function openRecorder(
 interface Members {
   readonly settings: Settings;
   readonly destination: Destination;
-  readonly writer: PartWriter;
   readonly stopSource: (() => Promise<void>) | undefined;
 }
 
 class QueuedRecorder implements EventRecorder {
   readonly closed: Promise<void>;
   readonly #members: Members;
+  readonly #writer: PartWriter;
   readonly #recent: RecentEvents | undefined;
   readonly #queue: EventQueue;
   readonly #closeCalled = makeLatch();
@@ -99,10 +98,16 @@ class QueuedRecorder implements EventRecorder {
 
   constructor(members: Members) {
     const { lastMs, lastBytesMax: bytesMax } = members.settings;
+    const writer = new PartWriter(
+      members.settings,
+      members.destination,
+      (error) => void this.#fail(error),
+    );
     this.#members = members;
+    this.#writer = writer;
     this.#recent =
-      lastMs === undefined ? undefined : new RecentEvents(members.writer, { lastMs, bytesMax });
-    const sink = this.#recent ?? members.writer;
+      lastMs === undefined ? undefined : new RecentEvents(writer, { lastMs, bytesMax });
+    const sink = this.#recent ?? writer;
     this.#queue = new EventQueue(
       (event) => (this.#failure === undefined ? sink.write(event) : undefined),
       (cause) => this.#fail(cause),
@@ -112,8 +117,13 @@ class QueuedRecorder implements EventRecorder {
     this.closed.catch(() => {});
   }
 
+  async open(): Promise<void> {
+    if (this.#recent === undefined) await this.#writer.open();
+    else await this.#members.destination.checkWritable();
+  }
+
   get status(): RecorderStatus {
-    const { path, messageCount, lostCount, byteCount, partCount } = this.#members.writer;
+    const { path, messageCount, lostCount, byteCount, partCount } = this.#writer;
     return { path, messageCount, lostCount, byteCount, partCount };
   }
 
@@ -151,13 +161,13 @@ class QueuedRecorder implements EventRecorder {
   }
 
   async #close(): Promise<void> {
-    const { settings, destination, writer, stopSource } = this.#members;
+    const { settings, destination, stopSource } = this.#members;
     try {
       await stopSource?.();
       this.#state = "closed";
       await this.#queue.idle();
       await this.#recent?.idle();
-      await writer.finish();
+      await this.#writer.finish();
       if (settings.hasParts) await destination.prune(0);
     } catch (cause) {
       this.#fail(cause);

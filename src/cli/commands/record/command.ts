@@ -1,0 +1,80 @@
+/** The command line of `plexo record`. */
+import { type Command, InvalidArgumentError } from "commander";
+import {
+  parseCount,
+  parseDurationOption,
+  parsePositiveDuration,
+  quietOption,
+  viaOption,
+} from "../../options.ts";
+import type { Shell } from "../../shell.ts";
+import type { RecordFlags } from "./record.ts";
+
+const help = `
+The file is compressed MCAP, with the messages, kept values, types, programs and
+losses. A crash costs at most the last second. Ctrl-C and SIGTERM complete it.
+
+With --part-size, --part-time, --max-size or --last, log.mcap stands for
+numbered parts. Each part can be read alone, and other commands read all of them
+by the name log.mcap. A restarted recorder continues the numbering. --max-size
+deletes the oldest parts, those of earlier runs too.
+
+With --last, messages stay in memory. They are saved as a new part at each
+SIGUSR2 (not on Windows), and when the command ends.
+
+record exits with 0 after --for or --count, and on Ctrl-C, also if messages were
+lost; its summary and the file count them. It exits with 1 if it cannot write.
+With --count, it exits with 1 if the time is up first, and with 130 on Ctrl-C.
+
+It joins the network as echo does; "plexo help" lists the transports for --via.
+A size has a unit: kB, MB, GB, TB, KiB, MiB, GiB or TiB.
+
+Examples:
+  npx plexo record "dev.brewery.>" -o monday.mcap --for 8h
+  npx plexo record ">" -o log.mcap --part-time 1h --max-size 20GB
+  npx plexo record ">" -o fault.mcap --last 30s`;
+
+/** @param finish Called with the exit code when the command has ended. */
+export function addRecord(
+  program: Command,
+  shell: Shell,
+  finish: (exitCode: number) => void,
+): void {
+  program
+    .command("record")
+    .summary("record messages into a file")
+    .description("Record the given topics into an MCAP file, or into rotating parts.")
+    .argument("<topic...>", "topics or patterns, as for echo")
+    .requiredOption("-o, --output <file>", "the recording, such as monday.mcap")
+    .addOption(viaOption())
+    .option("-n, --count <number>", "exit after this many messages", parseCount)
+    .option("--for <duration>", "exit after this time", parseDurationOption)
+    .option("--part-size <size>", "start a new part at this size", sizeParser(10))
+    .option(
+      "--part-time <duration>",
+      "start a new part at each multiple of this time",
+      parsePositiveDuration,
+    )
+    .option("--max-size <size>", "the limit for all parts together", sizeParser(100))
+    .option("--last <duration>", "save only this last period, on demand", parsePositiveDuration)
+    .option("--last-memory <size>", "the memory for --last (default: 256MiB)", sizeParser(10))
+    .option("--force", "overwrite an existing file")
+    .addOption(quietOption())
+    .addHelpText("after", help)
+    .action(async (topics: readonly string[], flags: RecordFlags) => {
+      // Loaded lazily, so that other commands start faster.
+      const { runRecord } = await import("./record.ts");
+      finish(await runRecord(topics, flags, shell));
+    });
+}
+
+/** The unit is required: a bare number, taken as bytes, would make --max-size delete nearly everything. */
+function sizeParser(kilobytesMin: number): (text: string) => number {
+  return (text) => {
+    const [, digits, prefix = "", binary] = /^(\d+(?:\.\d+)?)([kmgt])(i)?b?$/i.exec(text) ?? [];
+    const power = 1 + "kmgt".indexOf(prefix.toLowerCase());
+    const bytes = Math.round(Number(digits) * (binary ? 1_024 : 1_000) ** power);
+    if (Number.isSafeInteger(bytes) && bytes >= 1_000 * kilobytesMin) return bytes;
+    throw new InvalidArgumentError(`Give a size such as 500MB or 2GiB, at least ${kilobytesMin}kB`);
+  };
+}

@@ -1,0 +1,192 @@
+/** `plexo record`: records topics into an MCAP file, or into rotating parts. */
+import { rm } from "node:fs/promises";
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Plexus, TransportError, UsageError } from "plexo";
+import { Monitor } from "plexo/monitor";
+import { createRecorder, type EventRecorder, type MonitorEvent } from "plexo/record";
+import {
+  chooseListenUrls,
+  closeListener,
+  describeTransports,
+  joinAsListener,
+  printTopicHints,
+  reportSilence,
+} from "../../connect/listen.ts";
+import { reportIncidents } from "../../output/incidents.ts";
+import { exitCodes, report, type Shell } from "../../shell.ts";
+import { type StopReason, waitForStop } from "../../stop-reason.ts";
+import { Progress } from "./progress.ts";
+import { StatusLine } from "./status-line.ts";
+
+/** The options in the form that commander returns. */
+export interface RecordFlags {
+  readonly output: string;
+  readonly via?: readonly string[];
+  readonly count?: number;
+  readonly for?: number;
+  readonly partSize?: number;
+  readonly partTime?: number;
+  readonly maxSize?: number;
+  readonly last?: number;
+  readonly lastMemory?: number;
+  readonly force?: boolean;
+  readonly quiet?: boolean;
+}
+
+const statusIntervalMs = 1_000;
+/** With --count, the last message may arrive before its schema. */
+const schemaWaitMs = 1_000;
+
+/**
+ * @returns The exit code.
+ * @throws {UsageError} if a topic or a URL is malformed, or the file exists.
+ * @throws {StoreError} if the file cannot be written.
+ * @throws {TransportError} if a transport cannot be opened, or fewer than `count` messages arrived in
+ *   time. @throws {Interruption} before `count`.
+ */
+export async function runRecord(
+  topics: readonly string[],
+  flags: RecordFlags,
+  shell: Shell,
+): Promise<number> {
+  const session = new Session(flags, shell);
+  const stopReason = await session.run(topics);
+  const { count } = flags;
+  const { messageCount } = session.progress;
+  if (count === undefined || messageCount === count) return exitCodes.done;
+  if (stopReason === "interrupted") shell.interruption.throwIfAborted();
+  throw new TransportError(`timed out after ${messageCount} of ${count} messages`, {
+    details: { messageCount, count },
+  });
+}
+
+class Session {
+  readonly progress = new Progress();
+  readonly #flags: RecordFlags;
+  readonly #line: StatusLine;
+  readonly #shell: Shell;
+  readonly #urls: readonly string[];
+  readonly #plexus = new Plexus({ name: "record", watches: "messages", visibility: "hidden" });
+  #recorder: EventRecorder | undefined;
+  #onFull = (): void => {};
+  readonly #full = new Promise<void>((resolve) => (this.#onFull = resolve));
+
+  constructor(flags: RecordFlags, shell: Shell) {
+    this.#flags = flags;
+    this.#line = new StatusLine(shell);
+    this.#shell = this.#line.shell;
+    this.#urls = chooseListenUrls(flags.via ?? [], shell.env);
+  }
+
+  async run(topics: readonly string[]): Promise<StopReason> {
+    const { quiet = false, last } = this.#flags;
+    const stopReports = reportIncidents(this.#plexus, this.#shell, { quiet });
+    const save = (): void => void this.#save().catch(() => {});
+    if (last !== undefined) process.on("SIGUSR2", save);
+    try {
+      // In this order, a malformed topic leaves no file, and a wrong file disturbs no network.
+      const monitor = new Monitor(this.#plexus, { topics, onEvent: (event) => this.#add(event) });
+      const recorder = await openOutput(this.#flags);
+      this.#recorder = recorder;
+      if (!quiet) printTopicHints(topics, this.#shell);
+      const places = await this.#join(recorder);
+      const stopReason = await this.#waitForStop(recorder, topics, places);
+      if (stopReason === "full") {
+        await Promise.race([monitor.ready, sleep(schemaWaitMs, undefined, { ref: false })]);
+      }
+      await monitor.close();
+      if (last !== undefined) await this.#save();
+      await recorder.close();
+      const { status } = recorder;
+      report(this.#shell, this.progress.summary(status, this.#flags.output));
+      return stopReason;
+    } finally {
+      process.off("SIGUSR2", save);
+      stopReports();
+      await closeListener(this.#plexus);
+      // If this fails, an error is already being thrown.
+      await this.#recorder?.close().catch(() => {});
+    }
+  }
+
+  #add(event: MonitorEvent): Promise<void> | undefined {
+    const { progress } = this;
+    const { count } = this.#flags;
+    if (progress.messageCount === count && event.kind !== "type" && event.kind !== "program") {
+      return undefined;
+    }
+    progress.add(event);
+    if (progress.messageCount === count) this.#onFull();
+    return this.#recorder?.write(event);
+  }
+
+  /** @returns The transports, for display. */
+  async #join(recorder: EventRecorder): Promise<string> {
+    try {
+      const ganglia = await joinAsListener(this.#plexus, this.#urls, this.#shell.interruption);
+      return describeTransports(ganglia, this.#urls);
+    } catch (cause) {
+      // An empty file would be in the way of the next attempt.
+      const { path } = recorder.status;
+      if (path !== undefined && this.progress.messageCount === 0) await rm(path).catch(() => {});
+      throw cause;
+    }
+  }
+
+  async #waitForStop(
+    recorder: EventRecorder,
+    topics: readonly string[],
+    places: string,
+  ): Promise<StopReason> {
+    const { quiet = false, via = [], last, for: forMs } = this.#flags;
+    if (last !== undefined && !quiet && process.platform !== "win32") {
+      report(this.#shell, `to save the last period, run: kill -USR2 ${process.pid}`);
+    }
+    const isSilent = (): boolean => this.progress.messageCount === 0;
+    const silence = reportSilence({ topics, places, isSilent }, { quiet, via }, this.#shell);
+    const ticker = setInterval(
+      () => this.#line.show(this.progress.line(recorder.status)),
+      statusIntervalMs,
+    );
+    try {
+      return await waitForStop(recorder.closed, this.#shell.interruption, {
+        forMs,
+        full: this.#full,
+      });
+    } finally {
+      clearTimeout(silence);
+      clearInterval(ticker);
+      this.#line.erase();
+    }
+  }
+
+  /** A failure also rejects `recorder.closed`. */
+  async #save(): Promise<void> {
+    for (const path of (await this.#recorder?.save()) ?? []) report(this.#shell, `saved ${path}`);
+  }
+}
+
+async function openOutput(flags: RecordFlags): Promise<EventRecorder> {
+  const { output: path, partSize, maxSize, last, lastMemory } = flags;
+  if (path === "" || path === "-") throw new UsageError("--output needs the name of a file");
+  if (lastMemory !== undefined && last === undefined) {
+    throw new UsageError("--last-memory needs --last");
+  }
+  try {
+    return await createRecorder({
+      path,
+      overwrite: flags.force,
+      partBytesMax: partSize,
+      partMs: flags.partTime,
+      totalBytesMax: maxSize,
+      lastMs: last,
+      lastBytesMax: lastMemory,
+    });
+  } catch (cause) {
+    if (!(cause instanceof UsageError) || cause.details["code"] !== "EEXIST") throw cause;
+    throw new UsageError(`${path} exists; choose another name, or overwrite it with --force`, {
+      cause,
+    });
+  }
+}
