@@ -16,6 +16,7 @@ const scripts = [
   "bench:mqtt",
   "bench:websocket",
   "bench:console",
+  "bench:record",
   "bench:multicast -- throughput ready quiet",
   "bench:epgm -- --fast",
   "bench:kept -- newcomer stale durable",

@@ -2,6 +2,7 @@
 
 import { consoleTables } from "../console/table.ts";
 import { machine } from "../machine.ts";
+import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
 import { npmVersion } from "../versions.ts";
 import { webSocketTable } from "../websocket/table.ts";
@@ -83,6 +84,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     }),
     websocket: webSocketTable(read),
     console: consoleTables(read),
+    record: read.text(recordTitle),
     multicast: read.matrix("transport", {
       "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",
       "64 B, 3 receivers": "Multicast, 3 receivers, 64 B",
