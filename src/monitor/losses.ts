@@ -52,8 +52,11 @@ export class Losses {
     }
   }
 
-  /** @param beforeMs Gaps that opened later may still be filled. */
-  check(beforeMs: number): void {
+  /**
+   * @param beforeMs Gaps that opened later may still be filled.
+   * @param isLast No message will fill them, so they count too, unless a withdrawal may explain them.
+   */
+  check(beforeMs: number, isLast = false): void {
     this.#readCounters((topic, reason, count) => {
       if (topic === undefined) this.#reportedCount += count;
       else if (this.#topics.isMonitored(topic)) this.#topics.obtain(topic).reportedCount += count;
@@ -61,7 +64,7 @@ export class Losses {
       this.#report(topic, reason, count);
     });
     for (const [sequence, record] of this.#withGaps) {
-      const missingCount = sequence.takeMissing(beforeMs);
+      const missingCount = sequence.takeMissing(isLast && !sequence.isKept ? Infinity : beforeMs);
       if (!sequence.hasOpenGaps) this.#withGaps.delete(sequence);
       if (record.hasCalls) continue;
       // A transport that counts a loss leaves a gap too.

@@ -197,7 +197,7 @@ export class Monitor implements AsyncDisposable {
     this.#descriptions.close();
     this.network.close();
     this.#kept.close();
-    this.#losses.check(this.#queue.nowMs() - checkIntervalMs);
+    this.#losses.check(this.#queue.nowMs() - checkIntervalMs, true);
     await this.#subscriber.close();
     await this.#queue.idle();
   }
