@@ -4,6 +4,11 @@ import { isThenable } from "../waiting/thenable.ts";
 import type { Wait } from "../waiting/wait.ts";
 import type { MonitorEvent } from "./events.ts";
 
+interface Length {
+  readonly count: number;
+  readonly bytes: number;
+}
+
 /** From here on, the transports are asked to wait. */
 const waitAt = { count: 1_000, bytes: 4 * 2 ** 20 } as const;
 /** From here on, messages are dropped. It leaves room for the largest snapshot of a topic. */
@@ -16,6 +21,7 @@ const driftMsMax = 2;
 export class EventQueue {
   readonly #consume: (event: MonitorEvent) => unknown;
   readonly #failed: (cause: unknown) => void;
+  readonly #longAt: Length;
   #events: (MonitorEvent | undefined)[] = [];
   #head = 0;
   #byteCount = 0;
@@ -26,7 +32,13 @@ export class EventQueue {
   #offsetMs = Date.now() - systemClock.nowMs();
   #lastMs = 0;
 
-  constructor(consume: (event: MonitorEvent) => unknown, failed: (cause: unknown) => void) {
+  /** @param longAt From which length `wait` is a promise. */
+  constructor(
+    consume: (event: MonitorEvent) => unknown,
+    failed: (cause: unknown) => void,
+    longAt: Length = waitAt,
+  ) {
+    this.#longAt = longAt;
     this.#consume = consume;
     this.#failed = failed;
   }
@@ -54,7 +66,7 @@ export class EventQueue {
 
   /** A promise while the queue is so long that senders should wait. */
   get wait(): Wait {
-    const isLong = this.#count >= waitAt.count || this.#byteCount >= waitAt.bytes;
+    const isLong = this.#count >= this.#longAt.count || this.#byteCount >= this.#longAt.bytes;
     return isLong ? this.idle() : undefined;
   }
 

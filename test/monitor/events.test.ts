@@ -163,6 +163,28 @@ test("messages sent while the connection was broken are a gap, but withdrawals a
     .toMatchObject([{ topic: Count.name, count: 3, reason: "gap" }]);
 });
 
+test("a gap that has just opened is reported when the monitor closes", async () => {
+  const { plexus, monitor, all, until } = observe(observerPlexus());
+  const program = quietPlexus();
+  const cable = await wire(program, plexus, "pubsub");
+  await program.ready(Count, { watchers: true, receivers: 1 });
+  await program.transmit(Count, 0);
+  await program.transmit(Tank, { tank: "A", celsius: 0 });
+  await monitor.ready;
+  await until(`message ${tankText("A", 0)}`);
+  cable.cut();
+  await until("connection-lost A");
+  await program.transmit(Count, 1);
+  cable.restore();
+  await until("fresh A");
+  await program.ready(Count, { watchers: true, receivers: 1 });
+  await program.transmit(Count, 2);
+  await until("message 2");
+  await plexus.close();
+  await monitor.closed;
+  expect(all("loss")).toMatchObject([{ topic: Count.name, count: 1, reason: "gap" }]);
+});
+
 test("a busy consumer slows the sender down, and gets everything in order", async () => {
   const { program, url } = await startProgram("pair", async (early) => {
     await early.transmit(Tank, { tank: "A", celsius: -1 });

@@ -12,12 +12,10 @@ interface Part {
   /** When the next part is due. Undefined until the first event. */
   endMs: number | undefined;
   bytesMax: number;
-  /** How many uncompressed bytes certainly fit. After them, the real size is checked. */
-  roomBytes: number;
 }
 
-/** A part counts as full with this share left, so that it does not end in many tiny chunks. */
-const slack = 1 / 32;
+/** This share of a part stays free, for errors in the estimate of its size. */
+const slack = 0.02;
 
 /** Calls must not overlap: a returned promise has to settle before the next call. */
 export class PartWriter {
@@ -56,7 +54,7 @@ export class PartWriter {
     });
     this.path = path;
     this.partCount += 1;
-    this.#part = { file, endMs: undefined, bytesMax: partBytesMax, roomBytes: 0 };
+    this.#part = { file, endMs: undefined, bytesMax: partBytesMax };
     return this.#part;
   }
 
@@ -85,10 +83,8 @@ export class PartWriter {
       if (wait !== undefined) await wait;
     }
     this.#hasSkipped = false;
-    await part.file.flush();
     // Otherwise kept values that fill a part would be repeated for every message.
     part.bytesMax = Math.max(partBytesMax, 2 * part.file.byteCount);
-    part.roomBytes = part.bytesMax - part.file.byteCount;
     return part;
   }
 
@@ -107,9 +103,9 @@ export class PartWriter {
   async #writeLater(event: MonitorEvent): Promise<void> {
     let part = this.#part;
     if (part?.endMs !== undefined) {
-      await part.file.flush();
-      part.roomBytes = part.bytesMax - part.file.byteCount;
-      if (part.roomBytes < slack * part.bytesMax || !fits(part, event)) await this.finish();
+      // The size of the open chunk is only an estimate until it has been compressed.
+      if (event.timeMs < part.endMs) await part.file.flush();
+      if (!fits(part, event, 3 * slack)) await this.finish();
     }
     part = this.#part;
     if (part?.endMs === undefined) part = await this.begin(event.timeMs);
@@ -117,7 +113,6 @@ export class PartWriter {
   }
 
   #append(part: Part, event: MonitorEvent): Wait {
-    part.roomBytes -= bytesOf(event);
     if (this.#settings.hasParts) this.#moment.add(event);
     if (event.kind === "message") this.messageCount += 1;
     else if (event.kind === "loss") this.lostCount += event.count;
@@ -125,10 +120,10 @@ export class PartWriter {
   }
 }
 
-function fits({ endMs, roomBytes, bytesMax, file }: Part, event: MonitorEvent): boolean {
+function fits({ endMs, bytesMax, file }: Part, event: MonitorEvent, freeShare = slack): boolean {
   if (endMs === undefined || event.timeMs >= endMs) return false;
-  // At low rates, the chunks and their index take more room than the events.
-  return bytesOf(event) <= roomBytes && file.byteCount < (1 - slack) * bytesMax;
+  if (bytesMax === Number.POSITIVE_INFINITY) return true;
+  return file.byteCount + bytesOf(event) <= (1 - freeShare) * bytesMax;
 }
 
 /** Roughly the most that an event takes, in a file or in memory, with `overheadBytes` for its fields. */

@@ -80,6 +80,9 @@ export async function openRecorder(
   }
 }
 
+/** Room for what arrives while a part is completed, which waits for the disk. */
+const backpressureAt = { count: 50_000, bytes: 32 * 2 ** 20 } as const;
+
 interface Members {
   readonly settings: Settings;
   readonly destination: Destination;
@@ -111,6 +114,7 @@ class QueuedRecorder implements EventRecorder {
     this.#queue = new EventQueue(
       (event) => (this.#failure === undefined ? sink.write(event) : undefined),
       (cause) => this.#fail(cause),
+      backpressureAt,
     );
     this.closed = this.#closeCalled.opened.then(() => this.#close());
     // A caller may learn of the failure from `close()` instead.
