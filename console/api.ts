@@ -16,8 +16,8 @@ export interface Queries {
   tree(query: { readonly search: string; readonly version?: string }): Tree | null;
   /** One summary for each of at most 200 visible rows. */
   rows(query: At & { readonly rows: readonly RowId[] }): readonly RowSummary[];
-  /** Returns null for an unknown topic. */
-  type(query: At & Topic): TypeDetail | null;
+  /** Returns null for an unknown topic. `key` selects the `example`. */
+  type(query: At & RowId): TypeDetail | null;
   values(query: At & Topic & { readonly key?: string; readonly limit: number }): Values;
   plot(query: PlotQuery): Plot;
   /** The last messages up to `atMs`, newest first. */
@@ -138,6 +138,8 @@ export interface TypeDetail extends Topic {
   readonly formSchema?: string;
   /** JSON of a recent value, or one made from the schema. */
   readonly example?: string;
+  /** The key that `example` belongs to. */
+  readonly exampleKey?: string;
 }
 
 export interface Field {
@@ -160,15 +162,19 @@ export interface ValueEntry {
   readonly text: string;
   readonly unit?: string;
   readonly content: Content;
+  /** All digits of a number that `text` rounds. */
+  readonly exactText?: string;
   readonly senderName?: string;
   readonly timeMs: number;
+  /** True for a snapshot without a timestamp. `timeMs` is then only the time of its arrival. */
+  readonly isAgeUnknown?: boolean;
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number };
 }
 
 /** A payload. `json` has every digit of its numbers, so do not show what `JSON.parse` makes of it. */
 export type Content = { readonly byteCount: number } & (
   | { readonly kind: "json"; readonly json: string }
-  /** The beginning of the text of a payload that is too large to show. */
+  /** The beginning of the text of a payload that is too large to show; empty if it is compressed. */
   | { readonly kind: "huge"; readonly start: string }
   /** The first bytes, in hexadecimal. `why` is absent for an encrypted type. */
   | { readonly kind: "bytes"; readonly hex: string; readonly why?: string }

@@ -45,7 +45,7 @@ const inputChecks: { readonly [Name in keyof Api]: Record<keyof Input<Name>, Che
   status: {},
   tree: { search: text(1_000), version: optional(text(2_000)) },
   rows: { atMs: milliseconds, rows },
-  type: { atMs: milliseconds, topic: name },
+  type: { ...row, atMs: milliseconds },
   values: { ...row, atMs: milliseconds, limit: count(1_000) },
   plot: {
     ...row,

@@ -5,6 +5,7 @@ import type { SchemaText } from "plexo/network";
 import { loadTranscoder } from "plexo/schemas";
 import type { CodecName } from "./codec-name.ts";
 import { limits } from "./limits.ts";
+import { memberOf } from "./schema-hints.ts";
 
 /** Both functions throw if the payload is malformed. */
 export interface Decoder {
@@ -12,6 +13,9 @@ export interface Decoder {
   /** Returns a value with the same fields as `toJson`. Its numbers may be rounded. */
   readonly toValue: (payload: Uint8Array) => unknown;
 }
+
+/** Thrown for a compressed payload that exceeds `limits.decodedBytesMax` when it is unpacked. */
+export class HugePayloadError extends Error {}
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
@@ -62,9 +66,18 @@ export class Decoding {
       return;
     }
     const packing = compressedCodec(bytesCodec, compression, { bytesMax: limits.decodedBytesMax });
+    const unpack = (payload: Uint8Array): Uint8Array => {
+      try {
+        return packing.decode(payload);
+      } catch (error) {
+        const isHuge =
+          error instanceof Error && memberOf(error.cause, "code") === "ERR_BUFFER_TOO_LARGE";
+        throw isHuge ? new HugePayloadError() : error;
+      }
+    };
     this.decoder = {
-      toJson: (payload) => decoder.toJson(packing.decode(payload)),
-      toValue: (payload) => decoder.toValue(packing.decode(payload)),
+      toJson: (payload) => decoder.toJson(unpack(payload)),
+      toValue: (payload) => decoder.toValue(unpack(payload)),
     };
   }
 }

@@ -18,6 +18,8 @@ const bytesMaxDefault = 256 * 2 ** 20;
 const bytesMaxMin = 2 ** 20;
 /** Each type can have this much, however many there are. */
 const typeBytesMin = 32 * 1024;
+/** An event that is at most this late does not mean that a clock has been set back. */
+const disorderMsMax = 1_000;
 
 /** Stores the events of a `Monitor` or of a recording. It reads no clock. */
 export class History {
@@ -32,6 +34,8 @@ export class History {
   readonly #typesMax: number;
   #firstMs: number | undefined;
   #lastMs = -Infinity;
+  /** The time that the last event was given, while that is far behind `#lastMs`. */
+  #behindMs: number | undefined;
   #serial = 0;
   #version = 0;
   #lostCount = 0;
@@ -92,11 +96,11 @@ export class History {
     return this.#types;
   }
 
-  /** Stores an event, and copies its payload. An event that goes back in time gets the last time. */
+  /** Stores an event, and copies its payload. Its time is changed if it would go back. */
   add(given: MonitorEvent): void {
     if (this.#isClosed) return;
-    const isInOrder = given.timeMs >= this.#lastMs && Number.isFinite(given.timeMs);
-    const event = isInOrder ? given : { ...given, timeMs: this.lastMs ?? 0 };
+    const timeMs = this.#timeOf(given.timeMs);
+    const event = timeMs === given.timeMs ? given : { ...given, timeMs };
     this.#firstMs ??= event.timeMs;
     this.#lastMs = event.timeMs;
     this.#serial += 1;
@@ -154,6 +158,15 @@ export class History {
   /** Ignores further events. What is stored stays readable. */
   close(): void {
     this.#isClosed = true;
+  }
+
+  /** After a clock has been set back, the events continue from the last time, at their distances. */
+  #timeOf(givenMs: number): number {
+    if (!Number.isFinite(givenMs)) return this.lastMs ?? 0;
+    const beforeMs = this.#behindMs ?? givenMs;
+    this.#behindMs = givenMs < this.#lastMs - disorderMsMax ? givenMs : undefined;
+    if (this.#behindMs === undefined) return Math.max(givenMs, this.#lastMs);
+    return this.#lastMs + Math.max(0, givenMs - beforeMs);
   }
 
   #typeOf(topic: string): TypeHistory | undefined {

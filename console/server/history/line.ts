@@ -34,7 +34,7 @@ export class Line {
   existsAt(atMs: number): boolean {
     return this.sources.some((each) => {
       if (each.lacksKey) return false;
-      return each.firstMs <= atMs && each.problemAt(atMs)?.status !== "withdrawn";
+      return each.isKnownAt(atMs) && each.problemAt(atMs)?.status !== "withdrawn";
     });
   }
 
@@ -43,7 +43,7 @@ export class Line {
     let best: Reading | undefined;
     for (const source of this.sources) {
       const problem = source.problemAt(atMs);
-      if (source.firstMs > atMs || problem?.status === "withdrawn") continue;
+      if (!source.isKnownAt(atMs) || problem?.status === "withdrawn") continue;
       const reading = { source, message: source.messageAt(atMs), problem };
       if (best === undefined || isBetter(reading, best)) best = reading;
     }
@@ -63,5 +63,15 @@ export class Line {
 
 export function isBetter(one: Reading, other: Reading): boolean {
   if ((one.problem === undefined) !== (other.problem === undefined)) return !one.problem;
+  const [oneMs = -Infinity, otherMs = -Infinity] = [one, other].map(
+    ({ message }) => message && madeMsOf(message),
+  );
+  if (oneMs !== otherMs) return oneMs > otherMs;
   return (one.message?.serial ?? -1) >= (other.message?.serial ?? -1);
+}
+
+/** When a value was sent. Undefined for a snapshot without a timestamp, which may be of any age. */
+export function madeMsOf({ role, timeMs, sentAtMs }: StoredMessage): number | undefined {
+  if (role !== "snapshot") return timeMs;
+  return sentAtMs === undefined ? undefined : Math.min(sentAtMs, timeMs);
 }

@@ -73,7 +73,9 @@ export class Plots {
 
   /** Ends a gap with the values from before it. */
   resume(line: Line, timeMs: number): void {
-    for (const series of line.series) series?.add(timeMs, series.valueAt(timeMs) ?? Number.NaN);
+    for (const series of line.series) {
+      if (series?.isAbsent === false) series.add(timeMs, series.valueAt(timeMs) ?? Number.NaN);
+    }
   }
 
   /** Thins the longest series. If all are short, drops those of the least recently updated lines. */
@@ -97,17 +99,20 @@ export class Plots {
   }
 
   #visit(field: FieldNode, value: unknown, line: Line, timeMs: number): void {
+    if (typeof value === "object" && value !== null && !(value instanceof Uint8Array)) {
+      this.#beginGap(field, line, timeMs);
+      this.#visitAll(field, value, line, timeMs);
+      return;
+    }
+    if (field.children.size > 0) this.#visitMissing(field, {}, line, timeMs);
     if (typeof value === "number") this.#plot(field, "number", value, line, timeMs);
     else if (typeof value === "string") this.#visitString(field, value, line, timeMs);
     else if (typeof value === "boolean") this.#plot(field, "boolean", Number(value), line, timeMs);
     else if (typeof value === "bigint") this.#plot(field, "number", Number(value), line, timeMs);
-    else if (typeof value === "object" && value !== null)
-      this.#visitAll(field, value, line, timeMs);
-    else this.#visitNull(field, line, timeMs);
+    else this.#beginGap(field, line, timeMs);
   }
 
   #visitAll(field: FieldNode, value: object, line: Line, timeMs: number): void {
-    if (value instanceof Uint8Array) return;
     const isArray = Array.isArray(value);
     if (field.names.length >= limits.depthMax || (isArray && value.length > limits.elementsMax)) {
       this.#options.thinning.note("fields", this.#options.topic);
@@ -118,15 +123,29 @@ export class Plots {
       string,
       unknown
     >;
+    let visitedCount = 0;
     for (const name of Object.keys(members)) {
       const child = field.children.get(name) ?? this.#addChild(field, name);
-      if (child !== undefined) this.#visit(child, members[name], line, timeMs);
+      if (child === undefined) continue;
+      this.#visit(child, members[name], line, timeMs);
+      visitedCount += 1;
+    }
+    if (visitedCount < field.children.size) this.#visitMissing(field, members, line, timeMs);
+  }
+
+  /** A field that a message lacks has no value now, whatever it had before. */
+  #visitMissing(field: FieldNode, members: object, line: Line, timeMs: number): void {
+    for (const [name, child] of field.children) {
+      if (!Object.hasOwn(members, name)) this.#visit(child, null, line, timeMs);
     }
   }
 
-  #visitNull(field: FieldNode, line: Line, timeMs: number): void {
-    if (field.index >= 0) line.series[field.index]?.add(timeMs, Number.NaN);
-    for (const child of field.children.values()) this.#visitNull(child, line, timeMs);
+  #beginGap(field: FieldNode, line: Line, timeMs: number): void {
+    const series = field.index < 0 ? undefined : line.series[field.index];
+    if (series === undefined) return;
+    const isLatest = timeMs >= line.plottedMs;
+    if (!(isLatest && series.isAbsent)) series.add(timeMs, Number.NaN);
+    if (isLatest) series.isAbsent = true;
   }
 
   #visitString(field: FieldNode, value: string, line: Line, timeMs: number): void {
@@ -143,14 +162,14 @@ export class Plots {
     if (field.isKey) this.#clearIsKey(field);
     if (field.kind === "text") return;
     if (field.kind !== "state") {
-      this.#visitNull(field, line, timeMs);
+      this.#beginGap(field, line, timeMs);
       return;
     }
     const declared = this.hintOf(field)?.states;
     const state = field.stateOf(value, declared);
     if (state !== undefined) this.#plot(field, "state", state, line, timeMs);
     else if (declared === undefined) this.#setKind(field, "text");
-    else this.#visitNull(field, line, timeMs);
+    else this.#beginGap(field, line, timeMs);
   }
 
   #plot(field: FieldNode, kind: FieldKind, value: number, line: Line, timeMs: number): void {
@@ -177,7 +196,9 @@ export class Plots {
       series = new Series(this.#options.share);
       line.series[field.index] = series;
     }
-    series.add(timeMs, field.kind === kind && Number.isFinite(value) ? value : Number.NaN);
+    const isPlottable = field.kind === kind && Number.isFinite(value);
+    series.add(timeMs, isPlottable ? value : Number.NaN);
+    if (timeMs >= line.plottedMs) series.isAbsent = !isPlottable;
   }
 
   #stringKindOf(field: FieldNode): FieldKind {

@@ -7,6 +7,9 @@ export interface ProgramChange extends ProgramEvent {
   readonly serial: number;
 }
 
+/** A killed program is reported as silent up to this much later, perhaps after its restart. */
+const silenceMs = 6_000;
+
 export class Programs {
   /** In the order of their last change. */
   readonly #changes = new Map<string, ProgramChange[]>();
@@ -39,6 +42,28 @@ export class Programs {
   /** Returns the last change of each program up to `atMs`. */
   at(atMs: number): readonly ProgramChange[] {
     return [...this.#changes.values()].flatMap((changes) => lastAt(changes, atMs) ?? []);
+  }
+
+  /**
+   * Whether a program has gone, and `successor` has joined since. Two that ran together are no restart.
+   * @param aliveMs When `id` is known to have been running.
+   */
+  isRestart(
+    id: string | undefined,
+    successor: string | undefined,
+    atMs: number,
+    aliveMs = 0,
+  ): boolean {
+    const last = this.statusOf(id, atMs);
+    if (last === undefined || !hasGone(last) || id === successor) return false;
+    const endedMs = last.status === "closed" ? last.timeMs : last.timeMs - silenceMs;
+    const first = successor === undefined ? undefined : this.#changes.get(successor)?.[0];
+    return first?.status === "joined" && first.timeMs >= Math.max(endedMs, aliveMs);
+  }
+
+  /** When it was first seen. */
+  firstMsOf(id: string | undefined): number | undefined {
+    return id === undefined ? undefined : this.#changes.get(id)?.[0]?.timeMs;
   }
 
   /** Unsorted. */

@@ -6,7 +6,7 @@ import { hasGone, type Programs } from "./programs.ts";
 import type { Source, StatusChange } from "./source.ts";
 import type { TypeHistory } from "./type-history.ts";
 
-export interface Numbered {
+interface Numbered {
   readonly serial: number;
   readonly event: MonitorEvent;
 }

@@ -61,6 +61,8 @@ class Block {
 }
 
 export class Series {
+  /** True if the last message had no value for it. */
+  isAbsent = false;
   readonly #share: Share;
   #blocks: Block[] = [];
   #open: Block | undefined;

@@ -31,6 +31,10 @@ export class Source {
   isFresh = true;
   /** The serial of its first message that still waits for a decoder. */
   undecodedSerial: number | undefined;
+  /** True if the key of its last message was read from the payload, because it came without one. */
+  isKeyDerived = false;
+  /** The time of the first change that has been dropped. */
+  #droppedMs: number | undefined;
   #base: StoredMessage | undefined;
   #share: Share | undefined;
   #bytes = 0;
@@ -69,11 +73,18 @@ export class Source {
   change(change: StatusChange): boolean {
     this.isFresh = change.status === "fresh";
     if (this.changes.push(change) > limits.changesMax) {
-      this.changes.shift();
+      const dropped = this.changes.shift();
+      this.#droppedMs ??= dropped?.timeMs;
       return false;
     }
     this.#charge(changeBytes);
     return true;
+  }
+
+  /** False before its first message, and in the span whose changes have been dropped. */
+  isKnownAt(atMs: number): boolean {
+    if (atMs < this.firstMs) return false;
+    return atMs < (this.#droppedMs ?? Infinity) || atMs >= (this.changes[0]?.timeMs ?? 0);
   }
 
   /** Returns undefined if the value was fresh. */

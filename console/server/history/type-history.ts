@@ -2,13 +2,14 @@
 import type { MessageEvent, StatusEvent, TypeEvent } from "plexo/monitor";
 import type { KeptDescription } from "plexo/network";
 import { type CodecName, partsOf, readCodecName } from "./codec-name.ts";
-import type { Decoder } from "./decoding.ts";
+import { type Decoder, HugePayloadError } from "./decoding.ts";
 import { limits, type Thinning } from "./limits.ts";
 import type { Line } from "./line.ts";
 import { Lines } from "./lines.ts";
 import { MessageLog } from "./message-log.ts";
 import { Plots } from "./plots.ts";
 import type { Pool } from "./pool.ts";
+import { memberOf } from "./schema-hints.ts";
 import type { KnownSchema, Schemas } from "./schemas.ts";
 import type { Sender } from "./sender.ts";
 import type { Source, StatusChange } from "./source.ts";
@@ -92,7 +93,7 @@ export class TypeHistory {
 
   addMessage(event: MessageEvent, serial: number): void {
     const { timeMs, payload, role } = event;
-    const key = this.#keyOf(event);
+    const key = this.#keyOf(event.key ?? this.#derivedKeyOf(event, serial));
     let [line, source] = [this.#lastLine, this.#lastSource];
     if (!line || !source || source.key !== key || source.sender.id !== event.sender) {
       const found = this.#senderOf(event, serial);
@@ -102,6 +103,7 @@ export class TypeHistory {
       this.#lastSource = source;
     }
     const { sender } = source;
+    source.isKeyDerived = key !== undefined && event.key === undefined;
     if (key !== undefined && !sender.hasKeys) {
       sender.hasKeys = true;
       this.hasKeys = true;
@@ -127,29 +129,52 @@ export class TypeHistory {
 
     if (sender.decoding === undefined) this.#borrowSchema(sender, timeMs);
     const decoder = sender.decoding?.decoder;
-    if (decoder !== undefined) {
-      if (source.undecodedSerial !== undefined) this.catchUp(timeMs);
-      this.#plot(decoder, line, timeMs, payload);
-    } else if (!this.codec.isEncrypted && sender.decoding?.failure === undefined) {
-      source.undecodedSerial ??= serial;
-      this.#waiting.add(source);
-    }
-
+    if (decoder !== undefined && source.undecodedSerial !== undefined) this.catchUp(timeMs);
     const isWhole = payload.length <= this.#resources.storedBytesMax;
     if (!isWhole) this.#resources.thinning.note("truncated", this.topic);
     this.log.add(event, serial, source, isWhole ? payload : payload.subarray(0, limits.startBytes));
+
+    if (line.sources.length > 1) {
+      // A snapshot may be older than the value of another sender.
+      if (role === "snapshot" && line.readingAt(timeMs)?.source !== source) return;
+      this.#withdrawDerived(line, source, serial);
+    }
+    if (decoder !== undefined) this.#plot(decoder, line, timeMs, payload);
+    else if (!this.codec.isEncrypted && sender.decoding?.failure === undefined) {
+      source.undecodedSerial ??= serial;
+      this.#waiting.add(source);
+    }
   }
 
   addStatus(event: StatusEvent, serial: number): void {
-    const { timeMs, status, sinceMs } = event;
     const sender = this.lines.senders.get(event.sender);
-    const id = this.#keyOf(event) ?? sender;
+    const id = this.#keyOf(event.key) ?? sender;
     const line = id === undefined ? undefined : this.lines.get(id);
     const source = line?.sources.findLast((each) => each.sender.id === event.sender);
-    if (line === undefined || source === undefined) return;
+    if (line !== undefined && source !== undefined) this.#setStatus(line, source, event, serial);
+    // A value without a key is withdrawn when it has come again with its key.
+    if (event.key !== undefined || event.status === "withdrawn" || !sender?.hasKeys) return;
+    for (const each of this.lines.unsorted) {
+      const derived = sourceOf(each, sender);
+      if (!derived?.isKeyDerived || derived.changes.at(-1)?.status === "withdrawn") continue;
+      this.#setStatus(each, derived, event, serial);
+    }
+  }
+
+  #setStatus(line: Line, source: Source, event: StatusEvent, serial: number): void {
+    const { timeMs, status, sinceMs } = event;
     this.seemsKept = true;
+    const shown = line.sources.length > 1 ? line.readingAt(timeMs)?.source : source;
     const wasFresh = line.sources.some(({ isFresh }) => isFresh);
     this.#change(source, { serial, timeMs, status, sinceMs });
+    const reading = line.sources.length > 1 ? line.readingAt(timeMs) : undefined;
+    if (reading !== undefined && reading.problem === undefined && reading.source !== shown) {
+      // The value of another sender takes over.
+      const [decoder, message] = [reading.source.sender.decoding?.decoder, reading.message];
+      if (decoder && message) this.#plot(decoder, line, timeMs, message.payload, message.byteCount);
+      else this.plots.addGap(line, timeMs);
+      return;
+    }
     if (wasFresh === line.sources.some(({ isFresh }) => isFresh)) return;
     if (wasFresh) this.plots.addGap(line, Math.max(sinceMs ?? timeMs, line.lastMs));
     else this.plots.resume(line, timeMs);
@@ -192,8 +217,7 @@ export class TypeHistory {
         if (!ready.has(source) || serial < (source.undecodedSerial ?? Infinity)) continue;
         const line = this.lines.get(source.key ?? source.sender);
         const decoder = source.sender.decoding?.decoder;
-        if (line && decoder && payload.length === byteCount)
-          this.#plot(decoder, line, timeMs, payload);
+        if (line && decoder) this.#plot(decoder, line, timeMs, payload, byteCount);
       }
     }
     for (const source of ready) this.#finishWaiting(source);
@@ -213,19 +237,48 @@ export class TypeHistory {
     this.#waiting.delete(source);
   }
 
-  #plot(decoder: Decoder, line: Line, timeMs: number, payload: Uint8Array): void {
-    if (payload.length > limits.decodedBytesMax) {
-      this.#resources.thinning.note("huge", this.topic);
-      return;
-    }
-    let value: unknown;
+  /** A payload that is too large, truncated or malformed begins a gap. */
+  #plot(
+    decoder: Decoder,
+    line: Line,
+    timeMs: number,
+    payload: Uint8Array,
+    byteCount = payload.length,
+  ): void {
+    let isHuge = byteCount > limits.decodedBytesMax;
+    let value: unknown = null;
     try {
-      value = decoder.toValue(payload);
-    } catch {
-      // It is plotted as a gap. The list of messages shows the reason.
-      value = null;
+      if (!isHuge && payload.length === byteCount) value = decoder.toValue(payload);
+    } catch (error) {
+      // The list of messages shows the reason.
+      isHuge = error instanceof HugePayloadError;
     }
+    if (isHuge) this.#resources.thinning.note("huge", this.topic);
     this.plots.add(line, timeMs, value, this.isKept);
+  }
+
+  /** `plexo send` and non-plexo clients send no keys. Subscribers then read them from the values. */
+  #derivedKeyOf(event: MessageEvent, serial: number): string | undefined {
+    const keyField = this.kept?.keyField;
+    if (keyField === undefined || event.payload.length > limits.decodedBytesMax) return undefined;
+    if (event.role === "request" || event.role === "reply") return undefined;
+    const decoder = this.#senderOf(event, serial).decoding?.decoder;
+    try {
+      const key = memberOf(decoder?.toValue(event.payload), keyField);
+      return typeof key === "string" || Number.isSafeInteger(key) ? String(key) : undefined;
+    } catch {
+      // The list of messages shows the reason.
+      return undefined;
+    }
+  }
+
+  /** Their senders may never report a status, and must not hide that a newer value has become stale. */
+  #withdrawDerived(line: Line, newer: Source, serial: number): void {
+    const change = { serial, timeMs: newer.lastMs, sinceMs: undefined, isImplied: true };
+    for (const source of line.sources) {
+      if (source === newer || !source.isKeyDerived || !source.isFresh) continue;
+      this.#change(source, { ...change, status: "withdrawn" });
+    }
   }
 
   #borrowSchema(sender: Sender, nowMs: number): void {
@@ -243,7 +296,7 @@ export class TypeHistory {
     return sender;
   }
 
-  #keyOf({ key }: MessageEvent | StatusEvent): string | undefined {
+  #keyOf(key: string | undefined): string | undefined {
     if (key === undefined || key.length <= limits.keyLengthMax) return key;
     this.#resources.thinning.note("keyLength", this.topic);
     // A slice would keep the whole string alive.

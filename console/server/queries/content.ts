@@ -1,7 +1,7 @@
 /** Makes a stored payload readable. */
 import type { Content } from "../../api.ts";
 import type { StoredMessage } from "../history/chunk.ts";
-import { reasonOf } from "../history/decoding.ts";
+import { HugePayloadError, reasonOf } from "../history/decoding.ts";
 import { limits } from "../history/limits.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 
@@ -43,6 +43,7 @@ export function contentOf({ codec }: TypeHistory, message: StoredMessage): Conte
   try {
     return { kind: "json", byteCount, json: decoding.decoder.toJson(payload) };
   } catch (error) {
+    if (error instanceof HugePayloadError) return { kind: "huge", byteCount, start: "" };
     return asBytes(`it cannot be decoded: ${reasonOf(error)}`);
   }
 }

@@ -2,7 +2,7 @@
 import type { SchemaText } from "plexo/network";
 import type { Input, TypeDetail } from "../../api.ts";
 import { partsOf, readCodecName } from "../history/codec-name.ts";
-import { SchemaHints } from "../history/schema-hints.ts";
+import type { Line } from "../history/line.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { contentOf } from "./content.ts";
 import type { Context, KnownType } from "./context.ts";
@@ -25,9 +25,9 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
   const answerTopic = answerTopicOf(type);
   const listeners = live?.listeners ?? [];
   const formSchema = [...listeners.map((each) => each.schema), schema].find(isJsonSchema)?.text;
-  const example =
-    (past && recentJsonOf(past, atMs)) ??
-    (formSchema === undefined ? undefined : exampleOf(new SchemaHints(formSchema)));
+  const recent = past && recentOf(past, keyed, atMs, query.key);
+  const example = recent?.json ?? (formSchema === undefined ? undefined : exampleOf(formSchema));
+  const exampleKey = query.key ?? recent?.key;
   const sample = lines.slice(0, keysMax);
   return {
     topic,
@@ -50,6 +50,7 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
     responders: respondersOf(context, type, atMs),
     ...(formSchema !== undefined && { formSchema }),
     ...(example !== undefined && { example }),
+    ...(exampleKey !== undefined && { exampleKey }),
   };
 }
 
@@ -76,11 +77,19 @@ function readabilityOf(
   return decoding.failure === undefined ? "json" : "unknown-codec";
 }
 
-function recentJsonOf(type: TypeHistory, atMs: number): string | undefined {
-  const [latest] = type.log.backwards(atMs);
-  const message = latest ?? type.lines.all[0]?.readingAt(atMs)?.message;
-  const content = message && contentOf(type, message);
-  return content?.kind === "json" ? content.json : undefined;
+/** The value of `key`; without one, the last message. */
+function recentOf(
+  type: TypeHistory,
+  keyed: readonly Line[],
+  atMs: number,
+  key: string | undefined,
+): { readonly json: string; readonly key: string | undefined } | undefined {
+  const [latest] = key === undefined ? type.log.backwards(atMs) : [];
+  const line = key === undefined ? (keyed[0] ?? type.lines.all[0]) : type.lines.get(key);
+  const message = latest ?? line?.readingAt(atMs)?.message;
+  if (message === undefined) return undefined;
+  const content = contentOf(type, message);
+  return content.kind === "json" ? { json: content.json, key: message.source.key } : undefined;
 }
 
 function isJsonSchema(schema: SchemaText | undefined): boolean {

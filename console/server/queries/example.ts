@@ -1,15 +1,42 @@
 /** Makes a value to start from out of a JSON Schema. */
-import { isObject, listOf, type SchemaHints } from "../history/schema-hints.ts";
+import { isObject, listOf, SchemaHints } from "../history/schema-hints.ts";
 
 const depthMax = 6;
 /** A small schema with references can describe a vast value. */
 const valuesMax = 500;
+const charactersMax = 16 * 1024;
+const cachedMax = 16;
 
-export function exampleOf(hints: SchemaHints): string {
+/** By the text of the schema, because the page asks several times a second. */
+const cache = new Map<string, string | undefined>();
+
+/** Returns JSON; undefined if the value would be too large or too deeply nested. */
+export function exampleOf(schemaText: string): string | undefined {
+  if (cache.has(schemaText)) return cache.get(schemaText);
+  let example: string | undefined;
+  try {
+    example = jsonOf(new SchemaHints(schemaText));
+  } catch (error) {
+    // Also what `JSON.stringify` throws when it runs out of stack.
+    if (!(error instanceof RangeError)) throw error;
+  }
+  if (cache.size >= cachedMax) cache.clear();
+  cache.set(schemaText, example);
+  return example;
+}
+
+/** @throws {RangeError} if the value exceeds the limits. */
+function jsonOf(hints: SchemaHints): string {
   let valuesLeft = valuesMax;
+  let charactersLeft = charactersMax;
+  const charged = <T>(part: T): T => {
+    charactersLeft -= JSON.stringify(part).length;
+    if (charactersLeft < 0) throw new RangeError("the example is too large");
+    return part;
+  };
   const valueOf = (schema: unknown, depth: number): unknown => {
     valuesLeft -= 1;
-    if (depth > depthMax || valuesLeft < 0) return null;
+    if (depth > depthMax || valuesLeft < 0) return charged(null);
     const nodes = hints.variantsOf([schema]);
     const read = (keyword: string): unknown => nodes.find((each) => keyword in each)?.[keyword];
     const given = [
@@ -19,11 +46,13 @@ export function exampleOf(hints: SchemaHints): string {
       listOf(read("enum"))[0],
     ];
     const first = given.find((each) => each !== undefined);
-    if (first !== undefined) return first;
-    const [properties, required] = [read("properties"), listOf(read("required"))];
+    if (first !== undefined) return charged(first);
+    const [properties, required] = [read("properties"), new Set(listOf(read("required")))];
     if (isObject(properties)) {
-      const members = Object.entries(properties).filter(([name]) => required.includes(name));
-      return Object.fromEntries(members.map(([name, each]) => [name, valueOf(each, depth + 1)]));
+      const members = Object.entries(properties).filter(([name]) => required.has(name));
+      return Object.fromEntries(
+        members.map(([name, each]) => [charged(name), valueOf(each, depth + 1)]),
+      );
     }
     const type = nodes
       .flatMap((each) => [each["type"]].flat())

@@ -85,13 +85,14 @@ function sendersOf(
     );
   }
   const all = [...links.values()];
-  const running = new Set(
-    all.flatMap((each) => (each.state === "ok" ? context.labelOf(each.program) : [])),
-  );
   // A program that has restarted replaces its silent predecessor.
-  return all.filter(
-    ({ program, state }) => state === "ok" || !running.has(context.labelOf(program)),
-  );
+  const isReplaced = ({ program }: GraphLink): boolean =>
+    all.some(
+      (other) =>
+        context.labelOf(other.program) === context.labelOf(program) &&
+        programs.isRestart(program, other.program, atMs),
+    );
+  return all.filter((link) => link.state === "ok" || !isReplaced(link));
 }
 
 /** Events do not name subscribers. For the past, these are today's subscribers that ran then. */

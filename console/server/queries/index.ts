@@ -60,9 +60,13 @@ function statusOf(context: Context, options: QueriesOptions, typeCount: number):
   const running = programs.filter((each) => !hasGone(each));
   const placeOf = ({ name, host }: { name: string; host: string }): string => `${name} ${host}`;
   // A program that has restarted is no longer missing.
-  const taken = new Set(running.map(placeOf));
-  const silent = programs.filter(({ status }) => status === "silent").map(placeOf);
-  const silentCount = new Set(silent.filter((each) => !taken.has(each))).size;
+  const latest = new Map(running.map((each) => [placeOf(each), each.id]));
+  const silent = programs.filter(
+    (each) =>
+      each.status === "silent" &&
+      !history.programs.isRestart(each.id, latest.get(placeOf(each)), nowMs),
+  );
+  const silentCount = new Set(silent.map(placeOf)).size;
   return {
     places,
     isRecording: network === undefined,

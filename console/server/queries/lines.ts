@@ -40,11 +40,15 @@ export function linesOf(type: TypeHistory, key: string | undefined): readonly Li
 /** A program that has restarted has a new id, and its value replaces that of its predecessor. */
 function withoutPredecessors(context: Context, type: TypeHistory, atMs: number): readonly Line[] {
   const lines = type.lines.all.filter((line) => line.existsAt(atMs));
-  const nameOf = ({ sources }: Line): string => context.labelOf(sources[0]?.sender.id);
-  const latest = new Map(lines.map((line) => [nameOf(line), line]));
+  const { programs } = context.history;
+  const idOf = ({ sources }: Line): string | undefined => sources[0]?.sender.id;
+  const ids = lines
+    .map(idOf)
+    .sort((one, other) => (programs.firstMsOf(one) ?? 0) - (programs.firstMsOf(other) ?? 0));
+  const youngest = new Map(ids.map((id) => [context.labelOf(id), id]));
   return lines.filter((line) => {
-    const status = context.history.programs.statusOf(line.sources[0]?.sender.id, atMs)?.status;
-    return latest.get(nameOf(line)) === line || status === "running" || status === "joined";
+    const id = idOf(line);
+    return !programs.isRestart(id, youngest.get(context.labelOf(id)), atMs, line.lastMs);
   });
 }
 

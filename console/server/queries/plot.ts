@@ -19,7 +19,7 @@ export function plot(context: Context, query: PlotQuery): Plot {
   const all = linesOf(type, query.key).filter((line) => {
     if (line.series[field.index] === undefined) return false;
     if (line.sources.every(({ firstMs, lacksKey }) => lacksKey || firstMs > toMs)) return false;
-    return line.lastMs >= fromMs || (type.isKept && line.existsAt(fromMs));
+    return line.lastMs >= fromMs || (type.isKept && (line.existsAt(fromMs) || line.existsAt(toMs)));
   });
   const shown = type.hasKeys ? all.slice(0, linesMax) : all.slice(-linesMax);
   const span = { fromMs, toMs, widthMs: widthOf(toMs - fromMs, query.bucketCount) };

@@ -136,8 +136,9 @@ test("a first message that arrives without its key does not become a key of its 
   expect(queries.messages({ topic, limit: 9 }).messages).toHaveLength(2);
 
   send(3, { tank: "B", celsius: 3 }, { sender: undefined });
-  expect(queries.type({ topic })).toMatchObject({ keys: ["A"], keyCount: 1 });
-  expect(linesOf(queries, "celsius").map(({ label }) => label)).toEqual(["non-plexo client", "A"]);
+  send(4, { celsius: 4 }, { sender: "c" });
+  expect(queries.type({ topic })).toMatchObject({ keys: ["A", "B"], keyCount: 2 });
+  expect(linesOf(queries, "celsius").map(({ label }) => label)).toEqual(["c", "A", "B"]);
 });
 
 test("a pause far longer than usual is a gap, unless the value is kept", () => {

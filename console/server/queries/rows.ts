@@ -36,8 +36,11 @@ function rowOf(context: Context, { topic, key }: RowId, atMs: number): RowSummar
   }
   if (type === undefined || best === undefined) return { text: "no value", tone: "note" };
   const { line, reading } = best;
+  const { text, unit, tone } = summaryOf(type, line, reading, atMs);
   return {
-    ...summaryOf(type, line, reading, atMs),
+    text,
+    ...(unit !== undefined && { unit }),
+    tone,
     ...(reading.problem && { tone: "stale" }),
     ...sparkOf(type, line, atMs),
   };

@@ -1,6 +1,7 @@
 /** The short text of a value: its main field, or why there is none. */
-import type { RowSummary } from "../../api.ts";
+import type { RowSummary, ValueEntry } from "../../api.ts";
 import type { StoredMessage } from "../history/chunk.ts";
+import { HugePayloadError } from "../history/decoding.ts";
 import type { FieldNode } from "../history/field.ts";
 import type { Line, Reading } from "../history/line.ts";
 import { memberOf } from "../history/schema-hints.ts";
@@ -9,7 +10,7 @@ import { isHuge } from "./content.ts";
 import { rankedFields, statesOf, unitOf } from "./fields.ts";
 import { formatBytes, formatNumber, shorten } from "./format.ts";
 
-export type Summary = Pick<RowSummary, "text" | "unit" | "tone">;
+export type Summary = Pick<RowSummary, "text" | "unit" | "tone"> & Pick<ValueEntry, "exactText">;
 
 export function summaryOf(type: TypeHistory, line: Line, reading: Reading, atMs: number): Summary {
   const { message } = reading;
@@ -22,7 +23,8 @@ export function summaryOf(type: TypeHistory, line: Line, reading: Reading, atMs:
   try {
     const value = decoding.decoder.toValue(message.payload);
     return summaryOfValue(type, line, value) ?? summaryOfJson(message);
-  } catch {
+  } catch (error) {
+    if (error instanceof HugePayloadError) return { text: `compressed, ${size}`, tone: "note" };
     // The list of messages shows the reason.
     return { text: `undecodable, ${size}`, tone: "problem" };
   }
@@ -54,7 +56,14 @@ function summaryOfMember(
   if (typeof member === "string" && !isQuoted) return { text: shorten(member), tone: "value" };
   if (typeof member !== "number" && typeof member !== "bigint" && !isQuoted) return undefined;
   const unit = unitOf(type, field, line);
-  return { text: formatNumber(Number(member)), ...(unit !== undefined && { unit }), tone: "value" };
+  // Decoding may have changed the last digits of a larger number.
+  const isExact = typeof member !== "number" || Math.abs(member) <= Number.MAX_SAFE_INTEGER;
+  return {
+    text: formatNumber(Number(member)),
+    ...(unit !== undefined && { unit }),
+    ...(isExact && { exactText: shorten(String(member)) }),
+    tone: "value",
+  };
 }
 
 function summaryOfJson({ source, payload }: StoredMessage): Summary {

@@ -1,5 +1,6 @@
 /** The last value of each key or sender. */
 import type { Content, Input, ValueEntry, Values } from "../../api.ts";
+import { madeMsOf } from "../history/line.ts";
 import { contentReader } from "./content.ts";
 import type { Context } from "./context.ts";
 import { rankedFields } from "./fields.ts";
@@ -25,16 +26,20 @@ export function values(context: Context, query: Input<"values">): Values {
     const reading = line.readingAt(atMs);
     if (reading === undefined) return [];
     const { message, source } = reading;
-    const { text, unit } = summaryOf(type, line, reading, atMs);
+    const { text, unit, exactText } = summaryOf(type, line, reading, atMs);
     const senderName = context.nameOf(source.sender.id);
     const stale = stalenessOf(reading);
+    const madeMs = message && madeMsOf(message);
+    const arrivedMs = message?.timeMs ?? line.series[mainIndex]?.at(atMs)?.timeMs ?? source.firstMs;
     return {
       ...(line.key !== undefined && { key: line.key }),
       text,
       ...(unit !== undefined && { unit }),
+      ...(exactText !== undefined && { exactText }),
       content: message === undefined ? dropped : contentOf(message),
       ...(senderName !== undefined && { senderName }),
-      timeMs: message?.timeMs ?? line.series[mainIndex]?.at(atMs)?.timeMs ?? source.firstMs,
+      timeMs: madeMs ?? arrivedMs,
+      ...(message !== undefined && madeMs === undefined && { isAgeUnknown: true }),
       ...(stale && { stale }),
     };
   });
