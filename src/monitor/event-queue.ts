@@ -17,6 +17,8 @@ const dropAt = { count: 200_000, bytes: 128 * 2 ** 20 } as const;
 const eventsMax = 2 * dropAt.count;
 /** `Date.now` has no fractions, so a smaller difference from it is no drift. */
 const driftMsMax = 2;
+/** After the wall clock was set back, time runs at this speed until that has caught up. */
+const slowSpeed = 0.99;
 
 export class EventQueue {
   readonly #consume: (event: MonitorEvent) => unknown;
@@ -31,6 +33,8 @@ export class EventQueue {
   #idle: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined;
   #offsetMs = Date.now() - systemClock.nowMs();
   #lastMs = 0;
+  /** When `#lastMs` was read, by the monotonic clock. */
+  #readMs = 0;
 
   /** @param longAt From which length `wait` is a promise. */
   constructor(
@@ -43,11 +47,19 @@ export class EventQueue {
     this.#failed = failed;
   }
 
-  /** The time for an event. It never decreases. */
+  /** The time for an event. It neither decreases nor stands still. */
   nowMs(): number {
-    const nowMs = this.#offsetMs + systemClock.nowMs();
-    if (nowMs > this.#lastMs) this.#lastMs = nowMs;
+    const readMs = systemClock.nowMs();
+    const slowMs = this.#lastMs + slowSpeed * Math.max(0, readMs - this.#readMs);
+    this.#readMs = readMs;
+    this.#lastMs = Math.max(this.#offsetMs + readMs, slowMs);
     return this.#lastMs;
+  }
+
+  /** Converts a recent time of the wall clock, which is behind after it was set back. */
+  fromWallMs(wallMs: number): number {
+    const leadMs = this.nowMs() - this.#readMs - this.#offsetMs;
+    return leadMs > driftMsMax ? Math.min(wallMs + leadMs, this.#lastMs) : wallMs;
   }
 
   /** Follows the wall clock, which may be set, and keeps running while the machine sleeps. */

@@ -234,7 +234,7 @@ export class KeptTopic {
     sender: string | undefined,
     reported: Reported,
     status: StatusEvent["status"],
-    sinceMs: number | undefined,
+    wallMs: number | undefined,
   ): void {
     const { queue, topics } = this.#owner;
     const topic = this.#topic;
@@ -245,6 +245,7 @@ export class KeptTopic {
       (sender !== undefined && topics.sequenceOfSender(topic, sender).isKept);
     if (!isKept) return;
     reported.status = status;
+    const sinceMs = wallMs === undefined ? undefined : queue.fromWallMs(wallMs);
     const timeMs = queue.nowMs();
     const sentKey = key === "" ? undefined : key;
     queue.push({ kind: "status", timeMs, topic, key: sentKey, sender, status, sinceMs });

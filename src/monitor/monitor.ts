@@ -28,7 +28,7 @@ import { KeptTopics } from "./kept-topics.ts";
 import { Losses } from "./losses.ts";
 import { OwnTypes } from "./own-types.ts";
 import { Programs } from "./programs.ts";
-import { sendRaw } from "./raw-sender.ts";
+import { RawSender } from "./raw-sender.ts";
 import { type TopicRecord, TopicTable } from "./topic-table.ts";
 import { Types } from "./types.ts";
 
@@ -43,7 +43,7 @@ export interface MonitorOptions {
   readonly onEvent: (event: MonitorEvent) => unknown;
 }
 
-/** Options of `Monitor.send`. */
+/** Options of `Monitor.send` and `Monitor.withdraw`. */
 export interface MonitorSendOptions {
   /** The key of the value, for a kept type with keys. It must be what `keep` returns for the value. */
   readonly key?: string | undefined;
@@ -89,6 +89,8 @@ export class Monitor implements AsyncDisposable {
   readonly #types: Types;
   readonly #ownTypes: OwnTypes;
   readonly #losses: Losses;
+  /** Created by the first `send`. */
+  #sender: RawSender | undefined;
   readonly #subscriptions: Subscription[] = [];
   readonly #startedMs = systemClock.nowMs();
   readonly #firstTransportCount: number;
@@ -114,7 +116,12 @@ export class Monitor implements AsyncDisposable {
     const failed = (what: string, cause: unknown): void =>
       host.report({ ganglion: plexus.name, ...failureIncident("reactant-failed", what, cause) });
     this.id = host.origin.text;
-    const queue = new EventQueue(options.onEvent, (cause) => failed("onEvent failed", cause));
+    const { onEvent } = options;
+    const consume = (event: MonitorEvent): unknown => {
+      if (event.kind === "message") this.#sender?.observe(event);
+      return onEvent(event);
+    };
+    const queue = new EventQueue(consume, (cause) => failed("onEvent failed", cause));
     const topics = new TopicTable(patterns);
     this.#queue = queue;
     this.#topics = topics;
@@ -169,14 +176,33 @@ export class Monitor implements AsyncDisposable {
 
   /**
    * Sends an encoded value through the plexus. The plexus keeps it, as a program with the type's
-   * neuron would, if it has a key or the network describes its type as kept.
+   * neuron would, if it has a key or the network describes its type as kept. It withdraws the value
+   * when the monitor reports one from another sender for that key.
    * @throws {UsageError} (rejects) if the key is missing for a type with keys, or given for another.
    * @throws {ClosedError} (rejects) as `transmitRaw` does.
    */
   async send(topic: string, payload: Uint8Array, options: MonitorSendOptions = {}): Promise<void> {
     checkOptions("send", options, sendOptionTable);
     this.#checkOpen();
-    await sendRaw(this.#plexus, this.network, { topic, payload, key: options.key });
+    const [plexus, queue, kept] = [this.#plexus, this.#queue, this.#kept];
+    this.#sender ??= new RawSender({ plexus, network: this.network, queue, kept });
+    await this.#sender.send(topic, payload, options.key);
+  }
+
+  /**
+   * Withdraws a kept value that was sent with `send`.
+   * @returns False if there is none, as after another sender has replaced it.
+   * @throws {ClosedError}
+   */
+  withdraw(topic: string, options: MonitorSendOptions = {}): boolean {
+    checkOptions("withdraw", options, sendOptionTable);
+    this.#checkOpen();
+    return this.#sender?.withdraw(topic, options.key) ?? false;
+  }
+
+  /** The present, by the clock of the events. It keeps running if the system's clock is set back. */
+  get nowMs(): number {
+    return this.#queue.nowMs();
   }
 
   /** Stops monitoring, and leaves the plexus open. Resolves when `onEvent` has finished all events. */

@@ -53,6 +53,8 @@ export interface PlexusInternals {
     values(): Iterable<PlexusSynapse>;
     find(topic: string): PlexusSynapse | undefined;
   };
+  /** See `LastValueCache.forget`. */
+  readonly forgetKept: (topic: string, key: string) => void;
 }
 
 export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
@@ -440,7 +442,11 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
 
   /** @internal What a monitor reads from its plexus. */
   get internals(): PlexusInternals {
-    return { host: this.#host, control: this.#control, synapses: this.synapses };
+    const forgetKept = (topic: string, key: string): void => {
+      const synapse = this.synapses.find(topic);
+      if (synapse !== undefined) this.#cache?.forget(synapse, key);
+    };
+    return { host: this.#host, control: this.#control, synapses: this.synapses, forgetKept };
   }
 
   // Control messages.

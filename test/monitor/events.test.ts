@@ -238,3 +238,22 @@ test("wrong arguments are refused", async () => {
   await plexus.close();
   expect(() => new Monitor(plexus, { onEvent })).toThrow("closed");
 });
+
+test("a sent value is withdrawn on request, and when another sender writes its key", async () => {
+  const { program, url } = await startProgram("multicast");
+  await program.transmit(Tank, { tank: "A", celsius: 1 });
+  const { monitor, until } = await observeAt(url);
+  const reader = await observeAt(url);
+  const send = (tank: string) =>
+    monitor.send(Tank.name, Tank.codec.encode({ tank, celsius: 50 }), { key: tank });
+  for (const tank of ["A", "B", "C"]) await send(tank);
+  const tanks = reader.plexus.state(Tank);
+  await expect.poll(() => tanks.get("B")?.celsius).toBe(50);
+  await program.transmit(Tank, { tank: "A", celsius: 7 });
+  await until("withdrawn A");
+  expect(monitor.withdraw(Tank.name, { key: "A" })).toBe(false);
+  expect(monitor.withdraw(Tank.name, { key: "B" })).toBe(true);
+  await expect.poll(() => [tanks.get("B"), tanks.get("C")?.celsius]).toEqual([undefined, 50]);
+  await program.close();
+  await expect.poll(() => tanks.entry("A")).toMatchObject({ value: { celsius: 7 }, isStale: true });
+});

@@ -200,6 +200,11 @@ export class LastValueCache {
     return this.#remove(synapse, key);
   }
 
+  /** Like `withdraw`, but leaves the stores alone: they have another sender's value by now. */
+  forget(synapse: PlexusSynapse, key: string): void {
+    this.#remove(synapse, key);
+  }
+
   /**
    * Awaits the flush or close of the ganglia, which succeeds even if a server refuses changes.
    * @throws {StoreError} (rejects) if the withdrawal of a durable value was not stored.
