@@ -34,6 +34,8 @@ export interface Queries {
 /** A read-only server refuses commands. */
 export interface Commands {
   send(command: Topic & { readonly json: string; readonly key?: string }): Sent;
+  /** Returns false if the console no longer keeps a value for this key. */
+  withdraw(command: RowId): boolean;
   ask(command: Topic & { readonly json: string }): Asked;
 }
 
@@ -57,6 +59,8 @@ interface Topic {
 export interface Status {
   /** The transports without credentials, or the recording's file name. */
   readonly places: readonly string[];
+  /** The URLs of `--via` with their options, for other programs; without credentials. */
+  readonly urls?: readonly string[];
   readonly isRecording: boolean;
   /** Why commands are refused; absent if they are not. */
   readonly readOnlyReason?: string;
@@ -279,6 +283,8 @@ export interface Timeline {
 
 export interface Sent {
   readonly timeMs: number;
+  /** Present if the console keeps the value. */
+  readonly kept?: { readonly key?: string };
   /** Sentences about receivers that will refuse the value, or may not get it. */
   readonly warnings?: readonly string[];
 }

@@ -7,6 +7,7 @@ import { Header } from "./header.tsx";
 import { Icon, type IconName } from "./icon.tsx";
 import { problemCount, types } from "./network.ts";
 import { Notices } from "./notices.tsx";
+import { Boundary } from "./panels/boundary.tsx";
 import { GraphPanel } from "./panels/graph-panel.tsx";
 import { SendPanel } from "./panels/send-panel.tsx";
 import { WhyPanel } from "./panels/why-panel.tsx";
@@ -34,7 +35,9 @@ export function App(): VNode {
       {hasTypes ? (
         <>
           <Workspace />
-          <Timeline />
+          <Boundary>
+            <Timeline />
+          </Boundary>
           <Navigation />
         </>
       ) : (
@@ -55,7 +58,9 @@ function Workspace(): VNode {
   return (
     <main class="workspace">
       <h1 class="unseen pane-title">{detail?.name ?? "Types"}</h1>
-      <TypeTree keysOf={detail ?? undefined} />
+      <Boundary subject={topic}>
+        <TypeTree keysOf={detail ?? undefined} />
+      </Boundary>
       <div class="sheet center">
         {detail === null && (
           <Empty icon="find" title="No such type">
@@ -67,7 +72,9 @@ function Workspace(): VNode {
         {detail && <TypeView detail={detail} />}
         {detail && (
           <div id="map">
-            <GraphPanel key={detail.topic} detail={detail} />
+            <Boundary subject={topic}>
+              <GraphPanel key={detail.topic} detail={detail} />
+            </Boundary>
           </div>
         )}
       </div>
@@ -75,10 +82,14 @@ function Workspace(): VNode {
         {detail && (
           <>
             <div id="why">
-              <WhyPanel key={detail.topic} detail={detail} />
+              <Boundary subject={topic}>
+                <WhyPanel key={detail.topic} detail={detail} />
+              </Boundary>
             </div>
             <div id="send">
-              <SendPanel detail={detail} />
+              <Boundary subject={topic}>
+                <SendPanel detail={detail} />
+              </Boundary>
             </div>
           </>
         )}

@@ -4,6 +4,7 @@ import type { TypeDetail } from "../api.ts";
 import { Tabs } from "./controls.tsx";
 import { formatBytes, formatCount, formatRate } from "./format.ts";
 import { Icon } from "./icon.tsx";
+import { Boundary } from "./panels/boundary.tsx";
 import { CodeTab } from "./panels/code-tab.tsx";
 import { MessagesTab } from "./panels/messages-tab.tsx";
 import { SchemaTab } from "./panels/schema-tab.tsx";
@@ -78,7 +79,9 @@ export function TypeView({ detail }: { readonly detail: TypeDetail }): VNode {
         data-tab={tab}
         tabIndex={0}
       >
-        <Content key={detail.topic} detail={detail} />
+        <Boundary subject={`${tab} ${detail.topic}`}>
+          <Content key={detail.topic} detail={detail} />
+        </Boundary>
       </div>
     </div>
   );

@@ -8,9 +8,9 @@ const spans = ["15m", "1m", "1h", "all"] as const;
 const scopes = ["type", "all"] as const;
 export const comparedMax = 4;
 
-export type Tab = (typeof tabs)[number];
+type Tab = (typeof tabs)[number];
 export type Pane = (typeof panes)[number];
-export type Span = (typeof spans)[number];
+type Span = (typeof spans)[number];
 
 export interface Compared {
   readonly topic: string;

@@ -7,18 +7,21 @@ import { Icon } from "./icon.tsx";
 import { status } from "./network.ts";
 import { setToken, token } from "./token.ts";
 
-const program = `import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+const programFor = (
+  url: string,
+): string => `import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 const codec = jsonCodec(z.object({ celsius: z.number().meta({ unit: "°C" }) }));
 const Temperature = new Neuron("Temperature", new Namespace("dev.hello"), codec);
-const url = process.argv[2] ?? "multicast://";
+const url = process.argv[2] ?? ${JSON.stringify(url)};
 const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
 setInterval(() => plexus.transmit(Temperature, { celsius: 20 + Math.random() }), 200);
 `;
 
 export function EmptyNetwork(): VNode {
   if (status.value?.isRecording) return <h1>This recording has no messages</h1>;
+  const program = programFor(status.value?.urls?.[0] ?? "multicast://");
   return (
     <div class="intro">
       <Icon name="plot" />
@@ -31,8 +34,8 @@ export function EmptyNetwork(): VNode {
       <div class="row">
         <CopyButton text={program} />
         <span class="faint small">
-          If you started the console with <code>--via</code>, give the program a URL of the same
-          network: <code>node hello.mjs URL</code>
+          It has the console's URL. For a pair or pub/sub, give it that of the other end:{" "}
+          <code>node hello.mjs URL</code>
         </span>
       </div>
     </div>

@@ -60,6 +60,7 @@ const inputChecks: { readonly [Name in keyof Api]: Record<keyof Input<Name>, Che
   timeline: { bucketCount: count(10_000) },
   code: { topic: optional(name) },
   send: { ...row, json },
+  withdraw: row,
   ask: { topic: name, json },
 };
 
@@ -68,7 +69,7 @@ export function refusedCommands(reason: string): Handlers<keyof Commands> {
   const refuse = (): never => {
     throw new Error(reason);
   };
-  return { send: refuse, ask: refuse };
+  return { send: refuse, withdraw: refuse, ask: refuse };
 }
 
 /** Never rejects: an invalid or failed call has an error as its result. */

@@ -1,4 +1,4 @@
-/** The commands `send` and `ask`: the only code of the console that acts on the network. */
+/** The commands `send`, `withdraw` and `ask`: the only code of the console that acts on the network. */
 import {
   AnswerError,
   bytesCodec,
@@ -30,7 +30,11 @@ const oneTransportWarning =
   "the message went only through the first transport that may have a receiver";
 
 export function createCommands(options: CommandOptions): Handlers<keyof Commands> {
-  return { send: (input) => send(input, options), ask: (input) => ask(input, options) };
+  return {
+    send: (input) => send(input, options),
+    withdraw: ({ topic, key }) => options.monitor.withdraw(topic, { key }),
+    ask: (input) => ask(input, options),
+  };
 }
 
 async function send(
@@ -48,7 +52,11 @@ async function send(
   // A kept value needs no receiver yet.
   if (kept === undefined) await awaitReceiver(plexus, topic);
   await monitor.send(topic, payload, { key });
-  return { timeMs: Date.now(), ...(warnings.length > 0 && { warnings }) };
+  return {
+    timeMs: monitor.nowMs,
+    ...((kept !== undefined || key !== undefined) && { kept: key === undefined ? {} : { key } }),
+    ...(warnings.length > 0 && { warnings }),
+  };
 }
 
 /** @throws {Error} if the given key contradicts the value, which would then replace another one. */

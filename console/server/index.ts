@@ -17,6 +17,8 @@ export interface ConsoleOptions extends ListenOptions {
   readonly plexus: Plexus;
   /** The names of the transports, without credentials. */
   readonly places: readonly string[];
+  /** Their URLs, without credentials. */
+  readonly urls: readonly string[];
   /** Why commands are refused, wherever the server listens. */
   readonly readOnlyReason: string | undefined;
   readonly allowsRemoteWrites: boolean;
@@ -59,6 +61,8 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
       history,
       network,
       ownId: monitor.id,
+      clock: () => monitor.nowMs,
+      urls: options.urls,
       places,
       troubles,
       readOnlyReason,

@@ -40,7 +40,8 @@ test("with two transports it sees and commands both, and forwards nothing", asyn
   office.react(level, (value) => void levels.push(value));
   await expect.poll(() => server.call("type", { topic: level.name })).not.toBeNull();
   await expectFullUse(server, cellar);
-  expect((await server.call("status", {})).places).toHaveLength(2);
+  const { places, urls } = await server.call("status", {});
+  expect([places.length, urls]).toEqual([2, [first.via, second.via]]);
   await cellar.transmit(level, 8);
   await expect
     .poll(() => server.call("values", { topic: level.name, limit: 1 }))

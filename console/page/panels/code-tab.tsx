@@ -13,7 +13,7 @@ export function CodeTab({ detail }: { readonly detail: TypeDetail }): VNode | nu
   const example = useRef(detail.example);
   example.current ??= detail.example;
   if (module === undefined) return null;
-  const urls = status.value?.isRecording === false ? status.value.places : ["multicast://"];
+  const urls = status.value?.urls ?? ["multicast://"];
   const type = example.current === undefined ? detail : { ...detail, example: example.current };
   return (
     <div class="document">

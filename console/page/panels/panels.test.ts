@@ -1,8 +1,10 @@
 import { execFileSync } from "node:child_process";
 import fc from "fast-check";
+import { generateTypes } from "plexo/schemas";
 import { expect, test } from "vitest";
 import * as z from "zod";
 import { needs } from "../../../test/support/platform.ts";
+import { snippetsOf } from "./code/snippets.ts";
 import { compact, indented } from "./json-text.ts";
 import { differenceOf } from "./messages/difference.ts";
 import { shapeOf } from "./schema/shape.ts";
@@ -110,4 +112,28 @@ test.each([
   expect(runs.map(({ text, isDifferent }) => (isDifferent ? `[${text}]` : text)).join("")).toBe(
     marked,
   );
+});
+
+test.each([
+  ["dev.Ask.custom", "dev.Reply.json", []],
+  ["dev.Ask.json", "dev.Reply.custom", []],
+  ["dev.Ask.json", "dev.Reply.json", [expect.stringContaining("plexus.ask(AskQuestion, ")]],
+])(
+  "the snippets for %s, with replies of %s, use no other type",
+  async (topic, answerTopic, texts) => {
+    const module = await generateTypes([{ topic, listeners: [{ answerTopic }] }]);
+    const snippets = snippetsOf({ topic, codec: topic.split(".")[2], answerTopic }, module, []);
+    expect(snippets.map(({ text }) => text)).toEqual(texts);
+  },
+);
+
+test("a schema that doubles at each reference has a form in bounded time", () => {
+  const $defs = Object.fromEntries(
+    Array.from({ length: 60 }, (_, at) => {
+      const next = { $ref: `#/$defs/d${at + 1}` };
+      return [`d${at}`, { allOf: [next, next] }];
+    }),
+  );
+  const properties = { a: { $ref: "#/$defs/d0" } };
+  expect(shapeOf(JSON.stringify({ type: "object", properties, $defs })).children).toHaveLength(1);
 });

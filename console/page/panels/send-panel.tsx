@@ -5,12 +5,14 @@ import type { TreeType, TypeDetail } from "../../api.ts";
 import { useQuery } from "../client.ts";
 import { Icon } from "../icon.tsx";
 import { status, types } from "../network.ts";
+import { shownTopic } from "../selection.ts";
 import { view } from "../view.ts";
 import { Editor } from "./send/editor.tsx";
 import { type Outgoing, Recent } from "./send/recent.tsx";
 
 interface Chosen {
   readonly topic: string;
+  readonly key?: string | undefined;
   readonly earlier?: Outgoing;
   /** Counts "Edit again", which resets the editor. */
   readonly editCount?: number;
@@ -25,10 +27,26 @@ const obstacles = {
 
 export function SendPanel({ detail: selected }: { readonly detail: TypeDetail }): VNode {
   const [chosen, setChosen] = useState<Chosen | undefined>(undefined);
-  useLayoutEffect(() => setChosen(undefined), [view.topic.value]);
-  const topic = chosen?.topic ?? selected.topic;
+  const [wantedTopic, wantedKey] = [view.topic.value, view.key.value];
+  const lastWanted = useRef(wantedTopic);
+  const lastShown = useRef<string | undefined>(undefined);
+  useLayoutEffect(() => {
+    // Pausing writes the automatic selection into the view, although the user has selected nothing.
+    const isAdopted =
+      lastWanted.current === undefined &&
+      wantedTopic === lastShown.current &&
+      wantedKey === undefined;
+    lastWanted.current = wantedTopic;
+    if (!isAdopted) setChosen(undefined);
+  }, [wantedTopic, wantedKey]);
+  const shown = shownTopic.value;
+  useLayoutEffect(() => void (lastShown.current = shown), [shown]);
+  const { topic, key }: Chosen = chosen ?? {
+    topic: selected.topic,
+    key: selected.topic === wantedTopic ? wantedKey : undefined,
+  };
   // Always the present, also while paused. The last detail stays if the type disappears.
-  const latest = useQuery("type", { topic }, 1000);
+  const latest = useQuery("type", { topic, key }, 1000);
   const known = useRef(selected);
   if (latest?.topic === topic) known.current = latest;
   else if (known.current.topic !== topic && selected.topic === topic) known.current = selected;
@@ -43,7 +61,7 @@ export function SendPanel({ detail: selected }: { readonly detail: TypeDetail })
   };
   return (
     // Until the user selects a type, the page may select another. That must not replace a form in use.
-    <div class="sender" onFocusIn={() => setChosen((current) => current ?? { topic })}>
+    <div class="sender" onFocusIn={() => setChosen((current) => current ?? { topic, key })}>
       <h2>Send</h2>
       <div class="box row picker">
         <b class="clip">{topic === detail.topic ? detail.name : topic}</b>
@@ -59,9 +77,10 @@ export function SendPanel({ detail: selected }: { readonly detail: TypeDetail })
         </select>
       </div>
       {detail.topic === topic &&
+        (key === undefined || detail.exampleKey === key) &&
         (detail.readability === "json" ? (
           <Editor
-            key={`${chosen?.editCount ?? 0} ${topic}`}
+            key={`${chosen?.editCount ?? 0} ${topic} ${JSON.stringify(key)}`}
             detail={detail}
             earlier={chosen?.earlier}
             obstacle={readOnlyReason}

@@ -4,6 +4,7 @@ import type { Field, TypeDetail, ValueEntry } from "../../api.ts";
 import { formatAge, formatClock, formatDuration, formatNumber } from "../format.ts";
 import { Icon } from "../icon.tsx";
 import { shownMs } from "../network.ts";
+import { tokensOf } from "../panels/json-text.ts";
 import { tintOf } from "../theme.ts";
 
 /** Each follows the sender's name. */
@@ -36,7 +37,7 @@ export function Card({ entry, index, detail, field }: Props): VNode {
         : key;
   const position = key === undefined ? -1 : detail.keys.indexOf(key);
   const tint = stale ? "--faint" : tintOf(position < 0 ? index : position);
-  const age = formatAge(shownMs.value - entry.timeMs);
+  const age = entry.isAgeUnknown ? "age unknown" : formatAge(shownMs.value - entry.timeMs);
   return (
     <div
       class={`card ${stale ? "is-stale" : ""} ${text.length > 9 ? "is-long" : ""}`}
@@ -54,7 +55,10 @@ export function Card({ entry, index, detail, field }: Props): VNode {
           </span>
         )}
       </div>
-      <div class="big clip" title={text}>
+      <div
+        class="big clip"
+        title={(field ? exactFieldText(entry, field) : entry.exactText) ?? text}
+      >
         {text}
         {unit !== undefined && <span>{unit}</span>}
       </div>
@@ -67,6 +71,12 @@ export function Card({ entry, index, detail, field }: Props): VNode {
       )}
     </div>
   );
+}
+
+/** From the text of the JSON, which has all digits. */
+function exactFieldText({ content }: ValueEntry, { path }: Field): string | undefined {
+  if (content.kind !== "json") return undefined;
+  return tokensOf(content.json).find((each) => each.kind === "value" && each.path === path)?.text;
 }
 
 function fieldText({ content }: ValueEntry, { path }: Field): string {

@@ -104,7 +104,7 @@ function Payload({ content, detail }: Props & { readonly content: Content }): VN
   const [title, text] = explain(content, detail);
   const start =
     content.kind === "huge"
-      ? `${content.start.slice(0, 400)}…`
+      ? content.start && `${content.start.slice(0, 400)}…`
       : content.hex.slice(0, 128).replaceAll(/(..)(?=.)/g, "$1 ");
   return (
     <Empty icon={detail.readability === "encrypted" ? "lock" : "warning"} title={title}>
@@ -121,7 +121,7 @@ function explain(
   if (content.kind === "huge") {
     return [
       "Too large to show",
-      `The last message has ${formatBytes(content.byteCount)}. It begins like this:`,
+      `The last message has ${formatBytes(content.byteCount)}${content.start === "" ? ", and is compressed." : ". It begins like this:"}`,
     ];
   }
   if (content.hex === "" && content.why !== undefined) return ["No content to show", content.why];

@@ -18,19 +18,26 @@ export class Context {
   readonly network: Network | undefined;
   readonly #startedMs = Date.now();
   readonly #ownId: string | undefined;
+  readonly #clock: () => number;
   #liveTypes: readonly NetworkType[] = [];
   #listedMs = -Infinity;
 
-  constructor(history: History, network: Network | undefined, ownId: string | undefined) {
+  constructor(
+    history: History,
+    network: Network | undefined,
+    ownId: string | undefined,
+    clock: () => number = Date.now,
+  ) {
     this.history = history;
     this.network = network;
     this.#ownId = ownId;
+    this.#clock = clock;
   }
 
   /** Without a network, the time of the last event. */
   get nowMs(): number {
     const lastMs = this.history.lastMs ?? 0;
-    return this.network === undefined ? lastMs : Math.max(Date.now(), lastMs);
+    return this.network === undefined ? lastMs : Math.max(this.#clock(), lastMs);
   }
 
   get firstMs(): number {

@@ -21,7 +21,10 @@ export interface QueriesOptions {
   readonly network?: Network | undefined;
   /** `Monitor.id`. The console's own plexus is hidden, so no event gives its name. */
   readonly ownId?: string | undefined;
+  /** `Monitor.nowMs`. Default: the system's clock. */
+  readonly clock?: (() => number) | undefined;
   readonly places: readonly string[];
+  readonly urls?: readonly string[] | undefined;
   readonly readOnlyReason?: string | undefined;
   readonly troubles: () => readonly string[];
 }
@@ -35,7 +38,7 @@ export type QueryHandlers = {
 
 export function createQueries(options: QueriesOptions): QueryHandlers {
   const { history, network, ownId } = options;
-  const context = new Context(history, network, ownId);
+  const context = new Context(history, network, ownId, options.clock);
   const trees = new Trees(context);
   const explainer = network && new Explainer(network);
   return {
@@ -55,7 +58,7 @@ export function createQueries(options: QueriesOptions): QueryHandlers {
 
 function statusOf(context: Context, options: QueriesOptions, typeCount: number): Status {
   const { history, network, firstMs, nowMs } = context;
-  const { places, readOnlyReason } = options;
+  const { places, urls, readOnlyReason } = options;
   const programs = history.programs.at(nowMs);
   const running = programs.filter((each) => !hasGone(each));
   const placeOf = ({ name, host }: { name: string; host: string }): string => `${name} ${host}`;
@@ -69,6 +72,7 @@ function statusOf(context: Context, options: QueriesOptions, typeCount: number):
   const silentCount = new Set(silent.map(placeOf)).size;
   return {
     places,
+    ...(urls !== undefined && { urls }),
     isRecording: network === undefined,
     ...(readOnlyReason !== undefined && { readOnlyReason }),
     firstMs,

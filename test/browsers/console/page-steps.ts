@@ -1,6 +1,6 @@
 /** Types and steps that the tests of the console's page share. */
-import { readFileSync } from "node:fs";
 import process from "node:process";
+import axe from "axe-core";
 import { Namespace, Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import type { Page } from "puppeteer-core";
@@ -74,7 +74,7 @@ export async function setTheme(tab: Page, value: string): Promise<void> {
 /** Runs all rules of axe on the page as it is. */
 export async function expectAccessible(tab: Page): Promise<void> {
   if (!(await tab.evaluate(`"axe" in globalThis`))) {
-    await tab.evaluate(readFileSync("node_modules/axe-core/axe.min.js", "utf8"));
+    await tab.evaluate(axe.source);
   }
   const findings =
     await tab.evaluate(`axe.run({ resultTypes: ["violations"], preload: false }).then(({ violations }) =>

@@ -5,7 +5,7 @@ import { jsonCodec } from "plexo/json";
 import type { Page } from "puppeteer-core";
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { loopbackName, needs } from "../../support/platform.ts";
+import { needs } from "../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
 import { brewery, copiedBy, expectText, inspect, openView, press } from "./panels.ts";
 
@@ -36,7 +36,7 @@ const celsius = '#send [name="/celsius"]';
 
 test("the form validates, sends once, and can be edited again, as JSON, and as a command", async () => {
   needs("a POSIX shell");
-  const { tab, program } = await openView(browser, { topic: Setpoint.name });
+  const { tab, program, via } = await openView(browser, { topic: Setpoint.name });
   const received: unknown[] = [];
   const cooling = await program("cooling");
   cooling.react(Setpoint, (value) => void received.push(value));
@@ -81,7 +81,7 @@ test("the form validates, sends once, and can be edited again, as JSON, and as a
   await tab.waitForSelector(celsius);
   const command = await copiedBy(tab, "#send .send-actions .push");
   const local = command.replace(/^npx plexo /, '"$0" dist/cli/main.js ');
-  expect(local).toContain(`interface=${loopbackName}`);
+  expect(local).toContain(`--via '${via}'`);
   await promisify(execFile)("sh", ["-c", local, process.execPath], { timeout: 60_000 });
   await expect.poll(() => received.slice(1)).toEqual([first, second, first]);
 });
@@ -131,4 +131,48 @@ test("a read-only console disables sending, and says why", async () => {
   await fill(tab, celsius, "7");
   await pressControlEnter(tab);
   expect(await tab.$("#send .recent-entry")).toBeNull();
+});
+
+test("the form starts from the selected key, whose value can be withdrawn", async () => {
+  const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
+  const Target = new Neuron("Target", brewery, codec, { keep: ({ tank }) => `k${tank}` });
+  const { tab, program } = await openView(browser, { topic: "none" });
+  const office = await program("office");
+  const targets = (await program("cooling")).state(Target);
+  for (const [index, tank] of ["A", "B", "C"].entries()) {
+    await office.transmit(Target, { tank, celsius: 52.520008 + index });
+  }
+  await tab.evaluate(`location.hash = "topic=${Target.name}&key=kB"`);
+  const inputs = `Array.from(document.querySelectorAll("#send input"), ({ value }) => value)`;
+  await tab.waitForSelector('.card [title="53.520008"]');
+  await expect.poll(() => tab.evaluate(inputs)).toEqual(["kB", "B", "53.520008"]);
+  expect(await tab.$("#send .send-actions .push")).toBeNull();
+  await fill(tab, celsius, "7");
+  await pressControlEnter(tab);
+  await expect.poll(() => targets.get("kB")?.celsius).toBe(7);
+  await press(tab, "#send .withdraw");
+  await expectText(tab, "#send .outcome").toContain("Withdrawn");
+  await expect.poll(() => targets.get("kB")?.celsius).toBe(53.520008);
+});
+
+test("a form survives a pause, and a pattern that takes forever", async () => {
+  // Only the announced schema has the pattern: the program runs in this process.
+  const text = z.string().meta({ pattern: "^(\\w+\\s?)*$" });
+  const Note = new Neuron("Note", brewery, jsonCodec(z.object({ text })));
+  const { tab, program } = await openView(browser, {});
+  const office = await program("office");
+  office.react(Note, () => {});
+  office.react(Setpoint, () => {});
+  await tab.waitForSelector(`#send option[value="${Setpoint.name}"]`);
+  await expectText(tab, "#type h1").toBe("Note");
+  await tab.select("#send select", Setpoint.name);
+  await fill(tab, celsius, "12");
+  await tab.evaluate(`location.hash = "at=${Date.now()}"`);
+  await expect.poll(() => tab.url()).toContain(`topic=${Note.name}`);
+  expect(await valueOf(tab, celsius)).toBe("12");
+
+  await tab.select("#send select", Note.name);
+  await fill(tab, '#send [name="/text"]', "Please check the temperature of fermentation tanks!");
+  await pressControlEnter(tab);
+  await expectText(tab, "#send .outcome").toMatch(/Sent|Failed: office does not accept/);
 });

@@ -7,18 +7,28 @@ export interface Snippet {
   readonly text: string;
 }
 
-/** Returns none if the module has no neuron for the type, because the user must supply its codec. */
+/** Returns none if the module has no neuron for the type or its reply, because the user must supply its codec. */
 export function snippetsOf(
-  { topic, codec, kept, example }: Pick<TypeDetail, "topic" | "codec" | "kept" | "example">,
+  {
+    topic,
+    codec,
+    kept,
+    example,
+    answerTopic,
+  }: Pick<TypeDetail, "topic" | "codec" | "kept" | "example" | "answerTopic">,
   module: string,
   urls: readonly string[],
 ): readonly Snippet[] {
   // The module renames types whose names are taken, or are no identifiers.
   const section = module.slice(Math.max(0, module.indexOf(`\`${topic}\``)));
-  const neuron = /^export const ([\p{ID_Continue}$]+): Neuron</mu.exec(section)?.[1];
+  // A type that needs a codec has a function instead. The next constant is then another type's.
+  const neuron = /^export (?:const ([\p{ID_Continue}$]+)|function .*): Neuron</mu.exec(
+    section,
+  )?.[1];
   if (neuron === undefined) return [];
   const questions = module.matchAll(/^export const ([\p{ID_Continue}$]+): \w+<([^,>]+), /gmu);
   const question = [...questions].find(([, , request]) => request === neuron)?.[1];
+  if (answerTopic !== undefined && question === undefined) return [];
 
   const ganglia = urls.map((url) => `await openGanglion(${JSON.stringify(url)})`).join(", ");
   const program = (title: string, names: string, ...lines: string[]): Snippet => ({

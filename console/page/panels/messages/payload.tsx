@@ -33,7 +33,10 @@ export function Payload({ content, previousJson, isExpanded }: PayloadProps): VN
     );
   }
   if (content.kind === "huge") {
-    const note = `${size} is too large to show. This is the beginning.`;
+    const note =
+      content.start === ""
+        ? `${size}, compressed. Unpacked, it is too large to show.`
+        : `${size} is too large to show. This is the beginning.`;
     return <Noted note={note}>{clipped(`${content.start}…`)}</Noted>;
   }
   if (!isExpanded && Math.max(content.json.length, previousJson?.length ?? 0) > comparedLengthMax) {

@@ -1,6 +1,6 @@
 /** Edits one message of a type, and sends it. */
 import type { ComponentChildren, VNode } from "preact";
-import { useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { TypeDetail } from "../../../api.ts";
 import { Choice, CopyButton } from "../../controls.tsx";
 import { Icon } from "../../icon.tsx";
@@ -28,9 +28,10 @@ const none: Problems = new Map();
 
 export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
   const { topic, name, codec, kept, answerTopic, formSchema } = detail;
-  const message = useMessage(detail, earlier?.json);
-  const { editing, json } = message;
-  const [key, setKey] = useState(earlier?.key ?? detail.keys[0] ?? "");
+  const message = useMessage(detail, earlier);
+  const { editing, json, key, setKey } = message;
+  const [found, setFound] = useState(none);
+  const [refusedCount, setRefusedCount] = useState(0);
   const [hasTried, setTried] = useState(false);
   const [touched, setTouched] = useState<ReadonlySet<string>>(new Set());
   const [isBusy, setBusy] = useState(false);
@@ -41,12 +42,15 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
   const needsKey = !isRequest && kept?.hasKeys === true && kept.keyField === undefined;
 
   // A schema's patterns are another program's code, so nothing is checked before the user acts.
-  const problems = useMemo(() => {
-    if (hasTried) return message.check();
-    return touched.size === 0
-      ? none
-      : new Map([...message.check()].filter(([at]) => touched.has(at)));
-  }, [editing, hasTried, touched, formSchema]);
+  const isChecked = hasTried || touched.size > 0;
+  useEffect(() => {
+    if (isChecked) void message.check().then(setFound);
+  }, [editing, isChecked, formSchema]);
+  useLayoutEffect(() => {
+    const first = ".invalid :is(input, select, textarea, button)";
+    if (refusedCount > 0) element.current?.querySelector<HTMLElement>(first)?.focus();
+  }, [refusedCount]);
+  const problems = hasTried ? found : new Map([...found].filter(([at]) => touched.has(at)));
   const shownAtFields = editing.mode === "form" ? pointersOf(editing.shape) : [];
   const otherProblems = [...problems].flatMap(([pointer, problem]) => {
     if (shownAtFields.includes(pointer)) return [];
@@ -55,15 +59,13 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
 
   const send = async (): Promise<void> => {
     if (obstacle !== undefined || isSending.current) return;
-    setTried(true);
-    if (message.check().size > 0) {
-      const first = ".invalid :is(input, select, textarea, button)";
-      requestAnimationFrame(() => element.current?.querySelector<HTMLElement>(first)?.focus());
-      return;
-    }
     isSending.current = true;
+    setTried(true);
     setBusy(true);
-    await submit({ topic, name, json, isRequest, key: needsKey ? key : undefined });
+    const checked = await message.check();
+    setFound(checked);
+    if (checked.size > 0) setRefusedCount((count) => count + 1);
+    else await submit({ topic, name, json, isRequest, key: needsKey ? key : undefined });
     isSending.current = false;
     setBusy(false);
   };
@@ -77,7 +79,7 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
     if (pointer !== null) setTouched(new Set([...touched, pointer]));
   };
 
-  const places = status.value?.places ?? [];
+  const places = status.value?.urls ?? [];
   return (
     <div ref={element} class="editor" onKeyDown={onKeyDown} onFocusOut={touch}>
       {message.hasForm && (
@@ -148,7 +150,8 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
           {isRequest ? "Ask" : "Send"}
         </button>
         {obstacle === undefined && <kbd>Ctrl Enter</kbd>}
-        {syntaxErrorOf(json) === undefined && (
+        {/* `plexo send` neither keeps a value nor sends its key, so it would do something else. */}
+        {(isRequest || kept === undefined) && syntaxErrorOf(json) === undefined && (
           <CopyButton
             label="Copy as command"
             class="faint small push"
@@ -173,7 +176,9 @@ function audienceOf({ answerTopic, responders, receivers, kept }: TypeDetail): C
   return (
     <>
       Goes to {answerTopic !== undefined && names.length > 1 && "one of "}
-      <b>{listOf(names)}</b>.{kept && " The value is kept only as long as this console runs."}
+      <b>{listOf(names)}</b>.
+      {kept &&
+        " The value is kept only as long as this console runs, and until another program replaces it."}
     </>
   );
 }

@@ -1,7 +1,7 @@
 /** Sends messages, and lists the last ones with their outcomes. */
 import { signal } from "@preact/signals";
 import type { VNode } from "preact";
-import type { Content } from "../../../api.ts";
+import type { Content, RowId } from "../../../api.ts";
 import { command } from "../../client.ts";
 import { formatClock } from "../../format.ts";
 import { status } from "../../network.ts";
@@ -21,6 +21,8 @@ interface Outcome {
   readonly text: string;
   readonly reply?: Content;
   readonly isFailure?: boolean;
+  /** Present if the console may still keep the value. */
+  readonly kept?: RowId;
 }
 
 interface Entry {
@@ -50,15 +52,36 @@ export async function submit(outgoing: Outgoing): Promise<void> {
         : `Failed: ${cause instanceof Error ? cause.message : String(cause)}`;
     return { text, isFailure: true };
   });
+  entries.value = entries.value.map((entry) => {
+    if (entry.id === id) return { ...entry, outcome };
+    // Its button would withdraw the new value.
+    const { kept, ...rest } = entry.outcome;
+    const isReplaced = kept?.topic === outcome.kept?.topic && kept?.key === outcome.kept?.key;
+    return isReplaced ? { ...entry, outcome: rest } : entry;
+  });
+}
+
+async function withdraw(id: number, kept: RowId): Promise<void> {
+  const outcome = await command("withdraw", kept).then(
+    (wasKept): Outcome => ({ text: wasKept ? "Withdrawn" : "Already replaced or withdrawn" }),
+    (cause: unknown): Outcome => {
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      return { text: `Withdrawing failed: ${reason}`, isFailure: true, kept };
+    },
+  );
   entries.value = entries.value.map((entry) => (entry.id === id ? { ...entry, outcome } : entry));
 }
 
 async function outcomeOf({ topic, json, key, isRequest }: Outgoing): Promise<Outcome> {
   const input = { topic, json: compact(json) };
   if (!isRequest) {
-    const { warnings = [] } = await command("send", key === undefined ? input : { ...input, key });
-    if (warnings.length === 0) return { text: "Sent" };
-    return { text: `Sent, with a warning: ${warnings.join(" ")}`, isFailure: true };
+    const { warnings = [], kept } = await command(
+      "send",
+      key === undefined ? input : { ...input, key },
+    );
+    const place = kept && { kept: { topic, ...kept } };
+    if (warnings.length === 0) return { ...place, text: "Sent" };
+    return { ...place, text: `Sent, with a warning: ${warnings.join(" ")}`, isFailure: true };
   }
   const asked = await command("ask", input);
   if ("reply" in asked) {
@@ -83,7 +106,18 @@ export function Recent({ onEdit }: { readonly onEdit: (outgoing: Outgoing) => vo
             {outcome.reply && (
               <Payload content={outcome.reply} isExpanded={outcome.reply.byteCount > 200} />
             )}
-            <p class={outcome.isFailure ? "problem" : "faint"}>{outcome.text}</p>
+            <p class={outcome.isFailure ? "problem" : "faint"}>
+              {outcome.text}{" "}
+              {outcome.kept && (
+                <button
+                  type="button"
+                  class="link withdraw"
+                  onClick={() => outcome.kept && void withdraw(id, outcome.kept)}
+                >
+                  Withdraw
+                </button>
+              )}
+            </p>
           </div>
         </div>
       ))}

@@ -3,42 +3,52 @@ import { useMemo, useState } from "preact/hooks";
 import type { TypeDetail } from "../../../api.ts";
 import { indented, syntaxErrorOf } from "../json-text.ts";
 import { type Shape, shapeOf } from "../schema/shape.ts";
+import { check } from "./check.ts";
 import { type Draft, draftOf, jsonOf, type Problems } from "./draft.ts";
-import { problemsOf } from "./validate.ts";
+import type { Outgoing } from "./recent.tsx";
 
-export type Editing =
+type Editing =
   | { readonly mode: "form"; readonly shape: Shape; readonly draft: Draft }
   | { readonly mode: "json"; readonly text: string };
+
+/** Kept together, so that a value never gets the key of another. */
+interface Content {
+  readonly editing: Editing;
+  readonly key: string;
+}
 
 interface Message {
   readonly editing: Editing;
   readonly json: string;
+  /** The key of a kept value. */
+  readonly key: string;
   /** Whether the schema allows a form. */
   readonly hasForm: boolean;
   /** Why the last change of mode was refused. */
   readonly refusal: string | undefined;
-  readonly check: () => Problems;
+  readonly check: () => Promise<Problems>;
+  readonly setKey: (key: string) => void;
   readonly edit: (editing: Editing) => void;
   readonly setMode: (mode: Editing["mode"]) => void;
 }
 
-/** @param earlierJson A message to start from, instead of the type's example. */
-export function useMessage(detail: TypeDetail, earlierJson: string | undefined): Message {
-  const { formSchema, example } = detail;
+/** @param earlier A message to start from, instead of the type's example. */
+export function useMessage(detail: TypeDetail, earlier: Outgoing | undefined): Message {
+  const { formSchema, example, exampleKey } = detail;
   const shape = useMemo(() => shapeOf(formSchema ?? ""), [formSchema]);
   const formShape = shape?.kind === "other" ? undefined : shape;
   // The example follows the live value. Only the first is used, so the form never changes by itself.
-  const initial = useMemo((): Editing => {
-    const json = earlierJson ?? example;
+  const initial = useMemo((): Content => {
+    const [json, key = ""] = earlier ? [earlier.json, earlier.key] : [example, exampleKey];
     const draft = formShape && json !== undefined ? draftOf(formShape, json) : undefined;
-    if (formShape && (draft || earlierJson === undefined)) {
-      return { mode: "form", shape: formShape, draft: draft ?? new Map() };
+    if (formShape && (draft || earlier === undefined)) {
+      return { key, editing: { mode: "form", shape: formShape, draft: draft ?? new Map() } };
     }
-    return { mode: "json", text: indented(json ?? "{}") };
+    return { key, editing: { mode: "json", text: indented(json ?? "{}") } };
   }, [formShape]);
-  const [edited, setEdited] = useState<Editing | undefined>(undefined);
+  const [edited, setEdited] = useState<Content | undefined>(undefined);
   const [refusal, setRefusal] = useState<string | undefined>(undefined);
-  const editing = edited ?? initial;
+  const { editing, key } = edited ?? initial;
   const { json, problems } =
     editing.mode === "form"
       ? jsonOf(editing.shape, editing.draft)
@@ -46,16 +56,18 @@ export function useMessage(detail: TypeDetail, earlierJson: string | undefined):
 
   const edit = (next: Editing): void => {
     setRefusal(undefined);
-    setEdited(next);
+    setEdited({ editing: next, key });
   };
   return {
     editing,
     json,
+    key,
     refusal,
     edit,
+    setKey: (next) => setEdited({ editing, key: next }),
     hasForm: formShape !== undefined || editing.mode === "form",
-    check() {
-      const all = new Map(problemsOf(json, formSchema));
+    async check() {
+      const all = new Map(await check(json, formSchema));
       for (const [pointer, problem] of problems) {
         // The field is left out of the JSON, which its parent need not report again.
         all.delete(pointer.slice(0, pointer.lastIndexOf("/")));

@@ -1,14 +1,12 @@
 /** Checks a value against a JSON Schema, and words the problems for the fields of a form. */
 import { type OutputUnit, type Schema, Validator } from "@cfworker/json-schema";
-import { syntaxErrorOf } from "../json-text.ts";
 import type { Problems } from "./draft.ts";
 
 /** These only report that a part has a problem, which has a report of its own. */
 const summaries = new Set(["properties", "items", "prefixItems", "$ref", "allOf"]);
 
-export function problemsOf(json: string, schemaText: string | undefined): Problems {
-  const syntaxError = syntaxErrorOf(json);
-  if (syntaxError !== undefined) return new Map([["", `This is not JSON: ${syntaxError}`]]);
+/** @param json Must be valid JSON. */
+export function problemsOf(json: string, schemaText: string): Problems {
   const problems = new Map<string, string>();
   const errors = errorsOf(json, schemaText);
   for (const error of errors) {
@@ -30,8 +28,7 @@ export function problemsOf(json: string, schemaText: string | undefined): Proble
   return problems;
 }
 
-function errorsOf(json: string, schemaText: string | undefined): readonly OutputUnit[] {
-  if (schemaText === undefined) return [];
+function errorsOf(json: string, schemaText: string): readonly OutputUnit[] {
   try {
     // "as": the validator throws on anything else.
     const schema = JSON.parse(schemaText) as Schema;

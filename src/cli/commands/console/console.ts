@@ -50,6 +50,7 @@ export async function runConsole(
     const running = await startConsole({
       plexus,
       places: describeTransports(ganglia, urls).split(", "),
+      urls: urls.map(withLoginHidden),
       host,
       port: port ?? portDefault,
       portCount: port === undefined ? portsMax : 1,

@@ -9,6 +9,7 @@ export interface ServerModule {
   readonly startConsole: (options: {
     readonly plexus: Plexus;
     readonly places: readonly string[];
+    readonly urls: readonly string[];
     readonly host: string;
     readonly port: number;
     readonly portCount: number;
