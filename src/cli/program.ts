@@ -12,6 +12,7 @@ import { echo } from "./commands/echo/echo.ts";
 import { keygen } from "./commands/keygen.ts";
 import { addListCommands } from "./commands/ls/command.ts";
 import { addRecord } from "./commands/record/command.ts";
+import { addPlay } from "./commands/play/command.ts";
 import { type Need, needs, schema } from "./commands/schema.ts";
 import { send } from "./commands/send/send.ts";
 import { addWhy } from "./commands/why/command.ts";
@@ -135,6 +136,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
   addAnswer(program, shell, finish);
   addBridge(program, shell, finish);
   addListCommands(program, shell, finish);
+  addPlay(program, shell, finish);
   addConsole(program, shell, finish);
   addRecord(program, shell, finish);
   program

@@ -49,6 +49,7 @@ import { Stamper, type StamperOptions } from "./stamper.ts";
 export interface PlexusInternals {
   readonly host: PlexusHost;
   readonly control: ControlLoader<typeof controlCode, controlCode.ControlServices>;
+  readonly cache: () => LastValueCache;
   readonly synapses: {
     values(): Iterable<PlexusSynapse>;
     find(topic: string): PlexusSynapse | undefined;
@@ -440,13 +441,14 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
     this.#troubles.recount((topic) => this.statsOf(topic));
   }
 
-  /** @internal What a monitor reads from its plexus. */
+  /** @internal What a monitor and a replay need from their plexus. */
   get internals(): PlexusInternals {
     const forgetKept = (topic: string, key: string): void => {
       const synapse = this.synapses.find(topic);
       if (synapse !== undefined) this.#cache?.forget(synapse, key);
     };
-    return { host: this.#host, control: this.#control, synapses: this.synapses, forgetKept };
+    const cache = (): LastValueCache => this.#obtainCache();
+    return { host: this.#host, control: this.#control, cache, synapses: this.synapses, forgetKept };
   }
 
   // Control messages.

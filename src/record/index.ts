@@ -21,6 +21,8 @@ export type {
   RecordingInfo,
 } from "./file/types.ts";
 export { createRecordingFile } from "./file/writer.ts";
+export type { PlayOptions, PlayResult } from "./play/options.ts";
+export { play } from "./play/play.ts";
 export type { RecorderOptions } from "./recorder/options.ts";
 export { type PlexusRecorder, type RecordOptions, record } from "./recorder/record.ts";
 export {

@@ -14,7 +14,11 @@ import { report, type Shell } from "../shell.ts";
 export function reportIncidents(
   ganglion: Ganglion,
   shell: Shell,
-  options: { readonly quiet: boolean },
+  options: {
+    readonly quiet: boolean;
+    /** Leaves out that a topic has no subscriber. */
+    readonly ignoresUnwanted?: boolean;
+  },
 ): () => void {
   const printer = new IncidentPrinter(
     (line, cause) => {
@@ -28,6 +32,8 @@ export function reportIncidents(
   // Stays subscribed even when it prints nothing: without a listener, incidents become process warnings.
   ganglion.on("incident", (incident) => {
     if (isStopped || incident.kind === "transmit-failed") return;
+    const isUnwanted = incident.kind === "nobody-listens" || incident.reason === "unclaimed";
+    if (isUnwanted && options.ignoresUnwanted === true) return;
     // Skip the plexus's own incident: each of its transports has reported the same.
     if (incident.kind === "nobody-listens" && incident.ganglion === ganglion.name) return;
     if (!isStray(incident)) printer.add(incident);

@@ -128,6 +128,14 @@ export class LastValueCache {
     return this.store.put(topic, key, message, durableIdOf(origin.text, sequence));
   }
 
+  /** Holds a message under the given key, and gives it its id. No store learns of it. */
+  keepInMemory(synapse: PlexusSynapse, key: string, impulse: Impulse): void {
+    const label = this.#host.origin.label(synapse.sequence);
+    const fields = fieldsOf(impulse) ?? noFields;
+    this.#add(synapse, key, { payload: new Uint8Array(impulse.bytes), fields });
+    impulse.label = label;
+  }
+
   #add(synapse: PlexusSynapse, key: string, message: StoredMessage, restoredAgeMs?: number): void {
     const { topic, sequence } = synapse;
     const known = this.#topics.get(topic);
@@ -200,7 +208,7 @@ export class LastValueCache {
     return this.#remove(synapse, key);
   }
 
-  /** Like `withdraw`, but leaves the stores alone: they have another sender's value by now. */
+  /** Like `withdraw`, but leaves the stores alone, which do not have this value (any more). */
   forget(synapse: PlexusSynapse, key: string): void {
     this.#remove(synapse, key);
   }
