@@ -28,7 +28,13 @@ export default defineConfig({
       "test/**/*.test.ts",
       "scripts/**/*.test.ts",
     ],
-    exclude: ["test/browsers/**", "test/interop/**", "test/mqtt/**", "test/nats/**"],
+    exclude: [
+      "test/browsers/**",
+      "test/interop/**",
+      "test/mcap/**",
+      "test/mqtt/**",
+      "test/nats/**",
+    ],
     setupFiles: ["test/support/fixed-chance.ts", "test/support/warnings.ts"],
     tags: [
       {

@@ -18,6 +18,7 @@ import {
   hostsReportPath,
   interopReportPath,
   keptReportPath,
+  mcapReportPath,
   modelReportPath,
   mqttReportPath,
   mutationsReportPath,
@@ -119,6 +120,13 @@ const steps = [
       // The peers may have to be installed first.
       minutesMax: 8,
       report: { path: mqttReportPath, read: readReport },
+    },
+    {
+      name: "test:mcap",
+      proves: "Python's mcap package reads our recordings, also repaired ones",
+      command: `CASE_REPORT=${mcapReportPath} npm run test:mcap`,
+      minutesMax: 5,
+      report: { path: mcapReportPath, read: readReport },
     },
     {
       name: "fuzz",

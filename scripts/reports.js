@@ -21,6 +21,7 @@ export const keptReportPath = ".cache/kept-report.json";
 export const mutationsReportPath = ".cache/mutations-report.json";
 export const modelReportPath = ".cache/model-report.json";
 export const natsReportPath = ".cache/nats-report.json";
+export const mcapReportPath = ".cache/mcap-report.json";
 export const mqttReportPath = ".cache/mqtt-report.json";
 export const browsersReportPath = ".cache/browsers-report.json";
 export const natsFaultsReportPath = ".cache/nats-faults-report.json";

@@ -9,10 +9,12 @@ import { completionOf, type ShellName, shells } from "./commands/completion/comp
 import { addConsole } from "./commands/console/command.ts";
 import { addDoctor } from "./commands/doctor/command.ts";
 import { echo } from "./commands/echo/echo.ts";
+import { addInfo } from "./commands/info/command.ts";
 import { keygen } from "./commands/keygen.ts";
 import { addListCommands } from "./commands/ls/command.ts";
-import { addRecord } from "./commands/record/command.ts";
 import { addPlay } from "./commands/play/command.ts";
+import { addRecord } from "./commands/record/command.ts";
+import { addRepair } from "./commands/repair/command.ts";
 import { type Need, needs, schema } from "./commands/schema.ts";
 import { send } from "./commands/send/send.ts";
 import { addWhy } from "./commands/why/command.ts";
@@ -139,6 +141,8 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
   addPlay(program, shell, finish);
   addConsole(program, shell, finish);
   addRecord(program, shell, finish);
+  addInfo(program, shell);
+  addRepair(program, shell);
   program
     .command("hz")
     .summary("measure message rates")

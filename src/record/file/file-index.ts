@@ -81,11 +81,7 @@ export async function readSummary(
   const hasMagic = magic.every((byte, at) => byte === footer[footerBytes - magic.length + at]);
   if (footer[0] !== opcodes.footer || !hasMagic) return undefined;
   const start = getUint64(viewOf(footer), 9);
-  const crcAt = footerAt + 25;
-  let crc = 0;
-  for (let at = start; at < crcAt; at += 2 ** 18) {
-    crc = addToCrc(crc, await reader.bytes(at, Math.min(2 ** 18, crcAt - at)));
-  }
+  const crc = await crcOf(reader, start, footerAt + 25);
   if (start > footerAt || crc !== viewOf(footer).getUint32(25, true)) return undefined;
   const index = emptyIndex();
   let contentsAt = reader.byteCount;
@@ -114,6 +110,23 @@ export async function readSummary(
     const [own, repeated] = [Contents.fromJson(json["own"]), Contents.fromJson(json["repeated"])];
     return { ...index, own, repeated, isComplete: true };
   });
+}
+
+/** Checks the CRC of all that precedes a valid summary. It also covers what only other tools read. */
+export async function isDataWhole(reader: RecordReader): Promise<boolean> {
+  const footer = await reader.bytes(reader.byteCount - footerBytes, footerBytes);
+  const endAt = Math.max(0, getUint64(viewOf(footer), 9) - 13);
+  const end = await reader.record(endAt);
+  if (end?.opcode !== opcodes.dataEnd || end.content.length !== 4) return false;
+  return viewOf(end.content).getUint32(0, true) === (await crcOf(reader, 0, endAt));
+}
+
+async function crcOf(reader: RecordReader, start: number, end: number): Promise<number> {
+  let crc = 0;
+  for (let at = start; at < end; at += 2 ** 18) {
+    crc = addToCrc(crc, await reader.bytes(at, Math.min(2 ** 18, end - at)));
+  }
+  return crc;
 }
 
 function parseChunkIndex(fields: Fields): ChunkPlace {

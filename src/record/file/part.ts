@@ -6,11 +6,17 @@ import { type DecodedChunk, damageLoss, decodeChunk } from "./chunk-decoder.ts";
 import { unpack, type Zstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
 import { eventOfJson, list } from "./event-json.ts";
-import { type ChunkPlace, checkStart, type FileIndex, readSummary } from "./file-index.ts";
+import {
+  type ChunkPlace,
+  checkStart,
+  type FileIndex,
+  isDataWhole,
+  readSummary,
+} from "./file-index.ts";
 import { opcodes } from "./layout.ts";
 import { parseAttachment, RecordReader, unlessDamaged } from "./record-reader.ts";
 import { Scan } from "./scan.ts";
-import type { RecordedFile } from "./types.ts";
+import type { OpenRecordingOptions, RecordedFile } from "./types.ts";
 
 /** The index has times rounded to nanoseconds. */
 const roundingMs = 0.001;
@@ -35,10 +41,14 @@ export class Part {
   }
 
   /** @throws {StoreError} */
-  static async open(path: string, zstd: Zstd, verify: boolean): Promise<Part> {
+  static async open(
+    path: string,
+    zstd: Zstd,
+    { verify, signal }: OpenRecordingOptions,
+  ): Promise<Part> {
     const file = await LargeFile.open(path);
     try {
-      const reader = new RecordReader(file);
+      const reader = new RecordReader(file, signal);
       const start = await checkStart(reader);
       const summary = await readSummary(reader, zstd);
       if (summary === undefined) {
@@ -111,7 +121,7 @@ function lostChunk({ firstMs, eventCount }: ChunkPlace): DecodedChunk {
   return { events: [damageLoss(firstMs, eventCount)], repeated: new Set() };
 }
 
-/** Returns `summary` if all chunks are whole, and otherwise an index of what can be read. */
+/** Returns `summary` if the file is whole, and otherwise an index of what can be read. */
 async function verified(reader: RecordReader, zstd: Zstd, summary: FileIndex): Promise<FileIndex> {
   const index = { ...summary, own: new Contents(), repeated: new Contents(), isComplete: false };
   for (const place of summary.chunks) {
@@ -120,5 +130,6 @@ async function verified(reader: RecordReader, zstd: Zstd, summary: FileIndex): P
     const { events, repeated } = chunk ?? lostChunk(place);
     for (const event of events) (repeated.has(event) ? index.repeated : index.own).add(event);
   }
+  if (index.damageCount === 0 && !(await isDataWhole(reader))) index.damageCount = 1;
   return index.damageCount === 0 ? summary : index;
 }

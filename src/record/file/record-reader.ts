@@ -14,10 +14,12 @@ export interface FileRecord {
 
 export class RecordReader {
   readonly #file: LargeFile;
+  readonly #signal: AbortSignal | undefined;
   #buffer: Uint8Array = new Uint8Array();
   #bufferOffset = 0;
 
-  constructor(file: LargeFile) {
+  constructor(file: LargeFile, signal?: AbortSignal) {
+    this.#signal = signal;
     this.#file = file;
   }
 
@@ -35,6 +37,7 @@ export class RecordReader {
     const wanted = Math.max(0, Math.min(byteCount, this.byteCount - offset));
     if (at >= 0 && at + wanted <= this.#buffer.length)
       return this.#buffer.subarray(at, at + wanted);
+    this.#signal?.throwIfAborted();
     this.#buffer = await this.#file.read(offset, Math.max(byteCount, bufferBytes));
     this.#bufferOffset = offset;
     return this.#buffer.subarray(0, byteCount);

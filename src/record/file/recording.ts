@@ -26,7 +26,7 @@ export async function openRecording(
   pathOrPaths: string | readonly string[],
   options: OpenRecordingOptions = {},
 ): Promise<Recording> {
-  checkOptions("openRecording", options, { verify: "a boolean" });
+  checkOptions("openRecording", options, { verify: "a boolean", signal: "an AbortSignal" });
   const given = [pathOrPaths].flat();
   if (given.length === 0 || given.some((path) => typeof path !== "string")) {
     throw wrongArgument("the path of a recording", pathOrPaths, "a string, or a list of strings");
@@ -36,7 +36,7 @@ export async function openRecording(
   for (const name of given) {
     for (const path of await pathsOf(name)) {
       try {
-        parts.push(await Part.open(path, zstd, options.verify ?? false));
+        parts.push(await Part.open(path, zstd, options));
       } catch (error) {
         // A running recorder deletes its oldest parts.
         if (path === name || (await fileExists(path))) throw error;
@@ -113,7 +113,15 @@ class PartsRecording implements Recording {
           this.#readers.delete(reader);
         });
         this.#readers.add(reader);
-        return reader;
+        return {
+          next: async () => {
+            const result = await reader.next();
+            // A reader that close() has ended must not look like the end of the recording.
+            this.#checkOpen();
+            return result;
+          },
+          return: () => reader.return(undefined),
+        };
       },
     };
   }

@@ -32,7 +32,7 @@ export async function repairRecording(
   }
   checkOptions("repairRecording", options, { overwrite: "a boolean", signal: "an AbortSignal" });
   await writeAtomically(target, options.overwrite ?? false, async (temporaryPath) => {
-    const part = await Part.open(path, await loadZstd(), false);
+    const part = await Part.open(path, await loadZstd(), { signal: options.signal });
     const file = await createRecordingFile(temporaryPath);
     try {
       for await (const { events, repeated } of part.chunks(undefined, Number.POSITIVE_INFINITY)) {

@@ -34,6 +34,8 @@ export interface RecordingFile extends AsyncDisposable {
 export interface OpenRecordingOptions {
   /** Reads every chunk, so that `info` reports damage also in a file with an index. Default: false. */
   readonly verify?: boolean | undefined;
+  /** Stops opening, which takes long for a large file without an index. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface RecordingEventsOptions {
@@ -88,7 +90,7 @@ export interface RecordedFile {
   readonly damageCount: number;
 }
 
-/** A topic, with its latest description. */
+/** A topic, with the latest `schema`, `kept` and `answerTopic` that any `type` event has defined. */
 export interface RecordedTopic
   extends Pick<TypeEvent, "topic" | "schema" | "kept" | "answerTopic"> {
   readonly messageCount: number;

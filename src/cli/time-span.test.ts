@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import { parseTimePoint, resolveTimeSpan } from "./time-span.ts";
+
+const firstMs = Date.UTC(2026, 2, 1, 12);
+const span = (from, to?) =>
+  resolveTimeSpan(
+    { from: from && parseTimePoint(from), to: to && parseTimePoint(to) },
+    { firstMs, lastMs: firstMs + 3_600_000 },
+  );
+
+test("a time is an offset from the start or the end, or an ISO time", () => {
+  expect(span("90s", "-5m")).toEqual({ fromMs: firstMs + 90_000, toMs: firstMs + 3_300_000 });
+  expect(span("2026-03-01T13:30+01:00")).toEqual({ fromMs: firstMs + 1_800_000 });
+  expect(span("-2d")).toEqual({});
+  expect(parseTimePoint("2026-03-01").offsetMs).toBe(new Date(2026, 2, 1).getTime());
+});
+
+test.each(["", "soon", "5 m", "2026-02-30", "2026-13-01", "2026-03-01T25:00", "14:30"])(
+  "%j is refused",
+  (text) => expect(() => parseTimePoint(text)).toThrow(/is not a time such as/),
+);
+
+test("a span outside the recording, or a reversed one, is refused", () => {
+  expect(() => span("2h")).toThrow(/--from is after the end; the recording lasts from 2026/);
+  expect(() => span(undefined, "-2h")).toThrow(/--to is before the start/);
+  expect(() => span("2m", "1m")).toThrow(/--to is before --from/);
+});
