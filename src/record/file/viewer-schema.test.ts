@@ -118,7 +118,9 @@ test("references that double at each level do not expand without end", () => {
 
 test("protobuf gets a binary FileDescriptorSet", () => {
   const codec = protobufCodec(TimestampSchema);
-  const { name, encoding, data } = viewerSchemaOf(`dev.Time.${codec.name}`, codec.schema);
+  const descriptorSet = Buffer.from(codec.schema.descriptorSet).toString("base64");
+  const announced = { ...codec.schema, descriptorSet };
+  const { name, encoding, data } = viewerSchemaOf(`dev.Time.${codec.name}`, announced);
   expect(encoding).toBe("protobuf");
   const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, data));
   expect(registry.getMessage(name).fields.map((field) => field.name)).toEqual(["seconds", "nanos"]);
