@@ -5,6 +5,9 @@
  * A request is `POST /api` with the header `Authorization: Bearer TOKEN` and a JSON array of `Call`s.
  * The response has a `Result` for each. Times are milliseconds since 1970, by the server's clock.
  * All text may come from other programs.
+ *
+ * `POST /download` has the same header and a JSON `DownloadRequest`. The response is the file. Its header
+ * `plexo-notes` has sentences about what the file lacks, as a percent-encoded JSON array.
  */
 import type { StaleReason } from "plexo";
 import type { Finding, SchemaText } from "plexo/network";
@@ -39,7 +42,15 @@ export interface Commands {
   ask(command: Topic & { readonly json: string }): Asked;
 }
 
-export type Api = Queries & Commands;
+/** The server records into a file on its own machine, and chooses the name. */
+export interface RecordCommands {
+  /** Does nothing while a recording runs. */
+  startRecording(command: object): RecorderStatus;
+  /** Returns when the file is complete. */
+  stopRecording(command: object): RecorderStatus;
+}
+
+export type Api = Queries & Commands & RecordCommands;
 export type Input<Name extends keyof Api> = Parameters<Api[Name]>[0];
 export type Output<Name extends keyof Api> = ReturnType<Api[Name]>;
 export type Call = {
@@ -76,6 +87,34 @@ export interface Status {
   readonly thinning: readonly string[];
   /** Sentences about transports that fail now. */
   readonly troubles: readonly string[];
+  /** Why `RecordCommands` are refused; absent if they are not. */
+  readonly recordRefusal?: string;
+  /** The running recording, or else the last one. */
+  readonly recorder?: RecorderStatus;
+  /** From 0 to 1, while a recording loads. */
+  readonly loadedShare?: number;
+  /** Why the page does not show a whole recording. */
+  readonly fileProblem?: string;
+}
+
+export interface RecorderStatus {
+  /** On the server's machine. */
+  readonly path: string;
+  readonly byteCount: number;
+  readonly isRunning: boolean;
+  /** Why it has ended by itself. */
+  readonly error?: string;
+}
+
+export interface DownloadRequest {
+  readonly format: "mcap" | "xlsx" | "csv";
+  /** The type of a spreadsheet. A recording has all types. */
+  readonly topic?: string | undefined;
+  /** The IANA name for the times of a spreadsheet. Default: the server's time zone. */
+  readonly timeZone?: string | undefined;
+  /** As for a plot. */
+  readonly toMs?: number | undefined;
+  readonly spanMs?: number | undefined;
 }
 
 export interface Tree {

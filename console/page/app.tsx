@@ -5,7 +5,7 @@ import { connection, useQuery } from "./client.ts";
 import { Empty } from "./controls.tsx";
 import { Header } from "./header.tsx";
 import { Icon, type IconName } from "./icon.tsx";
-import { problemCount, types } from "./network.ts";
+import { problemCount, status, types } from "./network.ts";
 import { Notices } from "./notices.tsx";
 import { Boundary } from "./panels/boundary.tsx";
 import { GraphPanel } from "./panels/graph-panel.tsx";
@@ -26,10 +26,15 @@ const panes: readonly (readonly [Pane, IconName, string])[] = [
   ["send", "send", "Send"],
 ];
 
+/** A recording has nothing to diagnose, and nowhere to send. */
+const livePanes: ReadonlySet<Pane> = new Set(["why", "send"]);
+
 export function App(): VNode {
+  const isFile = status.value?.isRecording === true;
+  const pane = isFile && livePanes.has(view.pane.value) ? "values" : view.pane.value;
   const hasTypes = (types.value?.length ?? 0) > 0;
   return (
-    <div class="app" data-pane={view.pane.value} data-connection={connection.value}>
+    <div class="app" data-pane={pane} data-file={isFile} data-connection={connection.value}>
       <Header />
       <Notices />
       {hasTypes ? (
@@ -79,7 +84,7 @@ function Workspace(): VNode {
         )}
       </div>
       <div class="side">
-        {detail && (
+        {detail && !status.value?.isRecording && (
           <>
             <div id="why">
               <Boundary subject={topic}>
@@ -99,9 +104,10 @@ function Workspace(): VNode {
 }
 
 function Navigation(): VNode {
+  const shown = panes.filter(([pane]) => !(status.value?.isRecording && livePanes.has(pane)));
   return (
     <nav class="panes" aria-label="Views">
-      {panes.map(([pane, icon, text]) => (
+      {shown.map(([pane, icon, text]) => (
         <button
           key={pane}
           type="button"

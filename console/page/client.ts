@@ -1,7 +1,7 @@
 /** Polls the server. Queries that are due share one request, and only one is in flight. */
 import { batch, type Signal, signal } from "@preact/signals";
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { Commands, Input, Output, Queries, Result } from "../api.ts";
+import type { Api, DownloadRequest, Input, Output, Queries, Result } from "../api.ts";
 import { token } from "./token.ts";
 
 /** The interval for values that should look live. */
@@ -87,7 +87,7 @@ export function useQuery<Name extends keyof Queries>(
 }
 
 /** Runs a command, or a query once. Rejects with the server's error. */
-export async function command<Name extends keyof Commands | keyof Queries>(
+export async function command<Name extends keyof Api>(
   name: Name,
   input: Input<Name>,
 ): Promise<Output<Name>> {
@@ -96,6 +96,20 @@ export async function command<Name extends keyof Commands | keyof Queries>(
   if ("error" in result) throw new Error(result.error);
   // The server answers each call with the output of its name.
   return result.output as Output<Name>;
+}
+
+/** Rejects with the server's error. A link could not send the token, so the page fetches the file. */
+export async function fetchDownload(
+  request: DownloadRequest,
+  abort: AbortSignal,
+): Promise<{ name: string; content: Blob; notes: readonly string[] }> {
+  const response = await send("/download", request, abort);
+  if (!response.ok) throw new Error(await response.text());
+  const { headers } = response;
+  const name = /filename="(.*)"/.exec(headers.get("content-disposition") ?? "")?.[1] ?? "plexo";
+  // The server is ours, and follows api.ts.
+  const notes = JSON.parse(decodeURIComponent(headers.get("plexo-notes") ?? "[]")) as string[];
+  return { name, content: await response.blob(), notes };
 }
 
 export function startPolling(): void {
@@ -156,14 +170,19 @@ function deliver(due: readonly Watch[], results: readonly Result[]): void {
 
 class RefusedError extends Error {}
 
-async function post(calls: readonly unknown[], abort?: AbortSignal): Promise<readonly Result[]> {
-  const response = await fetch("/api", {
+async function send(path: string, body: unknown, abort?: AbortSignal): Promise<Response> {
+  const response = await fetch(path, {
     method: "POST",
     headers: { authorization: `Bearer ${token.peek() ?? ""}`, "content-type": "application/json" },
-    body: JSON.stringify(calls),
+    body: JSON.stringify(body),
     signal: abort ?? null,
   });
   if (response.status === 401) throw new RefusedError("The console refused this page's token.");
+  return response;
+}
+
+async function post(calls: readonly unknown[], abort?: AbortSignal): Promise<readonly Result[]> {
+  const response = await send("/api", calls, abort);
   if (!response.ok) {
     const error = `${response.status} ${await response.text()}`;
     return calls.map(() => ({ error }));

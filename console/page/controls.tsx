@@ -106,9 +106,9 @@ export function Empty({ icon, title, children }: EmptyProps): VNode {
   );
 }
 
-export function download(fileName: string, text: string): void {
+export function download(fileName: string, content: string | Blob): void {
   const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
+  link.href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
   link.download = fileName;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);

@@ -18,6 +18,7 @@ export function formatRate(perSecond: number): string {
 export function formatBytes(byteCount: number): string {
   if (byteCount < 999.5) return `${Math.round(byteCount)} B`;
   if (byteCount < 999_950) return `${(byteCount / 1e3).toFixed(1)} kB`;
+  if (byteCount >= 999_950_000) return `${(byteCount / 1e9).toFixed(2)} GB`;
   return `${(byteCount / 1e6).toFixed(1)} MB`;
 }
 
@@ -43,6 +44,11 @@ export function formatClock(
   const date = new Date(timeMs);
   const text = date.toTimeString().slice(0, precision === "minutes" ? 5 : 8);
   return precision === "ms" ? `${text}.${String(date.getMilliseconds()).padStart(3, "0")}` : text;
+}
+
+/** `Dec 21, 2026` in local time. */
+export function formatDate(timeMs: number): string {
+  return new Date(timeMs).toLocaleDateString("en-US", { dateStyle: "medium" });
 }
 
 /** `1 key`, `4 keys` */

@@ -5,6 +5,7 @@ import { formatNumber } from "./format.ts";
 import { Icon } from "./icon.tsx";
 import { status } from "./network.ts";
 import { actionError } from "./notices.tsx";
+import { RecordButton } from "./record-button.tsx";
 import { switchTheme, theme } from "./theme.ts";
 
 export function Header(): VNode {
@@ -25,6 +26,7 @@ export function Header(): VNode {
       <Places />
       <Totals />
       <span class="push" />
+      <RecordButton />
       <TypesButton />
       <button
         type="button"
@@ -42,19 +44,20 @@ export function Header(): VNode {
 
 function Places(): VNode | null {
   if (status.value === undefined) return null;
-  const { places, troubles, readOnlyReason } = status.value;
+  const { places, troubles, readOnlyReason, isRecording } = status.value;
   const isWell = troubles.length === 0 && connection.value === "open";
+  const sign = isRecording ? <Icon name="file" class="faint" /> : <span class="dot" />;
   const first = places[0] ?? "";
   return (
     <>
       <button type="button" class="button places" popovertarget="places">
-        {isWell ? <span class="dot" /> : <Icon name="warning" label="Failing" class="wrong-ink" />}
+        {isWell ? sign : <Icon name="warning" label="Failing" class="wrong-ink" />}
         <code class="clip">{/^[\w+]+:\/\//.exec(first)?.[0] ?? first}</code>
         {places.length > 1 && <span class="faint small">+{places.length - 1}</span>}
         <Icon name="open" class="faint" />
       </button>
       <div id="places" popover="auto">
-        <b>The console observes</b>
+        <b>{isRecording ? "The console shows a recording" : "The console observes"}</b>
         {places.map((place) => (
           <code key={place}>{place}</code>
         ))}

@@ -2,14 +2,19 @@
 import { type Signal, signal } from "@preact/signals";
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
+import type { RecorderStatus } from "../api.ts";
 import { connection, queryError } from "./client.ts";
-import { formatClock, formatCount } from "./format.ts";
-import { Icon } from "./icon.tsx";
+import { formatBytes, formatClock, formatCount } from "./format.ts";
+import { Icon, type IconName } from "./icon.tsx";
 import { status } from "./network.ts";
 import { TokenForm } from "./welcome.tsx";
 
 /** Why the user's last action failed. */
 export const actionError: Signal<string | undefined> = signal(undefined);
+
+/** What the last download lacks. */
+export const actionNote: Signal<{ name: string; notes: readonly string[] } | undefined> =
+  signal(undefined);
 
 export function Notices(): VNode {
   const [seenLostCount, setSeenLostCount] = useState(0);
@@ -45,33 +50,87 @@ export function Notices(): VNode {
           action={<Dismiss onClick={() => (actionError.value = undefined)} />}
         />
       )}
+      {actionNote.value !== undefined && (
+        <Notice
+          title={`Saved ${actionNote.value.name}.`}
+          action={<Dismiss onClick={() => (actionNote.value = undefined)} />}
+        >
+          {actionNote.value.notes.join(" ")}
+        </Notice>
+      )}
+      {isOpen && current?.recorder && (
+        <RecorderNotice key={current.recorder.path} {...current.recorder} />
+      )}
+      {isOpen && current?.loadedShare !== undefined && (
+        <Notice
+          title="The recording is loading."
+          action={<progress aria-label="Loaded" value={current.loadedShare} />}
+        >
+          {Math.floor(100 * current.loadedShare)} %
+        </Notice>
+      )}
+      {isOpen && current?.fileProblem !== undefined && (
+        <Notice title="The recording is incomplete.">{current.fileProblem}</Notice>
+      )}
       {isOpen && current && current.lostCount > 0 && current.lostCount !== seenLostCount && (
         <Notice
-          title={`${formatCount(current.lostCount, "message")} did not reach the console.`}
+          title={`${formatCount(current.lostCount, "message")} did not reach the ${current.isRecording ? "recorder" : "console"}.`}
           action={<Dismiss onClick={() => setSeenLostCount(current.lostCount)} />}
         >
           Plots and lists lack them. Other programs may have received them.
         </Notice>
       )}
       {isOpen && current && current.thinning.length > 0 && (
-        <Notice title="Data is thinned out.">{current.thinning.join(" ")}</Notice>
+        <Notice title="Data is thinned out.">
+          {current.thinning.join(" ")}
+          {current.isRecording &&
+            " Downloads have everything. --from and --to open a part in full detail."}
+        </Notice>
       )}
     </section>
   );
 }
 
+function RecorderNotice({ path, byteCount, isRunning, error }: RecorderStatus): VNode | null {
+  const [isDismissed, setDismissed] = useState(false);
+  const file = (
+    <>
+      {formatBytes(byteCount)} in <code>{path}</code>
+    </>
+  );
+  if (isRunning) {
+    return (
+      <Notice icon="record" title="Recording.">
+        {file}
+      </Notice>
+    );
+  }
+  if (isDismissed) return null;
+  const action = <Dismiss onClick={() => setDismissed(true)} />;
+  return error === undefined ? (
+    <Notice icon="ok" title="The recording is saved." action={action}>
+      {file}
+    </Notice>
+  ) : (
+    <Notice isWrong title={`The recording has stopped: ${error}.`} action={action}>
+      {file}
+    </Notice>
+  );
+}
+
 interface NoticeProps {
+  readonly icon?: IconName;
   readonly title: string;
   readonly isWrong?: boolean;
   readonly action?: VNode;
   readonly children?: ComponentChildren;
 }
 
-function Notice({ title, isWrong = false, action, children }: NoticeProps): VNode {
+function Notice({ title, icon = "info", isWrong = false, action, children }: NoticeProps): VNode {
   // The counts in the other notices change too often to be read aloud.
   return (
     <div class={`notice row ${isWrong ? "is-wrong" : ""}`} role={isWrong ? "alert" : "note"}>
-      <Icon name={isWrong ? "warning" : "info"} />
+      <Icon name={isWrong ? "warning" : icon} />
       <p>
         <b>{title}</b> {children}
       </p>

@@ -3,15 +3,18 @@ import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import type { Timeline as Activity } from "../api.ts";
 import { connection, useQuery } from "./client.ts";
-import { formatClock, formatDuration, shorten } from "./format.ts";
+import { SaveButton } from "./downloads.tsx";
+import { formatClock, formatDate, formatDuration, shorten } from "./format.ts";
 import { Icon } from "./icon.tsx";
 import { estimateNowMs, shownMs, status } from "./network.ts";
+import { isPlaying, speed, speeds, togglePlayback } from "./playback.ts";
 import { useSize } from "./use-size.ts";
 import { view } from "./view.ts";
 
 const barPixels = 4;
 
 export function Timeline(): VNode {
+  if (status.value?.isRecording) return <RecordingTimeline />;
   const isPaused = view.atMs.value !== undefined;
   return (
     <footer class="timeline row" data-paused={isPaused}>
@@ -21,11 +24,43 @@ export function Timeline(): VNode {
       </button>
       <Scrubber />
       <Moment />
+      <SaveButton />
+    </footer>
+  );
+}
+
+function RecordingTimeline(): VNode {
+  return (
+    <footer class="timeline row">
+      <button type="button" id="pause" class="button" onClick={togglePause}>
+        <Icon name={isPlaying.value ? "pause" : "play"} />
+        {isPlaying.value ? "Pause" : "Play"}
+      </button>
+      <select
+        id="speed"
+        class="button roomy"
+        aria-label="Speed"
+        value={speed.value}
+        onChange={(event) => (speed.value = Number(event.currentTarget.value))}
+      >
+        {speeds.map((each) => (
+          <option key={each} value={each}>
+            {each}×
+          </option>
+        ))}
+      </select>
+      <Scrubber />
+      <span class="moment row">
+        <span class="faint">{formatDate(shownMs.value)}</span>
+        <b>{formatClock(shownMs.value)}</b>
+      </span>
+      <SaveButton />
     </footer>
   );
 }
 
 function togglePause(): void {
+  if (status.value?.isRecording) return togglePlayback();
   if (view.atMs.value !== undefined) {
     view.atMs.value = undefined;
     return;
@@ -55,6 +90,7 @@ function Scrubber(): VNode {
   const activity = useQuery("timeline", bucketCount > 0 ? { bucketCount } : undefined, 1000);
   const { fromMs = 0, toMs = 0 } = activity ?? {};
   const atMs = view.atMs.value;
+  const endName = status.value?.isRecording ? "End" : "Live";
   const position = Math.min(toMs, Math.max(fromMs, atMs ?? toMs));
   const x = (timeMs: number): number => ((timeMs - fromMs) / (toMs - fromMs || 1)) * width;
   const moveTo = (timeMs: number): void => {
@@ -99,7 +135,7 @@ function Scrubber(): VNode {
       aria-valuemin={0}
       aria-valuemax={Math.round((toMs - fromMs) / 1000)}
       aria-valuenow={Math.round((position - fromMs) / 1000)}
-      aria-valuetext={atMs === undefined ? "Live" : formatClock(atMs)}
+      aria-valuetext={atMs === undefined ? endName : formatClock(atMs)}
       onPointerDown={onPointer}
       onPointerMove={onPointer}
       onKeyDown={onKeyDown}

@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 import type { TypeDetail } from "../api.ts";
 import { Tabs } from "./controls.tsx";
+import { SpreadsheetButtons } from "./downloads.tsx";
 import { formatBytes, formatCount, formatRate } from "./format.ts";
 import { Icon } from "./icon.tsx";
 import { Boundary } from "./panels/boundary.tsx";
@@ -39,6 +40,7 @@ export function TypeView({ detail }: { readonly detail: TypeDetail }): VNode {
             <Icon name="close" />
           </button>
         )}
+        {detail.messageCount > 0 && <SpreadsheetButtons topic={detail.topic} />}
       </div>
       <div class="about row">
         <code class="clip" title={detail.topic}>

@@ -12,6 +12,13 @@ type Tab = (typeof tabs)[number];
 export type Pane = (typeof panes)[number];
 type Span = (typeof spans)[number];
 
+export const spansMs: Readonly<Record<Span, number>> = {
+  "1m": 60_000,
+  "15m": 900_000,
+  "1h": 3_600_000,
+  all: Infinity,
+};
+
 export interface Compared {
   readonly topic: string;
   readonly key?: string | undefined;

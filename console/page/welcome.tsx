@@ -20,7 +20,15 @@ setInterval(() => plexus.transmit(Temperature, { celsius: 20 + Math.random() }),
 `;
 
 export function EmptyNetwork(): VNode {
-  if (status.value?.isRecording) return <h1>This recording has no messages</h1>;
+  if (status.value?.loadedShare !== undefined) return <h1 class="unseen">Loading</h1>;
+  if (status.value?.isRecording) {
+    return (
+      <div class="intro">
+        <Icon name="file" />
+        <h1>This recording has no messages</h1>
+      </div>
+    );
+  }
   const program = programFor(status.value?.urls?.[0] ?? "multicast://");
   return (
     <div class="intro">

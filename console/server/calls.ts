@@ -1,5 +1,14 @@
 /** Validates the calls of the API, and runs them. */
-import type { Api, Call, Commands, Input, Output, Result } from "../api.ts";
+import type {
+  Api,
+  Call,
+  Commands,
+  DownloadRequest,
+  Input,
+  Output,
+  RecordCommands,
+  Result,
+} from "../api.ts";
 
 export type Handlers<Names extends keyof Api = keyof Api> = {
   readonly [Name in Names]: (input: Input<Name>) => Output<Name> | Promise<Output<Name>>;
@@ -62,14 +71,40 @@ const inputChecks: { readonly [Name in keyof Api]: Record<keyof Input<Name>, Che
   send: { ...row, json },
   withdraw: row,
   ask: { topic: name, json },
+  startRecording: {},
+  stopRecording: {},
 };
+
+const downloadChecks: Record<keyof DownloadRequest, Check> = {
+  format: {
+    expected: "mcap, xlsx or csv",
+    holds: (value) => value === "mcap" || value === "xlsx" || value === "csv",
+  },
+  topic: optional(name),
+  timeZone: optional({ expected: "a time zone such as Europe/Berlin", holds: isTimeZone }),
+  toMs: milliseconds,
+  spanMs: milliseconds,
+};
+
+/** Why `request` is no `DownloadRequest`; undefined if it is one. */
+export function downloadProblemOf(request: unknown): string | undefined {
+  const isTable = isObject(request) && request["format"] !== "mcap";
+  return problemOf(request, isTable ? { ...downloadChecks, topic: name } : downloadChecks);
+}
 
 /** Commands that all fail with `reason`. */
 export function refusedCommands(reason: string): Handlers<keyof Commands> {
-  const refuse = (): never => {
+  return { send: refusal(reason), withdraw: refusal(reason), ask: refusal(reason) };
+}
+
+export function refusedRecordCommands(reason: string): Handlers<keyof RecordCommands> {
+  return { startRecording: refusal(reason), stopRecording: refusal(reason) };
+}
+
+function refusal(reason: string): () => never {
+  return () => {
     throw new Error(reason);
   };
-  return { send: refuse, withdraw: refuse, ask: refuse };
 }
 
 /** Never rejects: an invalid or failed call has an error as its result. */
@@ -95,6 +130,14 @@ function problemOf(input: unknown, checks: Checks): string | undefined {
   if (unknown !== undefined) return `the input has an unknown member ${unknown.slice(0, 100)}`;
   const failed = Object.entries(checks).find(([member, { holds }]) => !holds(input[member]));
   return failed && `${failed[0]} must be ${failed[1].expected}`;
+}
+
+function isTimeZone(value: unknown): boolean {
+  try {
+    return typeof value === "string" && Boolean(new Intl.DateTimeFormat("en", { timeZone: value }));
+  } catch {
+    return false;
+  }
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

@@ -38,7 +38,7 @@ export function spawnConsole(
   return command;
 }
 
-/** @param args They must have a `--via` that stays on loopback. */
+/** @param args They must have a recording, or a `--via` that stays on loopback. */
 export async function startConsole(
   args: readonly string[],
   options: ConsoleOptions = {},
@@ -48,7 +48,7 @@ export async function startConsole(
   const [url] = command.stdout.lines;
   if (url === undefined) throw new Error(`the console has ended: ${String(command.stderr)}`);
   const { origin, hash } = new URL(url);
-  const token = hash.replace("#token=", "");
+  const token = new URLSearchParams(hash.slice(1)).get("token") ?? "";
   return {
     url,
     origin,

@@ -2,9 +2,8 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import type { Plot } from "../../api.ts";
 import { liveMs, watch } from "../client.ts";
 import { estimateNowMs } from "../network.ts";
-import { type Compared, comparedText, view } from "../view.ts";
+import { type Compared, comparedText, spansMs, view } from "../view.ts";
 
-const spansMs = { "1m": 60_000, "15m": 900_000, "1h": 3_600_000, all: Infinity };
 export const spanMinMs = 10_000;
 
 /** A plot for each source: undefined while it loads, null if the source has nothing to plot. */

@@ -1,5 +1,6 @@
 /** `plexo console`: joins the network, and serves the console until the user interrupts it. */
-import { Plexus } from "plexo";
+import { stat } from "node:fs/promises";
+import { Plexus, UsageError } from "plexo";
 import { traitsOf } from "../../../ganglion/openable.ts";
 import { closeListener, describeTransports } from "../../connect/listen.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
@@ -7,36 +8,19 @@ import { chooseVia, withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { readSchema } from "../../payload/schema-reader.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
-import { openBrowser } from "./open-browser.ts";
+import { type ConsoleFlags, recordMbDefault, serverOptionsOf } from "./flags.ts";
+import { serveUntilInterrupted } from "./serve.ts";
 import { loadServer } from "./server-module.ts";
 import { TransportTroubles } from "./troubles.ts";
-
-/** The options in the form that commander returns. */
-export interface ConsoleFlags {
-  readonly via?: readonly string[];
-  readonly port?: number;
-  readonly host: string;
-  readonly open: boolean;
-  readonly readOnly?: boolean;
-  readonly allowRemoteWrites?: boolean;
-  readonly historyMb?: number;
-  readonly quiet?: boolean;
-}
-
-/** How many ports are tried if none is given. */
-const portsMax = 100;
 
 /**
  * @returns The exit code.
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport or the port
  *   cannot be opened.
  */
-export async function runConsole(
-  flags: ConsoleFlags,
-  portDefault: number,
-  shell: Shell,
-): Promise<number> {
-  const { via = [], host, port, historyMb, quiet = false } = flags;
+export async function runConsole(flags: ConsoleFlags, shell: Shell): Promise<number> {
+  const { via = [], recordDir = ".", recordMb = recordMbDefault, quiet = false } = flags;
+  await checkFolder(recordDir);
   const urls = chooseVia(via, shell.env);
   const plexus = new Plexus({ name: "console", watches: "messages", visibility: "hidden" });
   const stopReports = reportIncidents(plexus, shell, { quiet });
@@ -51,29 +35,30 @@ export async function runConsole(
       plexus,
       places: describeTransports(ganglia, urls).split(", "),
       urls: urls.map(withLoginHidden),
-      host,
-      port: port ?? portDefault,
-      portCount: port === undefined ? portsMax : 1,
-      readOnlyReason: flags.readOnly ? "the console was started with --read-only" : whyMute(urls),
+      ...serverOptionsOf(flags),
+      readOnlyReason: flags.readOnly ? "the console was started with --read-only" : undefined,
+      muteReason: whyMute(urls),
       allowsRemoteWrites: flags.allowRemoteWrites === true,
-      historyBytesMax: historyMb === undefined ? undefined : historyMb * 2 ** 20,
+      record: {
+        folder: recordDir,
+        bytesMax: recordMb * 2 ** 20,
+        onEnd: ({ path, error }) =>
+          report(shell, error === undefined ? `recorded ${path}` : `${path} has stopped: ${error}`),
+      },
       readSchema,
       troubles: () => troubles.current,
     });
-    shell.stdout.write(`${running.url}\n`);
-    if (!running.isLoopback) {
-      report(shell, `other machines can reach this port of ${host}, and HTTP is not encrypted`);
-    }
-    if (running.readOnlyReason !== undefined) report(shell, `read-only: ${running.readOnlyReason}`);
-    const removeFile = flags.open ? openBrowser(running.url, shell) : undefined;
-    await stopped;
-    removeFile?.();
-    await running.close();
+    await serveUntilInterrupted(running, flags, shell);
     return exitCodes.done;
   } finally {
     stopReports();
     await closeListener(plexus);
   }
+}
+
+async function checkFolder(path: string): Promise<void> {
+  const found = await stat(path).catch(() => undefined);
+  if (!found?.isDirectory()) throw new UsageError(`--record-dir ${path} is not a directory`);
 }
 
 /** Why none of the transports can send; undefined if one can. */

@@ -3,27 +3,48 @@
  * repeated here; a test in test/types compares the two.
  */
 import type { Plexus } from "plexo";
+import type { Recording } from "plexo/record";
 import type { readSchema } from "../../payload/schema-reader.ts";
 
+export interface ServerOptions {
+  readonly host: string;
+  readonly port: number;
+  readonly portCount: number;
+  readonly historyBytesMax: number | undefined;
+}
+
+export interface RunningConsole {
+  readonly url: string;
+  readonly isLoopback: boolean;
+  readonly readOnlyReason: string | undefined;
+  close(): Promise<void>;
+}
+
+interface LiveOptions extends ServerOptions {
+  readonly plexus: Plexus;
+  readonly places: readonly string[];
+  readonly urls: readonly string[];
+  readonly readOnlyReason: string | undefined;
+  readonly muteReason: string | undefined;
+  readonly allowsRemoteWrites: boolean;
+  readonly record: {
+    readonly folder: string;
+    readonly bytesMax: number;
+    readonly onEnd: (status: { readonly path: string; readonly error?: string }) => void;
+  };
+  readonly readSchema: typeof readSchema;
+  readonly troubles: () => readonly string[];
+}
+
+interface FileOptions extends ServerOptions {
+  readonly recording: Recording;
+  readonly places: readonly string[];
+  readonly span: { readonly fromMs?: number; readonly toMs?: number };
+}
+
 export interface ServerModule {
-  readonly startConsole: (options: {
-    readonly plexus: Plexus;
-    readonly places: readonly string[];
-    readonly urls: readonly string[];
-    readonly host: string;
-    readonly port: number;
-    readonly portCount: number;
-    readonly readOnlyReason: string | undefined;
-    readonly allowsRemoteWrites: boolean;
-    readonly historyBytesMax: number | undefined;
-    readonly readSchema: typeof readSchema;
-    readonly troubles: () => readonly string[];
-  }) => Promise<{
-    readonly url: string;
-    readonly isLoopback: boolean;
-    readonly readOnlyReason: string | undefined;
-    close(): Promise<void>;
-  }>;
+  readonly startConsole: (options: LiveOptions) => Promise<RunningConsole>;
+  readonly showRecording: (options: FileOptions) => Promise<RunningConsole>;
 }
 
 /** The field `imports` of package.json resolves `specifier`. Compilers do not follow a variable. */

@@ -1,0 +1,103 @@
+/** The buttons that download the visible span: as a recording, and as a spreadsheet of one type. */
+import type { VNode } from "preact";
+import { useRef, useState } from "preact/hooks";
+import type { DownloadRequest } from "../api.ts";
+import { fetchDownload } from "./client.ts";
+import { download } from "./controls.tsx";
+import { formatCount } from "./format.ts";
+import { Icon } from "./icon.tsx";
+import { shownMs, status } from "./network.ts";
+import { actionError, actionNote } from "./notices.tsx";
+import { spansMs, view } from "./view.ts";
+
+export function SaveButton(): VNode {
+  const { isBusy, toggle } = useDownload();
+  const storedMs = shownMs.value - (status.value?.firstMs ?? 0);
+  const length = lengthOf(Math.min(spansMs[view.span.value], storedMs));
+  const label = isBusy ? "Cancel saving" : `Save ${length}`;
+  return (
+    <button
+      type="button"
+      id="save-span"
+      class="button"
+      aria-label={label}
+      title="Download all types in the visible span as a recording (MCAP)"
+      onClick={() => toggle({ format: "mcap" })}
+    >
+      <Icon name={isBusy ? "close" : "save"} />
+      <span class="roomy">{label}</span>
+    </button>
+  );
+}
+
+export function SpreadsheetButtons({ topic }: { readonly topic: string }): VNode {
+  const { isBusy, toggle } = useDownload();
+  const save = (format: "xlsx" | "csv") => () =>
+    toggle({ format, topic, timeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone });
+  return (
+    <div class="split push" role="group" aria-label="Download the visible span of this type">
+      <button
+        type="button"
+        id="save-xlsx"
+        class="button"
+        title="Download the visible span of this type as XLSX"
+        onClick={save("xlsx")}
+      >
+        <Icon name={isBusy ? "close" : "save"} />
+        {isBusy ? "Cancel export" : "Spreadsheet"}
+      </button>
+      <button
+        type="button"
+        id="save-csv"
+        class="button"
+        title="Download the visible span of this type as CSV"
+        disabled={isBusy}
+        onClick={save("csv")}
+      >
+        CSV
+      </button>
+    </div>
+  );
+}
+
+/** `toggle` starts a download of the visible span, or cancels the one that is being prepared. */
+function useDownload(): { isBusy: boolean; toggle: (request: DownloadRequest) => void } {
+  const running = useRef<AbortController | undefined>(undefined);
+  const [isBusy, setBusy] = useState(false);
+  const run = async (request: DownloadRequest, abort: AbortSignal): Promise<void> => {
+    const spanMs = view.span.value === "all" ? undefined : spansMs[view.span.value];
+    actionError.value = actionNote.value = undefined;
+    // A quick download shows no "Cancel", and a double click does not cancel it.
+    const timer = setTimeout(() => setBusy(true), 500);
+    try {
+      const file = await fetchDownload({ ...request, toMs: view.atMs.value, spanMs }, abort);
+      download(file.name, file.content);
+      if (file.notes.length > 0) actionNote.value = { name: file.name, notes: file.notes };
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      if (!abort.aborted) actionError.value = `The download has failed: ${reason}`;
+    }
+    clearTimeout(timer);
+    running.current = undefined;
+    setBusy(false);
+  };
+  const toggle = (request: DownloadRequest): void => {
+    if (isBusy) running.current?.abort();
+    if (running.current !== undefined) return;
+    running.current = new AbortController();
+    void run(request, running.current.signal);
+  };
+  return { isBusy, toggle };
+}
+
+/** `these 15 minutes`, `this hour` */
+function lengthOf(spanMs: number): string {
+  const seconds = Math.max(1, Math.round(spanMs / 1000));
+  const [count, unit] =
+    seconds < 60
+      ? [seconds, "second"]
+      : seconds < 7200 && seconds !== 3600
+        ? [Math.round(seconds / 60), "minute"]
+        : [Math.round(seconds / 3600), "hour"];
+  return count === 1 ? `this ${unit}` : `these ${formatCount(count, unit)}`;
+}

@@ -1,0 +1,44 @@
+/** Starts and stops the server's recording. The server has the state, so it survives a reload. */
+import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
+import { command } from "./client.ts";
+import { Icon } from "./icon.tsx";
+import { status } from "./network.ts";
+import { actionError } from "./notices.tsx";
+
+export function RecordButton(): VNode | null {
+  const isPending = useRef(false);
+  if (status.value === undefined || status.value.isRecording) return null;
+  const { recorder, recordRefusal } = status.value;
+  const isRunning = recorder?.isRunning === true;
+  const toggle = async (): Promise<void> => {
+    if (isPending.current) return;
+    isPending.current = true;
+    actionError.value = undefined;
+    try {
+      const next = await command(isRunning ? "stopRecording" : "startRecording", {});
+      if (status.value) status.value = { ...status.value, recorder: next };
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      actionError.value = `Cannot ${isRunning ? "stop recording" : "record"}: ${reason}`;
+    }
+    isPending.current = false;
+  };
+  const purpose = "Record the whole network into a file on the console's machine";
+  // A refused button stays clickable, because a phone shows no title.
+  return (
+    <button
+      type="button"
+      id="record"
+      class="button"
+      data-running={isRunning}
+      aria-label={isRunning ? "Stop recording" : "Record"}
+      aria-disabled={recordRefusal !== undefined}
+      title={recordRefusal ?? (isRunning ? recorder.path : purpose)}
+      onClick={() => void toggle()}
+    >
+      <Icon name={isRunning ? "stop" : "record"} />
+      <span class="roomy">{isRunning ? "Stop recording" : "Record"}</span>
+    </button>
+  );
+}

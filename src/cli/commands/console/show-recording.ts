@@ -1,0 +1,33 @@
+/** `plexo console FILE`: serves the console for a recording, and joins no network. */
+import { basename } from "node:path";
+import { openRecording } from "plexo/record";
+import { exitCodes, type Shell } from "../../shell.ts";
+import { resolveTimeSpan } from "../../time-span.ts";
+import { type ConsoleFlags, serverOptionsOf } from "./flags.ts";
+import { serveUntilInterrupted } from "./serve.ts";
+import { loadServer } from "./server-module.ts";
+
+/**
+ * @returns The exit code.
+ * @throws {PlexoError} if a file is no recording, the span is outside it, or the port cannot be opened.
+ */
+export async function showRecording(
+  paths: readonly string[],
+  flags: ConsoleFlags,
+  shell: Shell,
+): Promise<number> {
+  const recording = await openRecording(paths);
+  try {
+    const server = await loadServer();
+    const running = await server.showRecording({
+      ...serverOptionsOf(flags),
+      recording,
+      places: paths.map((path) => basename(path)),
+      span: resolveTimeSpan(flags, recording.info),
+    });
+    await serveUntilInterrupted(running, flags, shell);
+    return exitCodes.done;
+  } finally {
+    await recording.close();
+  }
+}
