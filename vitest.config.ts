@@ -34,6 +34,7 @@ export default defineConfig({
       "test/mcap/**",
       "test/mqtt/**",
       "test/nats/**",
+      "test/spreadsheets/**",
     ],
     setupFiles: ["test/support/fixed-chance.ts", "test/support/warnings.ts"],
     tags: [

@@ -30,6 +30,7 @@ import {
   readReport,
   runtimesReportPath,
   simulationReportPath,
+  spreadsheetsReportPath,
   vitestReportPath,
 } from "./reports.js";
 
@@ -175,6 +176,14 @@ const steps = [
       // Home Assistant has to be installed first.
       minutesMax: 10,
       isPlayed: true,
+    },
+    {
+      name: "test:spreadsheets",
+      proves: "LibreOffice reads exports as they are meant, and finds no formula in them",
+      command: `CASE_REPORT=${spreadsheetsReportPath} npm run test:spreadsheets`,
+      // LibreOffice may have to be installed first.
+      minutesMax: 10,
+      report: { path: spreadsheetsReportPath, read: readReport },
     },
     {
       name: "interop: peers",

@@ -30,6 +30,7 @@ export const peersReportPath = ".cache/peers-report.json";
 export const questionsReportPath = ".cache/questions-report.json";
 export const runtimesReportPath = ".cache/runtimes-report.json";
 export const simulationReportPath = ".cache/simulation-report.json";
+export const spreadsheetsReportPath = ".cache/spreadsheets-report.json";
 export const vitestReportPath = ".cache/vitest-report.json";
 
 /**

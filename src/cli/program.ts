@@ -9,6 +9,7 @@ import { completionOf, type ShellName, shells } from "./commands/completion/comp
 import { addConsole } from "./commands/console/command.ts";
 import { addDoctor } from "./commands/doctor/command.ts";
 import { echo } from "./commands/echo/echo.ts";
+import { addExport } from "./commands/export/command.ts";
 import { addInfo } from "./commands/info/command.ts";
 import { keygen } from "./commands/keygen.ts";
 import { addListCommands } from "./commands/ls/command.ts";
@@ -188,6 +189,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .action(async (older: string, newer: string | undefined, { need }: { readonly need: Need }) => {
       finish(await schema({ older, newer, need }, shell));
     });
+  addExport(program, shell, finish);
   addWhy(program, async (topic, options) => {
     const { why } = await import("./commands/why/why.ts");
     finish(await why(topic, options, shell));

@@ -78,11 +78,10 @@ async function exportThrough(
     one.topic < other.topic ? -1 : 1,
   );
   const warnings = tables.flatMap((table) => table.warnings);
-  const { unassignedLostCount } = tabulator;
-  if (unassignedLostCount > 0) {
-    warnings.push(
-      `${countOf(unassignedLostCount, "message")} of unknown types lost while recording`,
-    );
+  const { unassignedLosses } = tabulator;
+  for (const [reason, count] of unassignedLosses) {
+    const messages = count > 0 ? countOf(count, "message") : "messages";
+    warnings.push(`${messages} of unknown types lost: ${reason}`);
   }
   const sheets = tables.map((table) => table.toSheet(settings));
   const files = await writeFiles(staging, sheets, settings, warnings);
@@ -92,7 +91,7 @@ async function exportThrough(
     tables: sheets.map(({ topic, rowCount }) => ({ topic, rowCount })),
     messageCount: decoding.count,
     undecodedCount: sumOf(tables.map((table) => table.undecodedCount)),
-    lostCount: sumOf(tables.map((table) => table.lostCount)) + unassignedLostCount,
+    lostCount: sumOf([...tables.map((table) => table.lostCount), ...unassignedLosses.values()]),
     warnings,
   };
 }

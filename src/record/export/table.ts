@@ -39,8 +39,7 @@ export class Table {
     if (this.undecodedCount > 0) {
       warnings.push(`${countOf(this.undecodedCount, "message")} not decoded: ${this.failure}`);
     }
-    if (this.lostCount > 0)
-      warnings.push(`${countOf(this.lostCount, "message")} lost while recording`);
+    if (this.lostCount > 0) warnings.push(`${countOf(this.lostCount, "message")} lost`);
     if (this.fields.hasOverflowed) {
       warnings.push(`the column "other fields" holds what does not fit into ${columnsMax} columns`);
     }

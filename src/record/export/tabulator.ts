@@ -16,8 +16,8 @@ const keysPerIntervalMax = 250_000;
 
 export class Tabulator {
   readonly tables: Map<string, Table> = new Map();
-  /** Lost messages of an unknown topic. */
-  unassignedLostCount = 0;
+  /** The counts of lost messages of unknown topics, by reason. A damaged file may give no count. */
+  readonly unassignedLosses: Map<string, number> = new Map();
   readonly #settings: Settings;
   readonly #catalog: Catalog;
   readonly #spool: Spool;
@@ -40,7 +40,9 @@ export class Tabulator {
     if (event.kind === "type") {
       this.#catalog.setSchema(event.topic, event.sender, event.schema);
     } else if (event.topic === undefined) {
-      if (event.kind === "loss") this.unassignedLostCount += event.count;
+      if (event.kind !== "loss") return undefined;
+      const { count, reason } = event;
+      this.unassignedLosses.set(reason, (this.unassignedLosses.get(reason) ?? 0) + count);
     } else {
       const table = this.tables.get(event.topic) ?? this.#addTable(event.topic);
       this.#advanceTo(event.timeMs);

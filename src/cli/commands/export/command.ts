@@ -1,0 +1,58 @@
+/** The command line of `plexo export`. */
+import type { Command } from "commander";
+import { parsePositiveDuration } from "../../options.ts";
+import type { Shell } from "../../shell.ts";
+import { parseTimePoint, timePointHelp } from "../../time-span.ts";
+import { PathArgument } from "../completion/command-words.ts";
+import type { ExportFlags } from "./export.ts";
+
+const help = `
+Each type becomes a table: a sheet of OUT.xlsx, or a file OUT.TOPIC.csv. A
+single type goes to OUT.csv itself. Prefer XLSX for spreadsheets: CSV has no
+types, so they may read the text 007 as a number.
+
+With --every, a cell holds the mean of the interval's numbers, or else its last
+value. An interval without messages or changes of freshness has no row.
+
+The column "note" shows stale values, losses and undecodable messages. export
+warns of the last two, and still exits with 0.
+
+--time-zone applies to the tables. An ISO time in --from or --to is local,
+unless it ends in Z or an offset.
+
+Examples:
+  npx plexo export monday.mcap -o monday.xlsx --every 1m
+  npx plexo export log.mcap "dev.>" -o hour.csv --from -1h --decimal-comma`;
+
+/** @param finish Called with the exit code when the command has ended. */
+export function addExport(
+  program: Command,
+  shell: Shell,
+  finish: (exitCode: number) => void,
+): void {
+  program
+    .command("export")
+    .summary("convert a recording to CSV or XLSX")
+    .description("Write the messages of a recording as tables, one for each type.")
+    .addArgument(new PathArgument("<file>", "the recording"))
+    .argument("[topic...]", "topics or patterns, as for echo (default: all)")
+    .requiredOption("-o, --output <file>", "a name that ends in .csv or .xlsx")
+    .option("--every <duration>", "one row per interval and key, such as 1m or 1d", parseInterval)
+    .option("--time-zone <name>", "such as Europe/Berlin or UTC (default: local)")
+    .option("--separator <character>", 'for CSV: "," (default), ";", "|" or tab')
+    .option("--decimal-comma", 'for CSV: write 1,5; the separator defaults to ";"')
+    .option("--from <time>", timePointHelp, parseTimePoint)
+    .option("--to <time>", "as for --from", parseTimePoint)
+    .option("--force", "overwrite existing files")
+    .addHelpText("after", help)
+    .action(async (file: string, topics: readonly string[], flags: ExportFlags) => {
+      // Loaded lazily, so that other commands start faster.
+      const { runExport } = await import("./export.ts");
+      finish(await runExport(file, topics, flags, shell));
+    });
+}
+
+function parseInterval(text: string): number {
+  const days = /^([1-9]\d*)d$/.exec(text)?.[1];
+  return days === undefined ? parsePositiveDuration(text) : Number(days) * 86_400_000;
+}
