@@ -4,6 +4,7 @@ import { mkdirSync, rmdirSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename, dirname, join } from "node:path";
 import { DirectoryInUse, lockDirectory } from "./directory-lock.ts";
+import { hasErrorCode } from "./system-error.ts";
 
 type Release = () => void;
 
@@ -14,11 +15,11 @@ type Release = () => void;
  * @returns The function that releases the lock, or a description of its holder.
  * @throws {Error} a system error, if the file's directory does not exist.
  */
-export function lockFileName(path: string): Release | string {
+export async function lockFileName(path: string): Promise<Release | string> {
   const { dev, ino } = statSync(dirname(path), { bigint: true });
   const inDirectory = lockHiddenDirectory(join(dirname(path), `.${basename(path)}.lock`));
   if (typeof inDirectory === "string") return inDirectory;
-  const inKernel = lockAbstractSocket(`${dev} ${ino} ${basename(path)}`);
+  const inKernel = await lockAbstractSocket(`${dev} ${ino} ${basename(path)}`);
   if (inKernel === undefined) {
     inDirectory();
     return "another process";
@@ -52,12 +53,15 @@ function lockHiddenDirectory(directory: string): Release | string {
 }
 
 /** @returns Undefined if another holder has the name. */
-function lockAbstractSocket(name: string): Release | undefined {
+async function lockAbstractSocket(name: string): Promise<Release | undefined> {
   if (process.platform !== "linux") return () => {};
-  const server = createServer((socket) => socket.destroy()).unref();
-  server.on("error", () => {});
+  const server = createServer((socket) => socket.destroy());
   const digest = createHash("sha256").update(name).digest("hex");
-  // With `exclusive`, it listens synchronously, also in a cluster worker.
-  server.listen({ path: `\0plexo-${digest}`, exclusive: true });
-  return server.listening ? () => void server.close() : undefined;
+  const error = await new Promise<unknown>((resolve) => {
+    server.on("error", resolve);
+    server.listen({ path: `\0plexo-${digest}`, exclusive: true }, () => resolve(undefined));
+  });
+  server.unref();
+  // A sandbox may forbid such sockets, which does not mean that the name is taken.
+  return hasErrorCode(error, "EADDRINUSE") ? undefined : () => void server.close();
 }

@@ -1,5 +1,5 @@
-// A publisher for the tests of `plexo record`. Arguments: its URL and its name.
-// A line of input is a number of messages to send, `flood` or `stop`. Each is answered with the total sent.
+// A publisher for the tests of `plexo record`. Arguments: its URL, its name and its queue policy.
+// A line of input is a number of messages to send, or `flood`. Each is answered with the total sent.
 import { randomBytes } from "node:crypto";
 import process from "node:process";
 import { createInterface } from "node:readline";
@@ -7,17 +7,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 
-const [url, name] = process.argv.slice(2);
+const [url, name, policy] = process.argv.slice(2);
 const namespace = new Namespace("dev.test");
 const count = new Neuron("Count", namespace, jsonCodec());
-const door = new Neuron("Door", namespace, jsonCodec(), { keep: (value) => value.name });
-const plexus = new Plexus({ name, ganglia: [await openGanglion(url)] });
+const door = new Neuron("Door", namespace, jsonCodec(), { keep: (value) => String(value.name) });
+const plexus = new Plexus({ name, ganglia: [await openGanglion(url, { queue: { policy } })] });
 plexus.on("incident", () => {});
 await plexus.transmit(door, { name });
 await plexus.ready(count, { watchers: true, receivers: 1 });
 
 let sentCount = 0;
-let isFlooding = false;
 
 async function send(batchCount) {
   const noise = randomBytes(100 * batchCount);
@@ -28,20 +27,15 @@ async function send(batchCount) {
 }
 
 async function flood() {
-  isFlooding = true;
-  do {
+  for (;;) {
     await send(200);
     await sleep(2);
-  } while (isFlooding);
+  }
 }
 
-let flooding;
 for await (const line of createInterface({ input: process.stdin })) {
-  if (line === "flood") flooding = flood();
-  else if (line === "stop") {
-    isFlooding = false;
-    await flooding;
-  } else {
+  if (line === "flood") void flood();
+  else {
     for (let left = Number(line); left > 0; left -= 500) {
       await send(Math.min(left, 500));
       await sleep(0);

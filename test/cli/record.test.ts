@@ -55,9 +55,12 @@ function startRecorder(flags = [], options = {}) {
   return recorder;
 }
 
-function startSender(name, socket = "a") {
+function startSender(name, { socket = "a", policy = "drop-newest" } = {}) {
   const url = `pubsub+ipc://${folder.at(socket).path}`;
-  const sender = new RunningCommand([join(dirname(built.main), "sender.js"), url, name], {});
+  const sender = new RunningCommand(
+    [join(dirname(built.main), "sender.js"), url, name, policy],
+    {},
+  );
   running.push(sender);
   const order = async (line) => {
     const { length } = sender.stdout.lines;
@@ -110,13 +113,11 @@ test.each(["SIGINT", "SIGTERM"])("%s completes the file, and prints a summary", 
   expect(String(recorder.stderr)).not.toContain("\u001b");
 });
 
-test("--count stops at that message, and has the types", async () => {
+test("--count stops at that message", async () => {
   const recorder = startRecorder(["--count", "20"]);
   await startSender("hall").order("flood");
   expect(await recorder.exitCode).toBe(0);
-  const { info, events } = await read();
-  expect(info.messageCount).toBe(20);
-  expect(events).toContainEqual(expect.objectContaining({ kind: "program", name: "hall" }));
+  expect((await read()).info).toMatchObject({ messageCount: 20, isComplete: true });
 });
 
 test("a lone message reaches the disk, and a killed logger's successor continues its parts", async () => {
@@ -133,14 +134,16 @@ test("a lone message reaches the disk, and a killed logger's successor continues
 
   const second = startRecorder(flags);
   await catchUp(sender);
+  await until(async () => {
+    expect((await read(partPath(path, 2))).events).toContainEqual(
+      expect.objectContaining({ key: "hall" }),
+    );
+  });
   expect(await stop(second)).toBe(0);
   expect((await read()).info.files.map((file) => file.path)).toEqual([
     partPath(path, 1),
     partPath(path, 2),
   ]);
-  expect((await read(partPath(path, 2))).events).toContainEqual(
-    expect.objectContaining({ key: "hall" }),
-  );
 });
 
 test("a kill under load leaves what was flushed", async () => {
@@ -156,9 +159,7 @@ test("a kill under load leaves what was flushed", async () => {
 
 test("rotation loses and repeats nothing", async () => {
   const recorder = startRecorder(["--part-size", "100kB"]);
-  const sender = startSender("hall");
-  // Fewer than the publisher's queue holds, so that it drops none on a busy machine.
-  for (let round = 0; round < 2; round++) await untilRecorded(await sender.order(5_000));
+  await untilRecorded(await startSender("hall", { policy: "block" }).order(10_000));
   expect(await stop(recorder)).toBe(0);
   const { info, numbers } = await read();
   expect(numbers).toEqual(range(10_000));
@@ -188,7 +189,7 @@ test("senders that join, restart and are paused are recorded as such", {
   tags: "long",
 }, async () => {
   const recorder = startRecorder();
-  const [first, other] = [startSender("first"), startSender("other", "b")];
+  const [first, other] = [startSender("first"), startSender("other", { socket: "b" })];
   const statusesOf = async (name) =>
     (await read()).events
       .filter((event) => event.kind === "program" && event.name === name)
@@ -206,14 +207,17 @@ test("senders that join, restart and are paused are recorded as such", {
   await until(async () => expect((await statusesOf("other")).at(-1)).toBe("joined"));
   await other.order(10);
   await untilRecorded(40);
+  await until(async () => {
+    const { events } = await read();
+    const changes = events.filter(({ kind, key }) => kind === "status" && key === "other");
+    expect(changes.at(-1).status).toBe("fresh");
+    expect(await statusesOf("first")).toContain("silent");
+  });
   await stop(recorder);
-  const { info, values, events } = await read();
+  const { info, values } = await read();
   const numbersOf = (name) =>
     values.filter((value) => value.name === name).map(({ number }) => number);
   expect(["first", "second", "other"].map(numbersOf)).toEqual([range(10), range(10), range(20)]);
-  expect(await statusesOf("first")).toContain("silent");
-  const changes = events.filter(({ kind, key }) => kind === "status" && key === "other");
-  expect(changes.at(-1).status).toBe("fresh");
   expect(info.lostCount).toBe(0);
 });
 

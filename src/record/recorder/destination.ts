@@ -31,7 +31,7 @@ export class Destination {
   static async claim(settings: Settings): Promise<Destination> {
     const { path, hasParts, overwrite } = settings;
     // `log` and `log.mcap` have the same parts.
-    const lock = lockFileName(`${path.replace(/\.mcap$/i, "")}.mcap`);
+    const lock = await lockFileName(`${path.replace(/\.mcap$/i, "")}.mcap`);
     if (typeof lock === "string") {
       throw new StoreError(`cannot record to ${path}: ${lock} is recording there`, {
         details: { path },

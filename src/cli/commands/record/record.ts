@@ -1,5 +1,5 @@
 /** `plexo record`: records topics into an MCAP file, or into rotating parts. */
-import { rm } from "node:fs/promises";
+import { lstat, rm } from "node:fs/promises";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Plexus, TransportError, UsageError } from "plexo";
@@ -129,7 +129,8 @@ class Session {
     } catch (cause) {
       // An empty file would be in the way of the next attempt.
       const { path } = recorder.status;
-      if (path !== undefined && this.progress.messageCount === 0) await rm(path).catch(() => {});
+      if (path !== undefined && this.progress.messageCount === 0)
+        await removeOutput(path).catch(() => {});
       throw cause;
     }
   }
@@ -165,6 +166,11 @@ class Session {
   async #save(): Promise<void> {
     for (const path of (await this.#recorder?.save()) ?? []) report(this.#shell, `saved ${path}`);
   }
+}
+
+/** With --force, the path may be that of a link or a device. */
+async function removeOutput(path: string): Promise<void> {
+  if ((await lstat(path)).isFile()) await rm(path);
 }
 
 async function openOutput(flags: RecordFlags): Promise<EventRecorder> {
