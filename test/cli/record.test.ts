@@ -238,7 +238,7 @@ test("--last writes at SIGUSR2 and at the end", async () => {
 });
 
 test.for([[], ["--part-size", "100kB"]])(
-  "a full disk ends it with the reason, and the files can be read: %j",
+  "a full disk ends it with the reason, and the files can be read, case %#",
   async (flags, context) => {
     needs("Linux", context);
     const disk = join(folder.path, "disk");

@@ -179,7 +179,7 @@ test("a gap that has just opened is reported when the monitor closes", async () 
   await until("fresh A");
   await program.ready(Count, { watchers: true, receivers: 1 });
   await program.transmit(Count, 2);
-  await until("message 2");
+  await until("message - 2");
   await plexus.close();
   await monitor.closed;
   expect(all("loss")).toMatchObject([{ topic: Count.name, count: 1, reason: "gap" }]);
