@@ -39,7 +39,7 @@ const folder = resolve(".cache/peers", isNewest ? "newest" : "oldest");
 const copy = join(folder, "plexo");
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(copy, { recursive: true });
-for (const name of ["src", "test", "scripts", "examples", "demo", "bench"]) {
+for (const name of ["src", "console", "test", "scripts", "examples", "demo", "bench"]) {
   cpSync(name, join(copy, name), { recursive: true });
 }
 for (const name of ["package.json", "tsconfig.types.json", "tsconfig.json", "tsconfig.base.json"]) {
