@@ -16,8 +16,7 @@ export class Zone {
       throw new UsageError(message, { cause, details: { timeZone } });
     }
     // With a TZ variable such as "CET-1", the local zone has no name.
-    const { timeZone: name = "local" } = this.#format.resolvedOptions();
-    this.name = timeZone ?? name;
+    this.name = timeZone ?? (this.#format.resolvedOptions().timeZone || "local");
   }
 
   offsetMsAt(timeMs: number): number {
