@@ -42,8 +42,10 @@ export class ChunkIndexes {
   async *read(): AsyncGenerator<Uint8Array> {
     await this.#spilled;
     const file = this.#file;
-    for (let at = 0; at < (file?.byteCount ?? 0) && file; at += memoryBytesMax) {
-      yield await file.read(at, memoryBytesMax);
+    if (file !== undefined) {
+      for (let at = 0; at < file.byteCount; at += memoryBytesMax) {
+        yield await file.read(at, memoryBytesMax);
+      }
     }
     yield* this.#latest;
   }

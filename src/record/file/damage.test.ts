@@ -1,4 +1,4 @@
-import { readdir, readFile, truncate, writeFile } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { McapIndexedReader, McapWriter, TempBuffer } from "@mcap/core";
 import { expect, test } from "vitest";
@@ -41,34 +41,44 @@ async function read(path, options?) {
   return { info: recording.info, events };
 }
 
+/** Runs 32 checks at a time, each with its own file, since they mostly wait for the system. */
+async function forEachOffset(path, [start, end], check) {
+  const lanes = Array.from({ length: 32 }, async (_, lane) => {
+    for (let at = start + lane; at < end; at += 32) await check(at, `${path}.${lane}`);
+  });
+  await Promise.all(lanes);
+}
+
 test("a file cut at any byte opens with all its whole chunks", async () => {
   const { path, bytes, ends } = await smallFile();
-  for (let length = bytes.length - 1; length >= 0; length -= 1) {
-    await truncate(path, length);
-    const { info, events } = await read(path);
+  await forEachOffset(path, [0, bytes.length], async (length, copy) => {
+    await writeFile(copy, bytes.subarray(0, length));
+    const { info, events } = await read(copy);
     const expected = chunks.filter((_, at) => ends[at] <= length).flat();
     expect({ length, events }).toEqual({ length, events: expected });
     expect(info).toMatchObject({ isComplete: false, messageCount: expected.length, lostCount: 0 });
-  }
+  });
 });
 
 test.each(["with", "without"])(
   "a wrong byte anywhere in a file %s an index costs at most its chunk, and never silently",
+  { tags: "long", timeout: 600_000 },
   async (form) => {
     const { path, bytes, starts, ends, dataEnd } = await smallFile();
     const whole = form === "with" ? bytes : bytes.subarray(0, dataEnd);
-    for (let at = bytes.indexOf("formatVersion") + 18; at < whole.length; at += 1) {
-      await writeFile(path, flipped(whole, at));
-      const { info, events } = await read(path, { verify: true });
+    const start = bytes.indexOf("formatVersion") + 18;
+    await forEachOffset(path, [start, whole.length], async (at, copy) => {
+      await writeFile(copy, flipped(whole, at));
+      const { info, events } = await read(copy, { verify: true });
       const messages = events.filter(({ kind }) => kind === "message");
       expect({ at, isComplete: info.isComplete }).toEqual({ at, isComplete: false });
       const isHit = (index) => at >= starts[index] && at < ends[index];
       const expected = chunks.filter((_, index) => messages.length === 4 || !isHit(index)).flat();
       expect({ at, messages }).toEqual({ at, messages: expected });
-      if (messages.length === 4) continue;
+      if (messages.length === 4) return;
       const isReported = events.some(({ reason }) => reason === "damaged") && info.lostCount > 0;
       expect({ at, isReported }).toEqual({ at, isReported: true });
-    }
+    });
   },
 );
 

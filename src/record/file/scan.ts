@@ -33,7 +33,7 @@ export class Scan {
 
   async run(start: number): Promise<FileIndex> {
     const { byteCount } = this.#reader;
-    // The last record whose length nothing confirms. If that length is wrong, it may hide chunks.
+    // The end of the last chunk. A wrong length after it may have skipped further chunks.
     let searchFrom = start;
     for (let at = start; at < byteCount; ) {
       const record = await this.#reader.record(at);
@@ -49,8 +49,7 @@ export class Scan {
         if (record !== undefined || (await this.#hasEnd(at))) this.#lostCount ??= 0;
         break;
       }
-      // The chunk that has just failed is found too, unless the search starts behind it.
-      if (next !== at) this.#lostCount ??= 0;
+      this.#lostCount ??= 0;
       searchFrom = next + 1;
       at = next;
     }

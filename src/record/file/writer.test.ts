@@ -21,7 +21,7 @@ import { openRecording } from "./recording.ts";
 import { createRecordingFile } from "./writer.ts";
 
 /** A writer on a real file, of which the test can replace some operations. */
-async function writerWith(replace, { clock = systemClock, onError = undefined } = {}) {
+async function writerWith(replace, { clock = systemClock, onError } = {}) {
   const path = await temporaryPath();
   const real = await LargeFile.create(path, false);
   const file = {
@@ -75,7 +75,7 @@ test("times are nanoseconds since 1970", () => {
   );
 });
 
-test("more senders than MCAP has channels lose nothing", async () => {
+test("more senders than MCAP has channels lose nothing", { tags: "long" }, async () => {
   const path = await temporaryPath();
   const events = Array.from({ length: 65_600 }, (_, at) => message(at, { sender: `s${at}` }));
   await writeChunks(path, events);
