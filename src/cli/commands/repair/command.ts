@@ -11,7 +11,7 @@ export interface RepairFlags {
 export function addRepair(program: Command, shell: Shell): void {
   program
     .command("repair")
-    .summary("make a cut or damaged recording complete")
+    .summary("repair a cut or damaged recording")
     .description("Copy what can be read of a recording into a file that other MCAP tools open.")
     .addArgument(new PathArgument("<file>", "an MCAP file of plexo; it stays unchanged"))
     .option("-o, --output <file>", "the copy (default: NAME.repaired.mcap)")
