@@ -47,8 +47,9 @@ export async function recordLoad(path: string, durationMs: number): Promise<Load
     const sentCount = Number(await reply());
     clearInterval(sampler);
     // The rest is in the sockets' buffers.
-    for (let before = -1; before < recorder.status.messageCount; await sleep(500)) {
+    for (let before = -1; before < recorder.status.messageCount; await sleep(1_500)) {
       before = recorder.status.messageCount;
+      if (before === sentCount) break;
     }
     await recorder.close();
     const spentMs = cpuMs() - startCpuMs;
