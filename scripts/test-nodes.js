@@ -18,12 +18,15 @@ const supported = ["20", "22", "24"];
  * foreign peers and tools say is tested once: here it would come by the same sockets as what plexo says.
  */
 const sameOnAll = [
-  ...["codec/json-schema", "plexus", "protocol", "testing"].map((name) => `src/${name}/**`),
+  ...["codec/json-schema", "monitor", "plexus", "protocol", "testing"].map(
+    (name) => `src/${name}/**`,
+  ),
   ...[
     "consensus",
     "docs",
     "fuzz",
     "model",
+    "monitor",
     "simulation",
     "simulation-epgm",
     "transcripts",
@@ -31,6 +34,7 @@ const sameOnAll = [
     "why",
     "zmtp",
   ].map((name) => `test/${name}/**`),
+  "console/**",
   "scripts/**",
 ];
 
