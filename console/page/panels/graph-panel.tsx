@@ -5,6 +5,7 @@ import type { Graph, TypeDetail } from "../../api.ts";
 import { useQuery } from "../client.ts";
 import { Choice } from "../controls.tsx";
 import { formatRate } from "../format.ts";
+import { status } from "../network.ts";
 import { view } from "../view.ts";
 import { type Arrow, type Diagram, diagramOf } from "./graph/diagram.ts";
 import { Drawing } from "./graph/drawing.tsx";
@@ -77,6 +78,9 @@ function sentencesOf({ boxes, arrows }: Diagram): readonly string[] {
     const receivers = arrows.flatMap(({ from, to, state }) =>
       from === id ? programText(to, state) : [],
     );
-    return `${label} goes from ${senders.join(", ") || "nobody"} to ${receivers.join(", ") || "nobody"}.`;
+    const origin = `${label} goes from ${senders.join(", ") || "nobody"}`;
+    // A recording does not store who received a message.
+    if (status.value?.isRecording) return `${origin}.`;
+    return `${origin} to ${receivers.join(", ") || "nobody"}.`;
   });
 }

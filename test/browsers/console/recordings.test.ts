@@ -97,6 +97,7 @@ test("a recording can be scrubbed, played and exported", async () => {
   await expectTexts(tab, ".plot-label", ["A 1,800"]);
   await expectText(tab, ".timeline", /Play.*Jan 15, 2027 17:30:00 Save these 30 minutes/);
   await expectTexts(tab, "#record, #why, #send", []);
+  await expectText(tab, "#map", /^(?!.*nobody).*cellar/);
   await expectAccessible(tab);
   await picture(tab, "file");
 

@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import { formatDuration, formatRate } from "../../format.ts";
-import { shownMs } from "../../network.ts";
+import { shownMs, status } from "../../network.ts";
 import { useSize } from "../../use-size.ts";
 import { select } from "../../view.ts";
 import type { Box, Diagram } from "./diagram.ts";
@@ -78,7 +78,7 @@ export function Drawing({ diagram, rows }: { diagram: Diagram; rows: Rows }): VN
                 {label}
               </button>
             )}
-            {!sources.has(id) && (
+            {!sources.has(id) && !status.value?.isRecording && (
               <span class="after" aria-hidden="true">
                 nobody listens
               </span>
