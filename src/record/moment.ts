@@ -33,6 +33,8 @@ interface Topic {
   readonly types: Map<Sender, TypeEvent>;
   /** By key and sender. */
   readonly values: Map<string | undefined, Map<Sender, Value>>;
+  /** The keys that may have a stale value. Only their senders have to be searched. */
+  readonly staleKeys: Set<string | undefined>;
 }
 
 export class Moment {
@@ -97,7 +99,8 @@ export class Moment {
   #obtain(name: string): Topic | undefined {
     let topic = this.#topics.get(name);
     if (topic === undefined && this.#topics.size < topicsMax) {
-      this.#topics.set(name, (topic = { isKept: false, types: new Map(), values: new Map() }));
+      topic = { isKept: false, types: new Map(), values: new Map(), staleKeys: new Set() };
+      this.#topics.set(name, topic);
     }
     return topic;
   }
@@ -130,7 +133,8 @@ export class Moment {
 
   #insert(topic: Topic, { key, sender, payload, role }: MessageEvent): Value | undefined {
     // A restarted program's value replaces the stale one of its predecessor without an event.
-    for (const [other, { stale }] of topic.values.get(key) ?? []) {
+    const others = topic.staleKeys.delete(key) ? topic.values.get(key) : undefined;
+    for (const [other, { stale }] of others ?? []) {
       if (stale !== undefined) this.#remove(topic, key, other);
     }
     const buffer = new Uint8Array(payload.length + (role === "snapshot" ? 0 : 16));
@@ -152,7 +156,10 @@ export class Moment {
     const value = bySender?.get(sender);
     if (bySender === undefined || value === undefined) return;
     bySender.delete(sender);
-    if (bySender.size === 0) topic.values.delete(key);
+    if (bySender.size === 0) {
+      topic.values.delete(key);
+      topic.staleKeys.delete(key);
+    }
     this.#valueCount -= 1;
     this.#byteCount -= sizeOfValue(key, value.buffer);
   }
@@ -162,6 +169,7 @@ export class Moment {
     const value = topic?.values.get(event.key)?.get(event.sender);
     if (topic === undefined || value === undefined) return;
     topic.isKept = true;
+    if (event.status !== "fresh") topic.staleKeys.add(event.key);
     if (event.status === "withdrawn") this.#remove(topic, event.key, event.sender);
     else value.stale = event.status === "fresh" ? undefined : event;
   }
