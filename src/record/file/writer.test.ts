@@ -94,13 +94,18 @@ test("timers write an open chunk within a second, and then sync the file", async
       return timer;
     },
   };
-  const fire = (delayMs) => [...timers].find((timer) => timer.delayMs === delayMs).callback();
+  const fire = (delayMs) => {
+    const timer = [...timers].find((each) => each.delayMs === delayMs);
+    timer.cancel();
+    timer.callback();
+  };
   let syncCount = 0;
   const { path, writer } = await writerWith(() => ({ sync: async () => syncCount++ }), { clock });
   void writer.write(message(1));
   fire(500);
   await expect.poll(() => eventsOf(path)).toEqual([message(1)]);
   expect(syncCount).toBe(0);
+  await expect.poll(() => timers.size).toBe(1);
   fire(1_000);
   await expect.poll(() => syncCount).toBe(1);
   await writer.close();
