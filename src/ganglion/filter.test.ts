@@ -12,6 +12,12 @@ describe("a filter", () => {
     expect(new Filter({}).passes("any.thing.json")).toBe(true);
   });
 
+  test("accepts all if the pattern for all topics is relevant, and nothing is ignored", () => {
+    expect(new Filter({ relevant: [">"] }).acceptsAll).toBe(true);
+    expect(new Filter({ relevant: ["dev.>"] }).acceptsAll).toBe(false);
+    expect(new Filter({ relevant: [">"], ignored: [note] }).acceptsAll).toBe(false);
+  });
+
   test("lets only the relevant pass, by neuron or by pattern", () => {
     const filter = new Filter({ relevant: [note, "dev.brewery.>"] });
     expect(filter.passes(note.name)).toBe(true);

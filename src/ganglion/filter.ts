@@ -37,7 +37,8 @@ export class Filter {
 
   /** True if the filter accepts every topic. */
   get acceptsAll(): boolean {
-    return this.#codecs === undefined && this.#relevant === undefined && this.#ignored.length === 0;
+    if (this.#codecs !== undefined || this.#ignored.length > 0) return false;
+    return this.#relevant?.includes(">") ?? true;
   }
 
   passes(topic: string): boolean {
