@@ -142,6 +142,8 @@ export interface RowId extends Topic {
 }
 
 export interface RowSummary {
+  /** Shown in place of the key. */
+  readonly name?: string;
   /** The main value, or a phrase such as `4 keys`, `nobody sends` or `office answers`. */
   readonly text: string;
   readonly unit?: string;
@@ -202,6 +204,8 @@ export interface Values {
 
 export interface ValueEntry {
   readonly key?: string;
+  /** Shown in place of the key. */
+  readonly name?: string;
   readonly text: string;
   readonly unit?: string;
   readonly content: Content;
@@ -247,6 +251,8 @@ export interface Plot {
 export interface PlotLine {
   /** The key, or the sender's name. */
   readonly label: string;
+  /** Shown in place of the key. */
+  readonly name?: string;
   /** Ascending. The first point may precede the span. A value of null begins a gap. */
   readonly times: readonly number[];
   readonly values: readonly (number | null)[];

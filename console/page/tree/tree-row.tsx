@@ -52,7 +52,7 @@ export function TreeRow({ row, index, top, summary, isActive, isSelected }: Prop
       onDragStart={(event) => startDrag(event, { topic: type.topic, key })}
     >
       <span class="row" title={key ?? type.topic}>
-        <span class="clip name">{key ?? type.name}</span>
+        <span class="clip name">{current?.name ?? key ?? type.name}</span>
         {key === undefined && <Marks type={type} />}
         {current?.tone === "problem" && <Icon name="wrong" />}
       </span>

@@ -46,7 +46,7 @@ export function Card({ entry, index, detail, field }: Props): VNode {
       <div class="row">
         {detail.fields.length > 0 && <i style={{ background: `var(${tint})` }} />}
         <span class="clip" title={title}>
-          {title}
+          {entry.name ?? title}
         </span>
         {stale && (
           <span class="stale-flag row push">

@@ -64,11 +64,8 @@ export function makeScene(
         : keys.includes(line.label)
           ? keys.indexOf(line.label)
           : index;
-      const label = !isCompared
-        ? line.label
-        : plot.lines.length > 1
-          ? `${shorten(name, 9)} ${line.label}`
-          : name;
+      const own = line.name ?? line.label;
+      const label = !isCompared ? own : plot.lines.length > 1 ? `${shorten(name, 9)} ${own}` : name;
       // A kept value holds until now, or until it became stale.
       const heldMs = line.isHeld ? toMs : (line.stale?.sinceMs ?? timeMs);
       const isExtended = heldMs > timeMs;

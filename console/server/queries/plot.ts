@@ -3,6 +3,7 @@ import type { Plot, PlotLine, PlotQuery } from "../../api.ts";
 import type { Line } from "../history/line.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
+import { entityNameOf } from "./devices.ts";
 import { describeField, rankedFields, scaleOf } from "./fields.ts";
 import { linesOf, stalenessOf } from "./lines.ts";
 
@@ -36,7 +37,8 @@ export function plot(context: Context, query: PlotQuery): Plot {
     });
     pointCount += count ?? 0;
     const label = line.key ?? context.labelOf(line.sources[0]?.sender.id);
-    return { label, times, values, ...endOf(context, type, line, toMs, values.at(-1)) };
+    const end = endOf(context, type, line, toMs, values.at(-1));
+    return { label, ...entityNameOf(type, line, toMs), times, values, ...end };
   });
   const described = describeField(type, field, shown);
   return { fromMs, toMs, field: described, lines, lineCount: all.length, pointCount };

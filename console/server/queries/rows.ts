@@ -3,6 +3,7 @@ import type { Input, RowId, RowSummary } from "../../api.ts";
 import { isBetter, type Line, type Reading } from "../history/line.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
+import { entityNameOf, isDeviceCommand } from "./devices.ts";
 import { rankedFields, scaleOf } from "./fields.ts";
 import { formatCount } from "./format.ts";
 import { keyCountOf, linesAt } from "./lines.ts";
@@ -42,6 +43,7 @@ function rowOf(context: Context, { topic, key }: RowId, atMs: number): RowSummar
     ...(unit !== undefined && { unit }),
     tone,
     ...(reading.problem && { tone: "stale" }),
+    ...(key !== undefined && entityNameOf(type, line, atMs)),
     ...sparkOf(type, line, atMs),
   };
 }
@@ -63,6 +65,7 @@ function phraseOf(context: Context, topic: string, atMs: number): RowSummary | u
     return { text, tone: "note" };
   }
   if (past !== undefined && past.messageCount > 0) return undefined;
+  if (isDeviceCommand(topic)) return { text: "command", tone: "note" };
   const described = [...(past?.lines.senders.keys() ?? [])].some((id) => id !== undefined);
   const hasSender = live === undefined ? described : live.senders.length > 0;
   return hasSender

@@ -3,6 +3,7 @@ import type { Content, Input, ValueEntry, Values } from "../../api.ts";
 import { madeMsOf } from "../history/line.ts";
 import { contentReader } from "./content.ts";
 import type { Context } from "./context.ts";
+import { entityNameOf } from "./devices.ts";
 import { rankedFields } from "./fields.ts";
 import { linesAt, stalenessOf } from "./lines.ts";
 import { summaryOf } from "./summary.ts";
@@ -33,6 +34,7 @@ export function values(context: Context, query: Input<"values">): Values {
     const arrivedMs = message?.timeMs ?? line.series[mainIndex]?.at(atMs)?.timeMs ?? source.firstMs;
     return {
       ...(line.key !== undefined && { key: line.key }),
+      ...entityNameOf(type, line, atMs),
       text,
       ...(unit !== undefined && { unit }),
       ...(exactText !== undefined && { exactText }),

@@ -89,6 +89,7 @@ function sentencesOf(...texts: readonly (string | undefined)[]): readonly string
     /^(?:a|the|it|its|they|in|no|only|share|give|check|make|start|compare|change|correct|use) /;
   return texts.flatMap((text) => {
     if (text === undefined) return [];
-    return word.test(text) ? `${text.charAt(0).toUpperCase()}${text.slice(1)}.` : text;
+    const end = text.endsWith("?") ? "" : ".";
+    return word.test(text) ? `${text.charAt(0).toUpperCase()}${text.slice(1)}${end}` : text;
   });
 }

@@ -1,0 +1,38 @@
+import { expect, test } from "vitest";
+import { openHistory } from "../../../test/console/events.ts";
+
+const topic = "plexo.devices.Reading.json";
+const key = "sensor/0xa1/temperature";
+
+function namesOf(about, value) {
+  const { queries, send } = openHistory();
+  send(0, value, { topic: about, key });
+  return [
+    queries.rows({ rows: [{ topic: about, key }] })[0].name,
+    queries.values({ topic: about, limit: 9 }).entries[0].name,
+    queries.plot({ topic: about, field: "value", bucketCount: 9 }).lines[0]?.name,
+  ];
+}
+
+test("a discovered entity has its name in the tree, on its card and in the plot", () => {
+  expect(namesOf(topic, { name: "cellar", value: 9 })).toEqual(["cellar", "cellar", "cellar"]);
+});
+
+test.each([
+  [topic, { name: " ", value: 9 }],
+  [topic, { name: 5, value: 9 }],
+  [topic, Buffer.from("{")],
+  ["dev.cellar.Tank.json", { name: "Pils", value: 9 }],
+])("%s keeps its key for %j", (about, value) => {
+  expect(namesOf(about, value)).toEqual([undefined, undefined, undefined]);
+});
+
+test.each([
+  ["plexo.devices.SetFlag.json", "note"],
+  ["plexo.devices.tasmota.SetTasmotaRelay.json", "note"],
+  ["dev.cellar.SetFlag.json", "problem"],
+])("without a sender, %s is a %s", (about, tone) => {
+  const { queries, describe } = openHistory();
+  describe(0, { topic: about, sender: undefined });
+  expect(queries.rows({ rows: [{ topic: about }] })).toMatchObject([{ tone }]);
+});

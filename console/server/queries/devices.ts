@@ -1,0 +1,28 @@
+/** What the console knows about the types of `plexo/mqtt`. */
+import type { Line } from "../history/line.ts";
+import { memberOf } from "../history/schema-hints.ts";
+import type { TypeHistory } from "../history/type-history.ts";
+import { isHuge } from "./content.ts";
+import { shorten } from "./format.ts";
+
+const entityTopic = /^plexo\.devices\.(?:Reading|Flag|Text|Entity)\.json$/;
+const commandTopic = /^plexo\.devices\.(?:\w+\.)?(?:Press|Set\w+)\.json$/;
+
+/** A bridge subscribes to every command, although most networks never send one. */
+export function isDeviceCommand(topic: string): boolean {
+  return commandTopic.test(topic);
+}
+
+/** The name of a discovered entity, whose key is often only a hardware address. */
+export function entityNameOf(type: TypeHistory, line: Line, atMs: number): { name?: string } {
+  const message = entityTopic.test(type.topic) ? line.readingAt(atMs)?.message : undefined;
+  if (message === undefined || isHuge(message)) return {};
+  try {
+    const value = message.source.sender.decoding?.decoder?.toValue(message.payload);
+    const name = memberOf(value, "name");
+    return typeof name === "string" && name.trim() !== "" ? { name: shorten(name) } : {};
+  } catch {
+    // The key is shown instead, and the list of messages has the reason.
+    return {};
+  }
+}
