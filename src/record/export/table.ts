@@ -7,6 +7,13 @@ import type { Settings } from "./options.ts";
 import type { Cell, Row, Sheet } from "./row.ts";
 import type { Spool } from "./spool.ts";
 
+const entityTopic = /^plexo\.devices\.(?:Reading|Flag|Text)\.json$/;
+const firstHeadings = [/^(?:time|UTC offset) \(/, /^name$/, /^value(?: \(|$)/, /^note$/, /^/];
+
+function rankOf(heading: string): number {
+  return firstHeadings.findIndex((pattern) => pattern.test(heading));
+}
+
 export class Table {
   readonly topic: string;
   readonly fields: Fields = new Fields();
@@ -60,6 +67,8 @@ export class Table {
     for (const [column, heading] of this.fields.headings.entries()) {
       columns.push([heading, (row) => row[6][column] ?? null]);
     }
+    // In the order of the message, ten columns about the device would precede its value.
+    if (entityTopic.test(this.topic)) columns.sort(([one], [other]) => rankOf(one) - rankOf(other));
     const names = new UniqueNames();
     const readers = columns.map(([, read]) => read);
     const { topic } = this;
