@@ -34,7 +34,7 @@ export function addConsole(
 ): void {
   program
     .command("console")
-    .summary("show the network or a recording in a browser")
+    .summary("show the network in a browser")
     .description("Serve a page that shows the types, values and programs on the network, live.")
     .argument("[files...]", "a recording, or its parts, to show instead of the network")
     .addOption(viaOption())
