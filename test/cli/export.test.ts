@@ -32,6 +32,13 @@ test("the options select and format the rows; only --force overwrites", async ()
   expect(readFileSync(out, "utf8")).toContain('2026-03-01 00:00:00.000\t"s"\t4\t\t80.75\r\n');
 });
 
+test("a type name in place of a topic gets a hint", async () => {
+  const { directory, path } = await newRecording();
+  const out = join(directory, "out.csv");
+  const { exitCode, stderr } = await new TestShell().run("export", path, "Reading", "-o", out);
+  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/nothing to export.*plexo info/)]);
+});
+
 test("a terminal gets a progress bar, and undecodable messages a warning", async () => {
   const { directory, path } = await newRecording();
   const shell = new TestShell();

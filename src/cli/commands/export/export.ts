@@ -43,7 +43,11 @@ export async function runExport(
       signal: shell.interruption,
     });
   } catch (cause) {
-    if (!(cause instanceof UsageError) || cause.details?.["code"] !== "EEXIST") throw cause;
+    if (!(cause instanceof UsageError)) throw cause;
+    if (cause.message.startsWith("there is nothing to export")) {
+      throw new UsageError(`${cause.message}; plexo info lists those of the file`, { cause });
+    }
+    if (cause.details?.["code"] !== "EEXIST") throw cause;
     throw new UsageError(`${cause.message}; --force overwrites it`, { cause });
   } finally {
     bar?.clear();
