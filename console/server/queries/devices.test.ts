@@ -36,3 +36,12 @@ test.each([
   describe(0, { topic: about, sender: undefined });
   expect(queries.rows({ rows: [{ topic: about }] })).toMatchObject([{ tone }]);
 });
+
+test("a search finds an entity by its present name", () => {
+  const { queries, send } = openHistory();
+  const found = (search) => queries.tree({ search }).types.map(({ match }) => match);
+  send(0, { name: "Cellar", value: 9 }, { topic, key });
+  expect(found("cellar")).toEqual(["name Cellar"]);
+  send(5_000, { name: "Attic", value: 9 }, { topic, key });
+  expect([found("attic"), found("cellar")]).toEqual([["name Attic"], []]);
+});

@@ -8,6 +8,8 @@ import { shorten } from "./format.ts";
 const entityTopic = /^plexo\.devices\.(?:Reading|Flag|Text|Entity)\.json$/;
 const commandTopic = /^plexo\.devices\.(?:\w+\.)?(?:Press|Set\w+)\.json$/;
 
+const names = new WeakMap<Line, { lastMs: number; name: string | undefined }>();
+
 /** A bridge subscribes to every command, although most networks never send one. */
 export function isDeviceCommand(topic: string): boolean {
   return commandTopic.test(topic);
@@ -25,4 +27,18 @@ export function entityNameOf(type: TypeHistory, line: Line, atMs: number): { nam
     // The key is shown instead, and the list of messages has the reason.
     return {};
   }
+}
+
+/** The present names. A search polls them, so only changed entities are decoded again. */
+export function entityNamesOf(type: TypeHistory): readonly string[] {
+  if (!entityTopic.test(type.topic)) return [];
+  return type.lines.unsorted.flatMap((line) => {
+    if (!line.existsAt(Infinity)) return [];
+    let known = names.get(line);
+    if (known?.name === undefined || known.lastMs !== line.lastMs) {
+      known = { lastMs: line.lastMs, name: entityNameOf(type, line, Infinity).name };
+      names.set(line, known);
+    }
+    return known.name ?? [];
+  });
 }

@@ -3,6 +3,7 @@
 import type { SchemaText } from "plexo/network";
 import { isObject, SchemaHints } from "../history/schema-hints.ts";
 import type { Context, KnownType } from "./context.ts";
+import { entityNamesOf } from "./devices.ts";
 
 /** Returns undefined if the type does not match, and an empty string if its name does. */
 export type Matcher = (type: KnownType) => string | undefined;
@@ -29,6 +30,8 @@ function reasonOf(context: Context, type: KnownType, word: string): string | und
   const has = (text: string | undefined): boolean => text?.toLowerCase().includes(word) === true;
   const key = past?.lines.unsorted.find((line) => has(line.key) && line.existsAt(Infinity))?.key;
   if (key !== undefined) return `key ${key}`;
+  const name = past && entityNamesOf(past).find(has);
+  if (name !== undefined) return `name ${name}`;
   const seen = past?.plots.fields.map(({ path }) => path) ?? [];
   const field = seen.find(has) ?? declaredFieldsOf(past?.schema?.text ?? live?.schema).find(has);
   if (field !== undefined) return `field ${field}`;
