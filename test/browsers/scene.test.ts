@@ -114,7 +114,7 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
     const path = project.path("temperatures.xlsx");
     rmSync(path, { force: true });
     const command = start("npx plexo export");
-    expect(await command.ended, command.output()).toBe(0);
+    if ((await command.ended) !== 0) throw new Error(command.output());
     const { sheets } = await readXlsx(readFileSync(path));
     return sheets[0]?.rows.map((row) => row.slice(0, 4));
   };
@@ -129,6 +129,6 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
         expect.arrayContaining([hour, "stale: marked"]),
       ]),
     );
-  expect(await recorder.stop("SIGINT"), recorder.output()).toBe(0);
+  expect(await recorder.stop("SIGINT")).toBe(0);
   expect(controller.output()).not.toContain("set-point");
 });
