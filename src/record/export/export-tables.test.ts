@@ -389,3 +389,20 @@ describe("files", () => {
     await expect(exported).rejects.toThrow(text);
   });
 });
+
+test("a snapshot does not change the mean of an interval that has messages", async () => {
+  const snapshot = (seconds: number, value: number, key: string) =>
+    message(seconds, value, { key, role: "snapshot" });
+  const { lines } = await csvOf(
+    [
+      snapshot(0, 100, "A"),
+      snapshot(0, 7, "B"),
+      message(1, 10, { key: "A" }),
+      message(2, 20, { key: "A" }),
+      snapshot(3, 20, "A"),
+      snapshot(3, 8, "B"),
+    ],
+    { everyMs: 60_000 },
+  );
+  expect(withoutTimes(lines).slice(1)).toEqual(['"A","s",2,,15', '"B","s",1,,8']);
+});

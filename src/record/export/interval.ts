@@ -11,8 +11,18 @@ export class IntervalRow {
   readonly #cells: Cell[] = [];
   /** For each column, how many numbers its mean covers. */
   readonly #numberCounts: number[] = [];
+  #hasMessages = false;
 
-  add(cells: readonly (Cell | undefined)[]): void {
+  /** A snapshot may be hours old, so its value shows only if the interval has no other. */
+  add(cells: readonly (Cell | undefined)[], isSnapshot: boolean): void {
+    if (this.#hasMessages && isSnapshot) return;
+    if (!this.#hasMessages) {
+      this.#cells.length = 0;
+      this.#numberCounts.length = 0;
+      this.messageCount = 0;
+      this.#hasMessages = !isSnapshot;
+    }
+    this.messageCount += 1;
     for (const [column, cell] of cells.entries()) {
       if (cell === undefined) continue;
       const count = this.#numberCounts[column] ?? 0;

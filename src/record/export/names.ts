@@ -3,6 +3,8 @@
 /** Numbers repeated names. It ignores case, as Excel and some file systems do. */
 export class UniqueNames {
   readonly #taken = new Set<string>();
+  /** So that thousands of programs with one name do not each try all numbers. */
+  readonly #lastNumbers = new Map<string, number>();
   readonly #lengthMax: number;
   readonly #joiner: string;
 
@@ -12,12 +14,13 @@ export class UniqueNames {
   }
 
   take(wanted: string): string {
-    for (let number = 1; ; number += 1) {
+    for (let number = (this.#lastNumbers.get(wanted) ?? 0) + 1; ; number += 1) {
       const suffix = number === 1 ? "" : `${this.#joiner}${number}`;
       const name = shortened(wanted, this.#lengthMax - suffix.length) + suffix;
       const folded = name.normalize().toUpperCase();
       if (this.#taken.has(folded)) continue;
       this.#taken.add(folded);
+      this.#lastNumbers.set(wanted, number);
       return name;
     }
   }

@@ -109,10 +109,9 @@ export class Tabulator {
       return undefined;
     }
     row.sender = this.#catalog.nameOf(event.sender);
-    row.messageCount += 1;
     if (failure !== undefined) row.undecodedCount += 1;
     if (row.status !== undefined) row.status = "fresh";
-    row.add(cells);
+    row.add(cells, event.role === "snapshot");
     return undefined;
   }
 
