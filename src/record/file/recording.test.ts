@@ -143,3 +143,12 @@ test("wrong options are refused, and closing makes a reader fail rather than end
   await expect(iterator.next()).rejects.toThrow(ClosedError);
   expect(() => recording.events()).toThrow(ClosedError);
 });
+
+test("fromMs finds its part although the clock of a later run was set back", async () => {
+  const path = await temporaryPath();
+  await writeChunks(partPath(path, 1), [message(1_000), message(2_000)]);
+  await writeChunks(partPath(path, 2), [message(500)]);
+  const all = await eventsOf(path);
+  expect(all).toHaveLength(3);
+  expect(await eventsOf(path, { fromMs: startMs + 1_500 })).toEqual(all.slice(1));
+});

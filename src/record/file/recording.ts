@@ -139,9 +139,11 @@ class PartsRecording implements Recording {
     const { fromMs, toMs = Number.POSITIVE_INFINITY } = options;
     const selection = new Selection(options);
     // Each part begins with the state, so the earlier parts are not needed.
-    const last = this.#parts.findLastIndex(
-      ({ all }) => !all.isEmpty && all.firstMs < (fromMs ?? 0),
-    );
+    // If the clock was set back, a later part begins before `fromMs` too, and must not hide this one.
+    const reaching = this.#parts.findIndex(({ all }) => all.lastMs >= (fromMs ?? 0));
+    const last = this.#parts
+      .slice(0, reaching < 0 ? undefined : reaching + 1)
+      .findLastIndex(({ all }) => !all.isEmpty && all.firstMs < (fromMs ?? 0));
     const start = Math.max(0, last);
     try {
       this.#checkOpen();
