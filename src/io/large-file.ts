@@ -1,8 +1,9 @@
 /** Files that are too large for memory: one is written from start to end, the other read by offset. */
 import { randomUUID } from "node:crypto";
-import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { chmod, type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { StoreError, UsageError } from "../errors.ts";
+import { checkDestinations } from "./staging.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
 
 export class LargeFile {
@@ -109,11 +110,17 @@ export async function writeAtomically(
   overwrite: boolean,
   write: (temporaryPath: string) => Promise<void>,
 ): Promise<void> {
+  // A rename would replace a link or a device itself.
+  if (overwrite) await checkDestinations([path], true);
   // An empty file reserves the name.
-  if (!overwrite) await (await LargeFile.create(path, false)).close();
+  else await (await LargeFile.create(path, false)).close();
   const temporaryPath = temporaryPathOf(path);
   try {
     await write(temporaryPath);
+    // A private file stays private. There may be no file yet, or no modes on its disk.
+    await stat(path)
+      .then(({ mode }) => chmod(temporaryPath, mode & 0o777))
+      .catch(() => {});
     await rename(temporaryPath, path).catch((cause: unknown) => {
       throw fileError("write", path, cause);
     });

@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { chmod, readdir, readFile, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { McapIndexedReader, McapWriter, TempBuffer } from "@mcap/core";
 import { expect, test } from "vitest";
@@ -9,6 +9,8 @@ import {
   writeChunks,
 } from "../../../test/support/recording-files.ts";
 import { StoreError } from "../../errors.ts";
+import { createRecorder } from "../recorder/recorder.ts";
+import { partPath } from "./part-names.ts";
 import { openRecording } from "./recording.ts";
 import { repairRecording } from "./repair.ts";
 
@@ -141,3 +143,32 @@ test("other files are refused with the reason", async () => {
   await expect(openRecording(`${path}.none`)).rejects.toThrow(StoreError);
   await expect(openRecording(dirname(path))).rejects.toThrow(/is not a file/);
 });
+
+test("repair does not replace the file of a running recorder, but an earlier part", async () => {
+  const { path: source } = await smallFile();
+  const [path, parted] = [await temporaryPath(), await temporaryPath()];
+  await writeChunks(partPath(parted, 1), [message(1)]);
+  const recorders = [
+    await createRecorder({ path }),
+    await createRecorder({ path: parted, partMs: 1e9 }),
+  ];
+  const replace = (target: string) => repairRecording(source, target, { overwrite: true });
+  await expect(replace(path)).rejects.toThrow(/is recording there/);
+  await expect(replace(partPath(parted, 2))).rejects.toThrow(/is recording there/);
+  expect(await replace(partPath(parted, 1))).toMatchObject({ messageCount: 4 });
+  for (const recorder of recorders) await recorder.close();
+  expect(await replace(path)).toMatchObject({ messageCount: 4 });
+});
+
+test.skipIf(process.platform === "win32")(
+  "repair keeps a file's mode, and replaces no link",
+  async () => {
+    const { path } = await smallFile();
+    await chmod(path, 0o600);
+    await repairRecording(path, path, { overwrite: true });
+    expect((await stat(path)).mode & 0o777).toBe(0o600);
+    await symlink(path, `${path}.link`);
+    const repaired = repairRecording(path, `${path}.link`, { overwrite: true });
+    await expect(repaired).rejects.toThrow(/not a regular file/);
+  },
+);

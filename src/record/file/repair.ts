@@ -1,9 +1,13 @@
 /** Copies what can be read of a file into a complete one. */
 import { wrongArgument } from "../../checks/arguments.ts";
 import { checkOptions } from "../../checks/options.ts";
-import { writeAtomically } from "../../io/large-file.ts";
+import { StoreError } from "../../errors.ts";
+import { lockFileName } from "../../io/file-name-lock.ts";
+import { fileExists, writeAtomically } from "../../io/large-file.ts";
+import { absolutePath } from "../../io/part-files.ts";
 import { loadZstd } from "./compression.ts";
 import { Part } from "./part.ts";
+import { parsePartPath, partPath } from "./part-names.ts";
 import { openRecording } from "./recording.ts";
 import type { RecordingInfo } from "./types.ts";
 import { createRecordingFile } from "./writer.ts";
@@ -20,7 +24,7 @@ export interface RepairOptions {
  * event with the reason `damaged`. An existing `target` is replaced only when the copy is complete.
  * @returns The description of `target`.
  * @throws {UsageError} if `target` exists, unless `overwrite` is set.
- * @throws {StoreError} if a file cannot be read or written.
+ * @throws {StoreError} if a file cannot be read or written, or a recorder is writing `target`.
  */
 export async function repairRecording(
   path: string,
@@ -31,6 +35,7 @@ export async function repairRecording(
     if (typeof each !== "string") throw wrongArgument("the path of a recording", each, "a string");
   }
   checkOptions("repairRecording", options, { overwrite: "a boolean", signal: "an AbortSignal" });
+  if (options.overwrite === true) await checkNotRecording(target);
   await writeAtomically(target, options.overwrite ?? false, async (temporaryPath) => {
     const part = await Part.open(path, await loadZstd(), { signal: options.signal });
     const file = await createRecordingFile(temporaryPath);
@@ -47,4 +52,20 @@ export async function repairRecording(
     }
   });
   return (await openRecording(target)).info;
+}
+
+/** A recorder whose file is replaced would go on writing into a file without a name. */
+async function checkNotRecording(path: string): Promise<void> {
+  if (!(await fileExists(path))) return;
+  const part = parsePartPath(path);
+  if (part !== undefined && (await fileExists(partPath(part.stem, part.number + 1)))) return;
+  const lock = await lockFileName(
+    absolutePath(`${part?.stem ?? path.replace(/\.mcap$/i, "")}.mcap`),
+  );
+  if (typeof lock === "string") {
+    throw new StoreError(`cannot replace ${path}: ${lock} is recording there`, {
+      details: { path },
+    });
+  }
+  lock();
 }
