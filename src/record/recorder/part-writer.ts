@@ -1,5 +1,5 @@
 /** Writes events into one file after another, each of which can be read alone. */
-import type { MonitorEvent } from "../../monitor/events.ts";
+import type { MonitorEvent, StatusEvent } from "../../monitor/events.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { RecordingFile } from "../file/types.ts";
 import { createRecordingFile } from "../file/writer.ts";
@@ -32,6 +32,8 @@ export class PartWriter {
   #finishedBytes = 0;
   /** True if events were left out since the last part, so that the moment may contain news. */
   #hasSkipped = false;
+  /** One for each kept value at the end of the last part, if events were left out since. */
+  #withdrawals = new Map<string, StatusEvent>();
 
   /** @param onError Called when a write in the background fails. */
   constructor(settings: Settings, destination: Destination, onError: (error: Error) => void) {
@@ -69,6 +71,9 @@ export class PartWriter {
 
   /** Writes only what the event leaves behind, at the start of the next part. */
   skip(event: MonitorEvent): void {
+    if (!this.#hasSkipped && this.partCount > 0) {
+      this.#withdrawals = withdrawalsOf(this.#moment.events(event.timeMs));
+    }
     this.#hasSkipped = true;
     this.#moment.add(event);
   }
@@ -78,7 +83,14 @@ export class PartWriter {
     const { partMs, partBytesMax } = this.#settings;
     const part = this.#part ?? (await this.open());
     part.endMs = (Math.floor(timeMs / partMs) + 1) * partMs;
-    for (const event of this.#moment.events(timeMs)) {
+    const events = this.#moment.events(timeMs);
+    // Otherwise a reader of all parts would keep a value whose withdrawal was left out.
+    if (this.#withdrawals.size > 0) {
+      for (const id of withdrawalsOf(events).keys()) this.#withdrawals.delete(id);
+      for (const withdrawal of this.#withdrawals.values()) events.push({ ...withdrawal, timeMs });
+      this.#withdrawals.clear();
+    }
+    for (const event of events) {
       const wait = this.#hasSkipped ? part.file.write(event) : part.file.repeat(event);
       if (wait !== undefined) await wait;
     }
@@ -118,6 +130,22 @@ export class PartWriter {
     else if (event.kind === "loss") this.lostCount += event.count;
     return part.file.write(event);
   }
+}
+
+/** The events that would withdraw the kept values of a moment, by topic, key and sender. */
+function withdrawalsOf(moment: readonly MonitorEvent[]): Map<string, StatusEvent> {
+  const withdrawals = new Map<string, StatusEvent>();
+  for (const event of moment) {
+    if (event.kind !== "message") continue;
+    const { timeMs, topic, key, sender } = event;
+    const fields = { timeMs, topic, key, sender, sinceMs: undefined };
+    withdrawals.set(JSON.stringify([topic, key, sender]), {
+      kind: "status",
+      status: "withdrawn",
+      ...fields,
+    });
+  }
+  return withdrawals;
 }
 
 function fits({ endMs, bytesMax, file }: Part, event: MonitorEvent, freeShare = slack): boolean {
