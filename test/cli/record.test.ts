@@ -270,6 +270,7 @@ test("the output is checked before the network, and overwritten only with --forc
     exitCode: 2,
     stderr: expect.stringMatching(/exists.*--force/),
   });
+  expect(await run("-o", path, "--force", ...broken)).toMatchObject({ exitCode: 1 });
   expect(readFileSync(path, "utf8")).toBe("notes");
   expect(await run("-o", join(folder.path, "missing", "a.mcap"), ...broken)).toMatchObject({
     exitCode: 1,

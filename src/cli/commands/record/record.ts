@@ -1,5 +1,5 @@
 /** `plexo record`: records topics into an MCAP file, or into rotating parts. */
-import { lstat, rm } from "node:fs/promises";
+import { lstat, rm, stat } from "node:fs/promises";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Plexus, TransportError, UsageError } from "plexo";
@@ -71,6 +71,9 @@ class Session {
   #recorder: EventRecorder | undefined;
   #onFull = (): void => {};
   readonly #full = new Promise<void>((resolve) => (this.#onFull = resolve));
+  #onOpened = (): void => {};
+  /** Resolves when the file is open, or has failed. */
+  readonly #opened = new Promise<void>((resolve) => (this.#onOpened = resolve));
 
   constructor(flags: RecordFlags, shell: Shell) {
     this.#flags = flags;
@@ -87,10 +90,13 @@ class Session {
     try {
       // In this order, a malformed topic leaves no file, and a wrong file disturbs no network.
       const monitor = new Monitor(this.#plexus, { topics, onEvent: (event) => this.#add(event) });
+      // But a wrong transport must not cost the file that --force replaces.
+      const joined = (await replacesFile(this.#flags)) ? await this.#join() : undefined;
       const recorder = await openOutput(this.#flags);
       this.#recorder = recorder;
+      this.#onOpened();
       if (!quiet) printTopicHints(topics, this.#shell);
-      const places = await this.#join(recorder);
+      const places = joined ?? (await this.#join());
       const stopReason = await this.#waitForStop(recorder, topics, places);
       if (stopReason === "full") {
         await Promise.race([monitor.ready, sleep(schemaWaitMs, undefined, { ref: false })]);
@@ -102,6 +108,7 @@ class Session {
       report(this.#shell, this.progress.summary(status, this.#flags.output));
       return stopReason;
     } finally {
+      this.#onOpened();
       process.off("SIGUSR2", save);
       stopReports();
       await closeListener(this.#plexus);
@@ -118,17 +125,21 @@ class Session {
     }
     progress.add(event);
     if (progress.messageCount === count) this.#onFull();
-    return this.#recorder?.write(event);
+    if (this.#recorder !== undefined) return this.#recorder.write(event);
+    // The payload is valid only during this call.
+    const copy =
+      event.kind === "message" ? { ...event, payload: new Uint8Array(event.payload) } : event;
+    return this.#opened.then(() => this.#recorder?.write(copy));
   }
 
   /** @returns The transports, for display. */
-  async #join(recorder: EventRecorder): Promise<string> {
+  async #join(): Promise<string> {
     try {
       const ganglia = await joinAsListener(this.#plexus, this.#urls, this.#shell.interruption);
       return describeTransports(ganglia, this.#urls);
     } catch (cause) {
       // An empty file would be in the way of the next attempt.
-      const { path } = recorder.status;
+      const path = this.#recorder?.status.path;
       if (path !== undefined && this.progress.messageCount === 0)
         await removeOutput(path).catch(() => {});
       throw cause;
@@ -166,6 +177,10 @@ class Session {
   async #save(): Promise<void> {
     for (const path of (await this.#recorder?.save()) ?? []) report(this.#shell, `saved ${path}`);
   }
+}
+
+async function replacesFile({ output, force = false }: RecordFlags): Promise<boolean> {
+  return force && (await stat(output).catch(() => undefined))?.isFile() === true;
 }
 
 /** With --force, the path may be that of a link or a device. */
