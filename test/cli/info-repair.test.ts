@@ -101,3 +101,16 @@ test.each(["info", "repair"])("%s refuses a file that is not a recording", async
   const stderr = "plexo: package.json is not an MCAP file\n";
   expect(await run(command, "package.json")).toEqual({ exitCode: 1, stdout: "", stderr });
 });
+
+test.each(["play", "export", "console"])(
+  "Ctrl-C stops %s while it opens a file",
+  async (command) => {
+    const path = await temporaryPath();
+    // Reading it would end with another exit code.
+    await writeFile(path, "notes");
+    const shell = new TestShell();
+    shell.interrupt();
+    const output = command === "export" ? ["-o", `${path}.csv`] : [];
+    expect(await shell.run(command, path, ...output)).toMatchObject({ exitCode: 130 });
+  },
+);

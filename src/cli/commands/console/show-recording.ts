@@ -16,7 +16,7 @@ export async function showRecording(
   flags: ConsoleFlags,
   shell: Shell,
 ): Promise<number> {
-  const recording = await openRecording(paths);
+  const recording = await openRecording(paths, { signal: shell.interruption });
   try {
     const server = await loadServer();
     const running = await server.showRecording({

@@ -25,7 +25,7 @@ export async function runExport(
   flags: ExportFlags,
   shell: Shell,
 ): Promise<number> {
-  const recording = await openRecording(file);
+  const recording = await openRecording(file, { signal: shell.interruption });
   const { info } = recording;
   const bar = shell.stdout.isTTY ? new ProgressBar(shell, info.messageCount) : undefined;
   let result: ExportResult;

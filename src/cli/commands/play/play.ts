@@ -26,7 +26,7 @@ export async function playFile(
   flags: PlayFlags,
   shell: Shell,
 ): Promise<number> {
-  const recording = await openRecording(file);
+  const recording = await openRecording(file, { signal: shell.interruption });
   try {
     const { speed, loop, requests, quiet = false } = flags;
     const notify = (line: string): void => {
