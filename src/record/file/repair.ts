@@ -12,6 +12,7 @@ import { openRecording } from "./recording.ts";
 import type { RecordingInfo } from "./types.ts";
 import { createRecordingFile } from "./writer.ts";
 
+/** Options of `repairRecording`. */
 export interface RepairOptions {
   /** Replaces an existing `target`, which may be the original. Default: false. */
   readonly overwrite?: boolean | undefined;

@@ -2,6 +2,7 @@
 import type { MonitorEvent, ProgramEvent, TypeEvent } from "../../monitor/events.ts";
 import type { TopicPattern } from "../../topic.ts";
 
+/** Options of `createRecordingFile`. */
 export interface RecordingFileOptions {
   /** Replaces an existing file. Default: false. */
   readonly overwrite?: boolean | undefined;
@@ -31,6 +32,7 @@ export interface RecordingFile extends AsyncDisposable {
   close(): Promise<void>;
 }
 
+/** Options of `openRecording`. */
 export interface OpenRecordingOptions {
   /** Reads every chunk, so that `info` reports damage also in a file with an index. Default: false. */
   readonly verify?: boolean | undefined;
@@ -38,6 +40,7 @@ export interface OpenRecordingOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** Selects the events of a recording. */
 export interface RecordingEventsOptions {
   /** In milliseconds since 1970, inclusive. */
   readonly fromMs?: number | undefined;
@@ -61,6 +64,7 @@ export interface Recording extends AsyncDisposable {
   close(): Promise<void>;
 }
 
+/** What a recording contains. */
 export interface RecordingInfo {
   /** The time of the first event; 0 if there is none. */
   readonly firstMs: number;
@@ -82,6 +86,7 @@ export interface RecordingInfo {
   readonly programs: readonly ProgramEvent[];
 }
 
+/** One file of a recording. */
 export interface RecordedFile {
   readonly path: string;
   readonly byteCount: number;
