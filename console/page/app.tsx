@@ -1,7 +1,7 @@
 /** The layout. CSS decides which panes a narrow screen shows. */
 import type { VNode } from "preact";
-import { useEffect } from "preact/hooks";
-import { connection, useQuery } from "./client.ts";
+import { useEffect, useState } from "preact/hooks";
+import { connection, liveMs, useQuery } from "./client.ts";
 import { Empty } from "./controls.tsx";
 import { Header } from "./header.tsx";
 import { Icon, type IconName } from "./icon.tsx";
@@ -56,7 +56,10 @@ export function App(): VNode {
 
 function Workspace(): VNode {
   const topic = shownTopic.value ?? "";
-  const detail = useQuery("type", { topic, atMs: view.atMs.value }, 500);
+  // Until its first message, a type is polled often, so that its plot appears at once.
+  const [hasMessages, setHasMessages] = useState(false);
+  const detail = useQuery("type", { topic, atMs: view.atMs.value }, hasMessages ? 500 : liveMs);
+  useEffect(() => setHasMessages(Boolean(detail?.messageCount)), [detail]);
   useEffect(() => {
     document.title = detail ? `${detail.name} · plexo console` : "plexo console";
   }, [detail?.name]);

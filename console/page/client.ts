@@ -137,7 +137,8 @@ async function poll(): Promise<void> {
     .slice(0, callsMax);
   if (due.length === 0) return schedule();
   for (const entry of due) {
-    entry.dueMs = Math.round((startMs + entry.intervalMs) / liveMs) * liveMs;
+    const stepMs = Math.min(liveMs, entry.intervalMs);
+    entry.dueMs = Math.round((startMs + entry.intervalMs) / stepMs) * stepMs;
   }
   isPolling = true;
   const usedToken = token.peek();

@@ -35,7 +35,9 @@ export function watchNetwork(): void {
       status.value = output;
     },
   );
-  watchTree("", liveMs, types);
+  // An empty network costs nothing to poll, and its user is waiting for the first plot.
+  const isEmpty = computed(() => types.value?.length === 0);
+  effect(() => watchTree("", isEmpty.value ? liveMs / 4 : liveMs, types));
   effect(() => {
     const search = view.search.value.trim();
     if (search !== "") return watchTree(search, 500, foundTypes);

@@ -22,7 +22,9 @@ export class RecordingLoader {
   #isClosed = false;
 
   constructor(recording: Recording, span: TimeSpan, history: History) {
-    if (!recording.info.isComplete) this.#problem = cutProblem;
+    const { isComplete, warnings } = recording.info;
+    if (!isComplete) this.#problem = cutProblem;
+    else if (warnings.length > 0) this.#problem = `Note: ${warnings.slice(0, 3).join("; ")}.`;
     this.#ended = this.#load(recording, span, history)
       .catch((error: unknown) => {
         const reason = error instanceof Error ? error.message : String(error);

@@ -12,7 +12,7 @@ const reasonsMax = 256;
 const schemaLengthMax = 64 * 1024 * 1024;
 
 type Counted = { -readonly [Name in keyof RecordedTopic]: RecordedTopic[Name] };
-export type ContentsInfo = Omit<RecordingInfo, "byteCount" | "isComplete" | "files">;
+export type ContentsInfo = Omit<RecordingInfo, "byteCount" | "isComplete" | "files" | "warnings">;
 
 export class Contents {
   #firstMs = Number.POSITIVE_INFINITY;

@@ -86,7 +86,11 @@ test("parts are read as one, without the state that each repeats", async () => {
   await writeFile(path.replace(".mcap", ".20260301.mcap"), "not a part");
   expect(await eventsOf(path)).toEqual(values);
   expect(await eventsOf([3, 1, 2].map((number) => partPath(path, number)))).toEqual(values);
-  expect((await openRecording(path)).info).toMatchObject({ messageCount: 3, lastMs: startMs + 30 });
+  expect((await openRecording(path)).info).toMatchObject({
+    messageCount: 3,
+    lastMs: startMs + 30,
+    warnings: [],
+  });
   for (const offsetMs of [25, 30]) {
     expect(await eventsOf(path, { fromMs: startMs + offsetMs })).toEqual([
       snapshot(values[0], offsetMs),
@@ -103,6 +107,8 @@ test("a part gives its state if the previous one is missing or cut", async () =>
   expect(await eventsOf(path)).toEqual([values[0], ...third]);
   await rm(partPath(path, 2));
   expect(await eventsOf(path)).toEqual([values[0], ...third]);
+  const { warnings } = (await openRecording(path)).info;
+  expect(warnings).toEqual([`1 part is missing before ${partPath(path, 3)}`]);
   await rm(partPath(path, 1));
   expect(await eventsOf(path)).toEqual(third);
   expect((await openRecording(path)).info.messageCount).toBe(3);
@@ -150,5 +156,6 @@ test("fromMs finds its part although the clock of a later run was set back", asy
   await writeChunks(partPath(path, 2), [message(500)]);
   const all = await eventsOf(path);
   expect(all).toHaveLength(3);
+  expect((await openRecording(path)).info.warnings.join()).toContain("the clock was set back");
   expect(await eventsOf(path, { fromMs: startMs + 1_500 })).toEqual(all.slice(1));
 });

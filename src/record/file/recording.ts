@@ -80,6 +80,22 @@ function inOrder(parts: Part[]): Part[] {
   return parts;
 }
 
+function warningsBetween(before: Part | undefined, part: Part): string[] {
+  const missingCount = (distance(before, part) ?? 1) - 1;
+  const { path } = part.file;
+  const warnings: string[] = [];
+  if (missingCount > 0) {
+    const parts = missingCount === 1 ? "1 part is" : `${missingCount} parts are`;
+    warnings.push(`${parts} missing before ${path}`);
+  }
+  if (before?.all.isEmpty === false && !part.all.isEmpty && part.all.firstMs < before.all.lastMs) {
+    warnings.push(
+      `the clock was set back before ${path}; open that part and the later ones separately for their true times`,
+    );
+  }
+  return warnings;
+}
+
 class PartsRecording implements Recording {
   readonly info: RecordingInfo;
   readonly #parts: readonly Part[];
@@ -97,6 +113,7 @@ class PartsRecording implements Recording {
       byteCount: files.reduce((sum, { byteCount }) => sum + byteCount, 0),
       isComplete: files.every(({ isComplete }) => isComplete),
       files,
+      warnings: parts.flatMap((part, at) => warningsBetween(parts[at - 1], part)),
     };
   }
 

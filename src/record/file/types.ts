@@ -80,6 +80,8 @@ export interface RecordingInfo {
   /** False if a file is cut, damaged or still being written. Other tools need `repairRecording` then. */
   readonly isComplete: boolean;
   readonly files: readonly RecordedFile[];
+  /** Sentences about parts that are missing between others, or whose clock was set back. */
+  readonly warnings: readonly string[];
   /** Sorted by topic. */
   readonly topics: readonly RecordedTopic[];
   /** The last event of each program; at most the latest 10,000. */

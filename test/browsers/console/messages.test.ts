@@ -6,7 +6,6 @@ import { jsonCodec } from "plexo/json";
 import { transformSync } from "rolldown/utils";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
-import { loopbackName } from "../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
 import { brewery, copiedBy, expectText, inspect, markup, openView, textsOf } from "./panels.ts";
 
@@ -75,7 +74,9 @@ test("long integers, markup, undecodable and huge payloads are shown as they are
   await send(JSON.stringify("x".repeat(300_000)));
   await expectText(tab, ".message").toContain("300.0 kB is too large to show");
 
-  await tab.click("#tab-schema");
+  // Not a click: the notice about the huge payload may still move the tabs.
+  await tab.focus("#tab-schema");
+  await tab.keyboard.press("Enter");
   await expectText(tab, "#tab-panel").toContain("No schema");
 });
 
@@ -99,7 +100,7 @@ test("the copied code sends to and asks real programs", async () => {
       const source = await copiedBy(tab, `#tab-panel [aria-label="${label}"] button`);
       writeFileSync(`${folder}/${file}`, transformSync("copied.ts", source).code);
     }
-    expect(readFileSync(`${folder}/main.js`, "utf8")).toContain(`interface=${loopbackName}`);
+    expect(readFileSync(`${folder}/main.js`, "utf8")).toContain("interface=127.0.0.1");
     const options = { timeout: 60_000 };
     return (await promisify(execFile)(process.execPath, [`${folder}/main.js`], options)).stdout;
   };

@@ -56,7 +56,7 @@ export async function runExport(
   if (!info.isComplete) {
     report(shell, `${file} is cut, damaged or still being written; the readable part was exported`);
   }
-  for (const warning of result.warnings) report(shell, warning);
+  for (const warning of [...info.warnings, ...result.warnings]) report(shell, warning);
   for (const [index, { topic, rowCount }] of result.tables.entries()) {
     const path = result.paths[index] ?? flags.output;
     const rows = `${rowCount.toLocaleString("en-US")} ${rowCount === 1 ? "row" : "rows"}`;

@@ -79,6 +79,7 @@ function linesOf(recording: RecordingInfo, { columns: width, hasColor }: Screen)
     ],
     ...(recording.isComplete ? [["state", "complete"]] : []),
     ...files.filter(({ isComplete }) => !isComplete).map((file) => ["state", problemOf(file)]),
+    ...recording.warnings.map((warning) => ["warning", warning]),
   ];
   const table = <Row>(rows: readonly Row[], columns: readonly Column<Row>[]): string[] => {
     return rows.length === 0 ? [] : ["", ...tableOf(rows, columns, { width, hasColor })];

@@ -43,6 +43,7 @@ export async function playFile(
     if (!recording.info.isComplete) {
       notify(`${file} is cut, damaged or still being written; playing what can be read`);
     }
+    for (const warning of recording.info.warnings) notify(warning);
     const { result, loss } = flags.live
       ? await playLive(recording, topics, options, flags, shell)
       : { result: await print(recording, options, shell, notify), loss: undefined };
