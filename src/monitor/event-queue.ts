@@ -47,7 +47,7 @@ export class EventQueue {
     this.#failed = failed;
   }
 
-  /** The time for an event. It neither decreases nor stands still. */
+  /** The time for an event. It keeps increasing if the wall clock is set back. */
   nowMs(): number {
     const readMs = systemClock.nowMs();
     const slowMs = this.#lastMs + slowSpeed * Math.max(0, readMs - this.#readMs);

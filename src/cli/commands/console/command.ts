@@ -10,7 +10,7 @@ const liveFlags = ["via", "allowRemoteWrites", "recordDir", "recordMb"];
 const fileFlags = ["from", "to"];
 
 const help = `
-The URL contains a token that is new at each start. Whoever has it can read
+The URL contains a token that is new at each start. Its holder can read
 everything, and can send messages and requests unless the console is read-only.
 The connection is not encrypted: from another machine, prefer an SSH tunnel to
 --host. BROWSER names the program that opens the page.
