@@ -89,7 +89,8 @@ describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
       const bundle = await rolldown({
         input: command.main,
         platform: "node",
-        external: /^@|^node:/,
+        // Optional packages and WebAssembly stay outside. Required packages are bundled.
+        external: /^@(?!mcap\/|foxglove\/crc)|^node:/,
         transform: { define: { "import.meta.url": "undefined" } },
       });
       await bundle.write({ file, format: "cjs", codeSplitting: false });

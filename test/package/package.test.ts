@@ -15,8 +15,8 @@ import { EmptyProject, manifest } from "./empty-project.ts";
 const entryPoints = Object.keys(manifest.exports)
   .filter((key) => key !== "./package.json")
   .map((key) => key.replace(".", manifest.name));
-/** Catches a dependency or a file that is shipped by mistake. */
-const codeBytesMax = 2_600_000;
+/** Catches a dependency or a file that is shipped by mistake. The libraries for MCAP and XLSX have 5 MB. */
+const codeBytesMax = 7_950_000;
 /** The manual has a limit of its own, so that shorter pages leave no room for such a mistake. */
 const manualBytesMax = 950_000;
 /** The paths of the manual within the package: pages, pictures and examples. */
