@@ -124,7 +124,9 @@ test("a download needs the token and a valid request, has a safe name, and leave
     'attachment; filename="T_r_x_-2027-01-15-170000.csv"',
   );
   expect(await response.text()).toContain("17:00:02");
-  await expect.poll(() => readdirSync(temporary), patience).toEqual([]);
+  // Node 22 and later put their compile cache there.
+  const left = () => readdirSync(temporary).filter((name) => name !== "node-compile-cache");
+  await expect.poll(left, patience).toEqual([]);
 });
 
 test("a recording beyond the history's memory is thinned, but not in downloads or with --from", {
