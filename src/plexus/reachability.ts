@@ -81,7 +81,18 @@ export class Reachability {
     }
     // Both numbers include passive subscribers, which can give up their slots to others.
     if (count < receivers) this.#checkPossible(topic, receivers - this.watchers(topic));
-    return count >= receivers;
+    return count >= receivers && count - this.#unreachable(topic) >= receivers;
+  }
+
+  /**
+   * The receivers behind ganglia that cannot send to them yet, such as a multicast ganglion that
+   * still uses the type's old address.
+   */
+  #unreachable(topic: string): number {
+    return this.#outgoing(topic).reduce((sum, attached) => {
+      const count = attached.receivers(topic) ?? 0;
+      return count === 0 || attached.isReady(topic, count) ? sum : sum + count;
+    }, 0);
   }
 
   /**

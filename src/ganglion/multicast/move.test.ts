@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { assignment, heartbeat, record } from "../../../test/support/consensus-messages.ts";
+import { openPlexus } from "../../../test/support/joined.ts";
 import { MulticastNodes } from "../../../test/support/multicast-nodes.ts";
 import { needs } from "../../../test/support/platform.ts";
 import { jsonCodec } from "../../codec/json.ts";
@@ -91,19 +92,24 @@ test("G5: neither are waiting messages, even if they take longer than receivers 
   expect(receiver.stats().dropped).toEqual({});
 });
 
-test("while a type moves, a node that has just begun to listen does not count as a receiver", async () => {
+test.each([
+  ["a ganglion", (node) => node],
+  ["a plexus", (node) => openPlexus({ ganglia: [node] })],
+])("while a type moves, %s does not count a new subscriber as a receiver", async (_, senderOf) => {
   const nodes = new MulticastNodes();
-  const sender = await nodes.open();
-  await sender.ready(Count, { receivers: 0 });
+  const node = await nodes.open();
+  const sender = senderOf(node);
+  await node.ready(Count, { receivers: 0 });
   // It is heard, but shows nothing: for its sake the sender stays where it is.
   const silent = { voter: false, intervalMs: 5_000 };
   await tell(nodes.port, heartbeat(99n, silent));
-  await until("it is heard", () => sender.peers.length === 1);
+  await until("it is heard", () => node.peers.length === 1);
   await moveTo(nodes.port, 1_001, 1n);
   const receiver = await nodes.open();
   const got: number[] = [];
   await receiver.react(Count, (count) => void got.push(count)).ready;
   const sent = sender.ready(Count, { receivers: 1 }).then(() => sender.transmit(Count, 1));
+  await until("the subscriber has acknowledged the move", () => node.receivers(Count.name) === 1);
   await tell(nodes.port, heartbeat(99n, { ...silent, leaving: true }));
   await sent;
   await until("it has come", () => got.length > 0);
