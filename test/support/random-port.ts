@@ -4,6 +4,12 @@
  */
 import { randomInt } from "node:crypto";
 
+const returned = new Set<number>();
+
+/** Never returns a port twice, because one process may run several networks at once. */
 export function randomPort(): number {
-  return randomInt(10_000, 32_768);
+  for (;;) {
+    const port = randomInt(10_000, 32_768);
+    if (returned.size < returned.add(port).size) return port;
+  }
 }
