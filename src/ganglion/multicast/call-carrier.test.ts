@@ -34,3 +34,26 @@ test("a bridge forwards no copy of a request while messages have no id for pyple
   expect(seen).toEqual(["message"]);
   expect(incidents).toContainEqual(expect.stringContaining("subscribers get no copy"));
 }, 30_000);
+
+test.each([0, 1])(
+  "a logger gets requests and replies while only %i subscribers have acknowledged their addresses",
+  async (acknowledgedCount) => {
+    const url = `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
+    const open = async () => openPlexus({ ganglia: [await openGanglion(url)] });
+    const [requester, responder, logger] = await Promise.all([open(), open(), open()]);
+    const logged = [];
+    for (const type of [Pay.asked, Pay.answered]) {
+      await logger.react(type, (value) => void logged.push(value)).ready;
+    }
+    await responder.answer(Pay, () => "reply").ready;
+    await requester.ready(Pay.asked, { receivers: 2 });
+    await responder.ready(Pay.answered);
+    vi.spyOn(ControlPlane.prototype, "receiverCount").mockReturnValue(acknowledgedCount);
+    onTestFinished(() => void vi.restoreAllMocks());
+    expect(await requester.ask(Pay, "request")).toBe("reply");
+    await vi.waitFor(() => expect(logged.toSorted()).toEqual(["reply", "request"]), {
+      timeout: 20_000,
+    });
+  },
+  30_000,
+);

@@ -55,8 +55,7 @@ export class MulticastCallCarrier implements CallCarrier {
     this.#parts.willSend(synapse);
     const role = impulse.call?.[0] ?? callRoles.request;
     const isReply = role === callRoles.reply;
-    // A responder subscribes to its requests. A requester does not subscribe to its replies.
-    const hasOthers = control.receiverCount(synapse.topic) > (isReply ? 0 : peers.length);
+    const hasOthers = control.hasSubscriber(synapse.topic, peers);
     // See `MulticastDataPlane.framesOf`.
     if (control.hasLegacyPeers && !isReply && !hasOthers) return;
     // Before the type has an address, its subscribers may be unknown.

@@ -16,7 +16,7 @@ import type { Wait } from "../../waiting/wait.ts";
 import { BroadcastFrames, type ReceivedControl } from "../control/broadcast-frames.ts";
 import type { Talk } from "../talk.ts";
 import { MulticastCallCarrier, type MulticastCallCarrierParts } from "./call-carrier.ts";
-import { closeNoticeGraceMs } from "./control-plane.ts";
+import { closeNoticeGraceMs, peerNameOf } from "./control-plane.ts";
 import type { IncidentReporter } from "./incident-reporter.ts";
 import type { NodeSockets } from "./node-sockets.ts";
 import { PeriodicMessages } from "./periodic-messages.ts";
@@ -89,7 +89,7 @@ export class MulticastControlCarrier implements Talk {
     this.#parts = parts;
     const frameBytesMax = parts.messageBytesMax + headBytesMax / 2;
     this.calls = new MulticastCallCarrier(this, { ...parts, frameBytesMax });
-    this.#frames = new BroadcastFrames(nameOf(parts.control.instanceId));
+    this.#frames = new BroadcastFrames(peerNameOf(parts.control.instanceId));
     if (parts.groupKey !== undefined) this.realm = `key ${fingerprintOf(parts.groupKey)}`;
   }
 
@@ -217,7 +217,7 @@ export class MulticastControlCarrier implements Talk {
     this.#isOpening = isOpening;
     if (controlPeersVersion !== this.#controlPeersVersion) this.#stepCount = 0;
     this.#controlPeersVersion = controlPeersVersion;
-    this.#peers = new Set(control.controlPeers.map(nameOf));
+    this.#peers = new Set(control.controlPeers.map(peerNameOf));
     this.#parts.changed();
   }
 
@@ -275,8 +275,4 @@ export class MulticastControlCarrier implements Talk {
     }
     if (received !== undefined) this.#parts.received(received);
   }
-}
-
-function nameOf(instanceId: bigint): string {
-  return instanceId.toString(16).padStart(16, "0");
 }

@@ -247,6 +247,17 @@ export class ControlPlane {
     return this.#agreement.listenedTypes;
   }
 
+  /**
+   * Whether a node other than the peers in `except` has announced a subscription to the topic. It
+   * may receive already, although `receiverCount` waits for its acknowledgement.
+   */
+  hasSubscriber(topic: string, except: readonly string[] = []): boolean {
+    for (const { instanceId } of this.#agreement.listenersTo(topic)) {
+      if (!except.includes(peerNameOf(instanceId))) return true;
+    }
+    return false;
+  }
+
   receiverCount(topic: string): number {
     return this.#agreement.receiverCount(topic);
   }
@@ -457,6 +468,11 @@ const topicsBytes = agreementChannels.map(({ topic }) => encodeUtf8(topic));
 function topicBytesOf({ offset }: AgreementChannel): Uint8Array {
   // "as": a channel's offset is its index.
   return topicsBytes[offset] as Uint8Array;
+}
+
+/** The name by which control messages and call frames address a node. */
+export function peerNameOf(instanceId: bigint): string {
+  return instanceId.toString(16).padStart(16, "0");
 }
 
 /** 64 random bits, other than 0. */

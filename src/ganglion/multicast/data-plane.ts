@@ -127,7 +127,7 @@ export class MulticastDataPlane implements SynapseDataPlane {
   /** Without subscribers no NAKs can come, so no grace period is needed. */
   graceMs({ topic }: MulticastSynapse): number | undefined {
     const { control } = this.#parts;
-    return control.hasLegacyPeers || control.receiverCount(topic) > 0 ? undefined : 0;
+    return control.hasLegacyPeers || control.hasSubscriber(topic) ? undefined : 0;
   }
 
   #listenerOf(synapse: MulticastSynapse): EpgmListener {

@@ -205,6 +205,11 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return this.#state !== "idle" && this.#listened.hasAnnounced(typeName);
   }
 
+  /** The nodes that have announced that they listen to the type, acknowledged or not. */
+  listenersTo(typeName: string): Iterable<Readonly<Node>> {
+    return this.#membership.listenersTo(typeName);
+  }
+
   /** The number of nodes known to listen on the type's address. */
   receiverCount(typeName: string): number {
     return this.#routes.receiverCount(typeName);
@@ -477,7 +482,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#membershipVersion = version;
     if (legacyCount === 0) this.#legacy.forget(nowMs);
     this.#routes.viewChanged(nowMs);
-    if (this.#waitsForVoters && this.#state === "voting" && this.#allNodesVote()) {
+    if (this.#waitsForVoters && this.#state === "voting" && this.#membership.allPeersVote) {
       this.#waitsForVoters = false;
       this.#decisions.proposer.startAt(nowMs);
     }
@@ -485,11 +490,6 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#view = view;
     this.#outputs.push({ kind: "view", voters: view });
     this.#decisions.proposer.viewChanged(nowMs);
-  }
-
-  #allNodesVote(): boolean {
-    for (const { legacy, voter } of this.#membership.nodes) if (!legacy && !voter) return false;
-    return true;
   }
 
   #send(message: ControlMessage): void {

@@ -109,6 +109,12 @@ export class Membership {
     return this.#isVoter;
   }
 
+  /** Whether all other nodes vote, apart from those of pyplexo. */
+  get allPeersVote(): boolean {
+    for (const { legacy, voter } of this.#nodes.values()) if (!legacy && !voter) return false;
+    return true;
+  }
+
   /**
    * Whether this node responds to ballots. Proposers with slightly different views may count other
    * voters among the lowest, so twice as many nodes respond as a ballot needs.

@@ -343,6 +343,16 @@ describe("the number of receivers", () => {
     expect(world.last.send).toEqual([77]);
     expect(world.routes.receiverCount(type)).toBe(1);
   });
+
+  test("keeps counting a node whose matching digest arrived before the record", () => {
+    const [world, peer] = [new World(), new World()];
+    peer.decide(77, 0n);
+    world.hear({ ...listener(2n, type), digest: peer.table.digest });
+    world.decide(77, 0n);
+    expect(world.routes.receiverCount(type)).toBe(1);
+    world.table.merge(record("dev.Milk", 78));
+    expect(world.routes.receiverCount(type)).toBe(1);
+  });
 });
 
 test("G5: a receiver always listens at some address, including the one for sending", () => {

@@ -254,9 +254,12 @@ export class Routes {
    * Whether a node's digest has acknowledged the type's address. This stays true when other types
    * get addresses later.
    */
-  #hasMatchingDigest({ digest, sharedVersion }: Node, typeName: string): boolean {
+  #hasMatchingDigest(node: Node, typeName: string): boolean {
     const { table } = this.#options;
-    return digest === table.digest || sharedVersion >= table.versionOf(typeName);
+    if (node.digest !== table.digest) return node.sharedVersion >= table.versionOf(typeName);
+    // `acknowledgeAll` misses a digest that arrives before the records, or during the join phase.
+    node.sharedVersion = table.version;
+    return true;
   }
 
   #publish({ typeName, use, sendOn, target, old }: Route): void {
