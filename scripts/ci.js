@@ -48,25 +48,80 @@ import {
  * @property {true} [isToldOnly] Failures are shown at the end, but not counted.
  */
 
+/** @type {Step} */
+const install = {
+  name: "install",
+  proves: "a fresh clone installs and builds",
+  command: "npm ci",
+  minutesMax: 5,
+};
+
+/**
+ * Steps that only compute. They run one after the other beside `steps`, at the lowest priority, and so use the
+ * time in which those wait.
+ * @type {Step[]}
+ */
+const backgroundSteps = [
+  {
+    name: "model",
+    proves:
+      "the agreement is right in every state of a small network, and each of its rules is needed",
+    command: "npm run model",
+    // Spin may have to be installed first.
+    minutesMax: 40,
+    report: { path: modelReportPath, read: readReport },
+  },
+  {
+    name: "simulate",
+    proves: "the agreement on addresses keeps its guarantees under random faults",
+    command: "npm run simulate -- --first-seed 1 --schedules 8000",
+    minutesMax: 40,
+    report: { path: simulationReportPath, read: readReport },
+  },
+  {
+    name: "simulate:mutations",
+    proves: "the simulation would notice if a rule of the agreement were broken",
+    command: "npm run simulate -- --mutations",
+    minutesMax: 40,
+    report: { path: mutationsReportPath, read: readReport },
+  },
+  {
+    name: "simulate:kept, mutations",
+    proves: "it would notice if a rule of kept values were broken",
+    command: "npm run simulate:kept -- --mutations --first-seed 1 --schedules 200",
+    minutesMax: 40,
+    report: { path: keptReportPath, read: readReport },
+  },
+  {
+    name: "simulate:questions, mutations",
+    proves: "it would notice if a rule of requests were broken",
+    command: "npm run simulate:questions -- --mutations --first-seed 1 --schedules 1000",
+    minutesMax: 40,
+    report: { path: questionsReportPath, read: readReport },
+  },
+];
+
 /**
  * Steps in a list run at the same time: some wait for downloads, servers or heartbeats while others compute.
  * None of them judges how long anything takes, and those that may still fail for lack of time are `isPlayed`.
  * @type {(Step | Step[])[]}
  */
 const steps = [
-  {
-    name: "install",
-    proves: "a fresh clone installs and builds",
-    command: "npm ci",
-    minutesMax: 5,
-  },
-  {
-    name: "check",
-    proves: "types, lint, format, exports, the packed tarball and the API reference are in order",
-    command: "npm run check",
-    minutesMax: 10,
-    report: { path: checkReportPath, read: readReport },
-  },
+  [
+    {
+      name: "check",
+      proves: "types, lint, format, exports, the packed tarball and the API reference are in order",
+      command: "npm run check",
+      minutesMax: 10,
+      report: { path: checkReportPath, read: readReport },
+    },
+    {
+      name: "interop: peers",
+      proves: "the foreign peers can be installed, two from PyPI, and one built with its libzmq",
+      command: "npm run interop -- --set-up",
+      minutesMax: 15,
+    },
+  ],
   {
     name: "test",
     proves: "all tests pass on this Node, the long ones included",
@@ -145,19 +200,26 @@ const steps = [
       isToldOnly: true,
     },
   ],
-  // Simulations leave the processors to steps that take longer because they wait, too.
+
+  {
+    name: "interop",
+    proves: "plexo for Python, pyzmq, libzmq and Rust understand us, and we them",
+    command: "npm run interop -- --ours",
+    minutesMax: 15,
+    report: { path: interopReportPath, read: readReport },
+  },
+];
+
+/**
+ * These begin when the background steps have ended, with which they share report files.
+ * @type {Step[][]}
+ */
+const lastSteps = [
   [
-    {
-      name: "simulate",
-      proves: "the agreement on addresses keeps its guarantees under random faults",
-      command: "nice npm run simulate -- --first-seed 1 --schedules 8000",
-      minutesMax: 15,
-      report: { path: simulationReportPath, read: readReport },
-    },
     {
       name: "simulate:kept",
       proves: "followers know what is kept, whatever happens to programs and networks",
-      command: "nice npm run simulate:kept -- --first-seed 1 --schedules 400 --seconds 100",
+      command: "npm run simulate:kept -- --first-seed 1 --schedules 400 --seconds 100",
       minutesMax: 5,
       report: { path: keptReportPath, read: readReport },
     },
@@ -165,7 +227,7 @@ const steps = [
       name: "simulate:questions",
       proves:
         "each request runs at most once and ends in time, whatever happens to programs and networks",
-      command: "nice npm run simulate:questions -- --first-seed 1 --schedules 3000 --seconds 60",
+      command: "npm run simulate:questions -- --first-seed 1 --schedules 3000 --seconds 60",
       minutesMax: 5,
       report: { path: questionsReportPath, read: readReport },
     },
@@ -186,49 +248,11 @@ const steps = [
       report: { path: spreadsheetsReportPath, read: readReport },
     },
     {
-      name: "interop: peers",
-      proves: "the foreign peers can be installed, two from PyPI, and one built with its libzmq",
-      command: "npm run interop -- --set-up",
-      minutesMax: 15,
-    },
-  ],
-  [
-    {
-      name: "simulate:mutations",
-      proves: "the simulation would notice if a rule of the agreement were broken",
-      command: "nice npm run simulate -- --mutations",
-      minutesMax: 15,
-      report: { path: mutationsReportPath, read: readReport },
-    },
-    {
-      name: "simulate:kept, mutations",
-      proves: "it would notice if a rule of kept values were broken",
-      command: "nice npm run simulate:kept -- --mutations --first-seed 1 --schedules 200",
-      minutesMax: 15,
-      report: { path: keptReportPath, read: readReport },
-    },
-    {
-      name: "simulate:questions, mutations",
-      proves: "it would notice if a rule of requests were broken",
-      command: "nice npm run simulate:questions -- --mutations --first-seed 1 --schedules 1000",
-      minutesMax: 5,
-      report: { path: questionsReportPath, read: readReport },
-    },
-    {
       name: "fresh",
       proves: "inputs and schedules that were never tried find nothing either",
       command: "npm run fuzz -- --seconds 5 && npm run simulate -- --schedules 500",
       minutesMax: 10,
       isToldOnly: true,
-    },
-    {
-      name: "model",
-      proves:
-        "the agreement is right in every state of a small network, and each of its rules is needed",
-      command: "npm run model",
-      // Spin may have to be installed first.
-      minutesMax: 25,
-      report: { path: modelReportPath, read: readReport },
     },
     {
       name: "bench",
@@ -238,13 +262,6 @@ const steps = [
       isPlayed: true,
     },
   ],
-  {
-    name: "interop",
-    proves: "plexo for Python, pyzmq, libzmq and Rust understand us, and we them",
-    command: "npm run interop -- --ours",
-    minutesMax: 15,
-    report: { path: interopReportPath, read: readReport },
-  },
   [
     {
       name: "hosts",
@@ -296,17 +313,11 @@ const startedMs = performance.now();
 const cases = [];
 /** @type {import("./reports.js").Case[]} The cases of steps that are only shown, not counted. */
 const found = [];
-for (const each of steps) {
-  const together = [each].flat();
-  const isAlone = together.length === 1;
-  const tried = await Promise.all(
-    together.map(async (step) => ({ step, first: await run(step, isAlone) })),
-  );
-  for (const { step, first } of tried) {
-    (step.isToldOnly ? found : cases).push(...(await secondTry(step, first)));
-  }
-  // npm writes this file when all packages are installed. Without them no other step can run.
-  if (!existsSync("node_modules/.package-lock.json")) break;
+cases.push(...(await run(install, true)));
+// npm writes this file when all packages are installed. Without them no other step can run.
+if (existsSync("node_modules/.package-lock.json")) {
+  await Promise.all([runInOrder(steps), runInBackground(backgroundSteps)]);
+  await runInOrder(lastSteps);
 }
 
 const failed = cases.filter(({ ok }) => !ok);
@@ -320,6 +331,29 @@ for (const { name, ok, detail } of cases) {
 for (const { name, detail } of failed) console.log(`failed: ${name}: ${detail}`);
 console.log(`${cases.length - failed.length} passed, ${failed.length} failed`);
 process.exitCode = failed.length === 0 ? 0 : 1;
+
+/** @param {(Step | Step[])[]} list */
+async function runInOrder(list) {
+  for (const each of list) {
+    const together = [each].flat();
+    const isAlone = together.length === 1;
+    const tried = await Promise.all(
+      together.map(async (step) => ({ step, first: await run(step, isAlone) })),
+    );
+    for (const { step, first } of tried) {
+      (step.isToldOnly ? found : cases).push(...(await secondTry(step, first)));
+    }
+  }
+}
+
+/** @param {Step[]} list */
+async function runInBackground(list) {
+  // Linux may share the processors among sessions first, and each step is a session. `nice` alone has no effect then.
+  const lowestPriority = "{ echo 19 >/proc/self/autogroup; } 2>/dev/null; nice -n 19";
+  for (const step of list) {
+    cases.push(...(await run({ ...step, command: `${lowestPriority} ${step.command}` }, false)));
+  }
+}
 
 /**
  * Returns the results of a step: those of its first try, or of a second one if that has failed and `isPlayed`
