@@ -51,9 +51,10 @@ test.each([0, 1])(
     vi.spyOn(ControlPlane.prototype, "receiverCount").mockReturnValue(acknowledgedCount);
     onTestFinished(() => void vi.restoreAllMocks());
     expect(await requester.ask(Pay, "request")).toBe("reply");
-    await vi.waitFor(() => expect(logged.toSorted()).toEqual(["reply", "request"]), {
+    await vi.waitFor(() => expect(logged).toHaveLength(2), {
       timeout: 20_000,
     });
+    expect(new Set(logged)).toEqual(new Set(["request", "reply"]));
   },
   30_000,
 );
