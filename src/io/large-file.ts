@@ -1,8 +1,9 @@
 /** Files that are too large for memory: one is written from start to end, the other read by offset. */
 import { randomUUID } from "node:crypto";
-import { chmod, type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, open, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { StoreError, UsageError } from "../errors.ts";
+import { copyAccess } from "./file-access.ts";
 import { checkDestinations } from "./staging.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
 
@@ -102,12 +103,13 @@ export class LargeFile {
 }
 
 /**
- * Has `write` create a temporary file, and gives that the name `path` only when it is complete.
+ * Has `write` fill an empty temporary file, and gives that the name `path` only when it is complete.
+ * It gets the mode of the file that it replaces, or else is as private as `sourcePath`.
  * @throws {UsageError} if the file exists, unless `overwrite`. @throws {StoreError}
  */
 export async function writeAtomically(
   path: string,
-  overwrite: boolean,
+  { overwrite, sourcePath }: { readonly overwrite: boolean; readonly sourcePath: string },
   write: (temporaryPath: string) => Promise<void>,
 ): Promise<void> {
   // A rename would replace a link or a device itself.
@@ -116,11 +118,17 @@ export async function writeAtomically(
   else await (await LargeFile.create(path, false)).close();
   const temporaryPath = temporaryPathOf(path);
   try {
+    const statOf = (each: string) => stat(each).catch(() => undefined);
+    const replaced = overwrite ? await statOf(path) : undefined;
+    // The copy is private from its first byte. If the source is missing, `write` reports that.
+    const shared = replaced === undefined ? ((await statOf(sourcePath))?.mode ?? 0) & 0o066 : 0;
+    await writeFile(temporaryPath, "", { flag: "wx", mode: 0o600 | shared }).catch(
+      (cause: unknown) => {
+        throw fileError("write", path, cause);
+      },
+    );
     await write(temporaryPath);
-    // A private file stays private. There may be no file yet, or no modes on its disk.
-    await stat(path)
-      .then(({ mode }) => chmod(temporaryPath, mode & 0o777))
-      .catch(() => {});
+    if (replaced !== undefined) await copyAccess(replaced, temporaryPath);
     await rename(temporaryPath, path).catch((cause: unknown) => {
       throw fileError("write", path, cause);
     });

@@ -2,6 +2,7 @@
 import { type FileHandle, link, lstat, mkdtemp, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { StoreError, UsageError } from "../errors.ts";
+import { copyAccess } from "./file-access.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
 
 /** Its methods reject with a `StoreError`. Calls must not overlap. */
@@ -79,6 +80,8 @@ export class Staging {
           created.push(path);
         } else {
           await checkDestinations([path], overwrite);
+          const replaced = await lstat(path).catch(() => undefined);
+          if (replaced !== undefined) await copyAccess(replaced, stagedPath);
           await explained(path, rename(stagedPath, path));
         }
       }

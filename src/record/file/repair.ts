@@ -36,10 +36,11 @@ export async function repairRecording(
     if (typeof each !== "string") throw wrongArgument("the path of a recording", each, "a string");
   }
   checkOptions("repairRecording", options, { overwrite: "a boolean", signal: "an AbortSignal" });
-  if (options.overwrite === true) await checkNotRecording(target);
-  await writeAtomically(target, options.overwrite ?? false, async (temporaryPath) => {
+  const { overwrite = false } = options;
+  if (overwrite) await checkNotRecording(target);
+  await writeAtomically(target, { overwrite, sourcePath: path }, async (temporaryPath) => {
     const part = await Part.open(path, await loadZstd(), { signal: options.signal });
-    const file = await createRecordingFile(temporaryPath);
+    const file = await createRecordingFile(temporaryPath, { overwrite: true });
     try {
       for await (const { events, repeated } of part.chunks(undefined, Number.POSITIVE_INFINITY)) {
         options.signal?.throwIfAborted();
