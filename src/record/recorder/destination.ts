@@ -29,9 +29,15 @@ export class Destination {
 
   /** @throws {StoreError} if another recorder has the name. @throws {UsageError} if it is taken. */
   static async claim(settings: Settings): Promise<Destination> {
-    const { path, hasParts, overwrite } = settings;
+    const { path, hasParts } = settings;
+    const owner = parsePartPath(path)?.stem;
+    if (owner !== undefined) {
+      // Readers would mix it into that recording, and its recorder might delete it.
+      throw new UsageError(`${path} is the name of a part of ${owner}.mcap; choose another one`);
+    }
     // `log` and `log.mcap` have the same parts.
-    const lock = await lockFileName(`${path.replace(/\.mcap$/i, "")}.mcap`);
+    const fullPath = `${path.replace(/\.mcap$/i, "")}.mcap`;
+    const lock = await lockFileName(fullPath);
     if (typeof lock === "string") {
       throw new StoreError(`cannot record to ${path}: ${lock} is recording there`, {
         details: { path },
@@ -39,12 +45,13 @@ export class Destination {
     }
     try {
       // A reader that is given the name would find only one of the two recordings.
-      if (hasParts && (await exists(path))) {
-        throw new UsageError(`${path} exists, so parts cannot have its name; choose another one`);
+      for (const each of hasParts ? [path, fullPath] : []) {
+        if (!(await exists(each))) continue;
+        throw new UsageError(`${each} exists, so parts cannot have its name; choose another one`);
       }
-      if (!hasParts && !overwrite && (await findParts(path)).length > 0) {
+      if (!hasParts && (await findParts(path)).length > 0) {
         throw new UsageError(
-          `${path} has parts; continue them with a limit, or choose another name`,
+          `${path} has parts, which are never overwritten; continue them with a limit, delete them, or choose another name`,
         );
       }
     } catch (cause) {

@@ -161,8 +161,9 @@ test("the limit deletes no other file, whatever its name", async () => {
   const others = ["log.2025.mcap", "log.20260101.mcap", "log2.mcap"].map((name) =>
     join(folder, name),
   );
-  others.push(partPath(join(folder, "log2.mcap"), 1));
-  for (const other of others) await recordAll({ path: other, overwrite: true }, messages(0, 1));
+  for (const other of others) await recordAll({ path: other }, messages(0, 1));
+  await recordAll({ path: join(folder, "log3.mcap"), partMs: 1_000 }, messages(0, 1));
+  others.push(partPath(join(folder, "log3.mcap"), 1));
   writeFileSync(partPath(path, 1), "notes");
   symlinkSync(others[0], partPath(path, 2));
   await recordAll({ totalBytesMax: 100_000 }, messages(0, 1_000));
@@ -192,9 +193,18 @@ test("a file and parts cannot share a name", async () => {
   await expect(createRecorder({ path })).rejects.toThrow(UsageError);
   await expect(createRecorder({ path, partMs: 1_000, overwrite: true })).rejects.toThrow(/exists/);
   expect(readFileSync(path, "utf8")).toBe("notes");
+  const bare = join(folder, "log");
+  await expect(createRecorder({ path: bare, partMs: 1_000 })).rejects.toThrow(/log\.mcap exists/);
   rmSync(path);
   await recordAll({ partMs: 1_000 }, []);
-  await expect(createRecorder({ path })).rejects.toThrow(/has parts/);
+  for (const overwrite of [false, true]) {
+    await expect(createRecorder({ path, overwrite })).rejects.toThrow(/has parts/);
+    for (const number of [1, 2]) {
+      const options = { path: partPath(path, number), overwrite };
+      await expect(createRecorder(options)).rejects.toThrow(/name of a part/);
+    }
+  }
+  expect(readdirSync(folder)).toEqual(["log.part-000001.mcap"]);
 });
 
 test("a caller that ignores backpressure loses messages, and the file counts them", async () => {
