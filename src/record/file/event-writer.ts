@@ -16,6 +16,8 @@ import { type Output, WriteQueue } from "./write-queue.ts";
 
 /** Leaves the other half of a second for the write. */
 const chunkMs = 500;
+/** The first chunk competes with the start of its process, and runs code that is not yet compiled. */
+const firstChunkMs = 100;
 const backpressureBytes = 4 * 1024 * 1024;
 const queueBytesMax = 64 * 1024 * 1024;
 /** Seeking decodes at most about this much, unless the kept values are large. */
@@ -44,6 +46,7 @@ export class EventWriter implements RecordingFile {
     this.#container.addDefinitions(records);
   });
   #timer: ClockTimer | undefined;
+  #chunkMs = firstChunkMs;
   #lastMs = 0;
   #droppedCount = 0;
   #sinceCheckpoint = { byteCount: 0, chunkCount: 0 };
@@ -105,7 +108,7 @@ export class EventWriter implements RecordingFile {
       this.#reportDropped();
       this.#add(event, isRepeated);
     }
-    this.#timer ??= this.#clock.startTimer(chunkMs, () => {
+    this.#timer ??= this.#clock.startTimer(this.#chunkMs, () => {
       this.#reportDropped();
       this.#closeChunk();
     });
@@ -144,6 +147,7 @@ export class EventWriter implements RecordingFile {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (this.#chunk.byteCount === 0 || this.#queue.failure !== undefined) return;
+    this.#chunkMs = chunkMs;
     const since = this.#sinceCheckpoint;
     since.byteCount += this.#chunk.byteCount;
     since.chunkCount += 1;

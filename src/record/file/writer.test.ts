@@ -102,12 +102,15 @@ test("timers write an open chunk within a second, and then sync the file", async
   let syncCount = 0;
   const { path, writer } = await writerWith(() => ({ sync: async () => syncCount++ }), { clock });
   void writer.write(message(1));
-  fire(500);
+  fire(100);
   await expect.poll(() => eventsOf(path)).toEqual([message(1)]);
   expect(syncCount).toBe(0);
   await expect.poll(() => timers.size).toBe(1);
   fire(1_000);
   await expect.poll(() => syncCount).toBe(1);
+  void writer.write(message(2));
+  fire(500);
+  await expect.poll(() => eventsOf(path)).toHaveLength(2);
   await writer.close();
   expect(timers.size).toBe(0);
 });

@@ -58,7 +58,7 @@ export function addRecord(
     .option("--max-size <size>", "the limit for all parts together", sizeParser(100))
     .option("--last <duration>", "save only this last period, on demand", parsePositiveDuration)
     .option("--last-memory <size>", "the memory for --last (default: 256MiB)", sizeParser(10))
-    .option("--force", "overwrite an existing file")
+    .option("--force", "overwrite an existing file, but never parts")
     .addOption(quietOption())
     .addHelpText("after", help)
     .action(async (topics: readonly string[], flags: RecordFlags) => {

@@ -1,10 +1,16 @@
 /** `plexo record`: records topics into an MCAP file, or into rotating parts. */
 import { lstat, rm, stat } from "node:fs/promises";
+import { devNull } from "node:os";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Plexus, TransportError, UsageError } from "plexo";
 import { Monitor } from "plexo/monitor";
-import { createRecorder, type EventRecorder, type MonitorEvent } from "plexo/record";
+import {
+  createRecorder,
+  createRecordingFile,
+  type EventRecorder,
+  type MonitorEvent,
+} from "plexo/record";
 import {
   chooseListenUrls,
   closeListener,
@@ -84,14 +90,20 @@ class Session {
 
   async run(topics: readonly string[]): Promise<StopReason> {
     const { quiet = false, last } = this.#flags;
-    const stopReports = reportIncidents(this.#plexus, this.#shell, { quiet });
+    // Messages still arrive while the file is completed, when the monitor no longer wants them.
+    const stopReports = reportIncidents(this.#plexus, this.#shell, {
+      quiet,
+      ignoresUnwanted: true,
+    });
     const save = (): void => void this.#save().catch(() => {});
     if (last !== undefined) process.on("SIGUSR2", save);
     try {
       // In this order, a malformed topic leaves no file, and a wrong file disturbs no network.
       const monitor = new Monitor(this.#plexus, { topics, onEvent: (event) => this.#add(event) });
       // But a wrong transport must not cost the file that --force replaces.
-      const joined = (await replacesFile(this.#flags)) ? await this.#join() : undefined;
+      const joinsFirst = await replacesFile(this.#flags);
+      if (joinsFirst) await loadWriter();
+      const joined = joinsFirst ? await this.#join() : undefined;
       const recorder = await openOutput(this.#flags);
       this.#recorder = recorder;
       this.#onOpened();
@@ -181,6 +193,14 @@ class Session {
 
 async function replacesFile({ output, force = false }: RecordFlags): Promise<boolean> {
   return force && (await stat(output).catch(() => undefined))?.isFile() === true;
+}
+
+/** Otherwise the first messages would wait in memory, where a kill loses them, while zstd loads. */
+async function loadWriter(): Promise<void> {
+  // Only the loading matters. The real file reports its own errors.
+  await createRecordingFile(devNull, { overwrite: true })
+    .then((file) => file.close())
+    .catch(() => {});
 }
 
 /** With --force, the path may be that of a link or a device. */
