@@ -218,7 +218,16 @@ export class Moment {
   }
 }
 
-function isGone({ status }: ProgramEvent): boolean {
+/** Identifies one sender's kept value. */
+export function keptIdOf({ topic, key, sender }: MessageEvent | StatusEvent): string {
+  return JSON.stringify([topic, key, sender]);
+}
+
+export function withdrawalOf({ timeMs, topic, key, sender }: MessageEvent): StatusEvent {
+  return { kind: "status", timeMs, topic, key, sender, status: "withdrawn", sinceMs: undefined };
+}
+
+export function isGone({ status }: ProgramEvent): boolean {
   return status === "closed" || status === "silent";
 }
 

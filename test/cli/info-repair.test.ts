@@ -1,7 +1,9 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { chmod, chown, readFile, stat, writeFile } from "node:fs/promises";
+import process from "node:process";
 import { expect, test } from "vitest";
 import { partPath } from "../../src/record/file/part-names.ts";
 import { goldenEvents } from "../record/golden-events.ts";
+import { needs } from "../support/platform.ts";
 import { eventsOf, message, temporaryPath, writeChunks } from "../support/recording-files.ts";
 import { TestShell } from "./shell.ts";
 
@@ -74,6 +76,10 @@ test("info says that a cut file needs repair, and repair makes a complete copy",
   const path = await cutCopy(await temporaryPath());
   const copy = path.replace(/\.mcap$/, ".repaired.mcap");
   expect((await onTerminal("info", path)).stdout).toContain("is cut, or still being written");
+  expect(await run("info", path, "--verify")).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining('"isComplete":false'),
+  });
   const before = await readFile(path);
   expect(await run("repair", path)).toMatchObject({
     exitCode: 0,
@@ -88,6 +94,31 @@ test("info says that a cut file needs repair, and repair makes a complete copy",
   expect(await readFile(path)).toEqual(before);
   expect((await run("repair", path, "-o", path, "--force")).exitCode).toBe(0);
   expect(JSON.parse((await run("info", path, "--verify")).stdout).isComplete).toBe(true);
+});
+
+test.each([
+  ["export", "out.csv", golden, "dev.brewery.Reading.json"],
+  ["export", "out.xlsx", golden],
+  ["repair", "out.mcap", golden],
+  ["record", "out.mcap", ">", "--via", "pair://127.0.0.1:0?bind", "--for", "0"],
+])("%s --force keeps the mode and the owner of %s", async (command, name, ...args) => {
+  needs("POSIX file permissions");
+  const path = await temporaryPath(name);
+  await writeFile(path, "");
+  await chmod(path, 0o640);
+  if (process.getuid() === 0) await chown(path, 1234, 2345);
+  const { mode, uid, gid } = await stat(path);
+  expect(await run(command, ...args, "-o", path, "--force")).toMatchObject({ exitCode: 0 });
+  expect(await stat(path)).toMatchObject({ mode, uid, gid });
+  expect(await readFile(path)).not.toHaveLength(0);
+});
+
+test("the repaired copy of a private file is private", async () => {
+  needs("POSIX file permissions");
+  const path = await cutCopy(await temporaryPath());
+  await chmod(path, 0o600);
+  await run("repair", path);
+  expect((await stat(path.replace(/\.mcap$/, ".repaired.mcap"))).mode & 0o777).toBe(0o600);
 });
 
 test("repair names the part that needs it", async () => {

@@ -2,11 +2,12 @@ import { setImmediate as tick } from "node:timers/promises";
 import { Neuron, openGanglion, Plexus, Question, UsageError } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
-import { play } from "plexo/record";
+import { openRecording, play } from "plexo/record";
 import { fileStore } from "plexo/store";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { namespace } from "../support/neurons.ts";
 import {
+  fileOf,
   first,
   message,
   recordingOf,
@@ -215,6 +216,35 @@ describe("kept values", () => {
       signal: stop.signal,
     });
     expect(rounds).toEqual([1, 2, 3].map(() => ["A1", "B1"]));
+  });
+
+  test("a second replay does not withdraw the values of the recorder's first snapshots", async () => {
+    const snapshots = ["A", "B"].map((tank, at) => level(100 + at, tank, 1, { role: "snapshot" }));
+    const rest = [message(200, Count, 0), level(300, "C", 1)];
+    const recording = await recordingOf([type(0, Level), ...snapshots, ...rest]);
+    const plexus = plexusOf();
+    const state = plexus.state(Level);
+    await play(recording, plexus, fast);
+    const seen = [];
+    const onEvent = ({ kind }) => void (kind === "message" && seen.push(summaryOf(state).join()));
+    await play(recording, plexus, { ...fast, onEvent });
+    expect(seen).toEqual(["A1,B1,C1", "A1,B1,C1", "A1,B1", "A1,B1,C1"]);
+  });
+
+  test("a value that was withdrawn while no recorder ran is gone afterwards", async () => {
+    const recording = await openRecording([
+      await fileOf([level(0, "A", 1), level(1, "B", 2), level(2, "C", 3, { sender: second })]),
+      await fileOf([type(60_000, Level), level(60_100, "B", 2, { role: "snapshot" })]),
+    ]);
+    const plexus = plexusOf();
+    const state = plexus.state(Level);
+    await play(recording, plexus, fast);
+    expect(summaryOf(state)).toEqual(["B2"]);
+  });
+
+  test("a span that ends before the recording begins is refused", async () => {
+    const played = play(await recordingOf(story()), plexusOf(), { toMs: 5_000 });
+    await expect(played).rejects.toThrow(/since 1970/);
   });
 
   test("an encrypted type gets its keys from the user's neuron, before or after", async () => {

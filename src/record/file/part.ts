@@ -26,6 +26,8 @@ export class Part {
   readonly own: Contents;
   /** With the repeated events. */
   readonly all: Contents = new Contents();
+  /** False for the first part of a run, and wherever the recorder has left events out before it. */
+  readonly repeatsState: boolean;
   readonly #zstd: Zstd;
   /** Kept only if it took a scan. A summary is read again, so that memory holds one at a time. */
   readonly #scanned: FileIndex | undefined;
@@ -36,6 +38,7 @@ export class Part {
     this.own = index.own;
     this.all.merge(index.repeated);
     this.all.merge(index.own);
+    this.repeatsState = !index.repeated.isEmpty;
     this.#zstd = zstd;
     this.#scanned = isScanned ? index : undefined;
   }

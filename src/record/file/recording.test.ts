@@ -104,14 +104,25 @@ test("a part gives its state if the previous one is missing or cut", async () =>
   const { path, values } = await threeParts();
   const third = [snapshot(values[0], 30), snapshot(values[1], 30), values[2]];
   await truncate(partPath(path, 2), 20);
-  expect(await eventsOf(path)).toEqual([values[0], ...third]);
+  expect(await eventsOf(path)).toMatchObject([values[0], { status: "connection-lost" }, ...third]);
   await rm(partPath(path, 2));
-  expect(await eventsOf(path)).toEqual([values[0], ...third]);
+  expect(await eventsOf(path)).toMatchObject([values[0], { status: "connection-lost" }, ...third]);
   const { warnings } = (await openRecording(path)).info;
   expect(warnings).toEqual([`1 part is missing before ${partPath(path, 3)}`]);
   await rm(partPath(path, 1));
   expect(await eventsOf(path)).toEqual(third);
   expect((await openRecording(path)).info.messageCount).toBe(3);
+});
+
+test("a file that hides parts causes a warning, unless they are read too", async () => {
+  const { path } = await threeParts();
+  await writeChunks(path, [message(40)]);
+  expect((await openRecording(path)).info).toMatchObject({
+    messageCount: 1,
+    warnings: [expect.stringContaining(".part-00000")],
+  });
+  const all = [path, ...[1, 2, 3].map((number) => partPath(path, number))];
+  expect((await openRecording(all)).info).toMatchObject({ messageCount: 4, warnings: [] });
 });
 
 test("files that overlap in time are refused", async () => {

@@ -1,9 +1,11 @@
 /** Reads one or more files as one recording. */
 import { wrongArgument } from "../../checks/arguments.ts";
 import { checkOptions } from "../../checks/options.ts";
-import { ClosedError, UsageError } from "../../errors.ts";
+import { ClosedError, StoreError, UsageError } from "../../errors.ts";
 import { fileExists, siblingsOf } from "../../io/large-file.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
+import { isGone } from "../moment.ts";
+import { asClosed, eventsBetween, warningOfBreaks } from "./break.ts";
 import { loadZstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
 import { Part } from "./part.ts";
@@ -33,26 +35,38 @@ export async function openRecording(
   }
   const zstd = await loadZstd();
   const parts: Part[] = [];
+  const warnings: string[] = [];
+  const unreadable: StoreError[] = [];
   for (const name of given) {
-    for (const path of await pathsOf(name)) {
+    const partPaths = await partPathsOf(name);
+    const isFile = partPaths.length === 0 || (await fileExists(name));
+    const hidden = isFile ? partPaths.filter((path) => !given.includes(path)) : [];
+    if (hidden.length > 0) {
+      warnings.push(
+        `${name} is a file, so the parts of that name, such as ${hidden[0]}, are not read; rename the file to read them`,
+      );
+    }
+    for (const path of isFile ? [name] : partPaths) {
       try {
         parts.push(await Part.open(path, zstd, options));
       } catch (error) {
+        if (path === name || !(error instanceof StoreError)) throw error;
         // A running recorder deletes its oldest parts.
-        if (path === name || (await fileExists(path))) throw error;
+        if (await fileExists(path)) unreadable.push(error);
       }
     }
   }
-  return new PartsRecording(inOrder(parts));
+  // One bad part must not cost the whole log.
+  if (parts.length === 0 && unreadable[0] !== undefined) throw unreadable[0];
+  for (const { message } of unreadable) warnings.push(`a part is left out: ${message}`);
+  return new PartsRecording(inOrder(parts), warnings, unreadable.length === 0);
 }
 
-async function pathsOf(path: string): Promise<string[]> {
-  if (await fileExists(path)) return [path];
-  const parts = (await siblingsOf(path)).filter((each) => {
+async function partPathsOf(path: string): Promise<string[]> {
+  return (await siblingsOf(path)).filter((each) => {
     const number = parsePartPath(each)?.number;
     return number !== undefined && partPath(path, number) === each;
   });
-  return parts.length === 0 ? [path] : parts;
 }
 
 /** By how much the number of `part` exceeds that of `other`; undefined unless they are siblings. */
@@ -102,18 +116,28 @@ class PartsRecording implements Recording {
   readonly #readers = new Set<AsyncGenerator>();
   #isClosed = false;
 
-  constructor(parts: readonly Part[]) {
+  constructor(parts: readonly Part[], warnings: readonly string[], areAllReadable: boolean) {
     this.#parts = parts;
     const contents = new Contents();
     for (const [at, part] of parts.entries())
       contents.merge(this.#follows(at) ? part.own : part.all);
     const files = parts.map(({ file }) => file);
+    const { info } = contents;
+    const last = parts.findLast(({ all }) => !all.isEmpty);
+    const remaining = new Set(last?.all.info.programs.map(({ id }) => id));
     this.info = {
-      ...contents.info,
+      ...info,
+      programs: info.programs.map((each) =>
+        isGone(each) || remaining.has(each.id) ? each : asClosed(each),
+      ),
       byteCount: files.reduce((sum, { byteCount }) => sum + byteCount, 0),
-      isComplete: files.every(({ isComplete }) => isComplete),
+      isComplete: areAllReadable && files.every(({ isComplete }) => isComplete),
       files,
-      warnings: parts.flatMap((part, at) => warningsBetween(parts[at - 1], part)),
+      warnings: [
+        ...warnings,
+        ...parts.flatMap((part, at) => warningsBetween(parts[at - 1], part)),
+        ...warningOfBreaks(parts),
+      ],
     };
   }
 
@@ -162,11 +186,21 @@ class PartsRecording implements Recording {
       .slice(0, reaching < 0 ? undefined : reaching + 1)
       .findLastIndex(({ all }) => !all.isEmpty && all.firstMs < (fromMs ?? 0));
     const start = Math.max(0, last);
+    let before: Part | undefined;
     try {
       this.#checkOpen();
       for (const [at, part] of this.#parts.entries()) {
-        if (at < start || part.all.firstMs > toMs) continue;
+        if (at < start) continue;
         const skipsRepeated = at > start && this.#follows(at);
+        if (!part.all.isEmpty) {
+          const isBreak = !(skipsRepeated && part.repeatsState);
+          if (isBreak && before !== undefined && before.all.lastMs <= toMs) {
+            const batch = selection.select(await eventsBetween(before, part));
+            if (batch.length > 0) yield batch;
+          }
+          before = part;
+        }
+        if (part.all.firstMs > toMs) continue;
         for await (const chunk of part.chunks(at === start ? fromMs : undefined, toMs)) {
           const { events, repeated } = chunk;
           const batch = selection.select(

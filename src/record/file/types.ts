@@ -80,7 +80,7 @@ export interface RecordingInfo {
   /** False if a file is cut, damaged or still being written. Other tools need `repairRecording` then. */
   readonly isComplete: boolean;
   readonly files: readonly RecordedFile[];
-  /** Sentences about parts that are missing between others, or whose clock was set back. */
+  /** Sentences about unrecorded periods, parts that are missing or not read, and a clock that was set back. */
   readonly warnings: readonly string[];
   /** Sorted by topic. */
   readonly topics: readonly RecordedTopic[];

@@ -11,6 +11,7 @@ import type { Patience } from "../../queue.ts";
 import { isTopic, matches } from "../../topic.ts";
 import { unlessAborted } from "../../waiting/abort.ts";
 import type { Wait } from "../../waiting/wait.ts";
+import { discoveryMs } from "../file/break.ts";
 import type { Recording } from "../file/types.ts";
 import { LocalReactants } from "./local-reactants.ts";
 import { checkPlayArguments, type PlayOptions, type PlayResult } from "./options.ts";
@@ -44,6 +45,12 @@ export async function play(
   options: PlayOptions = {},
 ): Promise<PlayResult> {
   checkPlayArguments(recording, plexus, options);
+  const { toMs = Number.POSITIVE_INFINITY } = options;
+  const { firstMs } = recording.info;
+  if (toMs < firstMs) {
+    const message = `toMs is ${toMs}, before the recording begins at ${firstMs}; give milliseconds since 1970`;
+    throw new UsageError(message, { details: { toMs, firstMs } });
+  }
   return await new Player(recording, plexus, options).run();
 }
 
@@ -123,7 +130,12 @@ class Player {
         hasMessages = true;
         // The changes of one moment reach the states together, and before the next message.
         const isMessage = event.kind === "message" && event.role !== "snapshot";
-        if (values.isUnsettled && (isMessage || event.timeMs > timeMs)) await this.#settle();
+        // A recorder gets its first snapshots a little after its first event.
+        const isOpening =
+          !isMessage && startMs === firstMs && event.timeMs <= firstMs + discoveryMs;
+        if (values.isUnsettled && (isMessage || event.timeMs > timeMs)) {
+          await this.#settle(isOpening);
+        }
         timeMs = Math.max(timeMs, event.timeMs);
         const due = this.#pace.until(timeMs - startMs);
         if (due !== undefined) await due;
@@ -138,9 +150,9 @@ class Player {
     return hasMessages ? Math.min(toMs ?? lastMs, lastMs) - startMs : undefined;
   }
 
-  async #settle(): Promise<void> {
+  async #settle(keepsOld = false): Promise<void> {
     this.#check();
-    this.#senders.values.settle();
+    this.#senders.values.settle(keepsOld);
     // Control messages between nested plexuses take several microtasks.
     await nextImmediate();
   }

@@ -120,9 +120,13 @@ export class ReplayedValues {
     }
   }
 
-  /** Sends the states what they have yet to learn. */
-  settle(): void {
-    if (this.#hasOld) {
+  /**
+   * Sends the states what they have yet to learn.
+   * @param keepsOld Leaves the values of an earlier round, because snapshots may still renew them.
+   */
+  settle(keepsOld: boolean): void {
+    if (this.#hasOld && !keepsOld) {
+      this.#hasOld = false;
       for (const values of this.#topics.values()) {
         for (const held of [...values.byKey.values()].flat()) {
           if (held.isOld) this.#withdraw(values, held);
@@ -134,7 +138,7 @@ export class ReplayedValues {
       for (const [topic, after] of topics) sender.publishChanges(topic, after);
     }
     this.#unpublished.clear();
-    this.#hasOld = this.#hasChanged = false;
+    this.#hasChanged = false;
   }
 
   /** Drops what is known about a sender that closes. */

@@ -22,6 +22,6 @@ test("a withdrawal between two saves reaches the reader of all parts", async () 
   await recorder.write(valueAt(7_200_000, "new"));
   await recorder.save();
   await recorder.close();
-  const statuses = (await eventsOf(path)).filter(({ kind }) => kind === "status");
+  const statuses = (await eventsOf(path)).filter(({ status }) => status === "withdrawn");
   expect(statuses).toMatchObject([{ key: "gone", status: "withdrawn" }]);
 });

@@ -3,7 +3,7 @@ import type { MonitorEvent, StatusEvent } from "../../monitor/events.ts";
 import type { Wait } from "../../waiting/wait.ts";
 import type { RecordingFile } from "../file/types.ts";
 import { createRecordingFile } from "../file/writer.ts";
-import { Moment } from "../moment.ts";
+import { keptIdOf, Moment, withdrawalOf } from "../moment.ts";
 import type { Destination } from "./destination.ts";
 import type { Settings } from "./options.ts";
 
@@ -136,14 +136,7 @@ export class PartWriter {
 function withdrawalsOf(moment: readonly MonitorEvent[]): Map<string, StatusEvent> {
   const withdrawals = new Map<string, StatusEvent>();
   for (const event of moment) {
-    if (event.kind !== "message") continue;
-    const { timeMs, topic, key, sender } = event;
-    const fields = { timeMs, topic, key, sender, sinceMs: undefined };
-    withdrawals.set(JSON.stringify([topic, key, sender]), {
-      kind: "status",
-      status: "withdrawn",
-      ...fields,
-    });
+    if (event.kind === "message") withdrawals.set(keptIdOf(event), withdrawalOf(event));
   }
   return withdrawals;
 }

@@ -33,7 +33,8 @@ a JSON object with these members:
   losses, files, warnings, topics, programs
 
 A file that is not complete opens in plexo, but other tools need plexo repair
-first. Without --verify, info trusts the index of a file that has one.
+first. Without --verify, info trusts the index of a file that has one. With
+--verify, it exits with 1 unless every file is complete.
 
 Examples:
   npx plexo info monday.mcap

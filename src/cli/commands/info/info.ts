@@ -1,4 +1,5 @@
 /** `plexo info`: describes a recording. */
+import { StoreError } from "plexo";
 import {
   openRecording,
   type RecordedFile,
@@ -27,6 +28,9 @@ export async function info(
     screen.finish(linesOf(recording.info, screen));
   } else shell.stdout.write(`${onOneLine(JSON.stringify(jsonOf(recording.info)))}\n`);
   await allWritten(shell.stdout);
+  if (flags.verify === undefined || recording.info.isComplete) return;
+  const broken = recording.info.files.find(({ isComplete }) => !isComplete);
+  throw new StoreError(broken === undefined ? "a part cannot be read" : problemOf(broken));
 }
 
 function jsonOf({ firstMs, lastMs, topics, programs, ...rest }: RecordingInfo): object {

@@ -20,7 +20,8 @@ export interface PlayFlags {
 
 const playHelp = `
 Without --live, play opens no transport, and prints the messages as echo does,
-with their recorded times and ids.
+with their recorded times and ids. Kept values from before --from come first,
+with the time of --from.
 
 With --live, programs act on the messages as they did on the originals. The kept
 values of the recording are served until play exits. Requests, replies, and all

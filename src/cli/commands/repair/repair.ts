@@ -1,5 +1,5 @@
 /** `plexo repair`: copies a cut or damaged recording into a complete file. */
-import { UsageError } from "plexo";
+import { StoreError, UsageError } from "plexo";
 import { openRecording, repairRecording } from "plexo/record";
 import { report, type Shell } from "../../shell.ts";
 import type { RepairFlags } from "./command.ts";
@@ -8,14 +8,18 @@ export async function repair(path: string, flags: RepairFlags, shell: Shell): Pr
   const { interruption: signal } = shell;
   const original = await openRecording(path, { verify: true, signal });
   await original.close();
-  const { isComplete, files } = original.info;
+  const { isComplete, files, warnings } = original.info;
   if (isComplete && flags.output === undefined) {
     report(shell, `${path} is complete, and needs no repair`);
     return;
   }
-  const part = files.find((file) => !file.isComplete) ?? files[0];
+  const broken = files.find((file) => !file.isComplete);
+  if (!isComplete && broken === undefined) {
+    throw new StoreError(`cannot repair ${path}: ${warnings.join("; ")}`, { details: { path } });
+  }
+  const part = broken ?? files[0];
   if (part !== undefined && part.path !== path) {
-    const message = `${path} has parts; repair each by its own name, such as ${part.path}`;
+    const message = `${path} has parts; repair each in place: plexo repair ${part.path} -o ${part.path} --force`;
     throw new UsageError(message, { details: { path } });
   }
   const target = flags.output ?? `${path.replace(/\.mcap$/i, "")}.repaired.mcap`;
