@@ -116,3 +116,34 @@ test("a kept value gets its key, reaches a late subscriber, and is stale after t
   await server.stop();
   await expect.poll(() => state.entry("B")?.isStale).toBe(true);
 });
+
+test("a sensor's value becomes stale when it ends, after the console has given up the same key", async () => {
+  const { server, cellar, program, receiversOf } = await start();
+  const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
+  const reading = new Neuron("Reading", namespace, codec, { keep: ({ tank }) => tank });
+  const topic = reading.name;
+  const [state, sensor] = [cellar.state(reading), await program("sensor")];
+  const celsiusOf = (tank: string) => () => state.all(tank).map(({ value }) => value.celsius);
+  await sensor.transmit(reading, { tank: "B", celsius: 2 });
+  await expect.poll(celsiusOf("B")).toEqual([2]);
+  await expect.poll(() => receiversOf(reading)).toEqual(["cellar"]);
+  await expect
+    .poll(() => server.call("values", { topic, limit: 9 }))
+    .toMatchObject({ totalCount: 1 });
+  await server.call("send", { topic, json: '{"tank":"A","celsius":9}' });
+  await server.call("send", { topic, json: '{"tank":"B","celsius":9}' });
+  await expect.poll(celsiusOf("A")).toEqual([9]);
+  await expect.poll(celsiusOf("B")).toEqual([2, 9]);
+
+  // The sensor overwrites one value, and the operator withdraws the other.
+  await sensor.transmit(reading, { tank: "A", celsius: 1 });
+  await server.call("withdraw", { topic, key: "B" });
+  await expect.poll(celsiusOf("A")).toEqual([1]);
+  await expect.poll(celsiusOf("B")).toEqual([2]);
+  await sensor.close();
+  const stale = { stale: { reason: "closed" } };
+  await expect.poll(() => [state.entry("A"), state.entry("B")]).toMatchObject([stale, stale]);
+  await expect
+    .poll(() => server.call("values", { topic, limit: 9 }))
+    .toMatchObject({ entries: [{ text: "1", ...stale }, { text: "2" }] });
+});

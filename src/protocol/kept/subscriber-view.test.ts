@@ -47,6 +47,31 @@ test("a value that was withdrawn does not come back when it is told late", () =>
   expect(view.keyCount).toBe(0);
 });
 
+test.each([
+  // The successor y of a crashed program deletes the key.
+  ["put x, put y, withdraw y, stale x", []],
+  ["put x, put y, stale x, withdraw y", []],
+  // x has replaced the value of y, or is still running after the withdrawal.
+  ["put y, put x, withdraw y, stale x", ["x1"]],
+  ["put y, put x, stale x, withdraw y", ["x1"]],
+  ["put x, put y, withdraw y, heartbeat x, stale x", ["x1"]],
+])(
+  "a withdrawal removes another sender's value only if that may be a predecessor: %s",
+  (steps, left) => {
+    const view = viewOf();
+    const actions = {
+      put: (sender) => view.put(arrival(sender, 1)),
+      withdraw: (sender) => view.withdraw(sender, 1),
+      stale: (sender) => view.setStale(sender, true),
+      heartbeat: (sender) => view.heartbeatReceived(sender),
+    };
+    for (const [action, sender] of steps.split(", ").map((step) => step.split(" "))) {
+      actions[action](sender);
+    }
+    expect(valuesOf(view)).toEqual(left);
+  },
+);
+
 test("nothing is kept in mind of a sender that is forgotten", () => {
   const view = viewOf();
   view.put(arrival("x", 1));

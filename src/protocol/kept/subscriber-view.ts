@@ -61,12 +61,6 @@ interface StoredValue<T> extends ViewedValue<T> {
   senderStale: ViewedStaleness | undefined;
   /** Set for good when the value expires or is marked. */
   ownStale: ViewedStaleness | undefined;
-  /**
-   * True if another sender has since withdrawn a value of this key. This value stays valid while
-   * its sender is alive, but the withdrawal may come from a restarted program that meant this
-   * value.
-   */
-  isDoubtful: boolean;
 }
 
 export class SubscriberView<T> {
@@ -86,6 +80,11 @@ export class SubscriberView<T> {
    * because an older message may still be in flight.
    */
   readonly #tombstones = new Map<PlexusId, Map<string, number>>();
+  /**
+   * By sender, the values whose key another sender has since sent and withdrawn. That may have been
+   * the successor of a crashed program, so these values go if their sender is not seen again.
+   */
+  readonly #doubtful = new Map<PlexusId | undefined, WeakSet<StoredValue<T>>>();
   #count = 0;
   #arrivalCount = 0;
 
@@ -148,7 +147,6 @@ export class SubscriberView<T> {
         ? (this.#staleSenders.get(sender) ?? this.#since("silent", 0))
         : undefined,
       ownStale: undefined,
-      isDoubtful: false,
     };
     const agoMs = details?.markedAgoMs;
     if (agoMs !== undefined) stored.ownStale = this.#since("marked", agoMs);
@@ -231,10 +229,22 @@ export class SubscriberView<T> {
     const stored = this.#bySender.get(sender)?.get(sequence);
     if (stored === undefined) return false;
     this.#remove(stored, sequence);
-    this.#evictStale(stored.key);
-    for (const other of this.#byKey.get(stored.key) ?? []) other.isDoubtful = true;
+    for (const other of this.#byKey.get(stored.key) ?? []) {
+      // A value that has replaced the withdrawn one is not from a predecessor.
+      if (other.arrival > stored.arrival) continue;
+      if (other.senderStale) this.#evict(other);
+      else {
+        const doubtful = this.#doubtful.get(other.sender) ?? new WeakSet();
+        this.#doubtful.set(other.sender, doubtful.add(other));
+      }
+    }
     this.#changed(stored.key);
     return true;
+  }
+
+  /** A sender has outlived the withdrawals of others, so they were not about its values. */
+  heartbeatReceived(sender: PlexusId): void {
+    this.#doubtful.delete(sender);
   }
 
   /**
@@ -265,7 +275,7 @@ export class SubscriberView<T> {
     for (const stored of [...(this.#bySender.get(sender)?.values() ?? [])]) {
       if ((stored.senderStale !== undefined) === isStale) continue;
       stored.senderStale = stale;
-      const isEvicted = isStale && stored.isDoubtful;
+      const isEvicted = isStale && this.#doubtful.get(sender)?.has(stored) === true;
       if (isEvicted) this.#evict(stored);
       else if (isStale) this.#stale.add(stored);
       else this.#stale.delete(stored);
@@ -286,6 +296,7 @@ export class SubscriberView<T> {
     }
     this.#tombstones.delete(sender);
     this.#evicted.delete(sender);
+    this.#doubtful.delete(sender);
     this.#senderNames.delete(sender);
     this.#staleSenders.delete(sender);
   }

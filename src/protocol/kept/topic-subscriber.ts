@@ -210,6 +210,7 @@ export class TopicSubscriber<T> {
     const sender = this.#senderOf(from);
     if (sender === undefined) return;
     this.view.setName(from, name);
+    this.view.heartbeatReceived(from);
     sender.storeId = message.storeId;
     if (intervalMs === 0) {
       sender.isGone = true;
