@@ -1,4 +1,3 @@
-import type { StaleReason } from "plexo";
 import type { VNode } from "preact";
 import type { Field, TypeDetail, ValueEntry } from "../../api.ts";
 import { formatAge, formatClock, formatDuration, formatNumber } from "../format.ts";
@@ -6,16 +5,7 @@ import { Icon } from "../icon.tsx";
 import { shownMs } from "../network.ts";
 import { tokensOf } from "../panels/json-text.ts";
 import { tintOf } from "../theme.ts";
-
-/** Each follows the sender's name. */
-const reasons: Record<StaleReason, string> = {
-  closed: "closed",
-  "connection-lost": "lost its connection",
-  silent: "fell silent without closing",
-  expired: "did not update it in time",
-  marked: "marked it stale",
-  restored: "has not been seen since it was stored",
-};
+import { staleReasons } from "./stale-reasons.ts";
 
 interface Props {
   readonly entry: ValueEntry;
@@ -64,7 +54,7 @@ export function Card({ entry, index, detail, field }: Props): VNode {
       </div>
       {stale ? (
         <p>
-          <b>{senderName}</b> {reasons[stale.reason]}, {formatClock(stale.sinceMs)}
+          <b>{senderName}</b> {staleReasons[stale.reason].long}, {formatClock(stale.sinceMs)}
         </p>
       ) : (
         <p class="clip">{key === undefined ? age : `${senderName}, ${age}`}</p>

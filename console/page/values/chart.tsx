@@ -7,6 +7,7 @@ import { theme } from "../theme.ts";
 import type { Size } from "../use-size.ts";
 import { PlotCanvas } from "./canvas.ts";
 import { makeScene, type NamedPlot, type Scene, type Trace, valueText, xOf, yOf } from "./scene.ts";
+import { staleReasons } from "./stale-reasons.ts";
 
 interface Props {
   readonly main: Plot;
@@ -61,10 +62,15 @@ export function Chart({ main, compared, detail, size }: Props): VNode {
   );
 }
 
+/** A generous average, in pixels. */
+const characterWidth = 7;
+
 function LineEnd({ scene, trace, labelY }: { scene: Scene; trace: Trace; labelY: number }): VNode {
   const { last, stale } = trace;
   const [x, y] = [xOf(scene, last.timeMs), yOf(scene, trace, last.value)];
-  const isTight = scene.right - x < 110;
+  const staleText =
+    stale && `${shorten(stale.senderName ?? "sender", 20)} ${staleReasons[stale.reason].short}`;
+  const isTight = scene.right - x < characterWidth * (staleText?.length ?? 0);
   return (
     <g class={stale ? "plot-end is-stale" : "plot-end"} style={{ color: `var(${trace.tint})` }}>
       {trace.outages.map(({ fromMs, toMs, value }) => (
@@ -87,7 +93,7 @@ function LineEnd({ scene, trace, labelY }: { scene: Scene; trace: Trace; labelY:
           y={y - 11}
           text-anchor={isTight ? "end" : "start"}
         >
-          {shorten(stale.senderName ?? "", 20)} {stale.reason.replace("-", " ")}
+          {staleText}
         </text>
       )}
       <circle cx={x} cy={y} r="3" />

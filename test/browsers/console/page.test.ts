@@ -141,6 +141,11 @@ test("stale values: the reason, the sender and the time, in card, tree and plot"
   const shed = await program("shed");
   await shed.transmit(Temperature, { tank: "D", celsius: 6.2, litres: 1 });
   await expectText(tab, ".cards", "shed, ");
+  shed.markStale(Temperature, "D");
+  await expectText(tab, ".card.is-stale", "shed reported its device or source as unavailable");
+  await expectTexts(tab, ".plot-stale", ["shed lost the source"]);
+  await shed.transmit(Temperature, { tank: "D", celsius: 6.2, litres: 1 });
+  await expectText(tab, ".cards", "shed, ");
   await shed.close();
   await expectText(tab, ".card.is-stale", /Stale for \d+ s 6\.2.*shed closed.*\d\d:\d\d:\d\d/);
   await expectTexts(tab, ".is-key[data-tone=stale] .value", ["6.2 °C, stale"]);

@@ -1,0 +1,14 @@
+/** Why a value is stale, in words for an operator. */
+import type { StaleReason } from "plexo";
+
+/** Both follow the sender's name. `short` has to fit into a plot. */
+export const staleReasons: Record<StaleReason, { readonly short: string; readonly long: string }> =
+  {
+    closed: { short: "closed", long: "closed" },
+    "connection-lost": { short: "disconnected", long: "lost its connection" },
+    silent: { short: "fell silent", long: "fell silent without closing" },
+    expired: { short: "sent no update", long: "did not update it in time" },
+    // `markStale` is for a gateway whose device has failed. It carries no reason of its own.
+    marked: { short: "lost the source", long: "reported its device or source as unavailable" },
+    restored: { short: "not seen", long: "has not been seen since it was stored" },
+  };
