@@ -22,9 +22,8 @@ export function WhyPanel({ detail }: { readonly detail: TypeDetail }): VNode {
   const { topic, name } = detail;
   const findings = useQuery("why", { topic }, 1000);
   const graph = useQuery("graph", { topic }, 1000);
-  const cards = graph
-    ? [...cardsOf(findings ?? [], topic, graph), ...silentCards(detail, graph)]
-    : [];
+  const { shown = [], folded } = graph ? cardsOf(findings ?? [], detail, graph) : {};
+  const cards = graph ? [...shown, ...silentCards(detail, graph)] : [];
   cards.sort((a, b) => looks[a.tone].rank - looks[b.tone].rank);
   const wrongCount = cards.filter(({ tone }) => tone === "wrong").length;
   useEffect(() => {
@@ -38,33 +37,51 @@ export function WhyPanel({ detail }: { readonly detail: TypeDetail }): VNode {
         <h2>Does {name} arrive?</h2>
         {view.atMs.value !== undefined && <span class="faint small push">now, not paused</span>}
       </div>
-      {cards.length === 0 && (
+      {cards.length === 0 && !folded && (
         <p class="faint small finding-none">
           {status.value?.isRecording
             ? "Only a live network can be diagnosed."
             : "Watching the programs…"}
         </p>
       )}
-      {cards.map(({ tone, title, names, lines }) => (
-        <div class="finding" data-tone={tone}>
-          <Icon name={looks[tone].icon} label={looks[tone].label} />
-          <b>{title}</b>
-          {names && (
-            <div class="near-miss">
-              {names.map(({ users, text }, index) => (
-                <>
-                  <span>{users}</span>
-                  <Marked text={text} other={names[1 - index]?.text ?? ""} />
-                </>
-              ))}
-            </div>
-          )}
-          {lines.map((line) => (
-            <p>{line}</p>
+      {cards.map((card) => (
+        <FindingCard card={card} />
+      ))}
+      {folded && (
+        <details>
+          <summary class="finding" data-tone={folded.tone}>
+            <Icon name={looks[folded.tone].icon} label={looks[folded.tone].label} />
+            <b>{folded.title}</b>
+            <Icon name="open" />
+          </summary>
+          {folded.cards.map((card) => (
+            <FindingCard card={card} />
+          ))}
+        </details>
+      )}
+    </>
+  );
+}
+
+function FindingCard({ card: { tone, title, names, lines } }: { readonly card: Card }): VNode {
+  return (
+    <div class="finding" data-tone={tone}>
+      <Icon name={looks[tone].icon} label={looks[tone].label} />
+      <b>{title}</b>
+      {names && (
+        <div class="near-miss">
+          {names.map(({ users, text }, index) => (
+            <>
+              <span>{users}</span>
+              <Marked text={text} other={names[1 - index]?.text ?? ""} />
+            </>
           ))}
         </div>
+      )}
+      {lines.map((line) => (
+        <p>{line}</p>
       ))}
-    </>
+    </div>
   );
 }
 

@@ -4,6 +4,7 @@ import { Monitor } from "plexo/monitor";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { openPair, openPlexus } from "../../../test/support/joined.ts";
+import { cardsOf } from "../../page/panels/why/cards.ts";
 import { History } from "../history/index.ts";
 import { createQueries } from "./index.ts";
 
@@ -102,4 +103,34 @@ test("a request type names its responder", async () => {
   expect(queries.type({ topic: Stock.name })).toMatchObject(detail);
   hub.react(Stock, () => {});
   await expect.poll(() => queries.type({ topic: Stock.name }).receivers).toEqual(["hub"]);
+});
+
+test("a healthy type has one line in the why panel, and a problem has a card", async () => {
+  const { hub, panel, queries } = await openNetwork();
+  const [Stock, Level, Lonely, Mode, Missing] = ["Stock", "Level", "Lonely", "Mode", "Missing"].map(
+    (name) => new Neuron(name, cellar, jsonCodec()),
+  );
+  const linesOf =
+    ({ name }) =>
+    async () => {
+      const about = { topic: name };
+      const detail = queries.type(about);
+      if (detail === null) return [];
+      const { shown, folded } = cardsOf(await queries.why(about), detail, queries.graph(about));
+      return [...shown, folded].map((card) => `${card?.tone}: ${card?.title}`);
+    };
+  hub.answer(new Question(Stock, Level), () => 1320);
+  for (const neuron of [Mode, Missing]) panel.react(neuron, () => {});
+  await hub.transmit(Lonely, 1);
+  await expect.poll(linesOf(Stock)).toEqual(["ok: hub waits for requests"]);
+  await expect.poll(linesOf(Lonely)).toEqual(["note: No subscriber was found"]);
+  await expect
+    .poll(linesOf(Missing))
+    .toEqual([
+      "wrong: None of the programs found has sent Missing",
+      "unseen: Other possible causes",
+    ]);
+  await expect
+    .poll(() => Promise.resolve(hub.transmit(Mode, 1)).then(linesOf(Mode)))
+    .toEqual(["ok: panel gets Mode from hub"]);
 });

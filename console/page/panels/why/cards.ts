@@ -1,6 +1,6 @@
 /** Shortens the findings of `plexo why` for a narrow panel that already names the type. */
-import type { Finding } from "plexo/network";
-import type { Graph, GraphLink, GraphType } from "../../../api.ts";
+import type { Finding, FindingCause } from "plexo/network";
+import type { Graph, GraphLink, GraphType, TypeDetail } from "../../../api.ts";
 
 export interface Card {
   readonly tone: Finding["state"] | "silent";
@@ -24,30 +24,87 @@ export function listOf(names: readonly string[]): string {
   return lists.format([...unique.slice(0, namesMax - 1), `${unique.length - namesMax + 1} more`]);
 }
 
+type Line = Pick<Card, "tone" | "title">;
+
+/** Problems get a card each. All other findings are folded into one line. */
+export interface Cards {
+  readonly shown: readonly Card[];
+  readonly folded?: Line & { readonly cards: readonly Card[] };
+}
+
+/** Guesses that a healthy type has too, for example between a message and the report of its arrival. */
+const guesses = new Set<FindingCause>([
+  "elsewhere",
+  "stranger",
+  "no-answer",
+  "filter",
+  "connection",
+  "too-early",
+  "idle",
+]);
+
 /** @param graph The type and those with nearly the same name. */
 export function cardsOf(
   findings: readonly Finding[],
-  topic: string,
+  { topic, responders }: Pick<TypeDetail, "topic" | "responders">,
   graph: Graph,
-): readonly Card[] {
+): Cards {
   const own = graph.types.find((type) => type.topic === topic);
-  const arrivals = findings.filter(
-    ({ state, text }) => state === "ok" && text.includes(` gets ${topic}`),
-  );
-  const isMerged = arrivals.length > 1;
-  const cards = findings.flatMap((finding): Card | [] => {
-    if (isMerged && arrivals.includes(finding)) return [];
+  const short = (sentence: string): string => sentence.replaceAll(topic, () => own?.name ?? topic);
+  const cardOf = (finding: Finding): Card => {
     const { state, text, evidence, remedy } = finding;
-    const short = (sentence: string) => sentence.replaceAll(topic, () => own?.name ?? topic);
     const plain = { tone: state, title: short(text), lines: sentencesOf(evidence, remedy) };
     return (own && nearMissCard(finding, own, graph)) ?? plain;
-  });
-  if (isMerged) {
-    const names = arrivals.map(({ text }) => text.slice(0, text.indexOf(` gets ${topic}`)));
-    const lines = ["Their handlers were called while the console watched."];
-    cards.push({ tone: "ok", title: `${listOf(names)} get it`, lines });
+  };
+  const isAbsence = ({ cause }: Finding): boolean => cause.startsWith("nobody-");
+  const hasNoReason = findings.every((each) => isQuiet(each) || isAbsence(each));
+  const unused = hasNoReason ? unusedLine(findings, own, responders) : undefined;
+  const quiet = unused === undefined ? findings.filter(isQuiet) : findings;
+  const shown = findings.filter((each) => !quiet.includes(each)).map(cardOf);
+  if (quiet.length === 0) return { shown };
+  const title = shown.length > 0 ? "Other possible causes" : "No arrival observed";
+  const line = unused ?? arrivalLine(quiet, topic) ?? { tone: "unseen", title };
+  return { shown, folded: { tone: line.tone, title: short(line.title), cards: quiet.map(cardOf) } };
+}
+
+function isQuiet({ state, cause }: Finding): boolean {
+  if (state === "unseen") return guesses.has(cause);
+  return state === "ok" || (state === "note" && cause === "idle");
+}
+
+/** A responder without a requester, and a sensor that only the console observes, are no problem. */
+function unusedLine(
+  findings: readonly Finding[],
+  own: GraphType | undefined,
+  responders: readonly string[],
+): Line | undefined {
+  if (responders.length > 0 && findings.some(({ cause }) => cause === "nobody-sends")) {
+    return { tone: "ok", title: `${withVerb(responders, "wait")} for requests` };
   }
-  return cards;
+  const isSent = own?.senders.some(({ state }) => state === "ok");
+  if (!isSent || own?.receivers.length !== 0) return undefined;
+  return { tone: "note", title: "No subscriber was found" };
+}
+
+function arrivalLine(findings: readonly Finding[], topic: string): Line | undefined {
+  const namesBefore = (words: string): string[] =>
+    findings.flatMap(({ state, text }) => {
+      return state !== "unseen" && text.includes(words) ? text.slice(0, text.indexOf(words)) : [];
+    });
+  const [first, second] = findings.filter(({ state }) => state === "ok");
+  if (first !== undefined && second === undefined) return { tone: "ok", title: first.text };
+  if (first !== undefined) {
+    const names = [...namesBefore(` gets ${topic}`), ...namesBefore(` replies to ${topic}`)];
+    return { tone: "ok", title: `${withVerb(names, "get")} it` };
+  }
+  const names = namesBefore(" has received ");
+  return names.length === 0
+    ? undefined
+    : { tone: "ok", title: `${listOf(names)} got it; idle now` };
+}
+
+function withVerb(names: readonly string[], verb: string): string {
+  return `${listOf(names)} ${verb}${new Set(names).size === 1 ? "s" : ""}`;
 }
 
 function nearMissCard(finding: Finding, own: GraphType, graph: Graph): Card | undefined {
@@ -66,9 +123,6 @@ function nearMissCard(finding: Finding, own: GraphType, graph: Graph): Card | un
   };
   const [senders, receivers] = [namesOf(sent.senders), namesOf(wanted.receivers)];
   if (senders.length === 0 || receivers.length === 0) return undefined;
-  const withVerb = (names: readonly string[], verb: string): string => {
-    return `${listOf(names)} ${verb}${new Set(names).size === 1 ? "s" : ""}`;
-  };
   const isNameEnough = cause === "other-name" && own.namespace === other.namespace;
   const textOf = (type: GraphType) => (isNameEnough ? type.name : type.topic);
   return {
