@@ -85,6 +85,11 @@ export class TypeHistory {
     return this.kept !== undefined || this.seemsKept;
   }
 
+  /** True also if a sender has described the type, and none of its messages has arrived here. */
+  get wasSent(): boolean {
+    return this.messageCount > 0 || [...this.lines.senders.keys()].some((id) => id !== undefined);
+  }
+
   perSecond(atMs: number): number {
     let sum = 0;
     for (const { rate } of this.lines.senders.values()) sum += rate.perSecond(atMs);

@@ -2,6 +2,7 @@
 import type { Network, NetworkType } from "plexo/network";
 import type { History } from "../history/index.ts";
 import type { TypeHistory } from "../history/type-history.ts";
+import { OfflineTypes } from "./offline-types.ts";
 
 /** A type as the two sources know it. At least one of them does. */
 export interface KnownType {
@@ -19,6 +20,7 @@ export class Context {
   readonly #startedMs = Date.now();
   readonly #ownId: string | undefined;
   readonly #clock: () => number;
+  readonly #offlineTypes: OfflineTypes;
   #liveTypes: readonly NetworkType[] = [];
   #listedMs = -Infinity;
 
@@ -32,6 +34,7 @@ export class Context {
     this.network = network;
     this.#ownId = ownId;
     this.#clock = clock;
+    this.#offlineTypes = new OfflineTypes(history);
   }
 
   /** Without a network, the time of the last event. */
@@ -51,12 +54,13 @@ export class Context {
   get liveTypes(): readonly NetworkType[] {
     if (this.network !== undefined && performance.now() - this.#listedMs >= listMsMax) {
       this.#liveTypes = this.network.types;
+      this.#offlineTypes.update(this.#liveTypes);
       this.#listedMs = performance.now();
     }
     return this.#liveTypes;
   }
 
-  /** All types, unsorted. A type that has had no message goes with its last listener. */
+  /** All types, unsorted. A type that was never sent goes when its last subscriber unsubscribes. */
   get types(): readonly KnownType[] {
     const { types } = this.history;
     const found = new Map<string, KnownType>();
@@ -64,8 +68,9 @@ export class Context {
       found.set(live.topic, { topic: live.topic, past: types.get(live.topic), live });
     }
     for (const [topic, past] of types) {
-      if (found.has(topic) || (this.network !== undefined && past.messageCount === 0)) continue;
-      found.set(topic, { topic, past, live: undefined });
+      if (found.has(topic)) continue;
+      const stays = this.network === undefined || past.wasSent || this.#offlineTypes.has(topic);
+      if (stays) found.set(topic, { topic, past, live: undefined });
     }
     return [...found.values()];
   }

@@ -36,6 +36,8 @@ function around(context: Context, topic: string): readonly KnownType[] {
   const type = context.typeOf(topic);
   if (type === undefined) return [];
   const near = context.types.filter((each) => {
+    // The subscriber of a misspelt name has been stopped, probably to correct it.
+    if (context.network !== undefined && !each.live && !each.past?.messageCount) return false;
     return (lacksSide(type) || lacksSide(each)) && areNear(topic, each.topic);
   });
   return [type, ...near.slice(0, nearMax)];

@@ -66,8 +66,9 @@ function phraseOf(context: Context, topic: string, atMs: number): RowSummary | u
   }
   if (past !== undefined && past.messageCount > 0) return undefined;
   if (isDeviceCommand(topic)) return { text: "command", tone: "note" };
-  const described = [...(past?.lines.senders.keys() ?? [])].some((id) => id !== undefined);
-  const hasSender = live === undefined ? described : live.senders.length > 0;
+  const isOffline = live === undefined && context.network !== undefined;
+  if (isOffline) return { text: "offline", tone: "note" };
+  const hasSender = live === undefined ? past?.wasSent : live.senders.length > 0;
   return hasSender
     ? { text: "no message yet", tone: "note" }
     : { text: "nobody sends", tone: "problem" };
