@@ -110,7 +110,7 @@ export interface DownloadRequest {
   readonly format: "mcap" | "xlsx" | "csv";
   /** The type of a spreadsheet. A recording has all types. */
   readonly topic?: string | undefined;
-  /** The IANA name for the times of a spreadsheet. Default: the server's time zone. */
+  /** The IANA name for the times in the file's name and in a spreadsheet. Default: the server's time zone. */
   readonly timeZone?: string | undefined;
   /** As for a plot. */
   readonly toMs?: number | undefined;

@@ -32,8 +32,7 @@ export function SaveButton(): VNode {
 
 export function SpreadsheetButtons({ topic }: { readonly topic: string }): VNode {
   const { isBusy, toggle } = useDownload();
-  const save = (format: "xlsx" | "csv") => () =>
-    toggle({ format, topic, timeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone });
+  const save = (format: "xlsx" | "csv") => () => toggle({ format, topic });
   return (
     <div class="split push" role="group" aria-label="Download the visible span of this type">
       <button
@@ -66,11 +65,15 @@ function useDownload(): { isBusy: boolean; toggle: (request: DownloadRequest) =>
   const [isBusy, setBusy] = useState(false);
   const run = async (request: DownloadRequest, abort: AbortSignal): Promise<void> => {
     const spanMs = view.span.value === "all" ? undefined : spansMs[view.span.value];
+    const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
     actionError.value = actionNote.value = undefined;
     // A quick download shows no "Cancel", and a double click does not cancel it.
     const timer = setTimeout(() => setBusy(true), 500);
     try {
-      const file = await fetchDownload({ ...request, toMs: view.atMs.value, spanMs }, abort);
+      const file = await fetchDownload(
+        { ...request, timeZone, toMs: view.atMs.value, spanMs },
+        abort,
+      );
       download(file.name, file.content);
       if (file.notes.length > 0) actionNote.value = { name: file.name, notes: file.notes };
     } catch (error) {

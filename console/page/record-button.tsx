@@ -20,7 +20,9 @@ export function RecordButton(): VNode | null {
       if (status.value) status.value = { ...status.value, recorder: next };
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      actionError.value = `Cannot ${isRunning ? "stop recording" : "record"}: ${reason}`;
+      actionError.value = reason.startsWith("cannot ")
+        ? `C${reason.slice(1)}`
+        : `Cannot ${isRunning ? "stop recording" : "record"}: ${reason}`;
     }
     isPending.current = false;
   };

@@ -1,4 +1,5 @@
 /** Reads a recording into the history, while the server already answers. */
+import { basename } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import type { Recording } from "plexo/record";
 import type { Status } from "../api.ts";
@@ -11,24 +12,23 @@ export interface TimeSpan {
 
 /** The longest time for which loading keeps requests waiting. */
 const sliceMs = 30;
-const cutProblem =
-  "It is cut off, damaged or still being written. The page shows what can be read; plexo repair makes a whole file of that.";
+/** Of cut files, and of warnings. */
+const listedMax = 5;
+const repairHint = "The page shows what can be read; plexo repair makes a whole file of that.";
 
 export class RecordingLoader {
   /** Never rejects. */
   readonly #ended: Promise<void>;
+  readonly #problems: Set<string>;
   #share: number | undefined = 0;
-  #problem: string | undefined;
   #isClosed = false;
 
   constructor(recording: Recording, span: TimeSpan, history: History) {
-    const { isComplete, warnings } = recording.info;
-    if (!isComplete) this.#problem = cutProblem;
-    else if (warnings.length > 0) this.#problem = `Note: ${warnings.slice(0, 3).join("; ")}.`;
+    this.#problems = new Set(problemsOf(recording.info));
     this.#ended = this.#load(recording, span, history)
       .catch((error: unknown) => {
         const reason = error instanceof Error ? error.message : String(error);
-        this.#problem = `Its rest cannot be read: ${reason}.`;
+        this.#problems.add(`Its rest cannot be read: ${reason}.`);
       })
       .finally(() => (this.#share = undefined));
   }
@@ -36,7 +36,7 @@ export class RecordingLoader {
   get status(): Pick<Status, "loadedShare" | "fileProblem"> {
     return {
       ...(this.#share !== undefined && { loadedShare: this.#share }),
-      ...(this.#problem !== undefined && { fileProblem: this.#problem }),
+      ...(this.#problems.size > 0 && { fileProblem: [...this.#problems].join(" ") }),
     };
   }
 
@@ -53,7 +53,9 @@ export class RecordingLoader {
     for await (const event of recording.events(span)) {
       if (this.#isClosed) return;
       history.add(event);
-      if (event.kind === "loss" && event.reason === "damaged") this.#problem = cutProblem;
+      if (event.kind === "loss" && event.reason === "damaged") {
+        this.#problems.add("Some of its messages are damaged.").add(repairHint);
+      }
       // A type may need a codec library. Its messages would be dropped unplotted while that loads.
       if (event.kind === "type") await history.schemas.settled();
       if (performance.now() < pauseMs) continue;
@@ -64,4 +66,17 @@ export class RecordingLoader {
     }
     await history.settled();
   }
+}
+
+function problemsOf({ files, warnings }: Recording["info"]): string[] {
+  const cut = files.flatMap(({ path, isComplete }) => (isComplete ? [] : basename(path)));
+  const notes = warnings.length === 0 ? [] : [`Note: ${listOf(warnings, "; ")}.`];
+  if (cut.length === 0) return notes;
+  const subject = `${listOf(cut, ", ")} ${cut.length === 1 ? "is" : "are"}`;
+  return [`${subject} cut off, damaged or still being written.`, repairHint, ...notes];
+}
+
+function listOf(texts: readonly string[], separator: string): string {
+  const rest = texts.length > listedMax ? [`and ${texts.length - listedMax} more`] : [];
+  return [...texts.slice(0, listedMax), ...rest].join(separator);
 }
