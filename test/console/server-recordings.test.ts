@@ -163,6 +163,19 @@ test("several parts open as one, also if the last is cut off", async () => {
   await expect(server.call("startRecording", {})).rejects.toThrow("on no network");
 });
 
+test("the plot has a gap where no recorder ran, and the banner names the cut and the missing part", async () => {
+  const folder = newFolder();
+  await writeCellar(join(folder, "a.part-000001.mcap"), { count: 3 });
+  const last = await writeCellar(join(folder, "a.part-000003.mcap"), { count: 3, first: 100 });
+  truncateSync(last, readFileSync(last).length - 20);
+  const server = await startLoaded([join(folder, "a.mcap")]);
+  expect((await server.call("status", {})).fileProblem).toMatch(
+    /^a\.part-000003\.mcap is cut off.* 1 part is missing/,
+  );
+  const { lines } = await server.call("plot", { topic, field: "celsius", bucketCount: 500 });
+  expect(lines.map(({ values }) => values)).toEqual([[0, 1, 2, null, 100, 101, 102]]);
+});
+
 test.for([
   [["missing.mcap"], "missing.mcap"],
   [["a.mcap", "--via", "inproc://a"], "--via does not apply to a recording"],
