@@ -2,6 +2,7 @@
 import uPlot from "uplot";
 import { formatClock } from "../format.ts";
 import { resolveColor } from "../theme.ts";
+import { alignedData } from "./aligned-data.ts";
 import { type Scene, type Trace, valueText } from "./scene.ts";
 
 const font = "11px Inter, system-ui, sans-serif";
@@ -32,7 +33,7 @@ export class PlotCanvas {
       isStep,
     ]);
     const shape = JSON.stringify([theme, width, height, left, right, looks, field]);
-    const data: uPlot.AlignedData = traces.length === 0 ? [[]] : uPlot.join(traces.map(table));
+    const data = alignedData(traces);
     if (shape === this.#shape) return this.#plot?.setData(data);
     this.#shape = shape;
     this.#plot?.destroy();
@@ -110,12 +111,6 @@ function timeTicks(fromMs: number, toMs: number, countMax: number): number[] {
   )
     ticks.push(tick);
   return ticks;
-}
-
-/** Joining merges equal times, which would drop a spike or the point before a gap. */
-function table({ times, values }: Trace): uPlot.AlignedData {
-  let previous = -Infinity;
-  return [times.map((time) => (previous = Math.max(time, previous + 0.001))), [...values]];
 }
 
 function series({ tint, scale, isCompared, isStep }: Trace): uPlot.Series {
