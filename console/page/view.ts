@@ -101,10 +101,15 @@ export function mirrorViewInUrl(): void {
   });
   effect(() => {
     const [next, nextPlace] = [fragment(), currentPlace()];
+    const { hash } = location;
+    const replace = (): void => {
+      // The user may have opened a link, whose event is still to come.
+      if (location.hash === hash) history.replaceState(null, "", next);
+    };
     clearTimeout(timer);
     if (nextPlace !== place) history.pushState(null, "", next);
     // Browsers limit how often the URL may change, and scrubbing would exceed that.
-    else timer = setTimeout(() => history.replaceState(null, "", next), 100);
+    else timer = setTimeout(replace, 100);
     place = nextPlace;
   });
 }

@@ -142,7 +142,15 @@ test("the form starts from the selected key, whose value can be withdrawn", asyn
   for (const [index, tank] of ["A", "B", "C"].entries()) {
     await office.transmit(Target, { tank, celsius: 52.520008 + index });
   }
-  await tab.evaluate(`location.hash = "topic=${Target.name}&key=kB"`);
+  await tab.waitForSelector("[aria-label=Search]");
+  // The page's delayed update of its URL is due before the event of the new one, and must not undo it.
+  await tab.evaluate(`{
+    const search = document.querySelector("[aria-label=Search]");
+    search.value = "x";
+    search.dispatchEvent(new Event("input"));
+    setTimeout(() => (location.hash = "topic=${Target.name}&key=kB"), 50);
+    for (const endMs = performance.now() + 150; performance.now() < endMs; );
+  }`);
   const inputs = `Array.from(document.querySelectorAll("#send input"), ({ value }) => value)`;
   await tab.waitForSelector('.card [title="53.520008"]');
   await expect.poll(() => tab.evaluate(inputs)).toEqual(["kB", "B", "53.520008"]);
