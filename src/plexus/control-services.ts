@@ -3,6 +3,7 @@
  * network description and the forwarding of call frames. They are loaded on demand, as one chunk.
  */
 import type { Ganglion } from "../ganglion/ganglion.ts";
+import { networkTopic } from "../protocol/kept/network-topic.ts";
 import { isCallFrame } from "../protocol/requests/call-kinds.ts";
 import { answersTopic } from "../protocol/requests/control-priority.ts";
 import type { Wait } from "../waiting/wait.ts";
@@ -42,6 +43,11 @@ export class ControlServices {
       channelOf: (ganglion, peer) => router.channelOf(ganglion, peer),
       routeTo: (id) => router.routeTo(answersTopic, id),
     });
+  }
+
+  /** Whether another plexus subscribes to the description of this one. */
+  get isObserved(): boolean {
+    return this.router.hasSubscribers(networkTopic);
   }
 
   /** Passes a call frame to the call router, and any other message to the control router. */

@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { MulticastNodes } from "../../../test/support/multicast-nodes.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { PairGanglion } from "../../ganglion/pair.ts";
+import { Monitor } from "../../monitor/monitor.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { Plexus } from "../../plexus.ts";
@@ -67,3 +68,25 @@ test("a new sender waits for a transport that another plexus opens, but not for 
   await said;
   expect(log).toEqual(["goodbye"]);
 });
+
+test.each(Object.keys(transports))(
+  "over %s, a monitor sees a nested plexus without kept values close",
+  async (transport) => {
+    const [near, openFar] = await transports[transport]();
+    const panel = new Plexus({ ganglia: [near] });
+    onTestFinished(() => panel.close());
+    const events = [];
+    const monitor = new Monitor(panel, { onEvent: (event) => void events.push(event) });
+    onTestFinished(() => monitor.close());
+    const statusesOf = (name) =>
+      events.flatMap((each) => (each.kind === "program" && each.name === name ? each.status : []));
+    const inner = new Plexus({ name: "inner" });
+    const outer = new Plexus({ name: "outer", ganglia: [await openFar(), inner] });
+    const haveCount = (count) => () =>
+      ["inner", "outer"].every((name) => statusesOf(name).length === count);
+    await until("both have appeared", haveCount(1));
+    await outer.close();
+    await until("both have gone", haveCount(2));
+    expect([statusesOf("outer")[1], statusesOf("inner")[1]]).toEqual(["closed", "closed"]);
+  },
+);

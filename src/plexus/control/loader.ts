@@ -21,6 +21,7 @@ interface LoadedModule {
 /** What the loader needs from the services that it starts. */
 interface LoadedServices {
   readonly router: ControlRouter;
+  readonly isObserved: boolean;
   receive(
     message: Uint8Array,
     from: Ganglion | undefined,
@@ -158,7 +159,10 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     hasPublisher: boolean,
     endsMs: number,
   ): Wait {
-    if (!hasPublisher || !this.#mustNoticeWait(all.length > 1) || systemClock.nowMs() >= endsMs) {
+    // Observers take a nested plexus whose notice is cut off for one that has crashed.
+    const hasObserved = all.some((each) => each !== this && each.services?.isObserved === true);
+    const hasNotice = hasPublisher || hasObserved;
+    if (!hasNotice || !this.#mustNoticeWait(all.length > 1) || systemClock.nowMs() >= endsMs) {
       this.services?.router.close();
       return undefined;
     }

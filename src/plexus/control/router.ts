@@ -359,7 +359,9 @@ export class ControlRouter implements ClosingRouter {
   }
 
   sendCloseNotice(): void {
-    this.#perGanglion.act((protocol, nowMs) => protocol.sendCloseNotice(nowMs));
+    for (const driver of [this.#perGanglion, this.#perConnection]) {
+      driver.act((protocol, nowMs) => protocol.sendCloseNotice(nowMs));
+    }
   }
 
   /** Notifies the subscribers that the values of this plexus are stale, and closes the features. */
