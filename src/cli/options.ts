@@ -44,3 +44,9 @@ export function parsePositiveDuration(text: string): number {
   if (durationMs > 0) return durationMs;
   throw new InvalidArgumentError("Give at least 1ms");
 }
+
+/** Parses the length of a period that no timer measures, and that may be whole days: `1d`. */
+export function parsePeriod(text: string): number {
+  const days = /^([1-9]\d*)d$/.exec(text)?.[1];
+  return days === undefined ? parsePositiveDuration(text) : Number(days) * 86_400_000;
+}

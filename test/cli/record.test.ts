@@ -120,6 +120,13 @@ test("--count stops at that message", async () => {
   expect((await read()).info).toMatchObject({ messageCount: 20, isComplete: true });
 });
 
+test("--part-time takes days", async () => {
+  const flags = ["--via", via(), "--part-time", "1d", "--for", "1ms"];
+  const outcome = await new TestShell().run("record", ">", "-o", path, ...flags);
+  expect(outcome.exitCode).toBe(0);
+  expect(existsSync(partPath(path, 1))).toBe(true);
+});
+
 test("a lone message reaches the disk, and a killed logger's successor continues its parts", async () => {
   const flags = ["--max-size", "10MB"];
   const first = startRecorder(flags);

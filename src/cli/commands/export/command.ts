@@ -1,6 +1,6 @@
 /** The command line of `plexo export`. */
 import type { Command } from "commander";
-import { parsePositiveDuration } from "../../options.ts";
+import { parsePeriod } from "../../options.ts";
 import type { Shell } from "../../shell.ts";
 import { parseTimePoint, timePointHelp } from "../../time-span.ts";
 import { PathArgument } from "../completion/command-words.ts";
@@ -37,7 +37,7 @@ export function addExport(
     .addArgument(new PathArgument("<file>", "the recording"))
     .argument("[topic...]", "topics or patterns, as for echo (default: all)")
     .requiredOption("-o, --output <file>", "a name that ends in .csv or .xlsx")
-    .option("--every <duration>", "one row per interval and key, such as 1m or 1d", parseInterval)
+    .option("--every <duration>", "one row per interval and key, such as 1m or 1d", parsePeriod)
     .option("--time-zone <name>", "such as Europe/Berlin or UTC (default: local)")
     .option("--separator <character>", 'for CSV: "," (default), ";", "|" or tab')
     .option("--decimal-comma", 'for CSV: write 1,5; the separator defaults to ";"')
@@ -50,9 +50,4 @@ export function addExport(
       const { runExport } = await import("./export.ts");
       finish(await runExport(file, topics, flags, shell));
     });
-}
-
-function parseInterval(text: string): number {
-  const days = /^([1-9]\d*)d$/.exec(text)?.[1];
-  return days === undefined ? parsePositiveDuration(text) : Number(days) * 86_400_000;
 }

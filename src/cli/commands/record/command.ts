@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import {
   parseCount,
   parseDurationOption,
+  parsePeriod,
   parsePositiveDuration,
   quietOption,
   viaOption,
@@ -50,11 +51,7 @@ export function addRecord(
     .option("-n, --count <number>", "exit after this many messages", parseCount)
     .option("--for <duration>", "exit after this time", parseDurationOption)
     .option("--part-size <size>", "start a new part at this size", sizeParser(10))
-    .option(
-      "--part-time <duration>",
-      "start a new part at each multiple of this time",
-      parsePositiveDuration,
-    )
+    .option("--part-time <duration>", "start a new part at each multiple of this time", parsePeriod)
     .option("--max-size <size>", "the limit for all parts together", sizeParser(100))
     .option("--last <duration>", "save only this last period, on demand", parsePositiveDuration)
     .option("--last-memory <size>", "the memory for --last (default: 256MiB)", sizeParser(10))
