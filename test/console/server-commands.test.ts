@@ -130,6 +130,9 @@ test("a sensor's value becomes stale when it ends, after the console has given u
   await expect
     .poll(() => server.call("values", { topic, limit: 9 }))
     .toMatchObject({ totalCount: 1 });
+  await expect
+    .poll(() => server.call("type", { topic }))
+    .toMatchObject({ kept: { keyField: "tank" }, schema: { notation: "json-schema" } });
   await server.call("send", { topic, json: '{"tank":"A","celsius":9}' });
   await server.call("send", { topic, json: '{"tank":"B","celsius":9}' });
   await expect.poll(celsiusOf("A")).toEqual([9]);
