@@ -95,6 +95,11 @@ export const background: {
   },
 };
 
+/** Resolves in a later task, also under fake timers that a test installs after the import. */
+export function nextRealTask(): Promise<void> {
+  return new Promise((resolve) => startHostTimer(realTimers, 0, resolve));
+}
+
 /** Nanoseconds since 1970 by the wall clock, whose resolution is a millisecond. */
 export function wallClockNs(): bigint {
   return BigInt(Date.now()) * 1_000_000n;

@@ -1,9 +1,10 @@
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { MulticastNodes } from "../../../test/support/multicast-nodes.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { PairGanglion } from "../../ganglion/pair.ts";
 import { Monitor } from "../../monitor/monitor.ts";
 import { Namespace } from "../../namespace.ts";
+import { Network } from "../../network/network.ts";
 import { Neuron } from "../../neuron.ts";
 import { Plexus } from "../../plexus.ts";
 import { until } from "../../testing/until.ts";
@@ -90,3 +91,13 @@ test.each(Object.keys(transports))(
     expect([statusesOf("outer")[1], statusesOf("inner")[1]]).toEqual(["closed", "closed"]);
   },
 );
+
+test("an observed nested plexus closes under fake timers", async () => {
+  const inner = new Plexus({ name: "inner" });
+  const outer = new Plexus({ ganglia: [inner] });
+  const network = new Network(outer);
+  await until("it is observed", () => network.nodes.some(({ name }) => name === "inner"));
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  await expect(outer.close()).resolves.toBeUndefined();
+}, 30_000);

@@ -1,5 +1,5 @@
 /** Sends the close notice of a plexus and its nested plexuses once their transports are open. */
-import { systemClock } from "../../io/clock.ts";
+import { nextRealTask, systemClock } from "../../io/clock.ts";
 
 /** Enough to join a multicast group or to connect. An unreachable address is not awaited longer. */
 const openingMsMax = 500;
@@ -27,7 +27,7 @@ export async function sendCloseNotices(
   while (isTooEarly() && systemClock.nowMs() < untilMs) await pause(stepMs);
   for (const each of all) each.sendCloseNotice();
   // A notice takes a few microtasks to pass between nested plexuses.
-  if (all.length > 1) await pause(0);
+  if (all.length > 1) await nextRealTask();
 }
 
 function pause(delayMs: number): Promise<void> {
