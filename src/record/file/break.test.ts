@@ -86,3 +86,14 @@ test("an unreadable part is left out with a warning, unless it is the only one",
     warnings: [expect.stringMatching(/left out: .*000001.mcap is not an MCAP file/)],
   });
 });
+
+test("reading continues after a part that is deleted while it is read", async () => {
+  const path = await temporaryPath();
+  await run(path, [message(0), message(1)]);
+  await run(path, [message(20_000)]);
+  const read = [];
+  for await (const event of (await openRecording(path)).events()) {
+    if (read.push(event.timeMs - startMs) === 1) await rm(partPath(path, 1));
+  }
+  expect(read).toEqual([0, 1, 20_000]);
+});

@@ -1,4 +1,5 @@
 /** A break between two files, such as a restart of the recorder, in which nothing was recorded. */
+import { fileExists } from "../../io/large-file.ts";
 import type { MonitorEvent, ProgramEvent, StatusEvent } from "../../monitor/events.ts";
 import { isGone, keptIdOf, Moment, withdrawalOf } from "../moment.ts";
 import type { Part } from "./part.ts";
@@ -11,13 +12,7 @@ export const discoveryMs = 5_000;
  * the break the kept values are stale, as for a subscriber without a connection.
  */
 export async function eventsBetween(before: Part, part: Part): Promise<MonitorEvent[]> {
-  const moment = new Moment();
-  for await (const { events } of before.chunks(
-    Number.POSITIVE_INFINITY,
-    Number.POSITIVE_INFINITY,
-  )) {
-    for (const event of events) moment.add(event);
-  }
+  const moment = await lastMomentOf(before);
   const { lastMs } = before.all;
   const stale = new Map<string, StatusEvent>();
   const ended = new Map<string, MonitorEvent>();
@@ -35,6 +30,20 @@ export async function eventsBetween(before: Part, part: Part): Promise<MonitorEv
   // As on a network, a program withdraws its values before it closes.
   const rank = ({ kind }: MonitorEvent): number => (kind === "program" ? 1 : 0);
   return [...stale.values(), ...[...ended.values()].sort((one, other) => rank(one) - rank(other))];
+}
+
+/** It is empty if a running recorder has deleted the part since it was read. */
+async function lastMomentOf(part: Part): Promise<Moment> {
+  const moment = new Moment();
+  const endMs = Number.POSITIVE_INFINITY;
+  try {
+    for await (const { events } of part.chunks(endMs, endMs)) {
+      for (const event of events) moment.add(event);
+    }
+  } catch (error) {
+    if (await fileExists(part.file.path)) throw error;
+  }
+  return moment;
 }
 
 /** Withdrawing all values would be simpler, but would report changes that never happened. */

@@ -38,7 +38,8 @@ export async function openRecording(
   const warnings: string[] = [];
   const unreadable: StoreError[] = [];
   for (const name of given) {
-    const partPaths = await partPathsOf(name);
+    // A part has no parts, and a shell may pass thousands of them from one directory.
+    const partPaths = parsePartPath(name) === undefined ? await partPathsOf(name) : [];
     const isFile = partPaths.length === 0 || (await fileExists(name));
     const hidden = isFile ? partPaths.filter((path) => !given.includes(path)) : [];
     if (hidden.length > 0) {
