@@ -34,7 +34,7 @@ export class Context {
     this.network = network;
     this.#ownId = ownId;
     this.#clock = clock;
-    this.#offlineTypes = new OfflineTypes(history);
+    this.#offlineTypes = new OfflineTypes(history, clock);
   }
 
   /** Without a network, the time of the last event. */

@@ -11,13 +11,18 @@ interface Listing {
   readonly atMs: number;
 }
 
+/** How long a program that is back may take to describe all its types again. */
+const describeMsMax = 60_000;
+
 export class OfflineTypes {
   readonly #history: History;
+  readonly #clock: () => number;
   /** By topic. It has only types of the history, which limits their number. */
   readonly #listings = new Map<string, Listing>();
 
-  constructor(history: History) {
+  constructor(history: History, clock: () => number) {
     this.#history = history;
+    this.#clock = clock;
   }
 
   /** @param types What the network has now. */
@@ -38,9 +43,9 @@ export class OfflineTypes {
     if (listing === undefined) return false;
     return listing.type.listeners.some(({ node }) => {
       const last = this.#history.programs.statusOf(node, Infinity);
-      // A program that is back may not have described all its types again yet.
-      const isBack = last?.status === "joined" && last.timeMs > listing.atMs;
-      return last === undefined || last.status === "silent" || isBack;
+      if (last === undefined || last.status === "silent") return true;
+      const isBack = last.status === "joined" && last.timeMs > listing.atMs;
+      return isBack && this.#clock() < last.timeMs + describeMsMax;
     });
   }
 }
