@@ -19,7 +19,7 @@ for (const tank of tanks) await plexus.transmit(Temperature, tank);
 // The thermometer of tank C has failed.
 plexus.markStale(Temperature, "C");
 
-plexus.answer(SetTemperature, async (request) => {
+const responder = plexus.answer(SetTemperature, async (request) => {
   const tank = tanks.find((each) => each.tank === request.tank);
   if (tank === undefined) throw new AnswerError("there is no such tank");
   if (tank.tank === "C") throw new AnswerError("tank C has no working thermometer");
@@ -30,6 +30,7 @@ plexus.answer(SetTemperature, async (request) => {
 });
 
 await pages.opened;
+await responder.ready;
 console.log(`listening at ${pages.url}`);
 
 for (;;) {

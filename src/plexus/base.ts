@@ -466,7 +466,7 @@ export abstract class PlexusBase extends GanglionBase<PlexusSynapse> {
   /** Called by the ganglia of this plexus when their peers have changed. */
   talkersChanged(): void {
     this.#control.services?.router.peersChanged();
-    this.#requests.service?.peersChanged();
+    this.#requests.peersChanged();
   }
 
   /** Carries control messages from the parent plexus to this one. */

@@ -65,7 +65,7 @@ const pages = new WebSocketServerGanglion<Login>({
 });
 const plexus = new Plexus({ ganglia: [pages] });
 await plexus.transmit(Temperature, { tank: "A", celsius: 11.4 });
-plexus.answer(Pour, ({ beer }, call) => `a ${beer} for ${pages.userOf(call)?.name}`);
+await plexus.answer(Pour, ({ beer }, call) => `a ${beer} for ${pages.userOf(call)?.name}`).ready;
 const stopped = once(process, "SIGINT");
 console.log(pages.url);
 

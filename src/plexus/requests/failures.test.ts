@@ -21,6 +21,16 @@ const openTwo = async () => {
 };
 const echo = ({ tank }) => ({ tank });
 
+test("the first request gives a peer that has just connected time to offer a responder", async () => {
+  // Loading the code for the first time would take long enough by itself.
+  await Promise.all([openTwo(), openPlexus().answer(Count, echo).ready]);
+  const startedMs = performance.now();
+  const { cellar } = await openTwo();
+  await cellar.ready(Stock);
+  await expect(cellar.ask(Count, {})).rejects.toMatchObject({ reason: "nobody" });
+  expect(performance.now() - startedMs).toBeGreaterThanOrEqual(250);
+});
+
 test("a thousand questions at once are answered, also by the plexus that asks", async () => {
   const office = openPlexus();
   await office.answer(Count, echo).ready;

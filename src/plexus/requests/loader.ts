@@ -47,6 +47,8 @@ export class RequestLoader {
   readonly #handled = new Map<string, HandledTopic>();
   /** True from the call of `close`, while running handlers may still transmit and ask. */
   #isDraining = false;
+  /** When a peer last connected or left before the code was loaded. */
+  #peersChangedMs = Number.NEGATIVE_INFINITY;
 
   constructor(host: PlexusHost, loadControl: () => Promise<ControlServices>) {
     this.#host = host;
@@ -142,11 +144,16 @@ export class RequestLoader {
     this.#loading ??= Promise.all([import("./request-service.ts"), this.#loadControl()]).then(
       ([loaded, control]) => {
         this.#host.checkOpen();
-        this.service = new loaded.RequestService(this.#host, control);
+        this.service = new loaded.RequestService(this.#host, control, this.#peersChangedMs);
         return this.service;
       },
     );
     return this.#loading;
+  }
+
+  peersChanged(): void {
+    if (this.service === undefined) this.#peersChangedMs = systemClock.nowMs();
+    else this.service.peersChanged();
   }
 
   /** Accepts no new handlers, and lets the running ones finish. */

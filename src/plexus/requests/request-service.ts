@@ -25,7 +25,12 @@ export class RequestService implements CallEndpoint {
   readonly #requester: Requester;
   readonly #counters = new Map<string, RequestCounters>();
 
-  constructor(plexus: PlexusHost, { router: control, kept, calls }: ControlServices) {
+  /** @param peersChangedMs See `Directory`. The first request often follows the first connection. */
+  constructor(
+    plexus: PlexusHost,
+    { router: control, kept, calls }: ControlServices,
+    peersChangedMs: number,
+  ) {
     const host = new RequestHost(plexus);
     const parts: ServiceParts = {
       host,
@@ -39,6 +44,7 @@ export class RequestService implements CallEndpoint {
         return counters;
       },
     };
+    parts.directory.peersChangedMs = peersChangedMs;
     this.#requester = new Requester(parts);
     this.responder = new Responder(parts);
     calls.endpoint = this;
