@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../codec/json.ts";
+import { Impulse } from "../../impulse.ts";
+import { originOfText } from "../../impulse-id.ts";
 import { Namespace } from "../../namespace.ts";
 import { Neuron } from "../../neuron.ts";
 import { Replica } from "./replica.ts";
@@ -50,4 +52,42 @@ test("of equal values, only that of a sender that may be gone waits until it is 
   replica.replayAll(listener);
   replica.view.setStale(gone, true);
   expect(waiting.map((each) => replica.isKept(listener, each))).toEqual([false, true]);
+});
+
+test("a state gets the stored values that a lost sender has not delivered", async () => {
+  const keep = ({ tank }) => tank;
+  const Level = new Neuron("Level", new Namespace("dev.home"), jsonCodec(), { keep });
+  const sender = "0000000000000002";
+  let isAlive = true;
+  const replica = new Replica(Level, undefined, { covers: () => isAlive });
+  let watcher;
+  const watch = (_, given) => {
+    watcher = given;
+    return { ready: Promise.resolve(true) };
+  };
+  await replica.stored.read([{ watch }], []);
+  const deliver = (tank, sequence) =>
+    replica.view.put({ key: tank, value: { tank, sequence }, sender, sequence, isStale: false });
+  const store = (tank, sequence) => {
+    const impulse = Impulse.ofValue(Level, { tank, sequence });
+    impulse.label = { ...originOfText(sender), sequence, hops: 1 };
+    watcher.stored(tank, impulse, new Date());
+  };
+  const reacted = [];
+  replica.add((value) => reacted.push(value));
+  const source = replica.sourceFor();
+  const tanks = ["changed", "new", "delivered", "deleted"];
+  const sequences = () => tanks.map((tank) => source.current(tank)?.value.sequence);
+
+  deliver("changed", 0);
+  for (const [index, tank] of tanks.entries()) store(tank, index + 1);
+  deliver("delivered", 3);
+  watcher.deleted("deleted", true);
+  expect(sequences()).toEqual([0, undefined, 3, undefined]);
+  isAlive = false;
+  replica.view.setStale(sender, true, "connection-lost");
+  await expect.poll(sequences).toEqual([1, 2, 3, undefined]);
+  expect(source.current("changed").stale.reason).toBe("restored");
+  expect(source.current("delivered").stale.reason).toBe("connection-lost");
+  expect(reacted).toEqual([]);
 });

@@ -9,7 +9,7 @@ import { originOfText, textOfOrigin } from "../../impulse-id.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import type { Neuron } from "../../neuron.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
-import { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
+import { type SenderStaleReason, SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import type { DeliveryRecorder } from "../../receptor.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
@@ -33,9 +33,16 @@ export interface ReplicaOwner extends Pick<ServerValuesOwner, "covers" | "failed
   unused(): void;
 }
 
-/** A sender's name arrives after its first values. That changes entries, but is no `change` event. */
-class NamedView extends SubscriberView<unknown> {
+/** Also reports the changes of senders. */
+class ReportingView extends SubscriberView<unknown> {
+  /** A sender's name arrives after its first values. That changes entries, but is no `change` event. */
   renamed: (() => void) | undefined;
+  senderLost: ((sender: string) => void) | undefined;
+
+  override setStale(sender: string, isStale: boolean, reason?: SenderStaleReason): void {
+    super.setStale(sender, isStale, reason);
+    if (isStale) this.senderLost?.(sender);
+  }
 
   override setName(sender: string, name: string | undefined): void {
     if (name !== undefined && name !== this.nameOf(sender)) this.renamed?.();
@@ -80,8 +87,10 @@ export class Replica {
       this.stored.replaced(key);
       this.#change(key);
     };
-    const view = new NamedView(replicaValuesMax, changed, () => Date.now());
+    const view = new ReportingView(replicaValuesMax, changed, () => Date.now());
     view.renamed = () => this.#observers.changed();
+    // Deferred, because the protocol is still running, and listeners may transmit.
+    view.senderLost = (sender) => defer(() => this.stored.senderLost(sender));
     this.view = view;
     this.expiry = new Expiry(this.view);
     this.stored = new ServerValues({
@@ -93,9 +102,9 @@ export class Replica {
         if (!hasRoom) this.droppedAsFull();
         return hasRoom;
       },
-      added: ({ key, value, impulse }) => {
+      added: ({ key, value, impulse }, isForReactants) => {
         this.#change(key);
-        this.valueReceived(value, impulse);
+        if (isForReactants) this.valueReceived(value, impulse);
       },
       removed: (key) => this.#change(key),
     });

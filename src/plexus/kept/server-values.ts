@@ -26,9 +26,18 @@ export interface ServerValuesOwner {
   covers(id: MessageId): boolean;
   /** Returns false, and counts the drop, if the replica is full. */
   hasRoom(reservedCount?: number): boolean;
-  added(value: ServerValue): void;
+  /** @param isForReactants False if reactants get its message from the stream. */
+  added(value: ServerValue, isForReactants: boolean): void;
   removed(key: string): void;
   failed(key: string, cause: unknown): void;
+}
+
+/** A stored value whose message has not arrived from its sender. */
+interface AwaitedValue {
+  readonly id: MessageId;
+  readonly impulse: Impulse;
+  readonly storedAt: Date;
+  readonly isNewer: boolean;
 }
 
 export class ServerValues {
@@ -41,6 +50,8 @@ export class ServerValues {
   #areServersRead: boolean | undefined;
   /** The last replayed message of each key, until then. */
   readonly #replayed = new Map<string, Impulse>();
+  /** By key, so the watches limit their number. */
+  readonly #awaited = new Map<string, AwaitedValue>();
   #isClosed = false;
 
   constructor(owner: ServerValuesOwner) {
@@ -82,6 +93,7 @@ export class ServerValues {
     const watch = store.watch(this.#owner.neuron.name, {
       stored: (key, impulse, storedAt) => this.#stored(key, impulse, storedAt, isUpToDate),
       deleted: (key, isWithdrawal) => {
+        this.#awaited.delete(key);
         if (isUpToDate && isWithdrawal) this.#owner.view.supersede(key);
         if (this.byKey.delete(key)) this.#owner.removed(key);
       },
@@ -98,24 +110,48 @@ export class ServerValues {
     this.#stored("", impulse, impulse.delivery?.storedAt ?? new Date(), false);
   }
 
-  #stored(key: string, impulse: Impulse, storedAt: Date, isNewer: boolean): void {
+  #stored(
+    key: string,
+    impulse: Impulse,
+    storedAt: Date,
+    isNewer: boolean,
+    isForReactants = true,
+  ): void {
     const { label, sentAtMs } = impulse;
     const id = label && { sender: textOfOrigin(label), sequence: label.sequence };
-    if (this.#isClosed || (id !== undefined && this.#owner.covers(id))) return;
-    const { view } = this.#owner;
-    const isKnown = view
-      .all(key)
-      .some(({ sender, sequence }) => id && sender === id.sender && sequence >= id.sequence);
-    const decoded = isKnown ? undefined : this.#decode(key, impulse);
+    this.#awaited.delete(key);
+    if (this.#isClosed || (id !== undefined && this.#hasArrived(key, id))) return;
+    if (id !== undefined && this.#owner.covers(id)) {
+      this.#awaited.set(key, { id, impulse, storedAt, isNewer });
+      return;
+    }
+    const decoded = this.#decode(key, impulse);
     if (decoded === undefined) return;
-    if (isNewer) view.supersede(key);
+    const { view } = this.#owner;
+    const followsAll =
+      id !== undefined && view.all(key).every(({ sender }) => sender === id.sender);
+    if (isNewer || followsAll) view.supersede(key);
     if (view.all(key).length > 0 || (!this.byKey.has(key) && !this.#owner.hasRoom())) return;
     const stale = { reason: "restored", sinceMs: storedAt.getTime() } as const;
     const entry = { key, ...decoded, sender: id?.sender, isStale: true, stale };
     const value = { ...entry, details: { sentAtMs }, impulse };
     this.#hasHadValue = true;
     this.byKey.set(key, value);
-    this.#owner.added(value);
+    this.#owner.added(value, isForReactants);
+  }
+
+  #hasArrived(key: string, id: MessageId): boolean {
+    return this.#owner.view
+      .all(key)
+      .some(({ sender, sequence }) => sender === id.sender && sequence >= id.sequence);
+  }
+
+  /** A sender has become stale. The stored values replace the messages that it has not delivered. */
+  senderLost(sender: string): void {
+    for (const [key, { id, impulse, storedAt, isNewer }] of [...this.#awaited]) {
+      // A reactant that lags behind would skip all messages before this one.
+      if (id.sender === sender) this.#stored(key, impulse, storedAt, isNewer, false);
+    }
   }
 
   /** Returns undefined if the value cannot be read, or does not belong to this key. */
@@ -142,6 +178,8 @@ export class ServerValues {
   replaced(key: string): void {
     this.#hasHadValue = true;
     this.byKey.delete(key);
+    const awaited = this.#awaited.get(key);
+    if (awaited !== undefined && this.#hasArrived(key, awaited.id)) this.#awaited.delete(key);
   }
 
   /**
