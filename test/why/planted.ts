@@ -1,9 +1,13 @@
 /** Starts programs, and checks what `plexo why` reports before and after a test plants a failure. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { TestContext } from "vitest";
 import { findingsOf, topic } from "./network.ts";
 import { detailsOf, type Scene } from "./scene.ts";
 
 export const patience = { timeout: 80_000 };
+
+/** `why` takes a message that arrived just before its start for an arrival. This is well beyond that. */
+const justNowMs = 2_000;
 
 export async function expectOk({ expect }: TestContext, urls: readonly string[]): Promise<void> {
   await expect
@@ -17,6 +21,7 @@ export async function expectFailure(
   urls: readonly string[],
   wanted: RegExp,
 ): Promise<void> {
+  await sleep(justNowMs);
   const states = new Set<string>();
   const lines = async (): Promise<string[]> => {
     const findings = await findingsOf(topic, ...urls);
