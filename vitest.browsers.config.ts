@@ -8,9 +8,9 @@ export default defineConfig({
   ...base,
   test: {
     ...base.test,
-    include: ["test/browsers/**/*.test.ts"],
+    include: ["test/services/browsers/**/*.test.ts"],
     exclude: [],
-    globalSetup: ["test/browsers/set-up.ts"],
+    globalSetup: ["test/services/browsers/set-up.ts"],
     reporters: [new BriefReporter(), caseReporter],
   },
 });

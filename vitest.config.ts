@@ -29,12 +29,12 @@ export default defineConfig({
       "scripts/**/*.test.ts",
     ],
     exclude: [
-      "test/browsers/**",
-      "test/interop/**",
-      "test/mcap/**",
-      "test/mqtt/**",
-      "test/nats/**",
-      "test/spreadsheets/**",
+      "test/services/browsers/**",
+      "test/services/interop/**",
+      "test/services/mcap/**",
+      "test/services/mqtt/**",
+      "test/services/nats/**",
+      "test/release/spreadsheets/**",
     ],
     setupFiles: ["test/support/fixed-chance.ts", "test/support/warnings.ts"],
     tags: [

@@ -6,7 +6,7 @@ export default defineConfig({
   ...base,
   test: {
     ...base.test,
-    include: ["test/nats/faults/**/*.test.ts"],
+    include: ["test/release/nats-faults/**/*.test.ts"],
     exclude: [],
     // Each keeps a processor busy, and several servers.
     maxWorkers: 1,

@@ -8,7 +8,7 @@ export default defineConfig({
   ...base,
   test: {
     ...base.test,
-    include: ["test/mcap/**/*.test.ts"],
+    include: ["test/services/mcap/**/*.test.ts"],
     exclude: [],
     reporters: [new BriefReporter(), caseReporter],
   },

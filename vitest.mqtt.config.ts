@@ -8,9 +8,9 @@ export default defineConfig({
   ...base,
   test: {
     ...base.test,
-    include: ["test/mqtt/**/*.test.ts"],
+    include: ["test/services/mqtt/**/*.test.ts"],
     exclude: [],
-    globalSetup: ["test/mqtt/set-up.ts"],
+    globalSetup: ["test/services/mqtt/set-up.ts"],
     reporters: [new BriefReporter(), caseReporter],
   },
 });

@@ -8,9 +8,9 @@ export default defineConfig({
   ...base,
   test: {
     ...base.test,
-    include: ["test/nats/**/*.test.ts"],
-    exclude: ["test/nats/faults/**"],
-    globalSetup: ["test/nats/set-up.ts"],
+    include: ["test/services/nats/**/*.test.ts"],
+    exclude: ["test/release/nats-faults/**"],
+    globalSetup: ["test/services/nats/set-up.ts"],
     reporters: [new BriefReporter(), caseReporter],
   },
 });

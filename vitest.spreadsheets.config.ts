@@ -8,7 +8,7 @@ export default defineConfig({
   ...base,
   test: {
     ...base.test,
-    include: ["test/spreadsheets/**/*.test.ts"],
+    include: ["test/release/spreadsheets/**/*.test.ts"],
     exclude: [],
     globalSetup: ["test/support/set-up/libreoffice.ts"],
     reporters: [new BriefReporter(), caseReporter],

@@ -6,7 +6,7 @@
  */
 import { readFile, writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
-import { launch } from "../test/browsers/launch.ts";
+import { launch } from "../test/services/browsers/launch.ts";
 import { underLoad } from "./console/load.ts";
 import { millionPoints } from "./console/million.ts";
 import { starting } from "./console/start.ts";

@@ -7,8 +7,8 @@
  * 10 or 100 Mbit/s; `--target` measures only how much throughput plexo loses by 1 % of packet loss.
  */
 import process from "node:process";
-import { Lan } from "../test/interop/epgm/lan.ts";
-import { setUpEpgmTools } from "../test/interop/epgm/tools.ts";
+import { Lan } from "../test/services/interop/epgm/lan.ts";
+import { setUpEpgmTools } from "../test/services/interop/epgm/tools.ts";
 import {
   End,
   type EndSettings,

@@ -12,7 +12,7 @@ import { compileAll } from "capnp-es/compiler";
 export const schemas = [
   "bench/formats/messages.capnp",
   "examples/podping/podping.capnp",
-  "test/capnp/specimen.capnp",
+  "test/support/capnp/specimen.capnp",
 ];
 
 /**

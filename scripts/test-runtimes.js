@@ -63,7 +63,10 @@ function test({ name, version, package: wanted, file, options, tests }) {
   rmSync(reportPath, { force: true });
   const args = ["node_modules/vitest/vitest.mjs", "run", "--tags-filter=!long"];
   if (tests !== "") args.push("--testNamePattern", tests);
-  args.push("test/examples/examples.test.ts", "test/runtimes/websocket.test.ts");
+  args.push(
+    "test/integration/examples/examples.test.ts",
+    "test/integration/runtimes/websocket.test.ts",
+  );
   const env = {
     ...process.env,
     CASE_REPORT: reportPath,

@@ -3,7 +3,7 @@
  * from standard input, one a line.
  */
 import { openEpgm } from "plexo/epgm";
-import { splitLines } from "../../test/interop/lines.ts";
+import { splitLines } from "../../test/services/interop/lines.ts";
 import type { EndSettings } from "./ends.ts";
 
 // "as": the benchmark has written these settings.

@@ -3,8 +3,8 @@
  */
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Host } from "../../test/interop/epgm/lan.ts";
-import { LineProgram } from "../../test/interop/line-program.ts";
+import type { Host } from "../../test/services/interop/epgm/lan.ts";
+import { LineProgram } from "../../test/services/interop/line-program.ts";
 
 export type Kind = "ours" | "libzmq";
 

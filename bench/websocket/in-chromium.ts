@@ -1,6 +1,6 @@
 /** Messages into a page, and round trips from it. Each rival has a window and a server process. */
-import { launch } from "../../test/browsers/launch.ts";
-import { openSite, pageFiles } from "../../test/browsers/site.ts";
+import { launch } from "../../test/services/browsers/launch.ts";
+import { openSite, pageFiles } from "../../test/services/browsers/site.ts";
 import type { Section } from "../report.ts";
 import { sideBySide } from "../side-by-side.ts";
 import { EndProcess } from "./end-process.ts";

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
-import { openHistory, startMs } from "../../test/console/events.ts";
+import { openHistory, startMs } from "../../test/support/console/events.ts";
 import { Downloads } from "./downloads.ts";
 
 test("a third download is refused; a cancelled or failed one frees its slot and its file", async () => {

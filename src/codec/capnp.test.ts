@@ -1,9 +1,9 @@
 import { Message } from "capnp-es";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import * as schema from "../../test/capnp/specimen.capnp.ts";
-import { defaults, everything } from "../../test/capnp/specimens.ts";
-import { specimenVectors, vectorBytes } from "../../test/capnp/vectors.ts";
+import * as schema from "../../test/support/capnp/specimen.capnp.ts";
+import { defaults, everything } from "../../test/support/capnp/specimens.ts";
+import { specimenVectors, vectorBytes } from "../../test/support/capnp/vectors.ts";
 import { CodecError, UsageError } from "../errors.ts";
 import { capnpCodec } from "./capnp.ts";
 

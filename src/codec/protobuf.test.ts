@@ -7,8 +7,8 @@ import {
   TimestampSchema,
 } from "@bufbuild/protobuf/wkt";
 import { expect, test } from "vitest";
-import { type Specimen, SpecimenSchema } from "../../test/protobuf/specimen_pb.ts";
-import { empty, everything } from "../../test/protobuf/specimens.ts";
+import { type Specimen, SpecimenSchema } from "../../test/support/protobuf/specimen_pb.ts";
+import { empty, everything } from "../../test/support/protobuf/specimens.ts";
 import { CodecError, UsageError } from "../errors.ts";
 import { protobufCodec } from "./protobuf.ts";
 

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { ManualClock } from "../../test/zmtp/manual-clock.ts";
+import { ManualClock } from "../../test/support/zmtp/manual-clock.ts";
 import { PeerError, TransportError } from "../errors.ts";
 import { dropIncident, failureIncident, type Incident } from "../incident.ts";
 import { IncidentRateLimiter } from "./incident-rate-limiter.ts";

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { MessageChannel } from "node:worker_threads";
 import { expect, test } from "vitest";
-import { ManualClock } from "../../test/zmtp/manual-clock.ts";
+import { ManualClock } from "../../test/support/zmtp/manual-clock.ts";
 import { systemClock } from "./clock.ts";
 import { DeferredAlarm } from "./deferred-alarm.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ManualClock } from "../../test/zmtp/manual-clock.ts";
+import { ManualClock } from "../../test/support/zmtp/manual-clock.ts";
 import { Alarm } from "./alarm.ts";
 import { StallAwareClock } from "./stall-aware-clock.ts";
 

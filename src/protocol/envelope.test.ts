@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { encodeEnvelope } from "../../test/envelope/encode-envelope.ts";
-import { ids, someId } from "../../test/envelope/ids.ts";
+import { encodeEnvelope } from "../../test/support/envelope/encode-envelope.ts";
+import { ids, someId } from "../../test/support/envelope/ids.ts";
 import {
   bytesOf,
   fieldsVectors,
@@ -10,7 +10,7 @@ import {
   plexoMessageVectors,
   sha256Of,
   tolerantVectors,
-} from "../../test/envelope/vectors.ts";
+} from "../../test/support/envelope/vectors.ts";
 import { PeerError, UsageError } from "../errors.ts";
 import { Chunk } from "./chunk.ts";
 import { decodeTopic } from "./decode-topic.ts";

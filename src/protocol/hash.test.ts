@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { hashVectors } from "../../test/consensus/hash-vectors.ts";
+import { hashVectors } from "../../test/support/consensus/hash-vectors.ts";
 import { fnv1a, fnv1aOfWord, mix } from "./hash.ts";
 import { encodeUtf8 } from "./utf8.ts";
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { ids, someId } from "../../test/envelope/ids.ts";
-import { bytesOf, hexOf } from "../../test/zmtp/recorder.ts";
+import { ids, someId } from "../../test/support/envelope/ids.ts";
+import { bytesOf, hexOf } from "../../test/support/zmtp/recorder.ts";
 import { PeerError, UsageError } from "../errors.ts";
 import {
   impulseIdByteCount,

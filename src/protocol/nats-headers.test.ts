@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { ids, someId } from "../../test/envelope/ids.ts";
+import { ids, someId } from "../../test/support/envelope/ids.ts";
 import { PeerError, UsageError } from "../errors.ts";
 import type { Label } from "./message-id.ts";
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { goldenEvents } from "../../test/record/golden-events.ts";
+import { goldenEvents } from "../../test/support/record/golden-events.ts";
 import { message, reading } from "../../test/support/recording-files.ts";
 import { Moment } from "./moment.ts";
 

@@ -13,8 +13,8 @@ import { generateTypes, loadSchema, loadTranscoder, type Transcoder } from "plex
 import { structuredCloneCodec } from "plexo/structured-clone";
 import { describe, expect, test, vi } from "vitest";
 import { z } from "zod";
-import { SpecimenSchema } from "../../test/protobuf/specimen_pb.ts";
-import { everything } from "../../test/protobuf/specimens.ts";
+import { SpecimenSchema } from "../../test/support/protobuf/specimen_pb.ts";
+import { everything } from "../../test/support/protobuf/specimens.ts";
 
 /** The type of a codec, as `plexo/network` lists it. */
 async function announce(codec: Codec<unknown>): Promise<NetworkType> {

@@ -5,7 +5,7 @@ import {
   SetTarget,
   startThermostat,
   Temperature,
-} from "../../test/unit-testing/brewery.ts";
+} from "../../test/unit/testing-page/brewery.ts";
 import { ClosedError, CodecError } from "../errors.ts";
 import { TestNetwork } from "./test-network.ts";
 

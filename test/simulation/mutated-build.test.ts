@@ -1,10 +1,10 @@
 /** Mutations quote compiled code. Trying them takes minutes; this shows at once that a quote is out of date. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { keptMutations } from "../kept/mutations.ts";
-import { questionMutations } from "../questions/mutations.ts";
+import { mutations } from "./agreement/mutations.ts";
+import { keptMutations } from "./kept/mutations.ts";
 import { edited } from "./mutated-build.ts";
-import { mutations } from "./mutations.ts";
+import { questionMutations } from "./requests/mutations.ts";
 
 test.each([...mutations, ...keptMutations, ...questionMutations])(
   "the mutation $name fits the code that was built",

@@ -3,7 +3,7 @@
  * switches for this.
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import type { Edit, Mutation } from "./mutations.ts";
+import type { Edit, Mutation } from "./agreement/mutations.ts";
 
 /** The folder build/, which contains this file after compilation. */
 export const plainBuild: URL = new URL("../../", import.meta.url);

@@ -1,9 +1,9 @@
 /** RunWorkers: runs many schedules on all cores. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
+import type { Order } from "./agreement/worker.ts";
 import { progressBytes } from "./progress.ts";
 import { addTally, emptyTally, type Tally } from "./tally.ts";
-import type { Order } from "./worker.ts";
 
 export interface RunOptions extends Omit<Order, "progress"> {
   /** The compiled worker, made from the original or from mutated sources. */

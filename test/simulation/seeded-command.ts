@@ -4,8 +4,8 @@ import { cpSync } from "node:fs";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { type CaseResult, writeCaseReport } from "../support/case-report.ts";
+import type { Mutation } from "./agreement/mutations.ts";
 import { mutatedBuild, plainBuild } from "./mutated-build.ts";
-import type { Mutation } from "./mutations.ts";
 import { runWorkers } from "./run-workers.ts";
 import { emptyTally, type Failure, type Tally } from "./tally.ts";
 

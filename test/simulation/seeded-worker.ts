@@ -1,8 +1,8 @@
 /** SeededWorker: runs schedules in a separate thread, until there are enough or the time is over. */
 import { parentPort, workerData } from "node:worker_threads";
+import type { Order } from "./agreement/worker.ts";
 import { failedAt, takenAt } from "./progress.ts";
 import { emptyTally, type Failure, type Tally } from "./tally.ts";
-import type { Order } from "./worker.ts";
 
 interface SeededOrder extends Order {
   /** No schedule is begun after this time, as in `Date.now()`. */

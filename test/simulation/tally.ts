@@ -1,5 +1,5 @@
 /** Tally: the combined results of many runs. */
-import type { Outcome } from "./world.ts";
+import type { Outcome } from "./agreement/world.ts";
 
 export interface Failure {
   readonly seed: number;

@@ -2,9 +2,9 @@
 
 import type { PubSubGanglion } from "../../src/ganglion/pubsub.ts";
 import { encodeCancel, encodeSubscribe } from "../../src/protocol/zmtp/subscription.ts";
-import type { Accepted } from "../zmtp/endpoints.ts";
-import type { Ends } from "../zmtp/ends.ts";
 import { addressOf } from "./pubsub-nodes.ts";
+import type { Accepted } from "./zmtp/endpoints.ts";
+import type { Ends } from "./zmtp/ends.ts";
 
 /** Identifies the subscriber as a plexo peer. */
 export const plexo = { version: "1", instanceId: "plexus.other" } as const;

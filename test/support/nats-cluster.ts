@@ -2,7 +2,7 @@
 import { jetstreamManager, type StreamInfo } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { turn } from "../../src/testing/until.ts";
-import { freePort } from "../interop/free-port.ts";
+import { freePort } from "./free-port.ts";
 import type { NatsServer, NatsServerOptions } from "./nats-server.ts";
 
 type Led = Pick<StreamInfo, "cluster">;

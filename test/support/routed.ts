@@ -6,8 +6,8 @@ import type { Route } from "../../src/ganglion/mqtt/routes/index.ts";
 import type { Neuron } from "../../src/neuron.ts";
 import type { PlexusOptions } from "../../src/plexus.ts";
 import type { State, StateEntry } from "../../src/state.ts";
-import { ManualClock } from "../zmtp/manual-clock.ts";
 import { quietPlexus } from "./wired.ts";
+import { ManualClock } from "./zmtp/manual-clock.ts";
 
 /** The values of a state by key. A stale one is wrapped, as `{ stale: value }`. */
 export function contentsOf<T>(state: State<T>, pick = (value: T): unknown => value) {

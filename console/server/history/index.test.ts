@@ -5,7 +5,7 @@ import {
   openHistory,
   startMs,
   topic,
-} from "../../../test/console/events.ts";
+} from "../../../test/support/console/events.ts";
 import { History } from "./index.ts";
 
 const bytesMax = 2 ** 21;

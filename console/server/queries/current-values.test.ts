@@ -8,7 +8,7 @@ import {
   openHistory,
   startMs,
   topic,
-} from "../../../test/console/events.ts";
+} from "../../../test/support/console/events.ts";
 
 const lineOf = (queries, field, about = topic) =>
   queries.plot({ topic: about, field, bucketCount: 1000 }).lines[0];

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { openHistory } from "../../../test/console/events.ts";
+import { openHistory } from "../../../test/support/console/events.ts";
 
 const topic = "plexo.devices.Reading.json";
 const key = "sensor/0xa1/temperature";

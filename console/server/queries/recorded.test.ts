@@ -13,7 +13,7 @@ import {
   openHistory,
   startMs,
   topic,
-} from "../../../test/console/events.ts";
+} from "../../../test/support/console/events.ts";
 
 const rowOf = (queries, row = { topic }, atMs?: number) => queries.rows({ rows: [row], atMs })[0];
 const linesOf = (queries, field, about = topic) =>

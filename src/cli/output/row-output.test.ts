@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import { linesOf, TestShell } from "../../../test/cli/shell.ts";
+import { linesOf, TestShell } from "../../../test/support/cli/shell.ts";
 import { RowOutput } from "./row-output.ts";
 
 test("a program that does not read is behind, until it has read everything", async () => {

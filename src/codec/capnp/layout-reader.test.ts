@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import * as structs from "../../../test/capnp/specimen.capnp.ts";
+import * as structs from "../../../test/support/capnp/specimen.capnp.ts";
 import { UsageError } from "../../errors.ts";
 import { capnpCodec } from "../capnp.ts";
 

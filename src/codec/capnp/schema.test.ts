@@ -1,7 +1,7 @@
 import { compatible, Namespace, Neuron } from "plexo";
 import { type CapnpValue, capnpCodec } from "plexo/capnp";
 import { describe, expect, test } from "vitest";
-import * as structs from "../../../test/capnp/specimen.capnp.ts";
+import * as structs from "../../../test/support/capnp/specimen.capnp.ts";
 
 const namespace = new Namespace("dev.plexo.test");
 

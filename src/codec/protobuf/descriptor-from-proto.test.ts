@@ -1,7 +1,7 @@
 import { toJson } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { SpecimenSchema } from "../../../test/protobuf/specimen_pb.ts";
-import { everything } from "../../../test/protobuf/specimens.ts";
+import { SpecimenSchema } from "../../../test/support/protobuf/specimen_pb.ts";
+import { everything } from "../../../test/support/protobuf/specimens.ts";
 import { UsageError } from "../../errors.ts";
 import { protobufCodec } from "../protobuf.ts";
 import { messageDescriptor } from "./descriptor-from-proto.ts";

@@ -2,9 +2,9 @@ import { Buffer } from "node:buffer";
 import { create, createFileRegistry, fromBinary, toBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema, TimestampSchema } from "@bufbuild/protobuf/wkt";
 import { expect, test } from "vitest";
-import { readingSchema, sharedImports } from "../../../test/protobuf/shared-imports.ts";
-import { SpecimenSchema } from "../../../test/protobuf/specimen_pb.ts";
-import { everything } from "../../../test/protobuf/specimens.ts";
+import { readingSchema, sharedImports } from "../../../test/support/protobuf/shared-imports.ts";
+import { SpecimenSchema } from "../../../test/support/protobuf/specimen_pb.ts";
+import { everything } from "../../../test/support/protobuf/specimens.ts";
 import { UsageError } from "../../errors.ts";
 import { messageSchema, protobufCodec } from "../protobuf.ts";
 

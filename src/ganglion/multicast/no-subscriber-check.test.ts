@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ManualClock } from "../../../test/zmtp/manual-clock.ts";
+import { ManualClock } from "../../../test/support/zmtp/manual-clock.ts";
 import { NoSubscriberCheck } from "./no-subscriber-check.ts";
 
 test("each type without a listener is told once, some at a time", () => {

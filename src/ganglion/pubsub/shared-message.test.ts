@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { someId } from "../../../test/envelope/ids.ts";
-import { bytesOf, hexOf } from "../../../test/zmtp/recorder.ts";
+import { someId } from "../../../test/support/envelope/ids.ts";
+import { bytesOf, hexOf } from "../../../test/support/zmtp/recorder.ts";
 import { Impulse } from "../../impulse.ts";
 import { DuplicateWindowPool } from "../../impulse-id.ts";
 import { CompactTopic } from "../../protocol/compact/topic.ts";

@@ -4,7 +4,7 @@ import {
   hexOf,
   malformedVectors,
   tolerantVectors,
-} from "../../../test/envelope/vectors.ts";
+} from "../../../test/support/envelope/vectors.ts";
 import { PeerError } from "../../errors.ts";
 import { readCapnpRoot } from "./reader.ts";
 

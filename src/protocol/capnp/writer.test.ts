@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { hexOf, plexoMessageVectors } from "../../../test/envelope/vectors.ts";
+import { hexOf, plexoMessageVectors } from "../../../test/support/envelope/vectors.ts";
 import { UsageError } from "../../errors.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import { type CapnpList, readCapnpRoot } from "./reader.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { bytesOf } from "../../../test/envelope/vectors.ts";
+import { bytesOf } from "../../../test/support/envelope/vectors.ts";
 import { PeerError } from "../../errors.ts";
 import { decodeFields, encodeFields } from "./fields.ts";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { bytesOf, hexOf } from "../../../test/envelope/vectors.ts";
+import { bytesOf, hexOf } from "../../../test/support/envelope/vectors.ts";
 import { PeerError, UsageError } from "../../errors.ts";
 import { AddressSpace, reservedCount } from "./address-space.ts";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { hashVectors } from "../../../test/consensus/hash-vectors.ts";
+import { hashVectors } from "../../../test/support/consensus/hash-vectors.ts";
 import { AddressSpace } from "./address-space.ts";
 import { chooseAddress, probe, probeIndexOf, probesRanked } from "./probe-sequence.ts";
 

@@ -1,6 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type LayoutPlan, layOut, layoutPlans } from "../../../test/envelope/random-layout.ts";
+import {
+  type LayoutPlan,
+  layOut,
+  layoutPlans,
+} from "../../../test/support/envelope/random-layout.ts";
 import { tries } from "../../../test/support/tries.ts";
 import { PeerError } from "../../errors.ts";
 import { Span } from "../span.ts";

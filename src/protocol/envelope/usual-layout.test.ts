@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { encodeEnvelope } from "../../../test/envelope/encode-envelope.ts";
-import { malformedVectors, tolerantVectors } from "../../../test/envelope/vectors.ts";
+import { encodeEnvelope } from "../../../test/support/envelope/encode-envelope.ts";
+import { malformedVectors, tolerantVectors } from "../../../test/support/envelope/vectors.ts";
 import { Span } from "../span.ts";
 import { noFields } from "./fields.ts";
 import { readUsualLayout } from "./usual-layout.ts";

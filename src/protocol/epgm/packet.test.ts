@@ -6,8 +6,8 @@ import {
   captureNames,
   datagramVectors,
   hexOf,
-} from "../../../test/epgm/captures.ts";
-import { data, foreignTsi, nak, spm } from "../../../test/epgm/ends.ts";
+} from "../../../test/support/epgm/captures.ts";
+import { data, foreignTsi, nak, spm } from "../../../test/support/epgm/ends.ts";
 import { writeChecksum } from "./checksum.ts";
 import type { PgmPacket } from "./packet.ts";
 import { readPacket } from "./packet-reader.ts";

@@ -11,7 +11,7 @@ import {
   spm,
   startedSource,
   text,
-} from "../../../test/epgm/ends.ts";
+} from "../../../test/support/epgm/ends.ts";
 import { writeSpmr } from "./packet-writer.ts";
 
 /** Sends messages at the given times, each a list of `isPeriodic`. Returns the times of the SPMs. */

@@ -11,7 +11,7 @@ import {
   run,
   spm,
   text,
-} from "../../../test/epgm/ends.ts";
+} from "../../../test/support/epgm/ends.ts";
 import type { EpgmReceiver } from "./receiver.ts";
 import { makeGsi } from "./tsi.ts";
 

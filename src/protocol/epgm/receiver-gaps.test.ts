@@ -8,7 +8,7 @@ import {
   spm,
   text,
   texts,
-} from "../../../test/epgm/ends.ts";
+} from "../../../test/support/epgm/ends.ts";
 import { makeGsi } from "./tsi.ts";
 
 describe("a permanent loss is reported once, at its place in the stream", () => {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { capture } from "../../../test/epgm/captures.ts";
+import { capture } from "../../../test/support/epgm/captures.ts";
 import {
   data,
   foreignTsi,
@@ -20,7 +20,7 @@ import {
   spm,
   text,
   texts,
-} from "../../../test/epgm/ends.ts";
+} from "../../../test/support/epgm/ends.ts";
 import { readPacket } from "./packet-reader.ts";
 import { writeNak, writeSpm, writeSpmr } from "./packet-writer.ts";
 import type { ReceiverOutput } from "./receiver.ts";

@@ -7,8 +7,8 @@ import {
   packetsOf,
   sourceAddress,
   startedSource,
-} from "../../../test/epgm/ends.ts";
-import { message, receive, run, sendEach, spmr } from "../../../test/epgm/source-acts.ts";
+} from "../../../test/support/epgm/ends.ts";
+import { message, receive, run, sendEach, spmr } from "../../../test/support/epgm/source-acts.ts";
 import { SimNetwork } from "../../testing/sim-network.ts";
 import type { IncomingDatagram } from "./datagram.ts";
 import type { ReceiverOutput } from "./receiver.ts";

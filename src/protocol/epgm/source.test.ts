@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type Capture, capture, hexOf } from "../../../test/epgm/captures.ts";
+import { type Capture, capture, hexOf } from "../../../test/support/epgm/captures.ts";
 import {
   foreignTsi,
   linesOf,
@@ -11,8 +11,8 @@ import {
   packetsOf,
   port,
   startedSource,
-} from "../../../test/epgm/ends.ts";
-import { message, receive, run, sendEach, spmr } from "../../../test/epgm/source-acts.ts";
+} from "../../../test/support/epgm/ends.ts";
+import { message, receive, run, sendEach, spmr } from "../../../test/support/epgm/source-acts.ts";
 import { parseIp } from "../ip.ts";
 import { readPacket } from "./packet-reader.ts";
 import { writeNak } from "./packet-writer.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { capture, datagramVectors, hexOf } from "../../../test/epgm/captures.ts";
-import { payloadsOf } from "../../../test/epgm/ends.ts";
+import { capture, datagramVectors, hexOf } from "../../../test/support/epgm/captures.ts";
+import { payloadsOf } from "../../../test/support/epgm/ends.ts";
 import { frameHeadBytes, writeFrameHead } from "./frame.ts";
 import { readPacket } from "./packet-reader.ts";
 import { StreamReader } from "./stream-reader.ts";

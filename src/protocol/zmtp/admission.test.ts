@@ -10,7 +10,7 @@ import {
   readyPair,
   slices,
   textHex,
-} from "../../../test/zmtp/recorder.ts";
+} from "../../../test/support/zmtp/recorder.ts";
 import { PeerError, TransportError } from "../../errors.ts";
 import { encodeGreeting } from "./greeting.ts";
 import { Session, type SessionOptions } from "./session.ts";

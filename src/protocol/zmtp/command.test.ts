@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { bytesOf, golden, hexOf, textHex } from "../../../test/zmtp/recorder.ts";
+import { bytesOf, golden, hexOf, textHex } from "../../../test/support/zmtp/recorder.ts";
 import { PeerError, UsageError } from "../../errors.ts";
 import {
   encodeCommand,

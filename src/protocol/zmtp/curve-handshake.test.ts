@@ -10,7 +10,7 @@ import {
   serverBy,
   serverKey,
   serverSecretKey,
-} from "../../../test/zmtp/curve.ts";
+} from "../../../test/support/zmtp/curve.ts";
 import {
   bytesOf,
   captured,
@@ -18,7 +18,7 @@ import {
   hexOf,
   slices,
   textHex,
-} from "../../../test/zmtp/recorder.ts";
+} from "../../../test/support/zmtp/recorder.ts";
 import { PeerError } from "../../errors.ts";
 import { encodeCommand } from "./command.ts";
 import { LongNonceBox, sharedKey } from "./curve-box.ts";

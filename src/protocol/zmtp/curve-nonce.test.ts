@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { bytesOf, hexOf } from "../../../test/zmtp/recorder.ts";
+import { bytesOf, hexOf } from "../../../test/support/zmtp/recorder.ts";
 import { PeerError } from "../../errors.ts";
 import { NonceChecker, NonceCounter } from "./curve-nonce.ts";
 

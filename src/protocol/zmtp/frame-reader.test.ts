@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { bytesOf, hexOf, slices, textHex } from "../../../test/zmtp/recorder.ts";
+import { bytesOf, hexOf, slices, textHex } from "../../../test/support/zmtp/recorder.ts";
 import { FrameRules, frameHeadByteCount, writeFrameHead } from "./frame.ts";
 import { FrameReader } from "./frame-reader.ts";
 

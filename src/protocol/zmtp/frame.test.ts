@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { hexOf } from "../../../test/zmtp/recorder.ts";
+import { hexOf } from "../../../test/support/zmtp/recorder.ts";
 import { PeerError } from "../../errors.ts";
 import {
   FrameRules,

@@ -6,7 +6,7 @@ import {
   hexOf,
   slices,
   textHex,
-} from "../../../test/zmtp/recorder.ts";
+} from "../../../test/support/zmtp/recorder.ts";
 import { PeerError } from "../../errors.ts";
 import { encodeGreeting, GreetingReader } from "./greeting.ts";
 

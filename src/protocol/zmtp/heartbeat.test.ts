@@ -7,7 +7,7 @@ import {
   Recorder,
   readyOfOurs,
   textHex,
-} from "../../../test/zmtp/recorder.ts";
+} from "../../../test/support/zmtp/recorder.ts";
 import { PeerError, TransportError, UsageError } from "../../errors.ts";
 import { Session, type SessionOptions } from "./session.ts";
 

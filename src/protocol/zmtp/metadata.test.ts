@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { bytesOf, hexOf, textHex } from "../../../test/zmtp/recorder.ts";
+import { bytesOf, hexOf, textHex } from "../../../test/support/zmtp/recorder.ts";
 import { PeerError, UsageError } from "../../errors.ts";
 import {
   checkPlexoIdentity,

@@ -13,7 +13,7 @@ import {
   readyPair,
   slices,
   textHex,
-} from "../../../test/zmtp/recorder.ts";
+} from "../../../test/support/zmtp/recorder.ts";
 import { PeerError, TransportError, UsageError } from "../../errors.ts";
 import { encodeCommand, encodePing } from "./command.ts";
 import { encodeGreeting } from "./greeting.ts";

@@ -7,7 +7,7 @@ import {
   publisherInTraffic,
   slices,
   textHex,
-} from "../../../test/zmtp/recorder.ts";
+} from "../../../test/support/zmtp/recorder.ts";
 import { encodeCancel, encodeSubscribe } from "./subscription.ts";
 
 const topic = bytesOf(textHex("topic"));

@@ -7,7 +7,7 @@ import {
   Recorder,
   slices,
   textHex,
-} from "../../../test/zmtp/recorder.ts";
+} from "../../../test/support/zmtp/recorder.ts";
 import { PeerError } from "../../errors.ts";
 import { Chunk } from "../chunk.ts";
 import { impulseIdByteCount, writeImpulseId } from "../impulse-id-frame.ts";

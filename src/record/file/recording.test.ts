@@ -1,6 +1,6 @@
 import { readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { goldenEvents } from "../../../test/record/golden-events.ts";
+import { goldenEvents } from "../../../test/support/record/golden-events.ts";
 import {
   eventsOf,
   message,

@@ -5,7 +5,7 @@ import { McapIndexedReader, TempBuffer } from "@mcap/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { goldenEvents } from "../../../test/record/golden-events.ts";
+import { goldenEvents } from "../../../test/support/record/golden-events.ts";
 import { reading, temporaryPath, writeChunks } from "../../../test/support/recording-files.ts";
 import { protobufCodec } from "../../codec/protobuf.ts";
 import { announcedSchemaOf } from "../../plexus/network/announced-schema.ts";

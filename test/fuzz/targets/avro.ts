@@ -1,5 +1,5 @@
 import { avroCodec } from "../../../src/codec/avro.ts";
-import { avroSubject, specimenSchema } from "../../conformance/subjects/avro.ts";
+import { avroSubject, specimenSchema } from "../../support/conformance/subjects/avro.ts";
 import { codecTarget } from "../codec-target.ts";
 import { asciiTokens, type FuzzTarget, hexTokens } from "../target.ts";
 

@@ -1,5 +1,5 @@
 import { capnpCodec } from "../../../src/codec/capnp.ts";
-import { Specimen } from "../../capnp/specimen.capnp.ts";
+import { Specimen } from "../../support/capnp/specimen.capnp.ts";
 import { codecTarget } from "../codec-target.ts";
 import { asciiTokens, type FuzzTarget, hexTokens } from "../target.ts";
 

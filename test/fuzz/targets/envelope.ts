@@ -8,8 +8,11 @@ import { readUsualLayout } from "../../../src/protocol/envelope/usual-layout.ts"
 import { EnvelopeReader } from "../../../src/protocol/envelope.ts";
 import type { Label } from "../../../src/protocol/message-id.ts";
 import { Span } from "../../../src/protocol/span.ts";
-import { encodeEnvelope } from "../../envelope/encode-envelope.ts";
-import { type ReferenceEnvelope, readByReference } from "../../envelope/reference-reader.ts";
+import { encodeEnvelope } from "../../support/envelope/encode-envelope.ts";
+import {
+  type ReferenceEnvelope,
+  readByReference,
+} from "../../support/envelope/reference-reader.ts";
 import { messageTarget } from "../message-target.ts";
 import { asciiTokens, Finding, type FuzzTarget, hexTokens } from "../target.ts";
 

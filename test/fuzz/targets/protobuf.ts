@@ -1,5 +1,5 @@
 import { protobufCodec } from "../../../src/codec/protobuf.ts";
-import { SpecimenSchema } from "../../protobuf/specimen_pb.ts";
+import { SpecimenSchema } from "../../support/protobuf/specimen_pb.ts";
 import { codecTarget } from "../codec-target.ts";
 import { asciiTokens, type FuzzTarget, hexTokens } from "../target.ts";
 

@@ -15,7 +15,7 @@ export interface PythonEnvironment {
 
 export interface EnvironmentOptions {
   /**
-   * The peer in `test/interop/peers` whose packages are installed. Default: the name of the
+   * The peer in `test/services/interop/peers` whose packages are installed. Default: the name of the
    * environment.
    */
   readonly packagesOf?: string;
@@ -63,6 +63,8 @@ export async function setUpPythonEnvironment(
 
 /** The lines with packages, except those in `leftOut`. */
 function requirementsOf(peer: string, leftOut: readonly string[] = []): readonly string[] {
-  const lines = readFileSync(`test/interop/peers/${peer}/requirements.txt`, "utf8").split("\n");
+  const lines = readFileSync(`test/services/interop/peers/${peer}/requirements.txt`, "utf8").split(
+    "\n",
+  );
   return lines.filter((line) => /^\w/.test(line) && !leftOut.includes(line.split("==")[0] ?? ""));
 }

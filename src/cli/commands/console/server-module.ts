@@ -1,6 +1,6 @@
 /**
  * Loads the console's server. It is a program of its own, built from console/server, so its types are
- * repeated here; a test in test/types compares the two.
+ * repeated here; a test in test/unit/types compares the two.
  */
 import type { Plexus } from "plexo";
 import type { Recording } from "plexo/record";

@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { laidOutAnew, relayouts } from "../../../../test/capnp/laid-out-anew.ts";
-import { controlMessages } from "../../../../test/consensus/control-messages.ts";
+import { laidOutAnew, relayouts } from "../../../../test/support/capnp/laid-out-anew.ts";
+import { controlMessages } from "../../../../test/support/consensus/control-messages.ts";
 import {
   ipv4Space,
   originalVectors,
   toolVectors,
-} from "../../../../test/consensus/control-vectors.ts";
-import { hexOf, malformedVectors } from "../../../../test/envelope/vectors.ts";
+} from "../../../../test/support/consensus/control-vectors.ts";
+import { hexOf, malformedVectors } from "../../../../test/support/envelope/vectors.ts";
 import { tries } from "../../../../test/support/tries.ts";
 import { PeerError, UsageError } from "../../../errors.ts";
 import { readCapnpRoot } from "../../capnp/reader.ts";

@@ -1,4 +1,4 @@
-/** Other models than those of the samples, which test/mqtt/routes.test.ts sends through a broker. */
+/** Other models than those of the samples, which test/services/mqtt/routes.test.ts sends through a broker. */
 import { describe, expect, test } from "vitest";
 import { startRoutes } from "../../../../../test/support/routed.ts";
 import {

@@ -1,0 +1,76 @@
+/** `plexo ask` and `plexo answer`, which meet each other and programs. */
+import process from "node:process";
+import { AnswerError, Namespace, Neuron, openGanglion, Question } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { expect, onTestFinished, test } from "vitest";
+import { linesOf, TestShell } from "../../support/cli/shell.ts";
+import { openPlexus } from "../../support/joined.ts";
+import { randomPort } from "../../support/random-port.ts";
+
+const brewery = new Namespace("dev.brewery");
+const Stock = new Neuron("Stock", brewery, jsonCodec<{ tank: string }>());
+const Level = new Neuron("Level", brewery, jsonCodec<{ bottles: number }>());
+const Count = new Question(Stock, Level);
+const way = () => `pair://127.0.0.1:${randomPort()}`;
+
+/** Answers with what this script prints, until the test is over. */
+async function startAnswer(url: string, script: string, ...options: readonly string[]) {
+  const shell = new TestShell();
+  const isReady = new Promise<void>((resolve) => {
+    shell.stderr.on("data", (text) => String(text).includes("answering") && resolve());
+  });
+  const command = [process.execPath, "-e", script];
+  const outcome = shell.run("answer", Stock.name, ...options, "--via", url, "--", ...command);
+  onTestFinished(async () => {
+    shell.interrupt();
+    expect((await outcome).exitCode).toBe(0);
+  });
+  await isReady;
+}
+
+const counting = `
+  const { tank } = JSON.parse(require("fs").readFileSync(0, "utf8"));
+  if (tank === "Z") { console.error("no such tank"); process.exit(3); }
+  console.log(JSON.stringify({ bottles: tank.length }));`;
+
+test("a command answers, and what it is asked stays text", async () => {
+  const url = way();
+  await startAnswer(`${url}?bind`, counting);
+  const ask = (tank: string) =>
+    new TestShell().run("ask", Stock.name, JSON.stringify({ tank }), "--via", url);
+  expect(await ask("A $(ls) ';")).toEqual({ exitCode: 0, stdout: '{"bottles":10}\n', stderr: "" });
+  const { exitCode, stdout, stderr } = await ask("Z");
+  expect([exitCode, stdout]).toEqual([1, ""]);
+  expect(stderr).toMatch(/ended with 3: no such tank/);
+});
+
+test("programs are asked, and ask", async () => {
+  const url = way();
+  const office = openPlexus({ ganglia: [await openGanglion(`${url}?bind`)] });
+  office.answer(Count, ({ tank }) => {
+    if (tank === "") throw new AnswerError("a tank has a name");
+    return { bottles: 7 };
+  });
+  const ask = (...args: readonly string[]) =>
+    new TestShell().run("ask", Stock.name, ...args, "--via", url);
+  expect((await ask('{"tank":"A"}')).stdout).toBe('{"bottles":7}\n');
+  const all = linesOf((await ask('{"tank":"A"}', "--all")).stdout);
+  expect(all).toEqual([{ sender: expect.stringMatching(/^[0-9a-f]{16}$/), value: { bottles: 7 } }]);
+  expect((await ask('{"tank":""}')).stderr).toMatch(/a tank has a name/);
+
+  const other = way();
+  await startAnswer(`${other}?bind`, counting, "--answer", Level.name);
+  const cellar = openPlexus({ ganglia: [await openGanglion(other)] });
+  expect(await cellar.ask(Count, { tank: "ABC" })).toEqual({ bottles: 3 });
+});
+
+test("nobody answers, or the question is wrong", async () => {
+  const shell = new TestShell();
+  const asked = await shell.run(
+    ...["ask", Stock.name, "1", "--timeout", "300ms", "--via", `${way()}?bind`],
+  );
+  expect(asked.exitCode).toBe(1);
+  expect(asked.stderr).toMatch(/no responder for dev\.brewery\.Stock\.json/);
+  const wrong = await new TestShell().run("ask", Stock.name, "{tank}");
+  expect(wrong).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/not JSON/) });
+});

@@ -1,0 +1,118 @@
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { BuiltCommand } from "../../support/cli/command.ts";
+import { type Outcome, TestShell } from "../../support/cli/shell.ts";
+import { freePort } from "../../support/free-port.ts";
+import { allNeed } from "../../support/platform.ts";
+
+let folder: string;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "plexo-keygen-"));
+});
+
+afterEach(() => rmSync(folder, { recursive: true }));
+
+/** @returns The path and the public key. */
+async function generated(name: string): Promise<{ readonly file: string; readonly key: string }> {
+  const file = join(folder, name);
+  const { exitCode, stdout, stderr } = await new TestShell().run("keygen", file);
+  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
+  return { file, key: stdout.trimEnd() };
+}
+
+function sent(line: string, via: string, ...more: readonly string[]): Promise<Outcome> {
+  const shell = new TestShell();
+  shell.stdin.end(line);
+  return shell.run("send", "a.B.string_UTF-8", "--via", via, ...more);
+}
+
+describe("plexo keygen", () => {
+  test("makes a file that only its user may read, and prints the public key", async () => {
+    const { file, key } = await generated("a.keys");
+    expect(key).toHaveLength(40);
+    expect(readFileSync(file, "utf8")).toContain(`\npublic-key ${key}\nsecret-key `);
+    if (process.platform !== "win32") expect(statSync(file).mode & 0o777).toBe(0o600);
+  });
+
+  test("never overwrites a file", async () => {
+    const { file } = await generated("a.keys");
+    const before = readFileSync(file, "utf8");
+    const { exitCode, stdout, stderr } = await new TestShell().run("keygen", file);
+    expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: "" });
+    expect(stderr).toMatch(
+      /^plexo: cannot make the key file .*a\.keys: there is one already.* \(EEXIST\)/,
+    );
+    expect(readFileSync(file, "utf8")).toBe(before);
+  });
+});
+
+describe("plexo keygen on a full disk", () => {
+  allNeed("a POSIX shell");
+
+  let command: BuiltCommand;
+  beforeAll(() => {
+    command = new BuiltCommand();
+  }, 120_000);
+  afterAll(() => command.remove());
+
+  test("leaves no file, so that it works once there is room", async () => {
+    const file = join(folder, "a.keys");
+    // A limit for the size of files stands for the full disk.
+    const full = command.start(["keygen", file], { fileBlocksMax: 0 });
+    expect(await full.exitCode).toBe(1);
+    expect(String(full.stderr)).toMatch(/^plexo: cannot make the key file .*a\.keys: EFBIG/);
+    expect(readdirSync(folder)).toEqual([]);
+  });
+});
+
+describe("--via URL?curve=FILE", () => {
+  test("sends and echoes over a pair whose ends know each other", async () => {
+    const [hub, sensor] = [await generated("hub.keys"), await generated("sensor.keys")];
+    appendFileSync(hub.file, `client ${sensor.key} sensor\n`);
+    appendFileSync(sensor.file, `server ${hub.key}\n`);
+    const port = await freePort();
+    const bound = `pair://127.0.0.1:${port}?bind&curve=${hub.file}`;
+    const echoing = new TestShell().run("echo", "a.B.string_UTF-8", "--count", "1", "--via", bound);
+    const outcome = await sent("secret", `pair://127.0.0.1:${port}?curve=${sensor.file}`);
+    // It may report a failed attempt, because the other end may start to listen a moment later.
+    expect(outcome).toMatchObject({ exitCode: 0, stdout: "" });
+    expect((await echoing).stdout).toContain('"value":"secret"');
+  });
+
+  test("reports at both ends that a client is refused", async () => {
+    const [hub, sensor] = [await generated("hub.keys"), await generated("sensor.keys")];
+    appendFileSync(sensor.file, `server ${hub.key}\n`);
+    const port = await freePort();
+    const bound = `pair://127.0.0.1:${port}?bind&curve=${hub.file}`;
+    const shell = new TestShell();
+    const echoing = shell.run("echo", "a.>", "--via", bound);
+    const via = `pair://127.0.0.1:${port}?curve=${sensor.file}`;
+    const { exitCode, stderr } = await sent("secret", via, "--wait", "5s");
+    expect(exitCode).toBe(1);
+    expect(stderr).toMatch(
+      /the peer refused the connection: 400, it does not accept this end's key/,
+    );
+    shell.interrupt();
+    expect((await echoing).stderr).toContain(`its key ${sensor.key} is not one of the clients`);
+  });
+
+  test.each([
+    ["pair://h:1?curve=", /its curve names no file/],
+    [
+      "pubsub://h:1?curve=no-such",
+      /cannot read the key file no-such: there is no such file \(ENOENT\)/,
+    ],
+  ])("%s is refused", async (url, message) => {
+    expect((await sent("", url)).stderr).toMatch(message);
+  });
+
+  test("a pair that connects to a server whose key it does not have is refused at once", async () => {
+    const { file } = await generated("a.keys");
+    const { exitCode, stderr } = await sent("", `pair://127.0.0.1:5580?curve=${file}`);
+    expect(exitCode).toBe(2);
+    expect(stderr).toMatch(/curve has no server key for 127\.0\.0\.1:5580, .*keys for: none/);
+  });
+});

@@ -1,0 +1,279 @@
+import { create, toJson } from "@bufbuild/protobuf";
+import {
+  type Codec,
+  Namespace,
+  Neuron,
+  openGanglion,
+  Plexus,
+  type PlexusOptions,
+  Question,
+} from "plexo";
+import { avroCodec } from "plexo/avro";
+import { capnpCodec } from "plexo/capnp";
+import { cborCodec } from "plexo/cbor";
+import { jsonCodec } from "plexo/json";
+import { jsonSchemaCodec } from "plexo/json-schema";
+import { msgpackCodec } from "plexo/msgpack";
+import { Network } from "plexo/network";
+import { PairGanglion } from "plexo/pair";
+import { protobufCodec } from "plexo/protobuf";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { z } from "zod";
+import { type Outcome, TestShell } from "../../support/cli/shell.ts";
+import { readingSchema } from "../../support/protobuf/shared-imports.ts";
+import { SpecimenSchema } from "../../support/protobuf/specimen_pb.ts";
+import { everything } from "../../support/protobuf/specimens.ts";
+
+vi.setConfig({ testTimeout: 60_000 });
+
+const brewery = new Namespace("dev.brewery");
+const reading = z.object({ tank: z.string(), celsius: z.number() });
+const good = '{"tank":"A","celsius":11.4}';
+const quoted = '{"tank":"A","celsius":"11.4"}';
+const done = { exitCode: 0, stdout: "", stderr: "" };
+const open: Plexus[] = [];
+
+beforeAll(async () => {
+  // Loads what a look needs: its time is limited, and here both ends are one process.
+  const plexus = new Plexus();
+  await new Network(plexus).ready;
+  await plexus.close();
+});
+
+afterAll(async () => {
+  await Promise.all(open.map((plexus) => plexus.close()));
+});
+
+interface Office {
+  readonly plexus: Plexus;
+  readonly topic: string;
+  readonly url: string;
+  readonly got: unknown[];
+}
+
+async function openOffice(codec: Codec<unknown>, options: PlexusOptions = {}): Promise<Office> {
+  const pair = new PairGanglion({ bind: { host: "127.0.0.1", port: 0 } });
+  const plexus = new Plexus({ name: "office", ...options, ganglia: [pair] });
+  open.push(plexus);
+  plexus.on("incident", () => {});
+  const neuron = new Neuron("Temperature", brewery, codec);
+  const got: unknown[] = [];
+  plexus.react(neuron, (value) => void got.push(value));
+  await pair.opened;
+  return { plexus, topic: neuron.name, url: `pair://127.0.0.1:${pair.address.port}`, got };
+}
+
+function send({ topic, url }: Office, args: readonly string[], input = ""): Promise<Outcome> {
+  const shell = new TestShell();
+  shell.stdin.end(input);
+  return shell.run("send", topic, "--via", url, ...args);
+}
+
+/** Repeats a line until the command reports something: it learns of a late subscriber in its own time. */
+async function firstReportOf(shell: TestShell, line: string): Promise<string> {
+  let printed = "";
+  shell.stderr.on("data", (chunk) => {
+    printed += String(chunk);
+  });
+  await vi.waitUntil(() => shell.stdin.write(`${line}\n`) && printed !== "", 30_000);
+  shell.stdin.end();
+  return printed.slice(0, printed.indexOf("\n"));
+}
+
+function failure(message: string): Outcome {
+  return { exitCode: 1, stdout: "", stderr: `plexo: ${message}\n` };
+}
+
+describe.concurrent("plexo send, with a JSON Schema", () => {
+  test.each([jsonCodec(reading), msgpackCodec(reading), cborCodec(reading)])(
+    "ends with 1 and the field if the only subscriber refuses $name",
+    async (codec) => {
+      const office = await openOffice(codec);
+      expect(await send(office, [good, '{"celsius":11.4}'])).toEqual(
+        failure("message 2 was refused by office: /tank is required"),
+      );
+      expect(office.got).toEqual([JSON.parse(good)]);
+    },
+  );
+
+  test("goes on after refused lines, and counts those that it does not name", {
+    tags: "long",
+  }, async () => {
+    const office = await openOffice(jsonCodec(reading));
+    const { exitCode, stderr } = await send(
+      office,
+      [],
+      `${good}\n${`${quoted}\n`.repeat(30)}${good}`,
+    );
+    const lines = stderr.trimEnd().split("\n");
+    expect(lines[0]).toBe("plexo: line 2 was refused by office: /celsius must be of type number");
+    expect(lines.slice(11)).toEqual(["plexo: more messages that do not fit a schema: 19"]);
+    expect([exitCode, office.got.length]).toEqual([1, 2]);
+    // By now the subscriber combines its incidents.
+    expect(await send(office, ["[]"])).toEqual(
+      failure("message 1 was refused by office: the value must be of type object"),
+    );
+  });
+
+  test.each([
+    ["coerces", jsonCodec(reading.extend({ celsius: z.coerce.number() })), {}],
+    ["catches", jsonCodec(reading.extend({ celsius: z.number().catch(0) })), {}],
+    ["does not validate", jsonCodec(reading, { validate: "none" }), {}],
+    ["has no schema", jsonCodec(), {}],
+    ["is hidden", jsonCodec(), { visibility: "hidden" }],
+  ])("says nothing if the subscriber %s", async (_, codec, options) => {
+    const office = await openOffice(codec, options);
+    expect(await send(office, [quoted, quoted])).toEqual(done);
+    expect(office.got).toHaveLength(2);
+  });
+
+  test("a rule that is not enforced does not hide another", async () => {
+    const office = await openOffice(jsonCodec(reading.extend({ celsius: z.coerce.number() })));
+    expect(await send(office, [quoted, '{"celsius":"1"}'])).toEqual(
+      failure("message 2 was refused by office: /tank is required"),
+    );
+  });
+
+  test("sends, with one warning, if the schema cannot be read", async () => {
+    const schema = { notation: "json-schema", text: "{", obstaclesFrom: () => [] };
+    const office = await openOffice({ ...jsonCodec(), schema });
+    const { exitCode, stderr } = await send(office, [good, good]);
+    expect(stderr).toMatch(/^plexo: warning: the schema of office cannot be used: .*\n$/);
+    expect([exitCode, office.got.length]).toEqual([0, 2]);
+  });
+
+  test.each([{ name: "logs" }, { visibility: "hidden" }])(
+    "warns if another subscriber accepts the message: %j",
+    async (options) => {
+      const office = await openOffice(jsonSchemaCodec({ required: ["tank"] }));
+      const other = await openOffice(jsonCodec(), options);
+      const shell = new TestShell();
+      const ended = shell.run("send", office.topic, "--via", office.url, "--via", other.url);
+      // The first message waits for one receiver only.
+      await vi.waitUntil(
+        () => shell.stdin.write(`${good}\n`) && other.got.length * office.got.length > 0,
+        30_000,
+      );
+      expect(await firstReportOf(shell, "{}")).toMatch(
+        /^plexo: warning: line \d+ was refused by office, but may have reached other subscribers: \/tank is required$/,
+      );
+      expect([(await ended).exitCode, other.got.at(-1)]).toEqual([0, {}]);
+    },
+  );
+
+  test("warns if the program also reacts with another version of the schema", async () => {
+    const office = await openOffice(jsonCodec(reading));
+    office.plexus.react(new Neuron("Temperature", brewery, jsonCodec()), () => {});
+    expect(await send(office, [quoted])).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining("warning"),
+    });
+  });
+
+  test("follows a subscriber that restarts with another schema", async () => {
+    const office = await openOffice(jsonCodec(reading));
+    const shell = new TestShell();
+    const ended = shell.run("send", office.topic, "--via", office.url, "--quiet");
+    shell.stdin.write(`${good}\n`);
+    await vi.waitUntil(() => office.got.length > 0, 30_000);
+    await office.plexus.close();
+    const successor = new Plexus({
+      name: "successor",
+      ganglia: [await openGanglion(`${office.url}?bind`)],
+    });
+    open.push(successor);
+    successor.on("incident", () => {});
+    successor.react(
+      new Neuron("Temperature", brewery, jsonCodec(z.object({ kelvin: z.number() }))),
+      () => {},
+    );
+    expect(await firstReportOf(shell, good)).toMatch(
+      /^plexo: line \d+ was refused by successor: \/kelvin is required$/,
+    );
+    expect((await ended).exitCode).toBe(1);
+  });
+
+  test("--no-check reports nothing", async () => {
+    expect(await send(await openOffice(jsonCodec(reading)), [quoted, "--no-check"])).toEqual(done);
+  });
+
+  test("ask gets the field from the responder", async () => {
+    const { plexus, url } = await openOffice(jsonCodec());
+    const Stock = new Neuron("Stock", brewery, jsonCodec(reading));
+    plexus.answer(new Question(Stock, new Neuron("Count", brewery, jsonCodec())), () => 1);
+    const { exitCode, stderr } = await new TestShell().run("ask", Stock.name, quoted, "--via", url);
+    expect(stderr).toContain("/celsius");
+    expect(exitCode).toBe(1);
+  });
+});
+
+const record = {
+  type: "record",
+  name: "Reading",
+  fields: [
+    { name: "counts", type: { type: "array", items: ["null", "string", "long"] } },
+    { name: "raw", type: { type: "map", values: "bytes" } },
+    { name: "level", type: ["int", "double"] },
+  ],
+};
+const struct =
+  "struct Reading {  # 2 words, 1 pointers\n  count :UInt64;  # from bit 0\n" +
+  "  level :Float64;  # from bit 64\n  raw :Data;  # pointer 0\n}";
+const raw = Uint8Array.of(1, 2, 3);
+
+describe.concurrent("plexo send, with a codec that needs a schema", () => {
+  test.each([
+    [
+      protobufCodec(SpecimenSchema),
+      JSON.stringify(toJson(SpecimenSchema, everything)),
+      everything,
+      '{"small":"x"}',
+      /small/,
+    ],
+    [
+      protobufCodec(readingSchema()),
+      '{"ID":7}',
+      create(readingSchema(), { id: "7" }),
+      '{"tank":{"nmae":""}}',
+      /nmae/,
+    ],
+    [
+      avroCodec(record, { int64: "bigint" }),
+      '{"counts":[null,"7",7,9007199254740993],"raw":{"a":"AQID"},"level":{"double":"NaN"}}',
+      {
+        counts: [null, "7", 7n, 9007199254740993n],
+        raw: { a: raw },
+        level: { double: Number.NaN },
+      },
+      '{"counts":[],"raw":{"a":"no base64"},"level":{"int":1}}',
+      /\/raw\/a/,
+    ],
+    [
+      capnpCodec(struct),
+      '{"count":18446744073709551615,"level":1.5,"raw":"AQID"}',
+      { count: 2n ** 64n - 1n, level: 1.5, raw },
+      '{"count":-1,"level":1,"raw":""}',
+      /\/count/,
+    ],
+  ])(
+    "encodes $name, and names a field that does not fit",
+    async (codec, json, value, bad, field) => {
+      const office = await openOffice(codec);
+      expect(await send(office, [json])).toEqual(done);
+      const asArguments = await send(office, [json, bad]);
+      expect(asArguments.stderr).toMatch(/^plexo: message 2 fits no announced schema: .*\n$/);
+      expect(asArguments.stderr).toMatch(field);
+      const asLines = await send(office, [], `${json}\n${bad}\n${json}\n`);
+      expect(asLines.stderr).toMatch(/^plexo: line 2 fits no announced schema: /);
+      expect([asArguments.exitCode, asLines.exitCode]).toEqual([1, 1]);
+      expect(office.got).toEqual([value, value]);
+    },
+  );
+
+  test("ends with 2 if no program announces a schema", async () => {
+    const office = await openOffice(avroCodec("int"), { visibility: "no-schemas" });
+    const { exitCode, stderr } = await send(office, ["1"]);
+    expect(stderr).toContain("no program announces one");
+    expect(exitCode).toBe(2);
+  });
+});

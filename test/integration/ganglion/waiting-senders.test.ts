@@ -1,0 +1,44 @@
+/** Whether a sender that waits for a place in a queue keeps the process alive. */
+import { expect, test } from "vitest";
+import { CustomGanglion } from "../../../src/ganglion/custom.ts";
+import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
+import { PairGanglion } from "../../../src/ganglion/pair.ts";
+import { MulticastNodes } from "../../support/multicast-nodes.ts";
+import { textNeuron } from "../../support/neurons.ts";
+
+const text = textNeuron();
+const options = { queue: { limit: 3 }, lingerMs: 0 };
+
+interface Sender {
+  readonly open: () => Ganglion;
+  /** How many messages it takes before senders wait. */
+  readonly places: number;
+}
+
+const pair = { bind: { host: "127.0.0.1", port: 0 }, ...options };
+const stuck = { send: () => new Promise<void>(() => {}) };
+
+test.each<[string, Sender]>([
+  ["a pair", { open: () => new PairGanglion(pair), places: 3 }],
+  ["a custom ganglion", { open: () => new CustomGanglion(stuck, options), places: 4 }],
+  ["a multicast node", { open: () => new MulticastNodes().make(options), places: 3 }],
+])("by %s: until it gives up, unless the ganglion is unreferenced", async (_, { open, places }) => {
+  await using ganglion = open();
+  ganglion.on("incident", () => {});
+  const transmit = (): void => void ganglion.transmit(text, "ale").catch(() => {});
+  for (let count = 0; count < places; count++) transmit();
+  const before = timerCount();
+  transmit();
+  expect(timerCount()).toBe(before + 1);
+  ganglion.unref();
+  expect(timerCount()).toBe(before);
+  transmit();
+  expect(timerCount()).toBe(before);
+  ganglion.ref();
+  expect(timerCount()).toBe(before + 2);
+});
+
+/** Timers that keep the process alive. */
+function timerCount(): number {
+  return process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length;
+}

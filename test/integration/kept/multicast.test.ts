@@ -1,0 +1,77 @@
+/** Kept values over multicast, with programs that cannot say goodbye and with those that know nothing of it. */
+import { spawn } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { expect, onTestFinished, test } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { openGanglion } from "../../../src/ganglion/open.ts";
+import { Namespace } from "../../../src/namespace.ts";
+import { Neuron } from "../../../src/neuron.ts";
+import { Plexus } from "../../../src/plexus.ts";
+import { until } from "../../../src/testing/until.ts";
+import { BuiltPackage } from "../../support/built-package.ts";
+import { endWithUs } from "../../support/end-with-us.ts";
+import { randomPort } from "../../support/random-port.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+
+const home = new Namespace("dev.plexo.test");
+const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
+
+function newUrl() {
+  return `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+}
+
+async function plexusAt(url) {
+  const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+  onTestFinished(() => plexus.close());
+  return plexus;
+}
+
+test("the values of a killed program become stale", async () => {
+  const built = new BuiltPackage();
+  onTestFinished(() => built.remove());
+  const url = newUrl();
+  const program = fileURLToPath(new URL("sender.js", import.meta.url));
+  const sender = spawn(process.execPath, [program, built.file(""), url], { stdio: "inherit" });
+  endWithUs(sender);
+  onTestFinished(() => void sender.kill("SIGKILL"));
+  const doors = (await plexusAt(url)).state(Door);
+  await until("it has come", () => doors.entry("front")?.isStale === false);
+  sender.kill("SIGKILL");
+  await until("it is stale", () => doors.entry("front").isStale);
+  expect(doors.get("front")).toEqual({ name: "front", isOpen: true });
+});
+
+test("a program of the first release gets the messages, and nothing else", async () => {
+  const released = new ReleasedPackage();
+  onTestFinished(() => released.remove());
+  const old = await released.load("index");
+  const url = newUrl();
+  const ganglion = await old.openGanglion(url);
+  const incidents = [];
+  ganglion.on("incident", (incident) => incidents.push(incident));
+  const plexus = new old.Plexus({ ganglia: [ganglion] });
+  onTestFinished(() => plexus.close());
+  const got = [];
+  await plexus.reactRaw(">", (bytes, { topic }) => got.push([topic, Buffer.from(bytes).toString()]))
+    .ready;
+
+  const [hall, panel] = [await plexusAt(url), await plexusAt(url)];
+  await hall.ready(Door, { receivers: 1 });
+  await hall.transmit(Door, { name: "front" });
+  const doors = panel.state(Door);
+  expect(await doors.ready).toEqual({ isComplete: true, missingCount: 0 });
+  expect(doors.size).toBe(1);
+  hall.withdraw(Door, "front");
+  await until("it is withdrawn", () => doors.size === 0);
+  // What it sends itself is a value like others, though it does not keep it.
+  await plexus.transmitRaw(Door.name, Buffer.from('{"name":"back"}'));
+  await until("it has come", () => doors.size === 1);
+  await hall.transmit(Door, { name: "last" });
+  await until("it has come", () => got.length > 2);
+  expect(got).toEqual([
+    [Door.name, '{"name":"front"}'],
+    [Door.name, '{"name":"back"}'],
+    [Door.name, '{"name":"last"}'],
+  ]);
+  expect(incidents).toEqual([]);
+});

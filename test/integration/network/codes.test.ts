@@ -1,0 +1,42 @@
+import { expect, test } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { openGanglion } from "../../../src/ganglion/open.ts";
+import { PairGanglion } from "../../../src/ganglion/pair.ts";
+import { Namespace } from "../../../src/namespace.ts";
+import { legacyCodeOf } from "../../../src/network/legacy-codes.ts";
+import { Neuron } from "../../../src/neuron.ts";
+import { openPair, openPlexus } from "../../support/joined.ts";
+
+const Note = new Neuron("Note", new Namespace("dev"), jsonCodec());
+
+/** The first incident with a code. Its message must have the phrase that plexo 0.2 searches for. */
+async function codeAt(plexus) {
+  const { code, message } = await new Promise((resolve) => {
+    plexus.on("incident", (incident) => incident.code && resolve(incident));
+  });
+  expect(legacyCodeOf(message)).toBe(code);
+  return code;
+}
+
+test("a full reactant queue has a code", async () => {
+  const plexus = openPlexus({ lingerMs: 0 });
+  const code = codeAt(plexus);
+  const queue = { limit: 1, policy: "drop-newest" };
+  plexus.react(Note, () => new Promise(() => {}), { queue });
+  for (const each of [1, 2, 3]) await plexus.transmit(Note, each);
+  expect(await code).toBe("reactant-queue");
+});
+
+test("a taken pair, a taken port and an absent peer have codes", async () => {
+  const [near, far] = await openPair();
+  const [cellar, office] = [near, far].map((each) => openPlexus({ ganglia: [each] }));
+  const refusal = codeAt(cellar);
+  await cellar.ready(Note);
+  const third = openPlexus({ ganglia: [await openGanglion(far.name)] });
+  expect([await codeAt(third), await refusal]).toEqual(["pair-taken", "pair-taken"]);
+  const rival = openPlexus({ ganglia: [new PairGanglion({ bind: near.address })] });
+  expect(await codeAt(rival)).toBe("address-in-use");
+  const absence = codeAt(office);
+  await cellar.close();
+  expect(await absence).toBe("cannot-connect");
+});

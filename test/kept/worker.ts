@@ -1,5 +1,0 @@
-/** Worker: runs schedules of kept values in a separate thread. */
-import { runSchedules } from "../simulation/seeded-worker.ts";
-import { runSchedule } from "./run-schedule.ts";
-
-runSchedules(runSchedule);

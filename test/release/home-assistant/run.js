@@ -1,0 +1,75 @@
+/**
+ * `npm run test:home-assistant`: installs Home Assistant once, then runs scenario.ts in a network
+ * namespace with only loopback, because Home Assistant listens on all addresses and scans its network.
+ */
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import process from "node:process";
+
+const pythonVersion = "3.14";
+const packages = [
+  "homeassistant==2026.12.2",
+  "home-assistant-frontend==20261125.5",
+  "paho-mqtt==2.1.0",
+  "aiohasupervisor==0.11.0",
+];
+const folder = resolve(".cache/home-assistant");
+// The process namespace ends every program of the test when the test ends, however it ends.
+const namespaces = ["--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
+
+/** @param {string} file @param {readonly string[]} args */
+function works(file, args) {
+  return spawnSync(file, args, { stdio: "ignore" }).status === 0;
+}
+
+/** @param {string} message @returns {never} */
+function fail(message) {
+  console.error(message);
+  process.exit(1);
+}
+
+/** @param {string} file @param {readonly string[]} args */
+function run(file, args) {
+  const { status } = spawnSync(file, args, { stdio: "inherit" });
+  if (status !== 0) fail(`Home Assistant cannot be installed: ${file} ${args.join(" ")} failed`);
+}
+
+/** Returns the uv to use, and its argument for Python. */
+function obtainUv() {
+  if (works("micromamba", ["--version"])) {
+    const prefix = `${folder}/python`;
+    const wanted = [`python=${pythonVersion}`, "uv"];
+    run("micromamba", ["create", "-q", "-y", "-p", prefix, "-c", "conda-forge", ...wanted]);
+    return { uv: `${prefix}/bin/uv`, python: `${prefix}/bin/python` };
+  }
+  if (works("uv", ["--version"])) return { uv: "uv", python: pythonVersion };
+  return fail(
+    `Home Assistant needs Python ${pythonVersion}; install micromamba or uv, which can get it`,
+  );
+}
+
+function install() {
+  const stamp = `${folder}/installed.txt`;
+  const wanted = [pythonVersion, ...packages].join("\n");
+  if (existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) return;
+  console.log(`installing Home Assistant into ${folder}, once (about 1 GB)`);
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  const { uv, python } = obtainUv();
+  run(uv, ["venv", "-q", "-p", python, `${folder}/venv`]);
+  run(uv, ["pip", "install", "-q", "-p", `${folder}/venv/bin/python`, ...packages]);
+  writeFileSync(stamp, wanted);
+}
+
+if (!works("unshare", [...namespaces, "ip", "link", "set", "lo", "up"])) {
+  fail("This test needs Linux with unshare and ip, and root or unprivileged user namespaces.");
+}
+install();
+if (!process.argv.includes("--install-only")) {
+  const vitest = ["node_modules/vitest/vitest.mjs", "run"];
+  const config = ["--config", "test/release/home-assistant/vitest.config.ts"];
+  const shell = ["sh", "-c", 'ip link set lo up && "$@"', "sh"];
+  const command = [...namespaces, ...shell, process.execPath, ...vitest, ...config];
+  process.exitCode = spawnSync("unshare", command, { stdio: "inherit" }).status ?? 1;
+}

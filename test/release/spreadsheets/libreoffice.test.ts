@@ -1,0 +1,107 @@
+/** LibreOffice converts the exports to flat OpenDocument XML, which shows the type of each cell. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { expect, test } from "vitest";
+import { bytesOf, exportEvents, message, newDirectory } from "../../support/exports.ts";
+import { run } from "../../support/set-up/process.ts";
+
+type Cell = string | number | boolean | null | { date: string } | { formula: string };
+
+async function readBack(path: string, csvFilter?: string): Promise<Record<string, Cell[][]>> {
+  const directory = newDirectory();
+  const profile = `-env:UserInstallation=${pathToFileURL(join(directory, "profile")).href}`;
+  const filter = csvFilter === undefined ? [] : [`--infilter=CSV:${csvFilter}`];
+  const args = [profile, "--headless", ...filter, "--convert-to", "fods", "--outdir", directory];
+  await run("soffice", [...args, path]);
+  const xml = readFileSync(join(directory, "out.fods"), "utf8");
+  const tables = xml.matchAll(/<table:table table:name="(.*?)"(.*?)<\/table:table>/gs);
+  return Object.fromEntries([...tables].map(([, name = "", body = ""]) => [name, rowsOf(body)]));
+}
+
+function rowsOf(table: string): Cell[][] {
+  const rows = [...table.matchAll(/<table:table-row.*?<\/table:table-row>/gs)].map(([row]) => {
+    const found = row.matchAll(/<table:table-cell([^>]*?)(?:\/>|>(.*?)<\/table:table-cell>)/gs);
+    const cells = [...found].flatMap(([, attributes = "", body = ""]) => {
+      const count = Number(/columns-repeated="(\d+)"/.exec(attributes)?.[1] ?? 1);
+      return new Array<Cell>(count).fill(cellOf(attributes, body));
+    });
+    return cells.slice(0, cells.findLastIndex((cell) => cell !== null) + 1);
+  });
+  return rows.filter((cells) => cells.length > 0);
+}
+
+function cellOf(attributes: string, body: string): Cell {
+  const get = (name: string) => new RegExp(` ${name}="(.*?)"`).exec(attributes)?.[1];
+  const [formula, date] = [get("table:formula"), get("office:date-value")];
+  const type = get("office:value-type");
+  // LibreOffice stores a boolean cell in this form.
+  if (formula === "of:=TRUE()") return true;
+  if (formula !== undefined) return { formula };
+  if (date !== undefined) return { date };
+  if (type !== "string") return type === undefined ? null : Number(get("office:value"));
+  const entities = { lt: "<", gt: ">", quot: '"', apos: "'", amp: "&" };
+  return [...body.matchAll(/<text:p>(.*?)<\/text:p>/gs)]
+    .map(([, text = ""]) => text.replaceAll("<text:s/>", " "))
+    .join("\n")
+    .replace(/&(\w+);/g, (_, name: keyof typeof entities) => entities[name]);
+}
+
+const id = "12345678901234567891";
+const texts = ["=1+1", "+1", "-1+1", "@x", " =1+1", "1E5", "007", id, "1.2.26", 'Kühl <&> "🍺"\nb'];
+const events = [
+  message(0.25, { "=2+2": -1.5, on: true }),
+  message(1, 0, { payload: bytesOf(`{"text":${id}}`) }),
+  ...texts.map((text) => message(2, { text })),
+];
+const firstRow = [{ date: "2026-03-01T13:00:00.25" }, "s", null, -1.5, true];
+const timeZone = "Europe/Berlin";
+
+test("in XLSX, text stays text, times are dates, and each type has its sheet", async () => {
+  const path = join(newDirectory(), "out.xlsx");
+  const odd = [{ text: "a\u0001\uffff\ud800b" }, { text: "_x0041_" }, { text: "x".repeat(40_000) }];
+  const others = odd.map((value) => message(3, value, { topic: "dev.a/b[1].json" }));
+  await exportEvents([...events, ...others], { path, timeZone });
+  const sheets = await readBack(path);
+  expect(Object.keys(sheets)).toEqual(["Reading", "a-b-1-", "Warnings"]);
+  const [headings, first, ...rows] = sheets["Reading"] ?? [];
+  expect(headings).toEqual(["time (Europe/Berlin)", "sender", "note", "=2+2", "on", "text"]);
+  expect(first).toEqual(firstRow);
+  expect(rows.map((row) => row[5])).toEqual([id, ...texts]);
+  expect(sheets["a-b-1-"]?.map((row) => row[3])).toEqual([
+    "text",
+    expect.stringMatching(/^a.*b$/),
+    "_x0041_",
+    `${"x".repeat(32_766)}…`,
+  ]);
+  expect(sheets["Warnings"]).toEqual([[expect.stringContaining("1 text cut")]]);
+});
+
+// The filter: separator, quote, UTF-8, first line, column types, locale, whether quoted fields are
+// text, and whether dates are detected.
+test.for([
+  { locale: "English", decimalComma: false, filter: "44,34,76,1,,1033,true,true" },
+  { locale: "German", decimalComma: true, filter: "59,34,76,1,,1031,true,true" },
+])("CSV has its numbers, dates and texts in $locale", async ({ decimalComma, filter }) => {
+  const path = join(newDirectory(), "out.csv");
+  await exportEvents(events, { path, timeZone, decimalComma });
+  const [headings, first, ...rows] = (await readBack(path, filter))["out"] ?? [];
+  expect(headings).toEqual(["time (Europe/Berlin)", "sender", "note", "'=2+2", "on", "text"]);
+  expect(first?.slice(0, 4)).toEqual(firstRow.slice(0, 4));
+  const guarded = texts.map((text, index) => (index < 5 ? `'${text}` : text));
+  expect(rows.map((row) => row[5])).toEqual([id, ...guarded]);
+});
+
+test.for([
+  { how: "with the default settings", filter: undefined },
+  { how: "with the wrong separator", filter: "59,34,76" },
+])("no text of a CSV file becomes a formula $how", async ({ filter }) => {
+  const path = join(newDirectory(), "out.csv");
+  const inner = ["a;=1+1;b", "a\n=1+1\nb", "\0=1+1"].map((text) => message(3, { text }));
+  await exportEvents([...events, ...inner, message(4, 1, { key: "=1+1", sender: "=1+1" })], {
+    path,
+  });
+  const cells = (await readBack(path, filter))["out"]?.flat() ?? [];
+  expect(cells).toContain("'=1+1");
+  expect(cells.filter((cell) => Object.hasOwn(Object(cell), "formula"))).toEqual([]);
+});

@@ -1,0 +1,134 @@
+/** The README's brewery, from the packed package: its commands and its controller, with mosquitto and Chromium. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, rmSync } from "node:fs";
+import process from "node:process";
+import { readXlsx } from "hucre/xlsx";
+import { expect, onTestFinished, test } from "vitest";
+import { tsc } from "../../../scripts/compiler.js";
+import { openNetwork } from "../../support/console/network.ts";
+import { endWithUs } from "../../support/end-with-us.ts";
+import { startHouse } from "../mqtt/house.ts";
+import { EmptyProject } from "../package/empty-project.ts";
+import { textOf } from "./console/fixture.ts";
+import { expectText, expectTexts, openType, sizes } from "./console/page-steps.ts";
+import { press } from "./console/panels.ts";
+import { useBrowser } from "./harness.ts";
+
+const browser = useBrowser("chromium");
+const patience = { timeout: 120_000, interval: 50 };
+const readme = readFileSync("README.md", "utf8");
+const scene = /^## From sensors to a spreadsheet\n.*?^## /ms.exec(readme)?.[0] ?? "";
+const { devices } = JSON.parse(readFileSync("test/golden/mqtt-devices.json", "utf8"));
+const samples = devices
+  .filter(({ name }) => ["Zigbee2MQTT, thermometer", "ESPHome, sensor"].includes(name))
+  .flatMap(({ messages }) => messages);
+
+function blockOf(page: string, language: string): string {
+  return new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "ms").exec(page)?.[1] ?? "";
+}
+
+/** Starts the scene's command that begins with these words. `adapt` moves its URLs to the test's ports. */
+function startCommand(
+  project: EmptyProject,
+  { begin, via, adapt }: { begin: string; via: string; adapt: (text: string) => string },
+) {
+  const line = scene.split("\n").find((each) => each.startsWith(begin));
+  if (line === undefined) throw new Error(`the README's scene has no command "${begin}"`);
+  const words = line.split(" ").map((word) => adapt(word.replaceAll('"', "")));
+  // Without npx in between, a signal reaches the command itself.
+  const args =
+    words[0] === "npx" ? [`node_modules/.bin/${words[1]}`, ...words.slice(2)] : words.slice(1);
+  if (words[2] === "console") args.push("--no-open", "--port", "0");
+  const env = { ...process.env, PLEXO_VIA: via, TZ: "Europe/Berlin" };
+  const child = spawn(process.execPath, args, { cwd: project.folder, env });
+  endWithUs(child);
+  const ended = once(child, "close").then(([code]) => code);
+  const stop = (signal: NodeJS.Signals) => (child.kill(signal), ended);
+  onTestFinished(() => stop("SIGKILL"));
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding("utf8").on("data", (text) => {
+      output += text;
+    });
+  }
+  return { ended, stop, output: () => output };
+}
+
+test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, async () => {
+  const project = await EmptyProject.withPlexo();
+  onTestFinished(() => project[Symbol.asyncDispose]());
+  await project.link(["zod", "mqtt", "@types/node"]);
+  const { broker, send } = await startHouse();
+  const { via } = await openNetwork();
+  const adapt = (text: string) =>
+    text.replace("mqtt://127.0.0.1", broker.url).replace("multicast://", via);
+  const start = (begin: string) => startCommand(project, { begin, via, adapt });
+  await project.write("tsconfig.json", blockOf(readFileSync("docs/install.md", "utf8"), "json"));
+  await project.write("controller.ts", adapt(blockOf(scene, "ts")));
+  await project.node(tsc);
+
+  start("npx plexo bridge");
+  const server = start("npx plexo console");
+  const recorder = start("npx plexo record");
+  let controller = start("node controller.js");
+  await expect.poll(server.output, patience).toMatch(/http:\S+\s/);
+  const tab = await browser.open(/http:\S+/.exec(server.output())?.[0] ?? "");
+  await tab.setViewport(sizes.desktop);
+
+  for (const { topic, payload, retain } of samples) await send(topic, payload, retain);
+  await openType(tab, "plexo.devices.Reading.json");
+  // The thermometer's state is not retained, so it reports until the bridge has subscribed.
+  const state = samples.find(({ topic }) => topic === "zigbee2mqtt/cellar");
+  await expect
+    .poll(() => send(state.topic, state.payload).then(() => textOf(tab, ".cards")), patience)
+    .toMatch(/cellar Temperature\s+9\.81\s*°C.*koji Bed temperature\s+31\.5\s*°C/s);
+  await expectText(tab, ".tree", /cellar Temperature 9\.81 °C/);
+  await expectTexts(tab, ".plot-label", [
+    expect.stringMatching(/^cellar.* 9\.81$/),
+    expect.stringMatching(/^koji.* 31\.5$/),
+  ]);
+
+  await openType(tab, "dev.brewery.Adjust.json");
+  await expectText(tab, "#send", /Ask.*Goes to controller\./);
+  await tab.$eval('#send [name="/celsius"]', (input) => (input.focus(), input.select()));
+  await tab.keyboard.type("12.5");
+  await press(tab, "#send .go");
+  await expectText(tab, "#send .outcome", /12\.5.*controller replied/);
+  await openType(tab, "dev.brewery.SetPoint.json");
+  await expectText(tab, ".card:not(.is-stale)", /12\.5 ?°C/);
+
+  await controller.stop("SIGKILL");
+  expect(controller.output().match(/^set-point.*/gm)).toEqual(["set-point: 12.5 °C"]);
+  await expectText(tab, ".card.is-stale", "12.5");
+  controller = start("node controller.js");
+  await expectText(tab, ".card:not(.is-stale)", /12\.5 ?°C/);
+
+  await send("zigbee2mqtt/cellar/availability", { state: "offline" }, true);
+  await openType(tab, "plexo.devices.Reading.json");
+  await expectText(tab, ".card.is-stale", /cellar.*Stale for .*9\.81.*\d\d:\d\d:\d\d/);
+  await expectText(tab, ".card:not(.is-stale)", "31.5");
+
+  // The recorder still runs, and its file lags behind by up to a second.
+  const exportRows = async () => {
+    const path = project.path("temperatures.xlsx");
+    rmSync(path, { force: true });
+    const command = start("npx plexo export");
+    if ((await command.ended) !== 0) throw new Error(command.output());
+    const { sheets } = await readXlsx(readFileSync(path));
+    return sheets[0]?.rows.map((row) => row.slice(0, 4));
+  };
+  const hour = expect.any(Date);
+  await expect
+    .poll(exportRows, patience)
+    .toEqual(
+      expect.arrayContaining([
+        ["time (Europe/Berlin)", "name", "value (°C)", "note"],
+        expect.arrayContaining([hour, "cellar Temperature", expect.closeTo(9.81)]),
+        expect.arrayContaining([hour, "koji Bed temperature", 31.5]),
+        expect.arrayContaining([hour, "stale: marked"]),
+      ]),
+    );
+  expect(await recorder.stop("SIGINT")).toBe(0);
+  expect(controller.output()).not.toContain("set-point");
+});

@@ -1,0 +1,163 @@
+/** Request/reply between the current code and release 0.2, whose protocol is the fallback. */
+import type { NatsServerProgram } from "../../../support/set-up/nats-server.ts";
+import { checkSame } from "../check-same.ts";
+import { KeptProgram } from "../kept/program.ts";
+import type { Playable } from "../playable.ts";
+import { commandOf, onEachTransport, type Testbed, type Version } from "../versions.ts";
+import { RequestProgram } from "./program.ts";
+import { checkSameSet, numbered, Workload } from "./workload.ts";
+
+interface Cast {
+  readonly requester: Version;
+  readonly responders: readonly Version[];
+  readonly logger: Version;
+}
+
+const old = "released-0.2";
+const casts: readonly Cast[] = [
+  { requester: old, responders: ["ours"], logger: "ours" },
+  { requester: "ours", responders: [old], logger: old },
+  { requester: "ours", responders: ["ours"], logger: old },
+  { requester: old, responders: [old], logger: "ours" },
+  { requester: old, responders: [old, "ours"], logger: old },
+  { requester: "ours", responders: [old, "ours"], logger: "ours" },
+];
+
+export function requestCasesOf(nats: NatsServerProgram | undefined): readonly Playable[] {
+  const cases = (what: string, play: (testbed: Testbed) => Promise<void>) =>
+    onEachTransport(nats, (transport) => `requests; ${transport}; ${what}`, play);
+  return [
+    ...casts.flatMap((cast) =>
+      cases(
+        `${cast.requester} asks ${cast.responders.join(" and ")}, ${cast.logger} logs`,
+        (testbed) => playCast(testbed, cast),
+      ),
+    ),
+    ...cases(`ours asks ours through a bridge of ${old}`, (bed) => playBridge(bed, "ours", old)),
+    ...cases(`${old} asks ${old} through a bridge of ours`, (bed) => playBridge(bed, old, "ours")),
+    ...cases(`ours closes while ${old} asks`, playClose),
+    ...cases("ours asks ours, and the first release reports no incidents", playFirstRelease),
+  ];
+}
+
+async function playCast(testbed: Testbed, cast: Cast): Promise<void> {
+  const [hub, loggerUrls, ...urls] = await testbed.network(2 + cast.responders.length);
+  const requester = testbed.own(new RequestProgram("requester", cast.requester, hub));
+  const [logger, ...responders] = await Promise.all([
+    start(testbed, "logger", cast.logger, loggerUrls),
+    ...cast.responders.map((version, index) => start(testbed, "responder", version, urls[index])),
+  ]);
+  await subscribed(testbed, requester, "foo", responders.length + 1);
+  for (const each of responders) await subscribed(testbed, each, "bar", 1);
+
+  await runLogged(new Workload(requester, responders), logger);
+  checkNoIncidents(requester, logger);
+  checkPoolIncidents(testbed, responders);
+}
+
+async function playBridge(testbed: Testbed, ends: Version, middle: Version): Promise<void> {
+  const [near = [], requesterUrls] = await testbed.network(2);
+  const [far = [], responderUrls, loggerUrls] = await testbed.network(3);
+  const requester = testbed.own(new RequestProgram("requester", ends, requesterUrls));
+  const [bridge, responder, logger] = await Promise.all([
+    start(testbed, "bridge", middle, [...near, ...far]),
+    start(testbed, "responder", ends, responderUrls),
+    start(testbed, "logger", ends, loggerUrls),
+  ]);
+  await subscribed(testbed, requester, "foo", 1);
+  await subscribed(testbed, responder, "bar", 1);
+  await subscribed(testbed, bridge, "foo", 2);
+  await runLogged(new Workload(requester, [responder]), logger);
+  checkNoIncidents(requester, bridge, responder, logger);
+}
+
+/** The closing responder finishes the requests that it can, and its successor repeats none of them. */
+async function playClose(testbed: Testbed): Promise<void> {
+  const [hub, closingUrls, successorUrls] = await testbed.network(3);
+  const requester = testbed.own(new RequestProgram("requester", old, hub));
+  const closing = await start(testbed, "responder", "ours", closingUrls);
+  await subscribed(testbed, requester, "foo", 1);
+  const ask = (requests: readonly string[]) =>
+    Promise.all(requests.map((request) => requester.run({ ask: request })));
+  const repliesOf = ({ name }: RequestProgram, requests: readonly string[]) =>
+    requests.map((request) => `${name}: ${request}`);
+
+  const slow = numbered("slow", 5);
+  const [replies] = await Promise.all([
+    ask([...slow, "hang"]),
+    closing.reported("executed", ...slow, "hang").then(() => closing.finish()),
+  ]);
+  checkSame("replies during the close", replies, [...repliesOf(closing, slow), "no reply: gone"]);
+
+  // A pair has queued the earlier requests for the successor.
+  const successor = await start(testbed, "responder", "ours", successorUrls);
+  await requester.run({ discover: true });
+  const later = numbered("later", 5);
+  checkSame("replies of the successor", await ask(later), repliesOf(successor, later));
+  await successor.reported("executed", ...later);
+  checkSameSet("executions of the successor", successor.reports.executed, later);
+  checkPoolIncidents(testbed, [closing, successor]);
+}
+
+async function playFirstRelease(testbed: Testbed): Promise<void> {
+  const [hub, firstUrls, responderUrls] = await testbed.network(3);
+  const requester = testbed.own(new RequestProgram("requester", "ours", hub));
+  const command = commandOf("released", "kept", "plain", firstUrls);
+  const first = testbed.own(new KeptProgram("the first release", command));
+  const responder = await start(testbed, "responder", "ours", responderUrls);
+  await first.listening();
+  await subscribed(testbed, requester, "foo", 2);
+
+  const workload = new Workload(requester, [responder]);
+  await workload.run();
+  for (const request of workload.requests) await first.arrived(request);
+  checkSameSet("requests at the first release", first.values, workload.requests);
+  checkNoIncidents(first, requester, responder);
+}
+
+async function runLogged(workload: Workload, logger: RequestProgram): Promise<void> {
+  await workload.run();
+  await logger.reported("logged", ...workload.messages);
+  checkSameSet("logged messages", logger.reports.logged, workload.messages);
+}
+
+async function start(
+  testbed: Testbed,
+  role: "responder" | "logger" | "bridge",
+  version: Version,
+  urls: readonly string[] | undefined,
+): Promise<RequestProgram> {
+  const program = testbed.own(new RequestProgram(role, version, urls));
+  await program.run({ become: role });
+  return program;
+}
+
+/** NATS does not count subscribers. There, a subscription is in effect once `start` has resolved. */
+async function subscribed(
+  { transport }: Testbed,
+  sender: RequestProgram,
+  type: "foo" | "bar",
+  receivers: number,
+): Promise<void> {
+  if (transport !== "nats") await sender.run({ ready: type, receivers });
+}
+
+function checkNoIncidents(...programs: readonly (RequestProgram | KeptProgram)[]): void {
+  checkSame(
+    "incidents",
+    programs.flatMap(({ incidents }) => incidents),
+    [],
+  );
+}
+
+/** A hub of pairs forwards each reply to the other responders, which do not subscribe to replies. */
+function checkPoolIncidents({ transport }: Testbed, pool: readonly RequestProgram[]): void {
+  const getsReplies = transport === "pair" && pool.length > 1;
+  const incidents = pool.flatMap((each) => each.incidents);
+  const isExpected = (text: string): boolean => getsReplies && /unclaimed \S*Bar/.test(text);
+  checkSame(
+    "incidents of responders",
+    incidents.filter((text) => !isExpected(text)),
+    [],
+  );
+}

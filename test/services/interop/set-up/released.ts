@@ -1,0 +1,46 @@
+/** Released: the releases of this package as peers, with the same programs as the current one. */
+import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { run } from "../../../support/set-up/process.ts";
+import type { Peer } from "../peer.ts";
+
+const releases = {
+  released: { commit: "6e1bd76", description: "the first release of this package" },
+  "released-0.2": { commit: "e1bdc62a", description: "release 0.2.0 of this package" },
+} as const;
+
+type Release = keyof typeof releases;
+
+/** Unpacks it anew each time, because the programs may have changed. */
+export async function setUpReleased(name: Release): Promise<Peer> {
+  const { commit, description } = releases[name];
+  const packed = resolve(`test/golden/plexo-${commit}.tgz`);
+  const folder = folderOf(name);
+  rmSync(folder, { recursive: true, force: true });
+  const installed = `${folder}/node_modules/plexo`;
+  mkdirSync(installed, { recursive: true });
+  // Its other packages are found in the folders above, among those of this repository.
+  await run("tar", ["-xzf", packed, "-C", installed, "--strip-components=1"]);
+  // Without a package of their own the programs would belong to this one, and import it.
+  writeFileSync(`${folder}/package.json`, JSON.stringify({ type: "module", private: true }));
+  for (const part of ["lines.js", "peers/ours"]) {
+    cpSync(fileURLToPath(new URL(`../${part}`, import.meta.url)), `${folder}/${part}`, {
+      recursive: true,
+    });
+  }
+  return {
+    name,
+    description,
+    command: (program) => [process.execPath, programOfReleased(program, name)],
+  };
+}
+
+/** The file of one of its programs. */
+export function programOfReleased(program: string, name: Release = "released"): string {
+  return `${folderOf(name)}/peers/ours/${program}.js`;
+}
+
+function folderOf(name: Release): string {
+  return resolve(".cache/interop", name);
+}

@@ -1,0 +1,102 @@
+/** Nothing that was withdrawn comes back from a server, and nothing else looks withdrawn. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join as joinPath } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/namespace.ts";
+import { Neuron } from "../../../src/neuron.ts";
+import { fileStore } from "../../../src/store/index.ts";
+import { quietPlexus, untilStatus } from "../../support/wired.ts";
+import { join, manage } from "./brewery.ts";
+import { bucketName, StoreClient } from "./bucket.ts";
+import { startServer } from "./server.ts";
+
+const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(), {
+  keep: ({ tank }) => tank,
+  durable: true,
+});
+
+async function program(server, options = {}, stream = {}) {
+  return quietPlexus({ ganglia: [(await join(server, stream)).ganglion], ...options });
+}
+
+async function valuesIn(plexus) {
+  const state = plexus.state(SetPoint);
+  await state.ready;
+  return Object.fromEntries([...state.entries()].map(({ key, value }) => [key, value.celsius]));
+}
+
+async function setBoth(plexus) {
+  await plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
+  await plexus.transmit(SetPoint, { tank: "B", celsius: 13 });
+  await plexus.flush();
+}
+
+test.each([{ from: "all" }, { service: "panel" }])(
+  "a withdrawn value that a stream delivers by %o is not in a state",
+  async (stream) => {
+    const server = await startServer({ jetstream: true });
+    const earlier = await program(server, {}, stream);
+    await earlier.react(SetPoint, () => {}).ready;
+    await earlier.close();
+    const controller = await program(server);
+    await setBoth(controller);
+    controller.withdraw(SetPoint, "B");
+    await controller.close();
+    const panel = await program(server, {}, stream);
+    const state = panel.state(SetPoint);
+    const replayed = [];
+    panel.react(SetPoint, ({ tank }) => void replayed.push(tank));
+    await expect.poll(() => replayed).toEqual(["A", "B"]);
+    await state.ready;
+    expect([...state.entries()]).toMatchObject([{ key: "A", stale: { reason: "restored" } }]);
+  },
+);
+
+test("changes that only the file has reach the server after a restart", async () => {
+  const server = await startServer({ jetstream: true });
+  const directory = mkdtempSync(joinPath(tmpdir(), "plexo-both-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const store = fileStore(directory);
+  const first = await program(server, { store });
+  await setBoth(first);
+  await server.stop("SIGKILL");
+  first.withdraw(SetPoint, "B");
+  await first.transmit(SetPoint, { tank: "A", celsius: 99 });
+  await first.close({ lingerMs: 0 });
+  await server.restart();
+  const second = await program(server, { store });
+  await second.flush();
+  expect(await valuesIn(second)).toEqual({ A: 99 });
+  await second.close();
+  expect(await valuesIn(await program(server))).toEqual({ A: 99 });
+});
+
+test("a server that has lost its bucket does not withdraw the values of senders", async () => {
+  const server = await startServer({ jetstream: true });
+  const controller = await program(server);
+  await setBoth(controller);
+  const state = (await program(server)).state(SetPoint);
+  await state.ready;
+  await untilStatus(state, "B", "fresh");
+  await controller.close();
+  await untilStatus(state, "B", "closed");
+  await (await manage(server.address)).streams.delete(`KV_${bucketName}`);
+  await server.stop("SIGKILL");
+  await server.restart();
+  // Only the bucket gets this value, so its arrival shows that the state has read the new bucket.
+  const client = await StoreClient.open(server);
+  await client.store.put(SetPoint.name, "C", client.impulseOf('{"tank":"C"}', "C"));
+  await untilStatus(state, "C", "restored");
+  expect([...state.keys()].map(String).sort()).toEqual(["A", "B", "C"]);
+});
+
+test("a plexus uses the server of a plexus inside it", async () => {
+  const server = await startServer({ jetstream: true });
+  const nested = async () => quietPlexus({ ganglia: [await program(server)] });
+  const controller = await nested();
+  await setBoth(controller);
+  await controller.close();
+  expect(await valuesIn(await nested())).toEqual({ A: 12, B: 13 });
+});

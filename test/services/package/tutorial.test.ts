@@ -1,0 +1,226 @@
+// @module-tag long
+/**
+ * Follows docs/tutorial.md as a reader does, in an empty folder with the packed plexo. The files, the
+ * commands and the expected output all come from the page.
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import process from "node:process";
+import { stripVTControlCharacters } from "node:util";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { tsc } from "../../../scripts/compiler.js";
+import { endWithUs } from "../../support/end-with-us.ts";
+import { freeUdpPort } from "../../support/multicast.ts";
+import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
+import { type Host, Lan } from "../interop/epgm/lan.ts";
+import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
+import { EmptyProject } from "./empty-project.ts";
+
+// The tests start npm, the compiler and a dozen programs, while other tests run.
+vi.setConfig({ testTimeout: 300_000, hookTimeout: 240_000 });
+const patiently = { timeout: 90_000 };
+
+/** A code block, and the prose since the previous one. The last step has only prose. */
+interface Step {
+  readonly prose: string;
+  readonly language: string;
+  readonly code: string;
+}
+
+function stepsOf(text: string): readonly Step[] {
+  return [...text.matchAll(/(.*?)(?:```(\w+)\n(.*?)```|$)/gs)].map(
+    ([, prose = "", language = "", code = ""]) => ({ prose: prose.trim(), language, code }),
+  );
+}
+
+/** The files that the last paragraph before a block names. */
+function filesNamedBy({ prose }: Step): readonly string[] {
+  return filesIn(prose.split("\n\n").at(-1) ?? "");
+}
+
+function filesIn(prose: string): readonly string[] {
+  return prose.match(/(?<=`)\w+\.(?:json|[jt]s)(?=`)/g) ?? [];
+}
+
+/** Removes what differs between runs: layout, readings, counters, and the order of discovery. */
+function comparable(output: string): string {
+  return stripVTControlCharacters(output)
+    .replaceAll(/ +(?:[\d.]+|-) +\d+$/gm, " RATE SENT")
+    .replaceAll(/\b1[12]\.\d °C/g, "READING")
+    .replaceAll(/\s+/g, " ")
+    .replaceAll("office, sensor", "sensor, office")
+    .trim();
+}
+
+/** `ls` and `why` print JSON into a pipe, and the page shows what they print on a terminal. */
+const asOnTerminal = ["--import", "data:text/javascript,process.stdout.isTTY=true"];
+
+class Program {
+  readonly exitCode: Promise<unknown>;
+  readonly #child: ChildProcess;
+  /** Standard output and standard error. */
+  output = "";
+
+  constructor(args: readonly string[], folder: string, host: Host | undefined) {
+    const command = [process.execPath, ...args] as const;
+    const [file, ...rest] = host?.command(command) ?? command;
+    const child = spawn(file, rest, { cwd: folder, env: { ...process.env, PLEXO_VIA: undefined } });
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.setEncoding("utf8").on("data", (text: string) => {
+        this.output += text;
+      });
+    }
+    this.#child = child;
+    this.exitCode = once(child, "close").then(([code]: unknown[]) => code);
+    endWithUs(child);
+    onTestFinished(() => this.stop("SIGKILL"));
+  }
+
+  async stop(signal: NodeJS.Signals): Promise<void> {
+    this.#child.kill(signal);
+    await this.exitCode;
+  }
+}
+
+class Reader {
+  readonly #project: EmptyProject;
+  readonly #hosts: readonly Host[];
+  /** The latest run of each of the reader's programs, unless the page has stopped it. */
+  readonly #programs = new Map<string, Program>();
+  /** Returns the output of the latest command. */
+  #latestOutput: () => string | Promise<string> = () => "";
+  checkedOutputs = 0;
+
+  /** @param hosts The first and the second machine. Without them, programs run on this one. */
+  constructor(project: EmptyProject, hosts: readonly Host[] = []) {
+    this.#project = project;
+    this.#hosts = hosts;
+  }
+
+  async follow(steps: readonly Step[]): Promise<void> {
+    for (const step of steps) {
+      for (const [sentence] of step.prose.matchAll(/Stop .* with Ctrl-C/g)) {
+        for (const file of filesIn(sentence)) await this.#stop(file);
+      }
+      if (step.language === "sh") {
+        const host = this.#hosts[step.prose.includes("On the second machine") ? 1 : 0];
+        for (const line of step.code.trim().split("\n")) await this.#run(line, host);
+      } else if (step.language === "text") await this.#expectOutput(step);
+      else if (step.language !== "") await this.#write(step);
+    }
+    // A program that the page does not stop must exit by itself.
+    for (const program of this.#programs.values()) await expectSuccess(program);
+  }
+
+  /** Writes the files and installs the packages of these steps, but starts nothing. */
+  async prepare(steps: readonly Step[]): Promise<void> {
+    for (const step of steps) {
+      if (["ts", "json"].includes(step.language)) await this.#write(step);
+      for (const line of step.code.match(/^npm .*/gm) ?? []) await this.#run(line, undefined);
+    }
+  }
+
+  async #write(step: Step): Promise<void> {
+    const [file] = filesNamedBy(step);
+    if (file === undefined) throw new Error(`the page names no file for:\n${step.code}`);
+    await this.#project.write(file, step.code);
+  }
+
+  async #run(line: string, host: Host | undefined): Promise<void> {
+    const [command, name = "", ...args] = line.split(" ").map((word) => word.replaceAll('"', ""));
+    const start = (...words: readonly string[]): Program =>
+      new Program([...words, ...args], this.#project.folder, host);
+    if (command === "node") {
+      const previous = this.#programs.get(name);
+      if (previous !== undefined) await expectSuccess(previous);
+      const program = start(name);
+      this.#programs.set(name, program);
+      this.#latestOutput = () => program.output;
+    } else if (line.startsWith("npx plexo ")) {
+      // The commands observe for a limited time, in which a busy machine may not run every program.
+      this.#latestOutput = async () => {
+        const program = start(
+          ...asOnTerminal,
+          this.#project.path("node_modules/plexo/dist/cli/main.js"),
+        );
+        await program.exitCode;
+        return program.output;
+      };
+    } else if (line === "npx tsc") await expectSuccess(start(tsc));
+    else if (command === "npm" && name === "install") await this.#install(args);
+    else throw new Error(`the test cannot run: ${line}`);
+  }
+
+  /** The project already has the packed plexo. Other packages come from the checkout, not a registry. */
+  async #install(args: readonly string[]): Promise<void> {
+    const names = args.filter((arg) => !["--save-dev", "./plexo.tgz"].includes(arg));
+    await this.#project.link(
+      names.filter((name) => !existsSync(this.#project.path("node_modules", name))),
+    );
+  }
+
+  async #expectOutput(step: Step): Promise<void> {
+    const [file] = filesNamedBy(step);
+    const read = file === undefined ? this.#latestOutput : () => this.#program(file).output;
+    // The lines may come in any order, as do the keys of a state.
+    const lines = step.code.trim().split("\n").map(comparable);
+    await vi.waitFor(async () => {
+      const output = comparable(await read());
+      const missing = lines.find((line) => !output.includes(line));
+      if (missing !== undefined) throw new Error(`"${missing}" is not in the output: ${output}`);
+    }, patiently);
+    this.checkedOutputs++;
+  }
+
+  async #stop(file: string): Promise<void> {
+    await this.#program(file).stop("SIGINT");
+    this.#programs.delete(file);
+  }
+
+  #program(file: string): Program {
+    const program = this.#programs.get(file);
+    if (program === undefined) throw new Error(`the page has not started ${file}`);
+    return program;
+  }
+}
+
+async function expectSuccess(program: Program): Promise<void> {
+  const code = await program.exitCode;
+  if (code !== 0) throw new Error(`exit code ${String(code)}: ${program.output}`);
+}
+
+const [oneMachine = "", twoMachines = ""] = readFileSync("docs/tutorial.md", "utf8").split(
+  // The web page needs a browser, which this test does not have.
+  /^## \d+\. Add a (?:second machine|web page)$/m,
+);
+
+let project: EmptyProject;
+beforeAll(async () => {
+  project = await EmptyProject.withPlexo();
+});
+afterAll(() => project[Symbol.asyncDispose]());
+
+test("the tutorial works on one machine", async () => {
+  // Other tests use the same topics on this machine, so this one gets a port of its own.
+  const url = `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
+  const reader = new Reader(project);
+  await reader.follow(stepsOf(oneMachine.replaceAll("multicast://?interface=127.0.0.1", url)));
+  expect(reader.checkedOutputs).toBeGreaterThanOrEqual(13);
+});
+
+test("the tutorial's new URL reaches a second machine", async (context) => {
+  try {
+    await setUpNamespaces();
+  } catch (error) {
+    if (!(error instanceof MissingPeer) || peersArePromised()) throw error;
+    context.skip(error.message);
+  }
+  const lan = await Lan.open({ near: ["first", "second"] });
+  onTestFinished(() => lan[Symbol.asyncDispose]());
+  for (const host of lan.hosts) await host.ip("route", "add", "default", "dev", "eth0");
+  const reader = new Reader(project, lan.hosts);
+  await reader.prepare(stepsOf(oneMachine));
+  await reader.follow(stepsOf(twoMachines));
+  expect(reader.checkedOutputs).toBeGreaterThanOrEqual(2);
+});

@@ -1,0 +1,15 @@
+/** Simulates the protocol of kept values; see `npm run simulate:kept -- --help`. */
+import { runCommand } from "../seeded-command.ts";
+import { keptMutations } from "./mutations.ts";
+import { runSchedule } from "./run-schedule.ts";
+
+await runCommand({
+  command: "simulate:kept",
+  does: `Runs programs that keep and follow values through schedules of faults, each made from a seed, and checks
+that every follower knows what is the case.`,
+  folder: "simulation/kept",
+  reportPath: ".cache/kept-report.json",
+  mutations: keptMutations,
+  counted: ["ready"],
+  runSchedule,
+});

@@ -1,0 +1,36 @@
+/** Monitor events for tests of the console's history and queries. Times are relative to `startMs`. */
+import type { MonitorEvent } from "plexo/monitor";
+import { History, type HistoryOptions } from "../../../console/server/history/index.ts";
+import { createQueries } from "../../../console/server/queries/index.ts";
+
+export const startMs = 1_800_000_000_000;
+export const topic = "dev.cellar.Temperature.json";
+
+/** Returns a history without a network, as for a recording, and functions that add events. */
+export function openHistory(options: HistoryOptions = {}) {
+  const history = new History(options);
+  const add = (kind: string, ms: number, fields: object) =>
+    // "as": the members that a test leaves out are undefined.
+    history.add({ kind, timeMs: startMs + ms, ...fields } as MonitorEvent);
+  return {
+    history,
+    queries: createQueries({ history, places: [], troubles: () => [] }),
+    /** `value` is written as JSON, unless it is bytes. */
+    send: (ms: number, value: unknown, fields = {}) => {
+      const payload = value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value));
+      add("message", ms, { topic, payload, sender: "a", role: "message", ...fields });
+    },
+    describe: (ms: number, fields = {}) => add("type", ms, { topic, sender: "a", ...fields }),
+    status: (ms: number, status: string, fields = {}) =>
+      add("status", ms, { topic, sender: "a", status, ...fields }),
+    program: (ms: number, id: string, name: string, status: string) =>
+      add("program", ms, { id, name, host: "host", status }),
+    lose: (ms: number, count: number) => add("loss", ms, { topic, count, reason: "gap" }),
+  };
+}
+
+export function jsonSchemaOf(document: object) {
+  return { notation: "json-schema", text: JSON.stringify(document) };
+}
+
+export const keptByTank = { hasKeys: true, keyField: "tank", isDurable: false, keyCount: 1 };

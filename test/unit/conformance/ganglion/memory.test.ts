@@ -1,0 +1,7 @@
+/** The in-memory pairs of the tests pass the ganglion suite. */
+
+import { memoryGanglia } from "../../../support/conformance/subjects/ganglia.ts";
+import { testGanglia } from "../../../support/ganglion-suite.ts";
+
+testGanglia(memoryGanglia.slice(0, 1));
+testGanglia(memoryGanglia.slice(1), { tags: "long" });

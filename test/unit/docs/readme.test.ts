@@ -1,0 +1,70 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { openable } from "../../../src/ganglion/openable.ts";
+import { TestShell } from "../../support/cli/shell.ts";
+
+function textOf(path: string): string {
+  return readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
+}
+
+test.each(["shared", "subscriber", "publisher"])(
+  "the README shows the %s.mjs that the tests run",
+  (name) => {
+    const program = textOf(`examples/quickstart/${name}.mjs`);
+    expect(textOf("README.md")).toContain(`\`\`\`js\n${program}\`\`\``);
+  },
+);
+
+test.each([
+  ["simulation", "simulated-network"],
+  ["security", "keys"],
+  ["one-to-many", "anywhere"],
+  ["epgm", "epgm"],
+])("the page on %s shows the example that the tests run", (page, name) => {
+  const example = textOf(`examples/${name}.ts`);
+  const program = example.slice(example.indexOf("import"));
+  expect(textOf(`docs/${page}.md`)).toContain(`\`\`\`ts\n${program}\`\`\``);
+});
+
+test("the page on Cap'n Proto shows the neurons of the example that the tests run", () => {
+  const example = textOf("examples/podping/types.ts");
+  const program = example.slice(example.indexOf("import"));
+  expect(textOf("docs/capnp.md")).toContain(`\`\`\`ts\n${program}\`\`\``);
+});
+
+test("the page on classes shows the example that the tests run", () => {
+  const example = textOf("examples/delivery.ts");
+  const program = example.slice(example.indexOf("import"));
+  expect(textOf("docs/classes.md")).toContain(`\`\`\`ts\n${program}\`\`\``);
+});
+
+test("the reference has a row for every entry point of the package", () => {
+  const manifest = JSON.parse(textOf("package.json")) as { readonly exports: object };
+  const entryPoints = Object.keys(manifest.exports).filter((key) => key !== "./package.json");
+  const page = textOf("docs/entry-points.md");
+  for (const key of entryPoints) expect(page).toContain(`\n| \`plexo${key.slice(1)}\` |`);
+});
+
+test("the reference has a row for every scheme of a URL", () => {
+  const page = textOf("docs/urls.md");
+  for (const { schemes } of openable) {
+    for (const scheme of schemes) expect(page).toContain(`\n| \`${scheme}://`);
+  }
+});
+
+test("the reference has a row for every command", async () => {
+  const { stdout } = await new TestShell().run("help");
+  const names = /^Commands:\n(.*?)\n\n/ms.exec(stdout)?.[1]?.match(/(?<=^ {2})\w+/gm) ?? [];
+  expect(names).toContain("echo");
+  const page = textOf("docs/cli.md");
+  expect(names.filter((name) => !page.includes(`\n| \`${name} `))).toEqual([]);
+});
+
+test("the index links to every page in docs/", () => {
+  const pages = readdirSync("docs", { encoding: "utf8", recursive: true })
+    .map((path) => path.replaceAll("\\", "/"))
+    .filter((path) => path.endsWith(".md") && path !== "README.md");
+  expect(pages).toContain("protocols/zmtp.md");
+  const index = textOf("docs/README.md");
+  expect(pages.filter((path) => !index.includes(`](${path})`))).toEqual([]);
+});
