@@ -1,10 +1,11 @@
+/** All tests that vitest runs. CONTRIBUTING.md says where a new test belongs. */
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
+import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { defineConfig } from "vitest/config";
+import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { BriefReporter } from "./scripts/brief-reporter.js";
 import { caseReporter } from "./scripts/case-reporter.js";
-import { leftOut } from "./scripts/left-out.js";
 
 // A test imports "plexo" as users do and gets src: of what the package exports, what it is built from.
 const manifest = JSON.parse(readFileSync("package.json", "utf8")) as {
@@ -19,50 +20,78 @@ const alias = Object.entries(manifest.exports).flatMap(([key, target]) => {
   };
 });
 
+const setUp = (name: string): string => `test/support/vitest/${name}.ts`;
+
+/** These tests wait for sockets and programs most of the time. A timeout only ends a test that hangs. */
+const withIo = {
+  maxWorkers: availableParallelism() + 2,
+  testTimeout: 120_000,
+  hookTimeout: 60_000,
+  expect: { poll: { timeout: 30_000 } },
+};
+
+/** Home Assistant scans its network. Its run.js sets this variable, inside a network namespace. */
+const isIsolated = process.env["NETWORK_IS_ISOLATED"] === "true";
+
+const projects: NonNullable<TestProjectInlineConfiguration["test"]>[] = [
+  {
+    name: "unit",
+    include: ["{src,console,scripts}/**/*.test.ts", "test/{unit,simulation,fuzz}/**/*.test.ts"],
+    setupFiles: [setUp("forbid-io")],
+    maxWorkers: availableParallelism(),
+    testTimeout: 10_000,
+    expect: { poll: { timeout: 10_000 } },
+  },
+  { name: "smoke", include: ["test/integration/smoke/*.test.ts"], ...withIo },
+  {
+    name: "integration",
+    include: ["test/integration/**/*.test.ts"],
+    exclude: ["test/integration/smoke/**"],
+    ...withIo,
+  },
+  {
+    name: "services",
+    include: ["test/services/**/*.test.ts"],
+    globalSetup: [setUp("install-programs")],
+    ...withIo,
+  },
+  {
+    name: "release",
+    include: [isIsolated ? "test/release/home-assistant/scenario.ts" : "test/release/**/*.test.ts"],
+    globalSetup: [setUp("install-programs")],
+    // Each file keeps the processors busy, with several servers or hosts.
+    maxWorkers: 1,
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+    expect: { poll: { timeout: 90_000, interval: 100 } },
+  },
+];
+
 export default defineConfig({
   resolve: { alias },
   test: {
-    include: [
-      "src/**/*.test.ts",
-      "console/**/*.test.ts",
-      "test/**/*.test.ts",
-      "scripts/**/*.test.ts",
-    ],
-    exclude: [
-      "test/services/browsers/**",
-      "test/services/interop/**",
-      "test/services/mcap/**",
-      "test/services/mqtt/**",
-      "test/services/nats/**",
-      "test/release/spreadsheets/**",
-    ],
-    setupFiles: ["test/support/fixed-chance.ts", "test/support/warnings.ts"],
+    // One project after the other, so that no computation runs beside tests that depend on real time.
+    projects: projects.map((test, groupOrder) => ({
+      extends: true,
+      test: { ...test, sequence: { groupOrder } },
+    })),
+    setupFiles: [setUp("each-file")],
     tags: [
       {
         name: "long",
-        description: "takes many seconds, and finds what seldom breaks; left out of `npm test`",
+        description: "takes seconds; left out of `npm test`, and on other versions of Node",
+        timeout: 240_000,
       },
-      {
-        name: "node",
-        description:
-          "a long one that other versions of Node may break: `npm run test:nodes` has it too",
-      },
+      { name: "node", description: "a long one that runs on other versions of Node too" },
     ],
-    // No test is meant to take a second; on a machine that does much else, one may take many.
-    testTimeout: 120_000,
-    hookTimeout: 60_000,
-    expect: { poll: { timeout: 30_000 } },
-    // Most wait for sockets and programs most of the time: with one worker for each processor but one,
-    // the default, all take twice as long on a machine of two.
-    maxWorkers: availableParallelism() + 1,
-    // Modules of ours keep no state, so that files can share a worker and what it has loaded: with a
-    // fresh one for each file, half of the time went to loading.
+    // Files share a worker and the modules that it has loaded. With a new worker for each file, half of
+    // the time goes to loading.
     isolate: false,
     // Most code runs only a few times here. V8 compiles it at its first call then, which is cheaper than to
     // interpret it, and collects young objects less often.
     execArgv: ["--always-sparkplug", "--max-semi-space-size=64"],
     restoreMocks: true,
     silent: "passed-only",
-    reporters: [new BriefReporter(), leftOut, caseReporter],
+    reporters: [new BriefReporter(), caseReporter],
   },
 });

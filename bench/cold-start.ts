@@ -4,7 +4,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { randomPort } from "../test/support/random-port.ts";
+import { freePort } from "../test/support/free-port.ts";
 import type { Section } from "./report.ts";
 import { processesSideBySide } from "./side-by-side.ts";
 
@@ -46,7 +46,7 @@ export async function coldStartSections(rounds: number): Promise<Section[]> {
 /** Measures one run. @throws {Error} (rejects) if no message arrives, or if a program fails. */
 async function firstMessage(): Promise<{ readonly wholeMs: number; readonly agreeingMs: number }> {
   // A port that no other program uses, so that the network is empty at the start.
-  const port = randomPort();
+  const port = await freePort();
   const startedMs = performance.now();
   const programs = [start(port, "receiver"), start(port, "sender")];
   let openMs = startedMs;

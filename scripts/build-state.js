@@ -13,8 +13,7 @@ const sources = [
   "scripts/short-lines.js",
   "scripts/bundle-declarations.js",
   "tsconfig.base.json",
-  "tsconfig.build.json",
-  "tsconfig.programs.json",
+  "scripts/tsconfig.programs.json",
 ];
 
 /**
@@ -47,11 +46,14 @@ export function isBuildCurrent() {
  * @returns {string[]}
  */
 function programs() {
-  const text = readFileSync("tsconfig.programs.json", "utf8");
+  const text = readFileSync("scripts/tsconfig.programs.json", "utf8");
   const { include } = /** @type {{ readonly include: readonly string[] }} */ (JSON.parse(text));
   const built = readdirSync("build", { encoding: "utf8", recursive: true });
   const files = built.filter((path) => path.endsWith(".js"));
-  return [...include, ...files.map((path) => path.replace(/\.js$/, ".ts"))];
+  return [
+    ...include.map((path) => join("scripts", path)),
+    ...files.map((path) => path.replace(/\.js$/, ".ts")),
+  ];
 }
 
 /**

@@ -20,8 +20,8 @@ const files = [
   "scripts/short-lines.js",
   "scripts/bundle-declarations.js",
   "tsconfig.base.json",
-  "tsconfig.build.json",
-  "tsconfig.programs.json",
+  "src/tsconfig.build.json",
+  "scripts/tsconfig.programs.json",
 ];
 const sources = [...files, "src/io", "src", "console", "bench"];
 
@@ -32,7 +32,7 @@ beforeEach(() => {
   process.chdir(folder);
   for (const path of ["dist/index.js", "build/test/support/relay.js", ...files]) {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, '{ "include": ["bench"] }');
+    writeFileSync(path, '{ "include": ["../bench"] }');
   }
   for (const path of sources) utimesSync(path, before, before);
 });

@@ -4,8 +4,7 @@
  *
  * Both are built from scratch in new folders, which replace the old ones when they are complete. So no
  * file of an older build is shipped, and the old build remains usable until then, even if this script
- * is interrupted. Types are not checked: `npm run check:types` does that, and so does `npm test` after
- * the tests.
+ * is interrupted. Types are not checked: `npm run check` does that.
  *
  * With `--if-stale` nothing is built if the last build is up to date. npm runs the script `prepare`,
  * and so this one, more often than expected: also for `npx plexo` in this folder, and perhaps twice at
@@ -35,8 +34,8 @@ async function build() {
   // The compiler finds the sources of "plexo" by `outDir` in its configuration, so that must not
   // change.
   const compiling = allCompile([
-    ["tsconfig.build.json", "--emitDeclarationOnly", "--declarationDir", types],
-    ["tsconfig.programs.json", "--outDir", programs],
+    ["src/tsconfig.build.json", "--emitDeclarationOnly", "--declarationDir", types],
+    ["scripts/tsconfig.programs.json", "--outDir", programs],
   ]);
   // Imported only when needed, since they load compilers of their own.
   const { bundle } = await import("./bundle.js");

@@ -2,19 +2,16 @@
  * A vitest reporter that writes a report to the file that the environment variable CASE_REPORT names,
  * if it is set. The report has a case for each test that ran, and one for each other failure.
  */
-import process from "node:process";
 import { writeReport } from "./reports.js";
 
 /** @type {import("vitest/node").Reporter} */
 export const caseReporter = {
   onTestRunEnd(modules, unhandledErrors) {
-    const path = process.env["CASE_REPORT"];
-    if (path === undefined) return;
     const cases = modules.flatMap(casesOfModule);
     for (const error of unhandledErrors) {
       cases.push({ name: "outside the tests", ok: false, detail: withCauses(error) });
     }
-    writeReport(path, cases);
+    writeReport(cases);
   },
 };
 

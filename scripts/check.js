@@ -1,25 +1,41 @@
 /**
- * Runs all static checks, which are the `check:` scripts of package.json, in the order given there.
- * After a failure the next one runs nevertheless. Also writes the results to .cache/check-report.json.
+ * `npm run check [NAME…]`: runs all static checks, or the named ones. After a failure the next one runs
+ * nevertheless.
  */
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import process from "node:process";
-import { checkReportPath, writeReport } from "./reports.js";
+import { finishWith } from "./reports.js";
 
-const { scripts } = /** @type {{ scripts: Record<string, string> }} */ (
-  JSON.parse(readFileSync("package.json", "utf8"))
-);
+/** @param {string} project @param {string} name */
+const tsc = (project, name) =>
+  `tsc -p ${project} --incremental --tsBuildInfoFile .cache/${name}.tsbuildinfo`;
+
+const checks = {
+  types: `${tsc("scripts/tsconfig.check.json", "types")} && ${tsc("console/page", "page")}`,
+  protocol: "tsc -p src/protocol/tsconfig.check.json",
+  lint: "oxlint",
+  format: "biome check",
+  unused: "knip",
+  package:
+    "node scripts/pack.js && publint --strict .cache/plexo.tgz && attw .cache/plexo.tgz --profile esm-only",
+  api: "node scripts/build.js --if-stale && node scripts/api-report.js",
+  docs: "typedoc --emit none",
+};
+
+const named = process.argv.slice(2);
+const unknown = named.find((name) => !Object.hasOwn(checks, name));
+if (unknown !== undefined) {
+  console.error(`There is no check ${unknown}. There are: ${Object.keys(checks).join(", ")}`);
+  process.exit(2);
+}
 
 /** @type {import("./reports.js").Case[]} */
 const cases = [];
-for (const name of Object.keys(scripts).filter((script) => script.startsWith("check:"))) {
-  console.log(`\n${name}: ${scripts[name]}`);
+for (const [name, command] of Object.entries(checks)) {
+  if (named.length > 0 && !named.includes(name)) continue;
+  console.log(`\n${name}: ${command}`);
   const startedMs = performance.now();
-  const { status, signal } = spawnSync(`npm run --silent ${name}`, {
-    shell: true,
-    stdio: "inherit",
-  });
+  const { status, signal } = spawnSync(command, { shell: true, stdio: "inherit" });
   const ok = status === 0;
   const detail = ok ? "" : `ended with ${signal ?? `code ${status}`}`;
   const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
@@ -27,7 +43,5 @@ for (const name of Object.keys(scripts).filter((script) => script.startsWith("ch
   cases.push({ name, ok, detail });
 }
 
-writeReport(checkReportPath, cases);
-const failed = cases.filter(({ ok }) => !ok).map(({ name }) => name);
-console.log(failed.length === 0 ? "\nall checks passed" : `\nfailed: ${failed.join(", ")}`);
-process.exitCode = failed.length === 0 ? 0 : 1;
+console.log(cases.every(({ ok }) => ok) ? "\nall checks passed" : "");
+finishWith(cases);

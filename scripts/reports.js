@@ -1,10 +1,10 @@
 /** Reports: files in which the steps of a run list what they tested. `.ci/run` counts their cases. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import process from "node:process";
 
 /**
- * One test or check that passed or failed. `detail` says why it failed, or why it failed at its first
- * try if it passed at the second; otherwise it is empty.
+ * One test or check that passed or failed. `detail` says why it failed; otherwise it is empty.
  * @typedef {{ name: string, ok: boolean, detail: string }} Case
  */
 
@@ -13,36 +13,28 @@ import { dirname } from "node:path";
  * @typedef {{ passed: number, failed: number, cases: Case[] }} Report
  */
 
-export const checkReportPath = ".cache/check-report.json";
-export const fuzzReportPath = ".cache/fuzz-report.json";
-export const hostsReportPath = ".cache/hosts-report.json";
-export const interopReportPath = ".cache/interop-report.json";
-export const keptReportPath = ".cache/kept-report.json";
-export const mutationsReportPath = ".cache/mutations-report.json";
-export const modelReportPath = ".cache/model-report.json";
-export const natsReportPath = ".cache/nats-report.json";
-export const mcapReportPath = ".cache/mcap-report.json";
-export const mqttReportPath = ".cache/mqtt-report.json";
-export const browsersReportPath = ".cache/browsers-report.json";
-export const natsFaultsReportPath = ".cache/nats-faults-report.json";
-export const nodesReportPath = ".cache/nodes-report.json";
-export const peersReportPath = ".cache/peers-report.json";
-export const questionsReportPath = ".cache/questions-report.json";
-export const runtimesReportPath = ".cache/runtimes-report.json";
-export const simulationReportPath = ".cache/simulation-report.json";
-export const spreadsheetsReportPath = ".cache/spreadsheets-report.json";
-export const vitestReportPath = ".cache/vitest-report.json";
-
 /**
- * @param {string} path
  * @param {Case[]} cases
+ * @param {string} [path] Default: the file that the variable CASE_REPORT names. Without either, nothing is written.
  */
-export function writeReport(path, cases) {
+export function writeReport(cases, path = process.env["CASE_REPORT"]) {
+  if (path === undefined) return;
   const passed = cases.filter(({ ok }) => ok).length;
   /** @type {Report} */
   const report = { passed, failed: cases.length - passed, cases };
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, `${JSON.stringify(report, undefined, 2)}\n`);
+}
+
+/**
+ * Writes the report of a script, prints its failures, and sets its exit code.
+ * @param {Case[]} cases
+ */
+export function finishWith(cases) {
+  writeReport(cases);
+  const failed = cases.filter(({ ok }) => !ok);
+  for (const { name, detail } of failed) console.log(`failed: ${name}: ${detail}`);
+  process.exitCode = failed.length === 0 ? 0 : 1;
 }
 
 /**

@@ -21,7 +21,7 @@ function put(content: unknown): void {
 
 describe("a written report", () => {
   test("is read as it was written", () => {
-    writeReport(path, [good, bad]);
+    writeReport([good, bad], path);
     expect(readReport(path)).toEqual([good, bad]);
   });
 

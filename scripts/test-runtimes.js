@@ -1,14 +1,13 @@
 /**
  * Runs the examples in Bun and in Deno: the transports between processes, and what happens within one. The two
- * are installed from npm into .cache/runtimes, and stay there until that folder is deleted. Also writes the
- * results to .cache/runtimes-report.json.
+ * are installed from npm into .cache/runtimes, and stay there until that folder is deleted.
  */
-import { spawnSync } from "node:child_process";
-import { chmodSync, rmSync } from "node:fs";
+import { chmodSync } from "node:fs";
 import { relative } from "node:path";
 import process from "node:process";
 import { obtainProgram } from "./obtain-program.js";
-import { casesOf, readReport, runtimesReportPath, writeReport } from "./reports.js";
+import { finishWith } from "./reports.js";
+import { runVitest } from "./run-vitest.js";
 
 const { platform, arch } = process;
 const bunArch = arch === "arm64" ? "aarch64" : arch;
@@ -45,9 +44,7 @@ const runtimes = [
   },
 ];
 
-const cases = runtimes.flatMap(test);
-writeReport(runtimesReportPath, cases);
-process.exitCode = cases.every(({ ok }) => ok) ? 0 : 1;
+finishWith(runtimes.flatMap(test));
 
 /**
  * Runs the examples in one runtime.
@@ -58,24 +55,14 @@ function test({ name, version, package: wanted, file, options, tests }) {
   const folder = `.cache/runtimes/${name}`;
   const program = obtainProgram(folder, `${wanted}@${version}`, `${wanted}/${file}`);
   chmodSync(program, 0o755);
-  console.log(`\n=== ${name} ${version}`);
-  const reportPath = `${folder}-report.json`;
-  rmSync(reportPath, { force: true });
-  const args = ["node_modules/vitest/vitest.mjs", "run", "--tags-filter=!long"];
-  if (tests !== "") args.push("--testNamePattern", tests);
-  args.push(
-    "test/integration/examples/examples.test.ts",
-    "test/integration/runtimes/websocket.test.ts",
-  );
-  const env = {
-    ...process.env,
-    CASE_REPORT: reportPath,
+  return runVitest({
+    label: `${name} ${version}`,
+    files: [
+      "test/integration/examples/examples.test.ts",
+      "test/integration/runtimes/websocket.test.ts",
+    ],
+    options: ["--tags-filter=!long", ...(tests === "" ? [] : ["--testNamePattern", tests])],
     // Relative, since a space would end it.
-    PROGRAM_RUNTIME: relative("", program) + options,
-  };
-  const { status, signal, error } = spawnSync(process.execPath, args, { stdio: "inherit", env });
-  const problem =
-    status === 0 ? undefined : (error?.message ?? `ended with ${signal ?? `code ${status}`}`);
-  const results = casesOf({ name: "examples", problem, read: () => readReport(reportPath) });
-  return results.map(({ name: of, ...rest }) => ({ name: `${name} ${version}: ${of}`, ...rest }));
+    env: { PROGRAM_RUNTIME: relative("", program) + options },
+  });
 }

@@ -2,8 +2,8 @@
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { freePort } from "../../test/support/free-port.ts";
 import { NatsServer } from "../../test/support/nats-server.ts";
-import { randomPort } from "../../test/support/random-port.ts";
 import { count, type Traffic } from "../multicast/at-rest.ts";
 import type { Section } from "../report.ts";
 import { summary } from "../side-by-side.ts";
@@ -33,13 +33,15 @@ export async function trafficSections(
   natsServer: string,
 ): Promise<readonly Section[]> {
   const servers = await Promise.all(sizes.map(() => NatsServer.start(natsServer)));
+  const withOwnPorts = (transport: Network["transport"]): Promise<Network[]> =>
+    Promise.all(sizes.map(async (programs) => ({ transport, port: await freePort(), programs })));
   const networks: readonly Network[] = [
-    { transport: "pair", port: randomPort(), programs: 2 },
-    ...sizes.map((programs) => ({ transport: "pub/sub", port: randomPort(), programs }) as const),
+    { transport: "pair", port: await freePort(), programs: 2 },
+    ...(await withOwnPorts("pub/sub")),
     ...servers.map(({ port }, index) => {
       return { transport: "NATS", port, programs: sizes[index] ?? 0 } as const;
     }),
-    ...sizes.map((programs) => ({ transport: "multicast", port: randomPort(), programs }) as const),
+    ...(await withOwnPorts("multicast")),
   ];
   const counted = new Map<string, readonly Traffic[]>();
   try {

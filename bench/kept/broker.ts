@@ -6,15 +6,20 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { endWithUs } from "../../test/support/end-with-us.ts";
-import { randomPort } from "../../test/support/random-port.ts";
+import { freePort } from "../../test/support/free-port.ts";
 import type { MosquittoProgram } from "../../test/support/set-up/mosquitto.ts";
 
 export class Broker implements AsyncDisposable {
-  readonly port: number = randomPort();
+  readonly port: number;
   readonly #folder: string = mkdtempSync(join(tmpdir(), "plexo-mosquitto-"));
   readonly #child: ChildProcess;
 
-  private constructor({ file, env }: MosquittoProgram, dataFolder: string | undefined) {
+  private constructor(
+    { file, env }: MosquittoProgram,
+    port: number,
+    dataFolder: string | undefined,
+  ) {
+    this.port = port;
     const configuration = join(this.#folder, "mosquitto.conf");
     const lines = [
       `listener ${this.port} 127.0.0.1`,
@@ -39,7 +44,7 @@ export class Broker implements AsyncDisposable {
    *   when it is disposed of.
    */
   static async start(program: MosquittoProgram, dataFolder?: string): Promise<Broker> {
-    const broker = new Broker(program, dataFolder);
+    const broker = new Broker(program, await freePort(), dataFolder);
     const log: string[] = [];
     const { stderr } = broker.#child;
     for await (const line of stderr === null ? [] : createInterface({ input: stderr })) {

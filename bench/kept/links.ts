@@ -1,6 +1,6 @@
 /** The transports of the keeper and the newcomer, over loopback. */
 import type { Ganglion } from "plexo";
-import { randomPort } from "../../test/support/random-port.ts";
+import { freePort } from "../../test/support/free-port.ts";
 
 /** Opens the transports of the two programs. */
 export interface Link {
@@ -40,7 +40,7 @@ export async function multicastLink(): Promise<Link> {
   return {
     async listen() {
       // Each run has a network of its own.
-      const port = randomPort();
+      const port = await freePort();
       const ganglion = connect(port);
       await ganglion.opened;
       return { ganglion, port };

@@ -4,7 +4,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { randomPort } from "../../test/support/random-port.ts";
+import { freePort } from "../../test/support/free-port.ts";
 import { count, type Times } from "../multicast/at-rest.ts";
 import type { Section } from "../report.ts";
 import { type Figure, summary } from "../side-by-side.ts";
@@ -29,7 +29,7 @@ const command = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.u
 const [ours, bare] = ["plexo", "bare UDP"];
 
 export async function quietSections(made: string, options: QuietOptions): Promise<Section[]> {
-  const port = randomPort();
+  const port = await freePort();
   const barePort = port + 1;
   const programs: EndProcess[] = [];
   const barePrograms: EndProcess[] = [];

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Plexus } from "plexo";
 import { MulticastGanglion } from "plexo/multicast";
-import { randomPort } from "../../test/support/random-port.ts";
+import { freePort } from "../../test/support/free-port.ts";
 import type { Section } from "../report.ts";
 import { type Figure, summary } from "../side-by-side.ts";
 import { neuronsOf } from "./job.ts";
@@ -38,7 +38,7 @@ export async function atRestSections(
     { nodes: 2, types: 50 },
     { nodes: 10, types: 50 },
   ];
-  const open = networks.map(openNetwork);
+  const open = await Promise.all(networks.map(openNetwork));
   // One plexus after the other, because all of them share this process.
   for (const [index, network] of networks.entries())
     await useAll(open[index]?.plexuses ?? [], network);
@@ -73,8 +73,8 @@ interface OpenNetwork {
   readonly plexuses: readonly Plexus[];
 }
 
-function openNetwork({ nodes }: Network): OpenNetwork {
-  const port = randomPort();
+async function openNetwork({ nodes }: Network): Promise<OpenNetwork> {
+  const port = await freePort();
   const plexuses = Array.from({ length: nodes }, () => {
     return new Plexus({ ganglia: [new MulticastGanglion({ interface: "127.0.0.1", port })] });
   });

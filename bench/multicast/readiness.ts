@@ -3,7 +3,7 @@
  */
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { randomPort } from "../../test/support/random-port.ts";
+import { freePort } from "../../test/support/free-port.ts";
 import type { Section } from "../report.ts";
 import { processesSideBySide } from "../side-by-side.ts";
 import { runEnds } from "../wire/run-ends.ts";
@@ -31,7 +31,7 @@ export async function readinessSection(made: string, rounds: number): Promise<Se
 
 async function readyMs(types: number): Promise<number> {
   const elapsedNs = await runEnds(program, async (start) => {
-    const shared = { port: randomPort(), types };
+    const shared = { port: await freePort(), types };
     const jobs: readonly ReadyJob[] = [
       { role: "listener", ...shared },
       { role: "sender", ...shared },

@@ -1,6 +1,6 @@
 /** Measures networks while nobody looks at them, and while somebody does. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { randomPort } from "../../test/support/random-port.ts";
+import { freePort } from "../../test/support/free-port.ts";
 import type { Section } from "../report.ts";
 import { summary } from "../side-by-side.ts";
 import type { ProgramsJob, Transport } from "./job.ts";
@@ -66,7 +66,7 @@ export async function watchedSections(
   ];
 
   async function measure({ transport, programs, visibility }: Crowd): Promise<void> {
-    const place = { transport, port: randomPort(), programs, isMesh: true };
+    const place = { transport, port: await freePort(), programs, isMesh: true };
     await using network = await RunningNetwork.start(place, visibility);
     const name = `${transport}, ${programs} programs`;
     await sleep(times.settleMs);
@@ -100,7 +100,7 @@ export async function crowdSections(
   programs: number,
   looks: number,
 ): Promise<readonly Section[]> {
-  const place = { transport: "pub/sub", port: randomPort(), programs, isMesh: false } as const;
+  const place = { transport: "pub/sub", port: await freePort(), programs, isMesh: false } as const;
   const processes = 4;
   await using network = await RunningNetwork.start(place, "full", Math.ceil(programs / processes));
   const all: Look[] = [];

@@ -1,7 +1,7 @@
 /** plexo: a Plexus with a MulticastGanglion on the loopback interface; raw bytes. */
 import { type Neuron, Plexus } from "plexo";
 import { MulticastGanglion, type MulticastOptions } from "plexo/multicast";
-import { randomPort } from "../../test/support/random-port.ts";
+import { freePort } from "../../test/support/free-port.ts";
 import { neuronOf } from "./neuron-of.ts";
 import type { PubSubRival } from "./rival.ts";
 
@@ -18,7 +18,7 @@ export function plexoMulticast(options: MulticastOptions = {}): PubSubRival {
   };
   return {
     async publisher(_port, topics) {
-      const port = randomPort();
+      const port = await freePort();
       const plexus = open(port);
       const neurons = topics.map(neuronOf);
       return {

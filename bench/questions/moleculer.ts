@@ -1,6 +1,7 @@
 /** Moleculer with its TCP transporter, which needs no server. Its nodes know each other's addresses. */
-import { createServer } from "node:net";
+
 import { ServiceBroker } from "moleculer";
+import { freePort } from "../../test/support/free-port.ts";
 import type { Level, QuestionRival, Stock } from "./rival.ts";
 
 const options = { logger: false, registry: { preferLocal: false } } as const;
@@ -34,13 +35,4 @@ export const moleculer: QuestionRival = {
 function brokerOf(nodeID: string, urls: readonly string[]): ServiceBroker {
   const transporter = { type: "TCP", options: { udpDiscovery: false, urls: [...urls] } };
   return new ServiceBroker({ ...options, nodeID, transporter });
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  // "as": it listens on a TCP port.
-  const { port } = server.address() as { readonly port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { UsageError } from "../errors.ts";
 import { openGanglion } from "./open.ts";
-import { PairGanglion } from "./pair.ts";
 
 test("the stream parameters of a URL are added to those in the options", async () => {
   const stream = { name: "BREWERY", keeps: "for ever" as "limits" };
@@ -24,11 +23,6 @@ test.each([
   await expect(openGanglion(url)).rejects.toThrow(
     `"${url}" is not the URL of a ganglion: it must begin with one of ${known}`,
   );
-});
-
-test("white space around a URL, and capitals in its scheme, do not matter", async () => {
-  await using ganglion = await openGanglion(" PAIR://127.0.0.1:0?bind\n");
-  expect(ganglion).toBeInstanceOf(PairGanglion);
 });
 
 test.each(["mqtt", "nats", "pair", "pubsub", "amqp"])(

@@ -62,7 +62,7 @@ function startHostTimer(
     if (!isReferenced) next.unref?.();
     return next;
   };
-  const pending = { dueMs: performance.now() + leftMs, fire };
+  const pending = { dueMs: performance.now() + leftMs, fire, cancel };
   let handle = startNext();
   addTimer(pending);
   return {

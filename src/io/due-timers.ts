@@ -12,6 +12,8 @@ export interface PendingTimer {
   readonly dueMs: number;
   /** Cancels the host's timer, calls `removeTimer`, and calls the callback. */
   fire(): void;
+  /** The same without calling the callback. */
+  cancel(): void;
 }
 
 /** A timer may be this late although the host is neither throttled nor stalled. */
@@ -65,6 +67,13 @@ export function runDueTimersSoon(): void {
   if (nowMs < Math.max(earliestMs, scheduledMs) + latenessMs || "clock" in setTimeout) return;
   scheduledMs = nowMs;
   scheduleImmediate(runDueTimers);
+}
+
+/** Cancels all timers. Test files share a process, and one must not run the timers that another has left. */
+export function cancelAllTimers(): void {
+  for (const timer of pending) timer.cancel();
+  earliestMs = Number.POSITIVE_INFINITY;
+  scheduledMs = Number.NEGATIVE_INFINITY;
 }
 
 export function isTabHidden(): boolean {

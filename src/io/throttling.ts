@@ -50,3 +50,9 @@ export function probeThrottling(): void {
   };
   let cancel = scheduleImmediate(check);
 }
+
+/** Forgets the last probe, for tests that share a process. */
+export function resetThrottling(): void {
+  throttledUntilMs = Number.NEGATIVE_INFINITY;
+  isProbing = false;
+}

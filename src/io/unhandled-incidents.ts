@@ -9,7 +9,7 @@ import { RepeatSuppressor } from "../text/repeat-suppressor.ts";
 let incidents: Channel | undefined;
 
 const warningIntervalMs = 1_000;
-const repeats = new RepeatSuppressor();
+let repeats = new RepeatSuppressor();
 let nextWarningMs = 0;
 let suppressedCount = 0;
 
@@ -47,6 +47,13 @@ export function publishUnhandled(message: unknown, warning: () => Warning): void
   const more = suppressedCount === 0 ? "" : ` (and ${suppressedCount} more since the last warning)`;
   suppressedCount = 0;
   warn(text + more, detail);
+}
+
+/** Forgets earlier warnings, for tests that share a process. */
+export function resetWarnings(): void {
+  repeats = new RepeatSuppressor();
+  nextWarningMs = 0;
+  suppressedCount = 0;
 }
 
 function warn(text: string, detail: string): void {

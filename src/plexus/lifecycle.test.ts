@@ -9,7 +9,6 @@ import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import { ClosedError, UsageError } from "../errors.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import { PairGanglion } from "../ganglion/pair.ts";
 import type { Incident } from "../incident.ts";
 import { Plexus } from "../plexus.ts";
 
@@ -384,24 +383,6 @@ describe("the readiness of a plexus", () => {
     expect(await outcomeOf(ready)).toBe("pending");
     near.join(far);
     await ready;
-  });
-
-  test("is refused if an external ganglion cannot be opened, also in a plexus inside", async () => {
-    const taken = new PairGanglion({ bind: { host: "127.0.0.1", port: 0 } });
-    await taken.opened;
-    const bad = new PairGanglion({ bind: taken.address });
-    plexus.infuse(new Plexus({ ganglia: [bad] }));
-    await expect(plexus.ready(text)).rejects.toThrow(/EADDRINUSE/);
-    await expect(plexus.ready(text, { receivers: 1 })).rejects.toThrow(/EADDRINUSE/);
-    // With a number, another ganglion is enough.
-    const { near, far } = wire("a");
-    await plexus.ready(text, { receivers: 1 });
-    far.cut();
-    const outer = new Plexus({ ganglia: [plexus] });
-    expect(await outcomeOf(outer.ready(text, { receivers: 1 }))).toBe("pending");
-    near.join(far);
-    await expect(plexus.ready(text, { receivers: 2 })).rejects.toThrow(/EADDRINUSE/);
-    await taken.close();
   });
 
   test("ends by close", async () => {

@@ -67,7 +67,7 @@ async function fuzzAll(): Promise<void> {
     if (detail !== "") console.log(`${targetName} failed: ${detail}`);
     results.push({ name: `fuzz ${targetName}`, ok: detail === "", detail });
   }
-  writeCaseReport(".cache/fuzz-report.json", results);
+  writeCaseReport(results);
   process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;
 }
 

@@ -3,7 +3,23 @@
  * switches for this.
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import type { Edit, Mutation } from "./agreement/mutations.ts";
+
+export interface Mutation {
+  readonly name: string;
+  /** The broken rule. */
+  readonly rule: string;
+  readonly edits: readonly Edit[];
+}
+
+/** A change of the compiled code. */
+export interface Edit {
+  /** The path of the file in build/. */
+  readonly file: string;
+  /** Occurs exactly once in the file. */
+  readonly code: string;
+  /** The replacement. */
+  readonly broken: string;
+}
 
 /** The folder build/, which contains this file after compilation. */
 export const plainBuild: URL = new URL("../../", import.meta.url);

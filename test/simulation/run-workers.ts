@@ -1,8 +1,7 @@
 /** RunWorkers: runs many schedules on all cores. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
-import type { Order } from "./agreement/worker.ts";
-import { progressBytes } from "./progress.ts";
+import { type Order, progressBytes } from "./progress.ts";
 import { addTally, emptyTally, type Tally } from "./tally.ts";
 
 export interface RunOptions extends Omit<Order, "progress"> {

@@ -1,22 +1,17 @@
 /** SeededCommand: the command line of a simulation whose schedules are made from seeds. */
 import { randomInt } from "node:crypto";
-import { cpSync } from "node:fs";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { type CaseResult, writeCaseReport } from "../support/case-report.ts";
-import type { Mutation } from "./agreement/mutations.ts";
-import { mutatedBuild, plainBuild } from "./mutated-build.ts";
+import { type Mutation, mutatedBuild, plainBuild } from "./mutated-build.ts";
 import { runWorkers } from "./run-workers.ts";
 import { emptyTally, type Failure, type Tally } from "./tally.ts";
 
 export interface SeededSimulation {
-  /** As in `npm run NAME`. */
-  readonly command: string;
+  /** As in `npm run simulate NAME`. It is also the name of its folder, which has the worker. */
+  readonly name: string;
   /** What it does, for the help. */
   readonly does: string;
-  /** Its folder below `test/`, which has the worker. */
-  readonly folder: string;
-  readonly reportPath: string;
   readonly mutations: readonly Mutation[];
   /** What has to be counted in `Tally.checks`, so that the run proves something. */
   readonly counted: readonly string[];
@@ -52,9 +47,9 @@ export async function runCommand(simulation: SeededSimulation): Promise<void> {
       help: { type: "boolean", default: false },
     },
   });
-  const { command, does } = simulation;
+  const { name, does } = simulation;
   if (values.help) {
-    console.log(`npm run ${command} -- [options]\n\n${does}\n${optionHelp}`);
+    console.log(`npm run simulate "--" ${name} [options]\n\n${does}\n${optionHelp}`);
     return;
   }
   if (values.seed !== undefined) {
@@ -67,24 +62,24 @@ export async function runCommand(simulation: SeededSimulation): Promise<void> {
     endsAt: Date.now() + numberOf("seconds", values.seconds) * 1_000,
   };
   const run = values.mutations ? tryMutations : simulate;
-  report(simulation, await run(simulation, order));
+  report(await run(simulation, order));
 }
 
 async function simulate(simulation: SeededSimulation, order: Order): Promise<CaseResult[]> {
-  const { command, folder, counted } = simulation;
+  const { counted } = simulation;
   console.log(`up to ${order.schedules} schedules from seed ${order.firstSeed} on`);
   const startedMs = performance.now();
-  const { failures, schedules, checks } = await runSchedules(plainBuild, folder, order, 10);
+  const { failures, schedules, checks } = await runSchedules(plainBuild, simulation, order, 10);
   const passedSeconds = ((performance.now() - startedMs) / 1_000).toFixed(1);
   const counts = counted.map((name) => `${(checks[name] ?? 0).toLocaleString("en")} ${name}`);
   console.log(`${schedules} schedules in ${passedSeconds} s, ${counts.join(", ")}`);
   for (const { message, seed } of failures) {
-    console.log(`${message}\n  npm run ${command} -- --seed ${seed}`);
+    console.log(`${message}\n  npm run simulate "--" ${simulation.name} --seed ${seed}`);
   }
   const seeds = failures.map((each) => each.seed).join(", ");
   return [
     {
-      name: `${command} finds no fault`,
+      name: `${simulation.name}: no schedule fails`,
       ok: failures.length === 0,
       detail: seeds && `seeds ${seeds}`,
     },
@@ -97,13 +92,9 @@ async function simulate(simulation: SeededSimulation, order: Order): Promise<Cas
 
 async function tryMutations(simulation: SeededSimulation, order: Order): Promise<CaseResult[]> {
   const results: CaseResult[] = [];
-  const { folder } = simulation;
   for (const mutation of simulation.mutations) {
     const build = mutatedBuild(mutation);
-    cpSync(new URL(`test/${folder}`, plainBuild), new URL(`test/${folder}`, build), {
-      recursive: true,
-    });
-    const tally = await runSchedules(build, folder, order, 1);
+    const tally = await runSchedules(build, simulation, order, 1);
     const [failure] = tally.failures;
     const detail = failure === undefined ? "it is not found" : problemWithout(simulation, failure);
     const what = failure?.message.split("\n", 1)[0] ?? detail;
@@ -121,11 +112,11 @@ function problemWithout({ runSchedule }: SeededSimulation, { seed }: Failure): s
 
 async function runSchedules(
   build: URL,
-  folder: string,
+  { name }: SeededSimulation,
   order: Order,
   failuresMax: number,
 ): Promise<Tally> {
-  const workerUrl = new URL(`test/${folder}/worker.js`, build);
+  const workerUrl = new URL(`test/simulation/${name}/worker.js`, build);
   return await runWorkers({ workerUrl, ...order, failuresMax });
 }
 
@@ -135,8 +126,8 @@ function replay({ runSchedule }: SeededSimulation, seed: number): void {
   process.exitCode = failure === undefined ? 0 : 1;
 }
 
-function report({ reportPath }: SeededSimulation, results: CaseResult[]): void {
-  writeCaseReport(reportPath, results);
+function report(results: CaseResult[]): void {
+  writeCaseReport(results);
   for (const { name, ok, detail } of results) if (!ok) console.log(`failed: ${name}: ${detail}`);
   process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;
 }

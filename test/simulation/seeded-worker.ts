@@ -1,7 +1,6 @@
 /** SeededWorker: runs schedules in a separate thread, until there are enough or the time is over. */
 import { parentPort, workerData } from "node:worker_threads";
-import type { Order } from "./agreement/worker.ts";
-import { failedAt, takenAt } from "./progress.ts";
+import { failedAt, type Order, takenAt } from "./progress.ts";
 import { emptyTally, type Failure, type Tally } from "./tally.ts";
 
 interface SeededOrder extends Order {

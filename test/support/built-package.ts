@@ -21,7 +21,7 @@ export class BuiltPackage {
     if (isBuildCurrent()) {
       cpSync("dist", dist, { recursive: true });
     } else {
-      const options = ["-p", "tsconfig.build.json", "--outDir", dist, "--noCheck"];
+      const options = ["-p", "src/tsconfig.build.json", "--outDir", dist, "--noCheck"];
       execFileSync(process.execPath, [tsc, ...options]);
     }
     // Gives the directory the name of the package, because the command imports `plexo` by name.

@@ -1,6 +1,7 @@
 /** Writes the results of a program's test cases to a file, so that CI can count them. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import process from "node:process";
 
 /** The result of one case. `detail` is the reason of a failure, otherwise empty. */
 export interface CaseResult {
@@ -9,8 +10,10 @@ export interface CaseResult {
   readonly detail: string;
 }
 
-/** Writes the format that `scripts/reports.js` reads. */
-export function writeCaseReport(path: string, cases: readonly CaseResult[]): void {
+/** Writes to the file that the variable CASE_REPORT names, if it is set. `scripts/reports.js` reads it. */
+export function writeCaseReport(cases: readonly CaseResult[]): void {
+  const path = process.env["CASE_REPORT"];
+  if (path === undefined) return;
   const passed = cases.filter(({ ok }) => ok).length;
   const report = { passed, failed: cases.length - passed, cases };
   mkdirSync(dirname(path), { recursive: true });

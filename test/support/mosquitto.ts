@@ -7,7 +7,7 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { endWithUs } from "./end-with-us.ts";
-import { randomPort } from "./random-port.ts";
+import { freePort } from "./free-port.ts";
 import type { MosquittoProgram } from "./set-up/mosquitto.ts";
 
 export interface MosquittoOptions {
@@ -20,13 +20,14 @@ export interface MosquittoOptions {
 }
 
 export class Mosquitto implements AsyncDisposable {
-  port: number = randomPort();
+  readonly port: number;
   readonly #program: MosquittoProgram;
   readonly #options: MosquittoOptions;
   readonly #folder: string = mkdtempSync(join(tmpdir(), "plexo-mosquitto-"));
   #child: ChildProcess | undefined;
 
-  private constructor(program: MosquittoProgram, options: MosquittoOptions) {
+  private constructor(program: MosquittoProgram, options: MosquittoOptions, port: number) {
+    this.port = port;
     this.#program = program;
     this.#options = options;
   }
@@ -36,17 +37,13 @@ export class Mosquitto implements AsyncDisposable {
     program: MosquittoProgram,
     options: MosquittoOptions = {},
   ): Promise<Mosquitto> {
-    const broker = new Mosquitto(program, options);
-    for (;;) {
-      try {
-        await broker.restart();
-        return broker;
-      } catch (cause) {
-        broker.port = randomPort();
-        if (String(cause).includes("already in use")) continue;
-        await broker[Symbol.asyncDispose]();
-        throw cause;
-      }
+    const broker = new Mosquitto(program, options, await freePort());
+    try {
+      await broker.restart();
+      return broker;
+    } catch (cause) {
+      await broker[Symbol.asyncDispose]();
+      throw cause;
     }
   }
 

@@ -3,13 +3,18 @@ import { onTestFinished } from "vitest";
 import { MulticastGanglion, type MulticastOptions } from "../../src/ganglion/multicast.ts";
 import type { Incident } from "../../src/incident.ts";
 import { until } from "../../src/testing/until.ts";
-import { randomPort } from "./random-port.ts";
+import { freePort } from "./free-port.ts";
 
 export class MulticastNodes {
-  readonly port: number = randomPort();
+  readonly port: number;
   readonly #open: MulticastGanglion[] = [];
 
-  constructor() {
+  static async create(): Promise<MulticastNodes> {
+    return new MulticastNodes(await freePort());
+  }
+
+  private constructor(port: number) {
+    this.port = port;
     onTestFinished(async () => {
       await Promise.all(this.#open.map((node) => node.close({ lingerMs: 0 })));
     });

@@ -4,7 +4,6 @@ import { MulticastGanglion, type MulticastOptions } from "../../src/ganglion/mul
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
 import { turn, until } from "../../src/testing/until.ts";
-import { randomPort } from "./random-port.ts";
 
 /** A node is considered gone after 3.5 of these intervals. */
 const heartbeatIntervalMs = 100;
@@ -18,9 +17,8 @@ export class MulticastWorld implements GanglionWorld {
   readonly #nodes = new Set<MulticastGanglion>();
   readonly #vanished: MulticastGanglion[] = [];
 
-  constructor(capabilities: Capabilities, options: MulticastOptions = {}) {
+  constructor(capabilities: Capabilities, port: number) {
     this.capabilities = capabilities;
-    const port = randomPort();
     this.#options = {
       port,
       interface: "127.0.0.1",
@@ -28,7 +26,6 @@ export class MulticastWorld implements GanglionWorld {
       graceMs: 50,
       bitsPerSecond: 200_000_000,
       windowBytesMax: 4 * 1024 * 1024,
-      ...options,
     };
   }
 

@@ -1,17 +1,5 @@
-/**
- * Multicast groups and ports for tests. Each test uses its own, because others may run on this host.
- */
-import { createSocket } from "node:dgram";
+/** Multicast groups for tests. Each test uses its own, because others may run on this host. */
 import { type EpgmNode, type EpgmOptions, openEpgm } from "plexo/epgm";
-import { randomPort } from "./random-port.ts";
-
-/** Finds a UDP port that is not in use. */
-export async function freeUdpPort(): Promise<number> {
-  for (;;) {
-    const port = randomPort();
-    if (await isFree(port)) return port;
-  }
-}
 
 /**
  * Returns a random group in 239.255.0.0/16, but none of the control channels that plexo has there by
@@ -24,12 +12,4 @@ export function someGroup(): string {
 
 export function openOnLoopback(port: number, options: EpgmOptions = {}): Promise<EpgmNode> {
   return openEpgm({ interface: "127.0.0.1", port, graceMs: 0, ...options });
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = createSocket("udp4");
-    socket.once("error", () => resolve(false));
-    socket.bind(port, () => socket.close(() => resolve(true)));
-  });
 }

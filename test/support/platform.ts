@@ -1,5 +1,4 @@
 /** What only some systems have. Tests that need it are skipped on the others, with the reason. */
-import { createSocket } from "node:dgram";
 import { networkInterfaces } from "node:os";
 import process from "node:process";
 import { beforeEach, type TestContext, TestRunner } from "vitest";
@@ -15,7 +14,7 @@ export const has = {
   // Others may receive every group on their port.
   "sockets bound to a group": isPosix,
   // macOS has only 127.0.0.1.
-  "127.0.0.2": await canBind("127.0.0.2"),
+  "127.0.0.2": process.platform !== "darwin",
   Windows: !isPosix,
 } as const;
 
@@ -38,12 +37,4 @@ export function needs(feature: Feature, context?: Pick<TestContext, "skip">): vo
 /** The same for all tests of a file or a `describe`. Other hooks still run. */
 export function allNeed(feature: Feature): void {
   beforeEach((context) => needs(feature, context));
-}
-
-function canBind(address: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = createSocket("udp4");
-    socket.once("error", () => socket.close(() => resolve(false)));
-    socket.bind(0, address, () => socket.close(() => resolve(true)));
-  });
 }

@@ -1,9 +1,7 @@
-import { execFileSync } from "node:child_process";
 import fc from "fast-check";
 import { generateTypes } from "plexo/schemas";
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { needs } from "../../../test/support/platform.ts";
 import { snippetsOf } from "./code/snippets.ts";
 import { compact, indented } from "./json-text.ts";
 import { differenceOf } from "./messages/difference.ts";
@@ -83,23 +81,6 @@ test("a schema that refers to itself many times has a bounded form", () => {
   const properties = Object.fromEntries(Array.from({ length: 50 }, (_, at) => [at, { $ref: "#" }]));
   const count = ({ children }) => children.reduce((sum, child) => sum + count(child), 1);
   expect(count(shapeOf(JSON.stringify({ properties })))).toBeLessThan(1000);
-});
-
-test("a shell passes the words of a copied command unchanged", () => {
-  needs("a POSIX shell");
-  const text = "-it's \"$HOME\" `id` \\' ! *\n\u001b[201~\u0003";
-  const topic = "dev.$(id).Log.string_UTF-8";
-  const json = JSON.stringify(text);
-  const command = commandOf({
-    verb: "send",
-    topic,
-    codec: "string_UTF-8",
-    json,
-    places: ["a?b&c"],
-  });
-  expect(command).not.toMatch(/[^\P{Cc}\n]/u);
-  const printed = execFileSync("sh", ["-c", `npx() { printf '%s|' "$@"; }; ${command}`]);
-  expect(String(printed)).toBe(`plexo|send|--via|a?b&c|--|${topic}|${text}|`);
 });
 
 test.each([

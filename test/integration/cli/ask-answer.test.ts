@@ -4,14 +4,14 @@ import { AnswerError, Namespace, Neuron, openGanglion, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
+import { freePort } from "../../support/free-port.ts";
 import { openPlexus } from "../../support/joined.ts";
-import { randomPort } from "../../support/random-port.ts";
 
 const brewery = new Namespace("dev.brewery");
 const Stock = new Neuron("Stock", brewery, jsonCodec<{ tank: string }>());
 const Level = new Neuron("Level", brewery, jsonCodec<{ bottles: number }>());
 const Count = new Question(Stock, Level);
-const way = () => `pair://127.0.0.1:${randomPort()}`;
+const way = async () => `pair://127.0.0.1:${await freePort()}`;
 
 /** Answers with what this script prints, until the test is over. */
 async function startAnswer(url: string, script: string, ...options: readonly string[]) {
@@ -34,7 +34,7 @@ const counting = `
   console.log(JSON.stringify({ bottles: tank.length }));`;
 
 test("a command answers, and what it is asked stays text", async () => {
-  const url = way();
+  const url = await way();
   await startAnswer(`${url}?bind`, counting);
   const ask = (tank: string) =>
     new TestShell().run("ask", Stock.name, JSON.stringify({ tank }), "--via", url);
@@ -45,7 +45,7 @@ test("a command answers, and what it is asked stays text", async () => {
 });
 
 test("programs are asked, and ask", async () => {
-  const url = way();
+  const url = await way();
   const office = openPlexus({ ganglia: [await openGanglion(`${url}?bind`)] });
   office.answer(Count, ({ tank }) => {
     if (tank === "") throw new AnswerError("a tank has a name");
@@ -58,7 +58,7 @@ test("programs are asked, and ask", async () => {
   expect(all).toEqual([{ sender: expect.stringMatching(/^[0-9a-f]{16}$/), value: { bottles: 7 } }]);
   expect((await ask('{"tank":""}')).stderr).toMatch(/a tank has a name/);
 
-  const other = way();
+  const other = await way();
   await startAnswer(`${other}?bind`, counting, "--answer", Level.name);
   const cellar = openPlexus({ ganglia: [await openGanglion(other)] });
   expect(await cellar.ask(Count, { tank: "ABC" })).toEqual({ bottles: 3 });
@@ -67,7 +67,7 @@ test("programs are asked, and ask", async () => {
 test("nobody answers, or the question is wrong", async () => {
   const shell = new TestShell();
   const asked = await shell.run(
-    ...["ask", Stock.name, "1", "--timeout", "300ms", "--via", `${way()}?bind`],
+    ...["ask", Stock.name, "1", "--timeout", "300ms", "--via", `${await way()}?bind`],
   );
   expect(asked.exitCode).toBe(1);
   expect(asked.stderr).toMatch(/no responder for dev\.brewery\.Stock\.json/);

@@ -1,10 +1,9 @@
 import { expect, test } from "vitest";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
-import { freeUdpPort } from "../../support/multicast.ts";
 
 async function quietArgs(): Promise<readonly string[]> {
-  const [port, multicastPort] = [await freePort(), await freeUdpPort()];
+  const [port, multicastPort] = [await freePort(), await freePort()];
   const ports = ["--port", String(port), "--multicast-port", String(multicastPort)];
   return ["doctor", "--interface", "127.0.0.1", ...ports];
 }

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { type Outcome, TestShell } from "../../support/cli/shell.ts";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 
 const topic = "a.B.json";
 
 test("echo and send find each other by multicast, with no address in either", async () => {
-  const PLEXO_VIA = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const PLEXO_VIA = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const [echo, send] = [new TestShell(), new TestShell()];
   echo.env["PLEXO_VIA"] = PLEXO_VIA;
   send.env["PLEXO_VIA"] = PLEXO_VIA;
@@ -22,7 +22,7 @@ test("echo and send find each other by multicast, with no address in either", as
 });
 
 test("echo with a pattern gets all messages of a topic, including the first", async () => {
-  const PLEXO_VIA = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const PLEXO_VIA = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const [echo, send] = [new TestShell(), new TestShell()];
   echo.env["PLEXO_VIA"] = PLEXO_VIA;
   send.env["PLEXO_VIA"] = PLEXO_VIA;
@@ -35,7 +35,7 @@ test("echo with a pattern gets all messages of a topic, including the first", as
 });
 
 test("whoever sends to somebody who is there reports no loss", async () => {
-  const via = ["--via", `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`];
+  const via = ["--via", `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`];
   const echoing = new TestShell().run("echo", topic, ...via, "--count", "9", "--for", "50s");
   const send = (): Promise<Outcome> => new TestShell().run("send", topic, "1", ...via);
   const sent = [await send()];
@@ -48,7 +48,7 @@ test("whoever sends to somebody who is there reports no loss", async () => {
 test.each(["1ms", "0"])(
   "send with --wait %s and no receiver says on which interface it looked for one",
   async (wait) => {
-    const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+    const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
     const send = new TestShell();
     send.stdin.end("1\n");
     const { exitCode, stderr } = await send.run("send", topic, "--via", url, "--wait", wait);

@@ -4,8 +4,8 @@ import { jsonCodec } from "plexo/json";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { BuiltCommand } from "../../support/cli/command.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
+import { freePort } from "../../support/free-port.ts";
 import { namespace } from "../../support/neurons.ts";
-import { randomPort } from "../../support/random-port.ts";
 import { fileOf, first, message, second, status, type } from "../record/played.ts";
 
 const Count = new Neuron("Count", namespace, jsonCodec());
@@ -32,7 +32,7 @@ const orders = () => [
   message(3, Order.answered, "done", { role: "reply", sender: second }),
   message(4, Count, 1),
 ];
-const multicast = () => `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+const multicast = async () => `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
 const patiently = { timeout: 30_000 };
 
 const built = new BuiltCommand();
@@ -96,7 +96,7 @@ test.each([
 });
 
 test("--live does not trigger a responder in another process; --requests does, once each", async () => {
-  const url = `pair://127.0.0.1:${randomPort()}`;
+  const url = `pair://127.0.0.1:${await freePort()}`;
   const plexus = await join(`${url}?bind`);
   const got = [];
   plexus.answer(Order, (order) => got.push(order));
@@ -124,7 +124,7 @@ test("a late subscriber in another process gets the state, and sees the replay e
     message(2_001, Count, 1),
     message(3_600_000, Count, 2),
   ]);
-  const url = multicast();
+  const url = await multicast();
   const counts = [];
   (await join(url)).react(Count, (count) => void counts.push(count));
   const command = built.start(["play", file, "--live", "--from", "1.9s", "--via", url]);
@@ -139,7 +139,7 @@ test("a late subscriber in another process gets the state, and sees the replay e
 }, 90_000);
 
 test("echo decodes a live replay by the recorded schemas", async () => {
-  const via = ["--via", multicast()];
+  const via = ["--via", await multicast()];
   const file = await fileOf([...flows(), message(3_600_000, Litres, { litres: 0 })]);
   const echoing = new TestShell().run("echo", Litres.name, "--count", "2", ...via);
   const command = built.start(["play", file, "--live", ...via]);

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { until } from "../../../src/testing/until.ts";
+import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
-import { randomPort } from "../../support/random-port.ts";
 import { RunningProgram } from "../../support/running-program.ts";
 
 // Each test starts up to nine processes, while other tests run.
@@ -45,7 +45,7 @@ describe("the demo with --forever", () => {
   test("over multicast, ended by Ctrl-C: every message has arrived, and no file is left", async () => {
     await expectGoodEnd([
       "--via",
-      `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`,
+      `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`,
     ]);
   });
 

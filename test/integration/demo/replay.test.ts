@@ -6,14 +6,14 @@ import { openRecording, play, record } from "plexo/record";
 import { expect, onTestFinished, test } from "vitest";
 import { alertFor } from "../../../demo/console/alert-rule.ts";
 import { Alert, ChangeTarget, Temperature } from "../../../demo/console/types.ts";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 import { temporaryPath } from "../record/played.ts";
 
 const patiently = { timeout: 60_000 };
 
 /** Records the brewery while tank C gets too warm, and cools down again. */
 async function recordBrewery(path) {
-  const via = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const via = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const plexus = new Plexus({ ganglia: [await openGanglion(via)] });
   onTestFinished(() => plexus.close());
   const recorder = await record(plexus, { path });

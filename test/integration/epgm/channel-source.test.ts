@@ -1,8 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
-import { freeUdpPort, openOnLoopback, someGroup } from "../../support/multicast.ts";
+import { freePort } from "../../support/free-port.ts";
+import { openOnLoopback, someGroup } from "../../support/multicast.ts";
 
 test("closing takes no longer than lingerMs, however long repair requests would be answered", async () => {
-  const node = await openOnLoopback(await freeUdpPort(), { graceMs: 60_000 });
+  const node = await openOnLoopback(await freePort(), { graceMs: 60_000 });
   onTestFinished(() => node.close());
   const channel = await node.join(someGroup());
   // Otherwise the grace time is short where nobody has missed anything.
@@ -14,7 +15,7 @@ test("closing takes no longer than lingerMs, however long repair requests would 
 test.each([{ lingerMs: 0 }, { graceMs: 0 }])(
   "closing again with %o also ends at once what still answers repair requests",
   async (options) => {
-    const node = await openOnLoopback(await freeUdpPort(), { graceMs: 60_000 });
+    const node = await openOnLoopback(await freePort(), { graceMs: 60_000 });
     onTestFinished(() => node.close());
     const channel = await node.join(someGroup());
     channel.setForeign(true);
@@ -29,7 +30,7 @@ test.each([{ lingerMs: 0 }, { graceMs: 0 }])(
 test.each(["opening", "open"])(
   "closing first sends what was given to `send` just before, with a source that is %s",
   async (state) => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     const group = someGroup();
     const [node, other] = [await openOnLoopback(port), await openOnLoopback(port)];
     onTestFinished(async () => {
@@ -52,7 +53,7 @@ test.each(["opening", "open"])(
 );
 
 test("few long messages fill the queue as well as many short ones", async () => {
-  const node = await openOnLoopback(await freeUdpPort());
+  const node = await openOnLoopback(await freePort());
   onTestFinished(() => node.close({ lingerMs: 0 }));
   const dropped: string[] = [];
   const channel = await node.join(
@@ -69,7 +70,7 @@ test("few long messages fill the queue as well as many short ones", async () => 
 });
 
 test("a closing channel first reads what has arrived while the process was busy", async () => {
-  const port = await freeUdpPort();
+  const port = await freePort();
   const group = someGroup();
   const [node, other] = [await openOnLoopback(port), await openOnLoopback(port)];
   onTestFinished(async () => {

@@ -2,11 +2,12 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { DatagramSocket } from "../../../src/io/datagram-socket.ts";
 import { nextImmediate } from "../../../src/io/immediate.ts";
 import { packetTypes } from "../../../src/protocol/epgm/packet.ts";
-import { freeUdpPort, openOnLoopback, someGroup } from "../../support/multicast.ts";
+import { freePort } from "../../support/free-port.ts";
+import { openOnLoopback, someGroup } from "../../support/multicast.ts";
 
 test("a channel does not probe a silent source until it has read its backlog", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
-  const [port, group] = [await freeUdpPort(), someGroup()];
+  const [port, group] = [await freePort(), someGroup()];
   const [sender, receiver] = [await openOnLoopback(port), await openOnLoopback(port)];
   onTestFinished(async () => {
     vi.useRealTimers();

@@ -11,7 +11,8 @@ import {
 } from "plexo/epgm";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { canReusePort } from "../../../src/io/datagram-socket.ts";
-import { freeUdpPort, openOnLoopback, someGroup } from "../../support/multicast.ts";
+import { freePort } from "../../support/free-port.ts";
+import { openOnLoopback, someGroup } from "../../support/multicast.ts";
 import { needs } from "../../support/platform.ts";
 import { uncaughtExceptions } from "../../support/uncaught.ts";
 
@@ -27,7 +28,7 @@ const ipv6Outside = ipv6.find((each) => each !== undefined && !each.internal)?.a
 
 describe("messages", () => {
   test("come to another node of the host, whole and in order, and not back to the node that sent them", async () => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     const group = someGroup();
     const sender = await opened(port);
     const own = await listening(sender, group);
@@ -51,7 +52,7 @@ describe("messages", () => {
 
   test("of each group come only to nodes that have joined it", async () => {
     needs("sockets bound to a group");
-    const port = await freeUdpPort();
+    const port = await freePort();
     const [here, elsewhere] = [someGroup(), someGroup()];
     const sender = await opened(port);
     const [toHere, toElsewhere] = [await sender.join(here), await sender.join(elsewhere)];
@@ -69,7 +70,7 @@ describe("messages", () => {
   });
 
   test("come by 1,000 groups at once", { tags: "long" }, async () => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     const [sender, receiver] = [await opened(port), await opened(port)];
     const groups = Array.from(
       { length: 1_000 },
@@ -94,7 +95,7 @@ describe("messages", () => {
 
   test("come over IPv6, by groups of each scope", async ({ skip }) => {
     skip(ipv6Outside === undefined, "needs an interface with IPv6");
-    const port = await freeUdpPort();
+    const port = await freePort();
     const options = { interface: ipv6Outside, family: "IPv6" } as const;
     const [sender, receiver] = [await opened(port, options), await opened(port, options)];
     for (const scope of ["ff11", "ff12", "ff15"]) {
@@ -109,7 +110,7 @@ describe("messages", () => {
 
 describe("the interface", () => {
   test("is found by its address and by its name", async () => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     for (const given of ["127.0.0.1", loopback ?? ""]) {
       const node = await opened(port, { interface: given });
       expect(node.interface).toMatchObject({ name: loopback, address: "127.0.0.1" });
@@ -117,7 +118,7 @@ describe("the interface", () => {
   });
 
   test("is chosen by default, and messages arrive on it", async () => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     const group = someGroup();
     const options = { interface: undefined };
     const [sender, receiver] = [await opened(port, options), await opened(port, options)];
@@ -143,7 +144,7 @@ test.each([
 ] as const)("%s is not a group of %s", async (group, family) => {
   if (family === "IPv6" && !hasIpv6Loopback) return;
   const options = family === "IPv6" ? { interface: "::1" } : {};
-  const node = await opened(await freeUdpPort(), { family, ...options });
+  const node = await opened(await freePort(), { family, ...options });
   await expect(node.join(group)).rejects.toThrow(UsageError);
 });
 
@@ -169,7 +170,7 @@ describe("a port that another program holds", () => {
   }) => {
     needs("Linux");
     skip(canReusePort, "needs a Node without reusePort");
-    const port = await freeUdpPort();
+    const port = await freePort();
     await held(port, {});
     const node = await opened(port);
     const joining = node.join(someGroup());
@@ -179,7 +180,7 @@ describe("a port that another program holds", () => {
 
   test("by SO_REUSEPORT, as libzmq does, is shared", async ({ skip }) => {
     skip(!canReusePort, "needs reusePort");
-    const port = await freeUdpPort();
+    const port = await freePort();
     const group = someGroup();
     await held(port, { reusePort: true });
     const joined = await listening(await opened(port), group);
@@ -189,7 +190,7 @@ describe("a port that another program holds", () => {
   });
 
   test("can be used when it is free again", async () => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     const holder = await held(port, {}, "127.0.0.1");
     const group = someGroup();
     const node = await opened(port);
@@ -206,7 +207,7 @@ describe("a port that another program holds", () => {
 });
 
 test("flush waits for earlier messages, but not for later ones", async () => {
-  const node = await opened(await freeUdpPort(), { bitsPerSecond: 8_000_000 });
+  const node = await opened(await freePort(), { bitsPerSecond: 8_000_000 });
   const channel = await node.join(someGroup());
   const send = async (count: number): Promise<void> => {
     for (let sent = 0; sent < count; sent += 1) await channel.send([new Uint8Array(10_000)]);
@@ -222,7 +223,7 @@ test("flush waits for earlier messages, but not for later ones", async () => {
 
 describe("close", () => {
   test("leaves no socket", async () => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     const before = await socketCount();
     const node = await openOnLoopback(port, { graceMs: 1_000 });
     const channel = await node.join(someGroup(), { message: () => {} });
@@ -235,7 +236,7 @@ describe("close", () => {
 
   test("leaves no socket either while a group is being joined", async () => {
     const before = await socketCount();
-    const node = await openOnLoopback(await freeUdpPort());
+    const node = await openOnLoopback(await freePort());
     const joining = node.join(someGroup());
     const closing = node.close();
     await joining;
@@ -245,7 +246,7 @@ describe("close", () => {
 
   test("also ends a channel that is just becoming a source, and refuses what is sent after it", async () => {
     const before = await socketCount();
-    const node = await openOnLoopback(await freeUdpPort());
+    const node = await openOnLoopback(await freePort());
     const channel = await node.join(someGroup());
     const opening = channel.openSource();
     const closing = channel.close();
@@ -256,7 +257,7 @@ describe("close", () => {
   });
 
   test("first sends the waiting messages, and receivers learn that the source ends", async () => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     const group = someGroup();
     const joined = await listening(await opened(port), group);
     const node = await openOnLoopback(port);
@@ -270,7 +271,7 @@ describe("close", () => {
   });
 
   test("reports every message that was not sent in time, also those that waited for the rate limit", async () => {
-    const port = await freeUdpPort();
+    const port = await freePort();
     const group = someGroup();
     const names = Array.from({ length: 100 }, (_, index) => `message ${index}`.padEnd(2_000));
     const dropped: string[] = [];
@@ -288,7 +289,7 @@ describe("close", () => {
   });
 
   test("refuses what is sent after it", async () => {
-    const node = await opened(await freeUdpPort());
+    const node = await opened(await freePort());
     const channel = await node.join(someGroup());
     await channel.close();
     await expect(channel.send([text("late")])).rejects.toThrow(ClosedError);
@@ -298,7 +299,7 @@ describe("close", () => {
 });
 
 test("a listener that throws still gets all other messages", async () => {
-  const port = await freeUdpPort();
+  const port = await freePort();
   const group = someGroup();
   const thrown = uncaughtExceptions();
   const texts: string[] = [];
@@ -323,7 +324,7 @@ test("a listener that throws still gets all other messages", async () => {
 });
 
 test("a message without parts, or one that is too long, is refused", async () => {
-  const node = await opened(await freeUdpPort(), { messageBytesMax: 10 });
+  const node = await opened(await freePort(), { messageBytesMax: 10 });
   const channel = await node.join(someGroup());
   await expect(channel.send([])).rejects.toThrow(/at least one part/);
   await expect(channel.send([new Uint8Array(11)])).rejects.toThrow(/11 bytes.*at most 10/);
@@ -339,7 +340,7 @@ describe("wrong arguments of a program without types", () => {
     [[new Uint16Array(2)], /a part is an instance of Uint16Array/],
     [Array.from({ length: 1_025 }, () => text("")), /at most 1024; this one has 1025/],
   ])("%o is no message", async (message, told) => {
-    const channel = await (await opened(await freeUdpPort())).join(someGroup());
+    const channel = await (await opened(await freePort())).join(someGroup());
     const sending = channel.send(message as Uint8Array[]);
     await expect(sending).rejects.toThrow(UsageError);
     await expect(sending).rejects.toThrow(told);
@@ -351,19 +352,19 @@ describe("wrong arguments of a program without types", () => {
     [() => {}, /give an object with any of: message/],
     [null, /give an object with any of: message/],
   ])("%o is no listener", async (listener, told) => {
-    const node = await opened(await freeUdpPort());
+    const node = await opened(await freePort());
     await expect(node.join(someGroup(), listener as EpgmListener)).rejects.toThrow(told);
   });
 
   test.each([undefined, 5, null])("%o is no group", async (group) => {
-    const node = await opened(await freeUdpPort());
+    const node = await opened(await freePort());
     await expect(node.join(group as unknown as string)).rejects.toThrow(UsageError);
   });
 
   test.each([{ lingerMs: "5" }, { lingerMs: -1 }, { graceMs: Number.NaN }, { linger: 5 }, null, 5])(
     "%o does not close",
     async (options) => {
-      const node = await opened(await freeUdpPort());
+      const node = await opened(await freePort());
       const channel = await node.join(someGroup());
       await expect(channel.close(options as object)).rejects.toThrow(UsageError);
       await expect(node.close(options as object)).rejects.toThrow(UsageError);
@@ -383,7 +384,7 @@ describe("wrong arguments of a program without types", () => {
 });
 
 test("only members with the group key hear each other, and packets of others are counted", async () => {
-  const port = await freeUdpPort();
+  const port = await freePort();
   const group = someGroup();
   const groupKey = new Uint8Array(32).fill(5);
   const member = await listening(await opened(port, { groupKey }), group);

@@ -10,7 +10,8 @@ import {
 } from "../../../src/protocol/epgm/packet-writer.ts";
 import type { Tsi } from "../../../src/protocol/epgm/tsi.ts";
 import { parseIp } from "../../../src/protocol/ip.ts";
-import { freeUdpPort, openOnLoopback, someGroup } from "../../support/multicast.ts";
+import { freePort } from "../../support/free-port.ts";
+import { openOnLoopback, someGroup } from "../../support/multicast.ts";
 import { needs } from "../../support/platform.ts";
 
 const messageCount = 3_000;
@@ -21,7 +22,7 @@ const forgerAddress = "127.0.0.66";
 
 test("forged jumps, unrequested repairs, floods of NAKs and made-up sources do not affect a flow", async () => {
   needs("127.0.0.2");
-  const port = await freeUdpPort();
+  const port = await freePort();
   const group = someGroup();
   const [sender, receiver] = [await openOnLoopback(port), await openOnLoopback(port)];
   onTestFinished(async () => {

@@ -3,10 +3,11 @@ import os, { networkInterfaces } from "node:os";
 import { getSystemErrorMap } from "node:util";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { DatagramSocket } from "../../../src/io/datagram-socket.ts";
-import { freeUdpPort, openOnLoopback } from "../../support/multicast.ts";
+import { freePort } from "../../support/free-port.ts";
+import { openOnLoopback } from "../../support/multicast.ts";
 
 test("a node that cannot list the interfaces of the host while it opens leaves no socket", async () => {
-  const port = await freeUdpPort();
+  const port = await freePort();
   const before = await socketCount();
   const listed = networkInterfaces();
   const [errno] = [...getSystemErrorMap()].find(([, [name]]) => name === "EMFILE");
@@ -27,7 +28,7 @@ test("a node that cannot list the interfaces of the host while it opens leaves n
 });
 
 test("the socket that sends gives way if the system has given it the node's own port", async () => {
-  const port = await freeUdpPort();
+  const port = await freePort();
   const open = DatagramSocket.open.bind(DatagramSocket);
   const opened = vi.spyOn(DatagramSocket, "open");
   opened.mockImplementationOnce((options) => open({ ...options, port }));

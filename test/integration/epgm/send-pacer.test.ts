@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { SendPacer } from "../../../src/epgm/send-pacer.ts";
-import { freeUdpPort, openOnLoopback, someGroup } from "../../support/multicast.ts";
+import { freePort } from "../../support/free-port.ts";
+import { openOnLoopback, someGroup } from "../../support/multicast.ts";
 
 /** As many as Node reads from a socket in one turn of the event loop. */
 const readInTurn = 32;
@@ -8,7 +9,7 @@ const readInTurn = 32;
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test("a node with much to send to many groups sends no more in a turn than it can read", async () => {
-  const node = await openOnLoopback(await freeUdpPort());
+  const node = await openOnLoopback(await freePort());
   onTestFinished(() => node.close({ lingerMs: 0 }));
   const channels = await Promise.all([1, 2, 3, 4, 5].map(() => node.join(someGroup())));
   await Promise.all(channels.map((channel) => channel.openSource()));

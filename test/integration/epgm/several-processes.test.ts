@@ -12,7 +12,8 @@ import { formatTsi, type Tsi } from "../../../src/protocol/epgm/tsi.ts";
 import { readParts } from "../../services/interop/epgm/message.ts";
 import { Participant } from "../../services/interop/epgm/participant.ts";
 import type { EpgmSettings } from "../../services/interop/peers/ours/epgm-settings.ts";
-import { freeUdpPort, someGroup } from "../../support/multicast.ts";
+import { freePort } from "../../support/free-port.ts";
+import { someGroup } from "../../support/multicast.ts";
 
 const address = "127.0.0.1";
 const names = ["first", "second", "third"];
@@ -20,7 +21,7 @@ const names = ["first", "second", "third"];
 const messageCount = 200;
 
 test("lost packets of three processes are repaired, and all messages of each arrive in order, once", async () => {
-  const port = await freeUdpPort();
+  const port = await freePort();
   const group = someGroup();
   const received = new Map<string, number[]>();
   const probed = new Set<string>();
@@ -59,7 +60,7 @@ test("lost packets of three processes are repaired, and all messages of each arr
 });
 
 test("a NAK sent only to the host, as libzmq does it, is answered by the right process", async () => {
-  const port = await freeUdpPort();
+  const port = await freePort();
   const group = someGroup();
   const sources = new Map<string, Tsi>();
   const repaired = new Set<string>();

@@ -2,9 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Bars, Foo, Foos } from "../../../examples/foo-bar.ts";
 import { freePort } from "../../support/free-port.ts";
-import { freeUdpPort } from "../../support/multicast.ts";
 import { needs } from "../../support/platform.ts";
-import { randomPort } from "../../support/random-port.ts";
 import { RunningProgram } from "../../support/running-program.ts";
 
 // Each test starts processes, while other tests run.
@@ -91,11 +89,11 @@ test("every example is run here, and listed in the README of the examples", () =
 test.each(Object.entries(outputs))(
   "%s prints the expected lines, and ends",
   async (name, lines) => {
-    const places: Readonly<Record<string, () => Promise<number> | string>> = {
+    const places: Readonly<Record<string, () => Promise<number | string>>> = {
       brewery: multicastUrl,
       delivery: freePort,
       keys: freePort,
-      epgm: freeUdpPort,
+      epgm: freePort,
     };
     const place = await places[name]?.();
     const example = start(name, ...(place === undefined ? [] : [`${place}`]));
@@ -105,7 +103,7 @@ test.each(Object.entries(outputs))(
 );
 
 test("worker-pool: no order fails or runs twice while the workers are restarted", async () => {
-  const example = start("worker-pool", multicastUrl());
+  const example = start("worker-pool", await multicastUrl());
   const lines = await example.ended;
   expect(lines.filter((line) => line.startsWith("restarted"))).toHaveLength(3);
   expect(lines.at(-1)).toMatch(/^([1-9]\d*) orders, \1 filled, 0 failed, 0 filled twice$/);
@@ -125,7 +123,7 @@ test("late-loggers: each gets what is published after it has joined", async () =
 
 test("plexo-multicast: the programs find each other in any order, and again after a crash", async () => {
   needs("POSIX signals");
-  const url = multicastUrl();
+  const url = await multicastUrl();
   const first = start("plexo-multicast", "first", url);
   await first.prints("first speaks");
   const second = start("plexo-multicast", "second", url);
@@ -174,7 +172,7 @@ test("metrics: a browser or Prometheus gets the counters", async () => {
 
 test("a web server asks the storehouse, and tells what it says", async () => {
   needs("POSIX signals");
-  const [port, url] = [await freePort(), multicastUrl()];
+  const [port, url] = [await freePort(), await multicastUrl()];
   const storehouse = start("storehouse", url);
   await storehouse.prints("answering");
   const website = start("website", `${port}`, url);
@@ -192,8 +190,8 @@ test("a web server asks the storehouse, and tells what it says", async () => {
   await website.ended;
 });
 
-function multicastUrl(): string {
-  return `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+async function multicastUrl(): Promise<string> {
+  return `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
 }
 
 test("Foos and Bars are the same as in the Python original's examples", () => {
@@ -228,8 +226,8 @@ async function pubSubUrls(): Promise<Urls> {
   return [`pubsub://${one}?peers=${other}`, `pubsub://${other}?peers=${one}`];
 }
 
-function multicastUrls(): Promise<Urls> {
-  const url = multicastUrl();
+async function multicastUrls(): Promise<Urls> {
+  const url = await multicastUrl();
   return Promise.resolve([url, url]);
 }
 

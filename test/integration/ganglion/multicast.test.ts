@@ -49,7 +49,7 @@ describe("a node that cannot open", () => {
     [{ port: 70_000 }, UsageError, /port is 70000; give a whole number from 1 to 65535/],
     [{ groupKey: new Uint8Array(8) }, UsageError, /groupKey has 8 bytes; .* at least 32/],
   ])("%j: all calls that need the node report why", async (options, kind, message) => {
-    const node = new MulticastNodes().make(options);
+    const node = (await MulticastNodes.create()).make(options);
     const incidents = incidentsAt(node);
     await expect(node.opened).rejects.toBeInstanceOf(kind);
     await expect(node.opened).rejects.toThrow(message);
@@ -62,7 +62,7 @@ describe("a node that cannot open", () => {
   });
 
   test("causes an incident if nobody waits for it", async () => {
-    const node = new MulticastNodes().make({ interface: "no-such" });
+    const node = (await MulticastNodes.create()).make({ interface: "no-such" });
     const incidents = incidentsAt(node);
     await until("it is told", () => incidents.length > 0);
     expect(incidents[0]).toMatchObject({ kind: "connection-failed", ganglion: node.name });
@@ -70,7 +70,7 @@ describe("a node that cannot open", () => {
   });
 
   test("reports that another program occupies the port", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const selfish = createSocket("udp4");
     onTestFinished(() => void selfish.close());
     selfish.bind(nodes.port, "0.0.0.0");
@@ -85,14 +85,14 @@ describe("a node that cannot open", () => {
 
 describe("flush", () => {
   test("rejects with the reason if the node cannot open, so that waiting messages will never be sent", async () => {
-    const node = new MulticastNodes().make({ interface: "no-such" });
+    const node = (await MulticastNodes.create()).make({ interface: "no-such" });
     void node.transmit(Count, 1);
     await expect(node.flush()).rejects.toThrow(/no-such/);
     await expect(node.opened).rejects.toThrow(/no-such/);
   });
 
   test("rejects if the node closes while messages still wait for an address", async () => {
-    const node = await new MulticastNodes().open();
+    const node = await (await MulticastNodes.create()).open();
     incidentsAt(node);
     void node.transmit(Count, 1);
     const flushed = node.flush().catch((cause: unknown) => cause);
@@ -102,7 +102,7 @@ describe("flush", () => {
   });
 
   test("rejects if the host has lost the address that messages were sent from", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const [sender, receiver] = [await nodes.open(), await nodes.open()];
     await sender.transmit(Count, 1);
     await sender.flush();
@@ -119,7 +119,7 @@ describe("flush", () => {
 });
 
 test("the trace of a message reaches the other nodes if all read the compact form", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const [sender, receiver] = [await nodes.open(), await nodes.open()];
   await nodes.meet(sender, receiver);
   const trace = { traceparent: "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01" };
@@ -134,7 +134,7 @@ test("the trace of a message reaches the other nodes if all read the compact for
 
 describe("the view of the network", () => {
   test("two nodes hear each other and hold the same addresses, and a watcher is called", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const [one, other] = [await nodes.open(), await nodes.open()];
     let changes = 0;
     const stopWatching = one.watch(() => {
@@ -156,7 +156,7 @@ describe("the view of the network", () => {
   });
 
   test("a watcher that throws affects nothing else, and is reported", async () => {
-    const node = new MulticastNodes().make();
+    const node = (await MulticastNodes.create()).make();
     const incidents = incidentsAt(node);
     const cause = new Error("no screen");
     node.watch(() => {
@@ -168,7 +168,7 @@ describe("the view of the network", () => {
   });
 
   test("a program that is busy before it has heard anybody still waits for its listeners", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const receiver = await nodes.open();
     const got: number[] = [];
     // By a pattern: it learns the type's address from the sender.
@@ -183,7 +183,7 @@ describe("the view of the network", () => {
   });
 
   test("50 types used at once get different addresses", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const [sender, receiver] = [await nodes.open(), await nodes.open()];
     await nodes.meet(sender, receiver);
     const topics = Array.from({ length: 50 }, (_, index) => `${namespace.path}.T${index}.json`);
@@ -199,19 +199,19 @@ describe("the view of the network", () => {
 
 describe("adapt", () => {
   test("resolves when the type has an address", async () => {
-    const node = await new MulticastNodes().open();
+    const node = await (await MulticastNodes.create()).open();
     await node.adapt(Count);
     expect(node.assignments.map(({ topic }) => topic)).toEqual([Count.name]);
   });
 
   test("rejects if there is no agreement in time", async () => {
-    const node = new MulticastNodes().make({ sendTimeoutMs: 1 });
+    const node = (await MulticastNodes.create()).make({ sendTimeoutMs: 1 });
     await expect(node.adapt(Count)).rejects.toBeInstanceOf(ConsensusError);
     await expect(node.adapt(Count)).rejects.toThrow(/no address was agreed on for .*Count.* 1 ms/);
   });
 
   test("ends with its signal, and with the node", async () => {
-    const node = new MulticastNodes().make();
+    const node = (await MulticastNodes.create()).make();
     const controller = new AbortController();
     const why = new Error("no longer wanted");
     const aborted = node.adapt(Count, { signal: controller.signal });
@@ -222,7 +222,7 @@ describe("adapt", () => {
   });
 
   test("ends with a signal of another class, such as a polyfill's", async () => {
-    const node = new MulticastNodes().make();
+    const node = (await MulticastNodes.create()).make();
     const signal = new OtherSignal();
     const why = new Error("no longer wanted");
     const aborted = node.adapt(Count, { signal });
@@ -234,14 +234,14 @@ describe("adapt", () => {
 
 describe("ready", () => {
   test("rejects its promise instead of throwing", async () => {
-    const node = new MulticastNodes().make({ ignored: [Count] });
+    const node = (await MulticastNodes.create()).make({ ignored: [Count] });
     for (const target of ["a..b", Count, 7 as unknown as string]) {
       await expect(node.ready(target)).rejects.toBeInstanceOf(UsageError);
     }
   });
 
   test("also counts listeners to a pattern", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const [sender, receiver] = [await nodes.open(), await nodes.open()];
     await receiver.reactRaw("dev.plexo.>", () => {}).ready;
     await sender.ready(Count, { receivers: 1 });
@@ -259,7 +259,7 @@ describe("ready", () => {
 });
 
 test("who sends what nobody listens to is told, once, and what others listen to", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const [sender, receiver] = [await nodes.open(), await nodes.open()];
   await nodes.meet(sender, receiver);
   const incidents = incidentsAt(sender);
@@ -273,7 +273,7 @@ test("who sends what nobody listens to is told, once, and what others listen to"
 });
 
 test("a subscription is ready with nobody else there, however soon its group is joined", async () => {
-  const node = await new MulticastNodes().open();
+  const node = await (await MulticastNodes.create()).open();
   const neurons = ["One", "Two", "Three"].map((type) => new Neuron(type, namespace, jsonCodec()));
   await Promise.all(neurons.map((neuron) => node.adapt(neuron)));
   for (const neuron of neurons) await node.react(neuron, () => {}).ready;
@@ -283,13 +283,13 @@ test("a subscription is ready with nobody else there, however soon its group is 
 describe("queueBytesMax", () => {
   test("limits the messages that wait to be sent", async () => {
     const queue = { policy: "drop-newest" } as const;
-    const node = new MulticastNodes().make({ queue, queueBytesMax: 2 });
+    const node = (await MulticastNodes.create()).make({ queue, queueBytesMax: 2 });
     for (const count of [1, 2, 3]) await node.transmit(Count, count);
     expect(node.stats()).toMatchObject({ queueDepth: 2, dropped: { "queue-full": 1 } });
   });
 
   test("limits the messages that wait for a slow reactant", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const [sender, receiver] = [await nodes.open(), await nodes.open({ queueBytesMax: 2 })];
     const stuck = new Promise<void>(() => {});
     await receiver.react(Count, () => stuck, { queue: { limit: 1 } }).ready;
@@ -303,7 +303,7 @@ describe("queueBytesMax", () => {
 
 describe("close", () => {
   test("first sends the messages that wait for an address", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const receiver = await nodes.open();
     const got: number[] = [];
     await receiver.react(Count, (count) => void got.push(count)).ready;
@@ -316,7 +316,7 @@ describe("close", () => {
   });
 
   test("without linger time, messages that wait for an address are dropped, counted and reported", async () => {
-    const node = new MulticastNodes().make();
+    const node = (await MulticastNodes.create()).make();
     const incidents = incidentsAt(node);
     await node.transmit(Count, 1);
     await node.close({ lingerMs: 0 });
@@ -325,7 +325,7 @@ describe("close", () => {
   });
 
   test("a node without listeners does not wait", async () => {
-    const node = await new MulticastNodes().open({ graceMs: 600_000 });
+    const node = await (await MulticastNodes.create()).open({ graceMs: 600_000 });
     await node.react(Count, () => {}).ready;
     await node.transmit(Count, 1);
     await expect(node.close()).resolves.toBeUndefined();
@@ -333,7 +333,7 @@ describe("close", () => {
 });
 
 test("after unref nothing keeps the process alive, not even later sockets; after ref the sockets do", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   await until("those of other tests are gone", () => socketCount() === 0);
   const node = nodes.make();
   node.unref();
@@ -372,7 +372,7 @@ describe("messages of others", () => {
     ],
   ])("%s is counted and reported", async (_, offset, frames, message) => {
     needs("sockets bound to a group");
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const node = await nodes.open();
     const incidents = incidentsAt(node);
     const stranger = await EpgmNode.open({ port: nodes.port, interface: "127.0.0.1", graceMs: 0 });
@@ -387,7 +387,7 @@ describe("messages of others", () => {
 
   test("a datagram that is not a valid packet is counted and reported", async () => {
     needs("sockets bound to a group");
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const node = await nodes.open();
     const incidents = incidentsAt(node);
     const socket = createSocket("udp4");
@@ -406,7 +406,7 @@ describe("a group key", () => {
   const groupKey = new Uint8Array(32).fill(7);
 
   test("nodes with the key can talk; nodes without it, or with another one, hear nothing, and report that", async () => {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const [sender, receiver] = [nodes.make({ groupKey }), nodes.make({ groupKey })];
     const without = nodes.make();
     const wrong = nodes.make({ groupKey: new Uint8Array(32).fill(8) });
@@ -440,7 +440,7 @@ describe("openGanglion", () => {
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const file = join(folder, "group.key");
     writeFileSync(file, "07".repeat(32), { mode: 0o600 });
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     const place = `multicast://239.255.0.0/16:${nodes.port}`;
     const url = `${place}?interface=127.0.0.1&key=${file}&segment=cellar`;
     await using sender = await openGanglion(url, { graceMs: 50, lingerMs: 100 });

@@ -21,9 +21,12 @@ const stuck = { send: () => new Promise<void>(() => {}) };
 test.each<[string, Sender]>([
   ["a pair", { open: () => new PairGanglion(pair), places: 3 }],
   ["a custom ganglion", { open: () => new CustomGanglion(stuck, options), places: 4 }],
-  ["a multicast node", { open: () => new MulticastNodes().make(options), places: 3 }],
+  [
+    "a multicast node",
+    { open: async () => (await MulticastNodes.create()).make(options), places: 3 },
+  ],
 ])("by %s: until it gives up, unless the ganglion is unreferenced", async (_, { open, places }) => {
-  await using ganglion = open();
+  await using ganglion = await open();
   ganglion.on("incident", () => {});
   const transmit = (): void => void ganglion.transmit(text, "ale").catch(() => {});
   for (let count = 0; count < places; count++) transmit();

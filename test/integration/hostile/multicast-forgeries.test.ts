@@ -76,7 +76,7 @@ function addressAt(node: MulticastGanglion): string | undefined {
 }
 
 test("forged addresses that are reserved or outside the network, and the highest possible ballot, change no assignment", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const { sender, receiver, got } = await flow(nodes);
   const before = addressAt(sender);
   const forger = await Forger.open(nodes.port);
@@ -94,7 +94,7 @@ test("forged addresses that are reserved or outside the network, and the highest
 });
 
 test("a flood of made-up nodes, types and ballots does not change an assigned address", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const { sender, receiver, got } = await flow(nodes);
   const before = addressAt(sender);
   const forger = await Forger.open(nodes.port);
@@ -109,7 +109,7 @@ test("a flood of made-up nodes, types and ballots does not change an assigned ad
 });
 
 test("with a group key all forged messages are refused, and new types get addresses", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const { sender, receiver, got } = await flow(nodes, new Uint8Array(32).fill(7));
   const before = addressAt(sender);
   const forger = await Forger.open(nodes.port);

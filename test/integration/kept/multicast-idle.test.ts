@@ -7,7 +7,7 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
 import * as current from "../../../src/index.ts";
 import { packetTypes } from "../../../src/protocol/epgm/packet.ts";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 
 const stepMs = 20;
@@ -21,7 +21,7 @@ interface Packet {
 
 /** The programs of one test. Loopback delivers a datagram during `send`, so no step has to wait. */
 class Network {
-  readonly #port = randomPort();
+  readonly #port;
   readonly #plexuses = [];
   readonly states = [];
   /** The keys that a subscriber has reported as stale. */
@@ -29,7 +29,8 @@ class Network {
   sent: Packet[] = [];
   isLost: (packet: Packet) => boolean = () => false;
 
-  constructor() {
+  constructor(port) {
+    this.#port = port;
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
     const { send } = Socket.prototype as { send: (...args: unknown[]) => void };
     const onWire = (packet: Packet): boolean => {
@@ -106,7 +107,7 @@ function isControlData({ type, group }: Packet): boolean {
 }
 
 test("each of ten idle programs sends at most 3 packets a second", async () => {
-  const network = new Network();
+  const network = new Network(await freePort());
   await network.startAll(10);
   // The first renewals of the leases may count as news.
   await network.run(20_000);
@@ -120,7 +121,7 @@ test("each of ten idle programs sends at most 3 packets a second", async () => {
 });
 
 test("a value stays fresh if all heartbeats are lost at first, and every fifth other packet", async () => {
-  const network = new Network();
+  const network = new Network(await freePort());
   await network.startAll(2);
   let count = 0;
   network.isLost = ({ type }) => type === packetTypes.odata || ++count % 5 === 0;
@@ -129,7 +130,7 @@ test("a value stays fresh if all heartbeats are lost at first, and every fifth o
 });
 
 test("a value stays fresh during an outage of three heartbeats, and is stale after 4 s", async () => {
-  const network = new Network();
+  const network = new Network(await freePort());
   await network.startAll(2);
   const sender = await network.afterHeartbeat();
   network.isLost = ({ socket }) => socket === sender;
@@ -147,7 +148,7 @@ test("a program of the second release, which does not probe, still gets the SPMs
   onTestFinished(() => released.remove());
   const names = ["index", "ganglion/multicast", "codec/json", "shared/kept-values"];
   const [old, multicast, json] = await Promise.all(names.map((name) => released.load(name)));
-  const network = new Network();
+  const network = new Network(await freePort());
   await network.start(old, multicast.MulticastGanglion, json.jsonCodec);
   await network.startAll(1);
   network.isLost = ({ type }) => type === packetTypes.odata;

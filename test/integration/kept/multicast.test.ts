@@ -10,14 +10,14 @@ import { Plexus } from "../../../src/plexus.ts";
 import { until } from "../../../src/testing/until.ts";
 import { BuiltPackage } from "../../support/built-package.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 
 const home = new Namespace("dev.plexo.test");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
 
-function newUrl() {
-  return `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+async function newUrl() {
+  return `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
 }
 
 async function plexusAt(url) {
@@ -29,7 +29,7 @@ async function plexusAt(url) {
 test("the values of a killed program become stale", async () => {
   const built = new BuiltPackage();
   onTestFinished(() => built.remove());
-  const url = newUrl();
+  const url = await newUrl();
   const program = fileURLToPath(new URL("sender.js", import.meta.url));
   const sender = spawn(process.execPath, [program, built.file(""), url], { stdio: "inherit" });
   endWithUs(sender);
@@ -45,7 +45,7 @@ test("a program of the first release gets the messages, and nothing else", async
   const released = new ReleasedPackage();
   onTestFinished(() => released.remove());
   const old = await released.load("index");
-  const url = newUrl();
+  const url = await newUrl();
   const ganglion = await old.openGanglion(url);
   const incidents = [];
   ganglion.on("incident", (incident) => incidents.push(incident));

@@ -5,8 +5,8 @@ import { openGanglion } from "../../../src/ganglion/open.ts";
 import { Namespace } from "../../../src/namespace.ts";
 import { Neuron } from "../../../src/neuron.ts";
 import { until } from "../../../src/testing/until.ts";
+import { freePort } from "../../support/free-port.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
-import { randomPort } from "../../support/random-port.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
@@ -61,9 +61,9 @@ const cases = {
     await server.opened;
     return [server, await openGanglion(`pubsub://?peers=127.0.0.1:${server.address.port}`)];
   },
-  multicast: () => {
-    const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
-    return Promise.all([openGanglion(url), openGanglion(url)]);
+  multicast: async () => {
+    const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
+    return await Promise.all([openGanglion(url), openGanglion(url)]);
   },
 };
 test.each(Object.keys(cases))("over %s", async (kind) => {

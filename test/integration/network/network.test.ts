@@ -7,8 +7,8 @@ import { Namespace } from "../../../src/namespace.ts";
 import { Network } from "../../../src/network/index.ts";
 import { Neuron } from "../../../src/neuron.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
+import { freePort } from "../../support/free-port.ts";
 import { openPlexus as openLoudPlexus, openPair } from "../../support/joined.ts";
-import { randomPort } from "../../support/random-port.ts";
 
 /** Its peers close before it, and get types that they do not react to. */
 function openPlexus(options) {
@@ -60,7 +60,7 @@ test("whoever makes its plexus after its ganglion has connected is seen, and kee
 });
 
 test("through a bridge, ready waits for multicast peers that have not been observed before", async () => {
-  const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const [near, far] = await openPair();
   const [one, other] = await Promise.all([openGanglion(url), openGanglion(url)]);
   const hall = openPlexus({ name: "hall", ganglia: [far, one] });

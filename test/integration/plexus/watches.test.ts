@@ -3,9 +3,9 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { Namespace } from "../../../src/namespace.ts";
 import { Neuron } from "../../../src/neuron.ts";
+import { freePort } from "../../support/free-port.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 import { outcomeOf } from "../../support/notebook.ts";
-import { randomPort } from "../../support/random-port.ts";
 
 const Temperature = new Neuron("Temperature", new Namespace("dev.brewery"), jsonCodec<number>());
 
@@ -21,7 +21,7 @@ async function openPubSub() {
 }
 
 async function openMulticast() {
-  const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const nodes = await Promise.all([url, url, url].map((each) => openGanglion(each)));
   await Promise.all(nodes.map(({ opened }) => opened));
   return nodes;

@@ -6,8 +6,8 @@ import { openGanglion } from "../../../src/ganglion/open.ts";
 import { Namespace } from "../../../src/namespace.ts";
 import { Neuron } from "../../../src/neuron.ts";
 import { Question } from "../../../src/question.ts";
+import { freePort } from "../../support/free-port.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
-import { randomPort } from "../../support/random-port.ts";
 import { Relay } from "../../support/relay.ts";
 
 const brewery = new Namespace("dev.brewery");
@@ -167,7 +167,7 @@ test("the stack of an error leads to who asked", async () => {
 });
 
 test("a new subscriber that asks is heard by all who answer", async () => {
-  const [own, ...ports] = Array.from({ length: 4 }, randomPort);
+  const [own, ...ports] = await Promise.all(Array.from({ length: 4 }, freePort));
   for (const port of ports) {
     const url = `pubsub://127.0.0.1:${port}?peers=127.0.0.1:${own}`;
     const office = openPlexus({ ganglia: [await openGanglion(url, { retryMinMs: 10 })] });

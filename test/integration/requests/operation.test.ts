@@ -3,13 +3,12 @@
 import { describe, expect, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
-import { randomPort } from "../../support/random-port.ts";
 import { expectFlatMemory } from "../../support/requests/long-stream.ts";
 import { type PoolUrls, rotate } from "../../support/requests/pool.ts";
 
 const transports: Record<string, () => Promise<PoolUrls>> = {
   multicast: async () => {
-    const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+    const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
     return { requester: url, workers: [url, url, url] };
   },
   "pub/sub": async () => {

@@ -7,8 +7,8 @@ import { Namespace, Neuron, NoAnswerError, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { PubSubGanglion } from "plexo/pubsub";
 import { afterEach, expect, test } from "vitest";
+import { freePort } from "../../support/free-port.ts";
 import { openPlexus } from "../../support/joined.ts";
-import { randomPort } from "../../support/random-port.ts";
 
 const answererCount = 4;
 const openMax = 1_000;
@@ -58,7 +58,7 @@ afterEach(async () => {
 });
 
 test("each of a thousand open questions ends once, whoever is killed meanwhile", async () => {
-  const asker = randomPort();
+  const asker = await freePort();
   const ports = Array.from({ length: answererCount }, (_, index) => asker + 1 + index);
   const peers = ports.map((port) => ({ host: "127.0.0.1", port }));
   const ganglion = new PubSubGanglion({ bind: { host: "127.0.0.1", port: asker }, peers });

@@ -4,13 +4,13 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 
 test("the subscriber prints what the publisher sends, and the publisher exits", {
   // Two processes start, while other tests run.
   timeout: 60_000,
 }, async () => {
-  const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const publisher = promisify(execFile)(process.execPath, [
     "examples/quickstart/publisher.mjs",
     url,

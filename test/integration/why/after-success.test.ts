@@ -6,7 +6,7 @@ import { Neuron, openGanglion } from "plexo";
 import { msgpackCodec } from "plexo/msgpack";
 import { test, vi } from "vitest";
 import * as z from "zod";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 import { Relay } from "../../support/relay.ts";
 import { brewery, findingsOf, topic } from "../../support/why/network.ts";
 import { expectFailure, expectOk, patience, start } from "../../support/why/planted.ts";
@@ -52,7 +52,7 @@ const bridged = (restart) => async (scene) => {
 
 /** A pair whose binding end, `cellar`, closes. `replace` gets its address. */
 const replaced = (replace) => async (scene) => {
-  const cellar = await start(scene, "cellar", `pair://127.0.0.1:${randomPort()}?bind`);
+  const cellar = await start(scene, "cellar", `pair://127.0.0.1:${await freePort()}?bind`);
   const url = `pair://${cellar.address}`;
   await start(scene, "office", url);
   const plant = async () => {
@@ -221,7 +221,7 @@ const failures = {
   ],
   "the sender gets a filter": [
     async (scene) => {
-      const url = `pubsub://127.0.0.1:${randomPort()}`;
+      const url = `pubsub://127.0.0.1:${await freePort()}`;
       const cellar = await start(scene, "cellar", url);
       const office = await start(scene, "office", `${anyPort}?peers=${cellar.address}`);
       const urls = [office.url];
@@ -299,7 +299,7 @@ const failures = {
   ],
   "the listener moves to another multicast port": [
     async (scene) => {
-      const port = randomPort();
+      const port = await freePort();
       const url = (given) => `multicast://239.255.0.0/16:${given}?interface=127.0.0.1`;
       const cellar = await scene.open("cellar", [url(port)]);
       const office = await scene.open("office", [url(port)]);

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { generateCurveKeys } from "plexo/curve";
 import { test, vi } from "vitest";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 import { topic } from "../../support/why/network.ts";
 import { expectFailure, expectOk, patience, start } from "../../support/why/planted.ts";
 import { Scene } from "../../support/why/scene.ts";
@@ -27,7 +27,7 @@ const withCurve = (change) => async (scene) => {
   const curve = ({ publicKey, secretKey }, peer) => {
     return `curve=${keyFile(scene, `public-key ${publicKey}`, `secret-key ${secretKey}`, peer)}`;
   };
-  const pair = `pair://127.0.0.1:${randomPort()}`;
+  const pair = `pair://127.0.0.1:${await freePort()}`;
   const bind = (keys) => {
     const query = keys ? `&${curve(keys.server, `client ${keys.client.publicKey}`)}` : "";
     return start(scene, "cellar", `${pair}?bind${query}`);
@@ -44,7 +44,7 @@ const withCurve = (change) => async (scene) => {
 
 /** Encrypted multicast. The program `name` restarts with another key, or without one. */
 const withGroupKey = (name, newKey) => async (scene) => {
-  const group = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const group = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const urlOf = (key) => (key ? `${group}&key=${keyFile(scene, key.repeat(32))}` : group);
   const url = urlOf("07");
   const programs = {
@@ -93,7 +93,7 @@ for (const [name, [setUp, wanted]] of Object.entries(failures)) {
 
 test.concurrent("after one message, the sender gets another multicast key", async (context) => {
   const scene = new Scene(context);
-  const group = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const group = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const [url, other] = ["07", "08"].map((key) => `${group}&key=${keyFile(scene, key.repeat(32))}`);
   const { plexus: office } = await start(scene, "office", url);
   const { plexus: cellar } = await scene.open("cellar", [url]);

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 import {
   brewery,
   findingsOf,
@@ -58,7 +58,7 @@ test("the name of a type alone is completed", async () => {
 });
 
 test("the peer of a pair that listens to something else does not get the type", async () => {
-  const url = `pair://127.0.0.1:${randomPort()}`;
+  const url = `pair://127.0.0.1:${await freePort()}`;
   const cellar = await openMember("cellar", `${url}?bind`);
   const logs = await openMember("logs", url);
   logs.react(neuronOf("Press"), () => {});
@@ -70,7 +70,7 @@ test("the peer of a pair that listens to something else does not get the type", 
 test.each(["pubsub://ADDRESS", "pair://ADDRESS?bind"])(
   "a health check of %s is not why nobody listens",
   async (form) => {
-    const port = randomPort();
+    const port = await freePort();
     const url = form.replace("ADDRESS", `127.0.0.1:${port}`);
     const cellar = await openMember("cellar", url);
     await cellar.transmit(Temperature, 11);
@@ -86,7 +86,7 @@ test.each(["pubsub://ADDRESS", "pair://ADDRESS?bind"])(
 );
 
 test("a receiver that a pair has refused is mentioned", async () => {
-  const url = `pair://127.0.0.1:${randomPort()}`;
+  const url = `pair://127.0.0.1:${await freePort()}`;
   const cellar = await openMember("cellar", `${url}?bind`);
   await openMember("logs", url);
   await cellar.ready(Temperature);

@@ -4,8 +4,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import process from "node:process";
 import { afterEach, expect, test } from "vitest";
+import { freePort } from "../../support/free-port.ts";
 import { allNeed } from "../../support/platform.ts";
-import { randomPort } from "../../support/random-port.ts";
 import { findingsOf, openMember, Temperature, topic } from "../../support/why/network.ts";
 
 const started: (() => Promise<void>)[] = [];
@@ -39,7 +39,7 @@ async function startSender(url: string) {
 allNeed("POSIX signals");
 
 test("whoever connects to it learns that it does not answer", async () => {
-  const address = `127.0.0.1:${randomPort()}`;
+  const address = `127.0.0.1:${await freePort()}`;
   const child = await startSender(`pubsub://${address}`);
   const url = `pubsub://?peers=${address}`;
   (await openMember("office", url)).react(Temperature, () => {});
@@ -54,7 +54,7 @@ test("whoever connects to it learns that it does not answer", async () => {
 });
 
 test("on multicast nothing shows it, and that is said", async () => {
-  const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const child = await startSender(url);
   (await openMember("office", url)).react(Temperature, () => {});
   await expect.poll(() => findingsOf(topic, url)).toMatchObject([{ state: "ok" }]);

@@ -11,8 +11,8 @@ import { protobufCodec } from "plexo/protobuf";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { TestShell } from "../../support/cli/shell.ts";
+import { freePort } from "../../support/free-port.ts";
 import { openPlexus } from "../../support/joined.ts";
-import { randomPort } from "../../support/random-port.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import {
   brewery,
@@ -209,7 +209,7 @@ test("a few messages that fail are a note beside those that arrive", async () =>
 });
 
 test("a look takes no message that waits for the other end of a pair", async () => {
-  const way = `pair://127.0.0.1:${randomPort()}`;
+  const way = `pair://127.0.0.1:${await freePort()}`;
   const cellar = await openMember("cellar", `${way}?bind`);
   await cellar.transmit(Temperature, 11);
   const [finding] = await findingsOf(topic, way);
@@ -276,7 +276,7 @@ test("the receiver does not name the sender's address", async () => {
 
 test("a program between two networks does not know the type", async () => {
   const { plexus: cellar, url } = await openPublisher("cellar");
-  const way = `pair://127.0.0.1:${randomPort()}`;
+  const way = `pair://127.0.0.1:${await freePort()}`;
   const hall = await openMember("hall", url, `${way}?bind`);
   const office = await openMember("office", way);
   office.react(Temperature, () => {});
@@ -293,7 +293,7 @@ test("a program between two networks does not know the type", async () => {
 });
 
 test("nobody listens at the address, or something else", async () => {
-  const [nobody] = await findingsOf(topic, `pair://127.0.0.1:${randomPort()}`);
+  const [nobody] = await findingsOf(topic, `pair://127.0.0.1:${await freePort()}`);
   expect(nobody).toMatchObject({
     cause: "connection",
     state: "wrong",
@@ -305,7 +305,7 @@ test("nobody listens at the address, or something else", async () => {
 });
 
 test("a look sees both ends of a pair, from the URL of either, and disturbs neither", async () => {
-  const way = `pair://127.0.0.1:${randomPort()}`;
+  const way = `pair://127.0.0.1:${await freePort()}`;
   const cellar = await openMember("cellar", `${way}?bind`);
   const office = await openMember("office", way);
   const heard: unknown[] = [];
@@ -401,7 +401,7 @@ test("a key is unknown", async () => {
     files.map(async (file) => (await new TestShell().run("keygen", file)).stdout.trim()),
   );
   appendFileSync(files[1] ?? "", `server ${cellarKey}\n`);
-  const way = `pair://127.0.0.1:${randomPort()}`;
+  const way = `pair://127.0.0.1:${await freePort()}`;
   await openMember("cellar", `${way}?bind&curve=${files[0]}`);
   const [finding] = await findingsOf(topic, `${way}?curve=${files[1]}`);
   expect(finding).toMatchObject({ cause: "connection", state: "wrong" });
@@ -409,7 +409,7 @@ test("a key is unknown", async () => {
 });
 
 test("on multicast, the other has another port, or another key", async () => {
-  const port = randomPort();
+  const port = await freePort();
   const url = (given: number) => `multicast://239.255.0.0/16:${given}?interface=127.0.0.1`;
   const cellar = await openMember("cellar", url(port));
   (await openMember("office", url(port + 1))).react(Temperature, () => {});
@@ -459,7 +459,7 @@ function peerAt(address) {
 
 test("what comes over an old version arrives, though nobody tells how", async () => {
   const { plexus: cellar, address, url } = await openPublisher("cellar");
-  const bind = { host: "127.0.0.1", port: randomPort() };
+  const bind = { host: "127.0.0.1", port: await freePort() };
   const old = await openOld({ peers: [peerAt(address)] }, { bind });
   await old.adapt(topic);
   const { plexus: office, url: officeUrl } = await openPublisher("office", { peers: [bind] });

@@ -68,8 +68,10 @@ if (!works("unshare", [...namespaces, "ip", "link", "set", "lo", "up"])) {
 install();
 if (!process.argv.includes("--install-only")) {
   const vitest = ["node_modules/vitest/vitest.mjs", "run"];
-  const config = ["--config", "test/release/home-assistant/vitest.config.ts"];
+  // Each test builds on the one before it.
+  const config = ["--project", "release", "--bail", "1", "home-assistant"];
   const shell = ["sh", "-c", 'ip link set lo up && "$@"', "sh"];
   const command = [...namespaces, ...shell, process.execPath, ...vitest, ...config];
-  process.exitCode = spawnSync("unshare", command, { stdio: "inherit" }).status ?? 1;
+  const env = { ...process.env, NETWORK_IS_ISOLATED: "true" };
+  process.exitCode = spawnSync("unshare", command, { stdio: "inherit", env }).status ?? 1;
 }

@@ -5,8 +5,7 @@
  * again. In the end, all processes must have the same map of addresses, and have received every message
  * once and in order from all processes they could reach.
  *
- * Needs Linux and root. Writes the cases to .cache/hosts-report.json, and the times to
- * .cache/hosts-times.json.
+ * Needs Linux and root. Writes the times to .cache/hosts-times.json.
  */
 import { writeFileSync } from "node:fs";
 import process from "node:process";
@@ -64,7 +63,7 @@ for (const { name, ok, detail } of cases)
 console.log("\n| what | measured |\n| --- | ---: |");
 for (const [what, measured] of Object.entries(times)) console.log(`| ${what} | ${measured} |`);
 console.log(`\nAll took ${Math.round((performance.now() - startedMs) / 1_000)} s.`);
-writeCaseReport(".cache/hosts-report.json", cases);
+writeCaseReport(cases);
 writeFileSync(".cache/hosts-times.json", `${JSON.stringify(times, undefined, 2)}\n`);
 process.exitCode = cases.every(({ ok }) => ok) ? 0 : 1;
 

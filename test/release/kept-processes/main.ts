@@ -70,7 +70,7 @@ const results = Object.entries(cases).map(([key, name]): CaseResult => {
   const detail = found.length > 0 ? `seed ${seed}: ${found[0]}${more}` : "";
   return { name, ok: found.length === 0, detail };
 });
-writeCaseReport(".cache/kept-report.json", results);
+writeCaseReport(results);
 process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;
 
 /** Everybody changes values, while programs come and go. */

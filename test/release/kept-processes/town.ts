@@ -1,7 +1,6 @@
 /** Town: the programs at all places, and what each of them should know. */
 import type { Random } from "plexo/testing";
 import { freePort } from "../../support/free-port.ts";
-import { randomPort } from "../../support/random-port.ts";
 import { networks, type Place, places } from "./plan.ts";
 import { differenceOf, Program } from "./program.ts";
 
@@ -129,7 +128,7 @@ async function urlsOfAll(): Promise<ReadonlyMap<Place, readonly string[]>> {
     const addresses = new Map<Place, string>();
     for (const place of members) addresses.set(place, `127.0.0.1:${await freePort()}`);
     const [first] = addresses.values();
-    const group = `239.255.0.0/16:${randomPort()}`;
+    const group = `239.255.0.0/16:${await freePort()}`;
     for (const [index, place] of members.entries()) {
       const own = addresses.get(place);
       const others = [...addresses.values()].filter((address) => address !== own);

@@ -72,7 +72,7 @@ async function checkAll(): Promise<readonly CaseResult[]> {
 }
 
 function report(results: readonly CaseResult[]): void {
-  writeCaseReport(".cache/model-report.json", results);
+  writeCaseReport(results);
   const failedCount = results.filter(({ ok }) => !ok).length;
   console.log(`${results.length - failedCount} passed, ${failedCount} failed`);
   process.exitCode = failedCount === 0 && results.length > 0 ? 0 : 1;

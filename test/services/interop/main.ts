@@ -1,7 +1,6 @@
 /**
  * Tests plexo with foreign peers: sets up the peers, runs all cases, and prints the results as a table.
- * Also writes them to .cache/interop-report.json. A peer that is not available is omitted with its
- * cases; in CI that is a failure.
+ * A peer that is not available is omitted with its cases; in CI that is a failure.
  *
  * Arguments select cases. Each one must be part of a case's name or of its column in the table:
  * `rust surplus`. With `--ours`, cases between two foreign peers are left out; with `--set-up` the peers
@@ -9,6 +8,7 @@
  */
 import { availableParallelism } from "node:os";
 import process from "node:process";
+import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
 import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";
 import { setUpOriginal, setUpOriginalWithEpgm } from "../../support/set-up/original.ts";
@@ -26,7 +26,6 @@ import { placeCases } from "./places/cases.ts";
 import { type Played, playAll } from "./play-all.ts";
 import { podpingCasesOf } from "./podping/cases.ts";
 import { pythonCasesOf } from "./python/cases.ts";
-import { type Result, writeReport } from "./report.ts";
 import { requestCasesOf } from "./requests/cases.ts";
 import { type InteropScene, nameOf as nameOfScene } from "./scenes/scene.ts";
 import { scenesOf } from "./scenes/scenes.ts";
@@ -51,7 +50,7 @@ const multicastCasesAtOnceMax = availableParallelism();
 
 const startedMs = performance.now();
 const peers: Peer[] = [ours];
-const missing: Result[] = [];
+const missing: CaseResult[] = [];
 for (const [name, setUp] of Object.entries(setUps)) {
   const peer = await unlessMissing(name, setUp);
   if (peer !== undefined) peers.push(peer);
@@ -117,7 +116,7 @@ const reported = [
   ...multicastResults,
   ...(peersArePromised() ? missing : []),
 ];
-writeReport(reported);
+writeCaseReport(reported);
 const failedCount = reported.filter(({ ok }) => !ok).length;
 if (reported.length === 0) console.log(`\nnothing has all of these words: ${words.join(" ")}`);
 console.log(`\nA cell has the number of cases that passed. All took ${secondsSince(startedMs)} s.`);

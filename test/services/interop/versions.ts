@@ -2,7 +2,6 @@
 import { fileURLToPath } from "node:url";
 import { freePort } from "../../support/free-port.ts";
 import { NatsServer } from "../../support/nats-server.ts";
-import { randomPort } from "../../support/random-port.ts";
 import type { NatsServerProgram } from "../../support/set-up/nats-server.ts";
 import type { Playable } from "./playable.ts";
 import { programOfReleased } from "./set-up/released.ts";
@@ -34,7 +33,6 @@ export function onEachTransport(
   if (nats !== undefined) transports.push("nats");
   return transports.map((transport) => ({
     name: nameOf(transport),
-    runsOnce: true,
     play: async () => {
       await using testbed = new Testbed(transport, nats?.file ?? "");
       await play(testbed);
@@ -63,7 +61,7 @@ export class Testbed implements AsyncDisposable {
   async network(size: number): Promise<string[][]> {
     const forAll = (url: string): string[][] => Array.from({ length: size }, () => [url]);
     if (this.transport === "multicast") {
-      return forAll(`multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`);
+      return forAll(`multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`);
     }
     if (this.transport === "nats") {
       return forAll(`nats://${this.own(await NatsServer.start(this.#natsFile)).address}`);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { consumerNameOf } from "../../../src/ganglion/nats/stream/consumer-name.ts";
 import { countNeuron, numbers, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
-import { randomPort } from "../../support/random-port.ts";
+import { freePort } from "../../support/free-port.ts";
 import { countsOf, join, manage, streamName as name } from "./brewery.ts";
 import { connect, startServer } from "./server.ts";
 
@@ -79,7 +79,7 @@ test("a consumer that belongs to somebody else is left alone, and reported", asy
 });
 
 test("only the own stream confirms a message, not one with the same name beyond a leaf node", async () => {
-  const port = randomPort();
+  const port = await freePort();
   const hub = await startServer({
     configuration: `server_name: hub
       jetstream { domain: hub, store_dir: "FOLDER/store" }

@@ -55,7 +55,7 @@ beforeAll(async () => {
     '<!doctype html><script type="module" src="/page.js"></script>',
   );
 });
-afterAll(() => project[Symbol.asyncDispose]());
+afterAll(() => project?.[Symbol.asyncDispose]());
 
 function gzippedBytes(texts: readonly string[]): number {
   return texts.reduce((sum, text) => sum + gzipSync(text, { level: 9 }).length, 0);

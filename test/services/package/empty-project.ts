@@ -25,9 +25,21 @@ export interface Manifest {
   readonly peerDependencies: Readonly<Record<string, string>>;
 }
 
-export const manifest = JSON.parse(
-  await readFile(join(checkout, "package.json"), "utf8"),
-) as Manifest; // "as": the file is part of this repository
+export const manifest = await manifestIn(checkout);
+
+async function manifestIn(folder: string): Promise<Manifest> {
+  // "as": npm has read the same file.
+  return JSON.parse(await readFile(join(folder, "package.json"), "utf8")) as Manifest;
+}
+
+/** The names of the dependencies of a package, and of theirs. */
+async function requiredBy({ dependencies = {} }: Partial<Manifest>): Promise<string[]> {
+  const names = Object.keys(dependencies);
+  const indirect = await Promise.all(
+    names.map(async (name) => requiredBy(await manifestIn(join(checkout, "node_modules", name)))),
+  );
+  return [...new Set([...names, ...indirect.flat()])];
+}
 
 export class EmptyProject {
   readonly folder: string;
@@ -37,8 +49,8 @@ export class EmptyProject {
   }
 
   /**
-   * Packs the built plexo, and the installed versions of the packages that it requires. Installs these
-   * tarballs without a registry.
+   * Packs the built plexo, and the installed versions of all packages that it requires, directly or
+   * not. Installs these tarballs without a registry and without npm's cache.
    * @throws {Error} if the build is older than the sources.
    */
   static async withPlexo(): Promise<EmptyProject> {
@@ -56,7 +68,7 @@ export class EmptyProject {
   }
 
   async #installPlexo(): Promise<void> {
-    const required = Object.keys(manifest.dependencies).map((name) => `./node_modules/${name}`);
+    const required = (await requiredBy(manifest)).map((name) => `./node_modules/${name}`);
     const here = { cwd: checkout, env: environment };
     await promisify(execFile)(process.execPath, ["scripts/pack.js", this.folder], here);
     await promisify(exec)(
@@ -64,8 +76,10 @@ export class EmptyProject {
       here,
     );
     const tarballs = (await readdir(this.folder)).map((tarball) => `./${tarball}`);
+    // An empty one, so that a missing tarball fails on every machine.
+    const cache = this.path(".npm");
     await this.write("package.json", '{ "private": true, "type": "module" }');
-    await promisify(exec)(`npm install --offline ${tarballs.join(" ")}`, {
+    await promisify(exec)(`npm install --offline --cache "${cache}" ${tarballs.join(" ")}`, {
       cwd: this.folder,
       env: environment,
     });

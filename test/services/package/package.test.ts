@@ -29,7 +29,7 @@ let project: EmptyProject;
 beforeAll(async () => {
   project = await EmptyProject.withPlexo();
 });
-afterAll(() => project[Symbol.asyncDispose]());
+afterAll(() => project?.[Symbol.asyncDispose]());
 
 /** Returns the size of each file below a folder of the project, by its path from there. */
 async function filesIn(folder: string): Promise<ReadonlyMap<string, number>> {

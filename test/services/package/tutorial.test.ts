@@ -11,7 +11,7 @@ import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { tsc } from "../../../scripts/compiler.js";
 import { endWithUs } from "../../support/end-with-us.ts";
-import { freeUdpPort } from "../../support/multicast.ts";
+import { freePort } from "../../support/free-port.ts";
 import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
 import { type Host, Lan } from "../interop/epgm/lan.ts";
 import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
@@ -199,11 +199,11 @@ let project: EmptyProject;
 beforeAll(async () => {
   project = await EmptyProject.withPlexo();
 });
-afterAll(() => project[Symbol.asyncDispose]());
+afterAll(() => project?.[Symbol.asyncDispose]());
 
 test("the tutorial works on one machine", async () => {
   // Other tests use the same topics on this machine, so this one gets a port of its own.
-  const url = `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
+  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const reader = new Reader(project);
   await reader.follow(stepsOf(oneMachine.replaceAll("multicast://?interface=127.0.0.1", url)));
   expect(reader.checkedOutputs).toBeGreaterThanOrEqual(13);

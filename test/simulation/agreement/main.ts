@@ -1,24 +1,21 @@
-/**
- * Simulates the agreement on addresses; see `npm run simulate "--" --help`. Also writes the results to
- * .cache/simulation-report.json, and those of mutations to .cache/mutations-report.json.
- */
+/** Simulates the agreement on addresses; see `npm run simulate "--" agreement --help`. */
 import { randomInt } from "node:crypto";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
-import { mutatedBuild, plainBuild } from "../mutated-build.ts";
+import { type Mutation, mutatedBuild, plainBuild } from "../mutated-build.ts";
 import { type RunOptions, runWorkers } from "../run-workers.ts";
 import type { Failure, Tally } from "../tally.ts";
 import { judge, summaryOf } from "./judge.ts";
 import { makeSchedule } from "./make-schedule.ts";
-import { type Mutation, mutations } from "./mutations.ts";
+import { mutations } from "./mutations.ts";
 
 /** Takes ten minutes on two cores. */
 const schedulesByDefault = 100_000;
 const schedulesInLongRun = 1_000_000;
 const failuresMax = 10;
 
-const help = `npm run simulate "--" [options]
+const help = `npm run simulate "--" agreement [options]
 
 Runs nodes that agree on addresses through schedules of faults, each made from a seed, and checks
 after each what docs/protocols/consensus.md guarantees.
@@ -67,7 +64,7 @@ async function simulate(): Promise<void> {
   for (const failure of tally.failures) console.log(failureText(failure, mutation));
   const results = judge(tally);
   for (const { name, ok, detail } of results) if (!ok) console.log(`failed: ${name}: ${detail}`);
-  writeCaseReport(".cache/simulation-report.json", results);
+  writeCaseReport(results);
   process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;
 }
 
@@ -89,7 +86,7 @@ async function tryMutations(): Promise<void> {
     if (failure !== undefined) console.log(failureText(failure, each));
     results.push({ name: `mutation ${each.name} is found`, ok: detail === "", detail });
   }
-  writeCaseReport(".cache/mutations-report.json", results);
+  writeCaseReport(results);
   process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;
 }
 

@@ -3,12 +3,7 @@
  * find each of them. Otherwise it would not find the same error made by mistake.
  */
 
-export interface Mutation {
-  readonly name: string;
-  /** The broken rule. */
-  readonly rule: string;
-  readonly edits: readonly Edit[];
-}
+import type { Mutation } from "../mutated-build.ts";
 
 interface SeededMutation extends Mutation {
   /**
@@ -16,16 +11,6 @@ interface SeededMutation extends Mutation {
    * when a change of make-schedule.ts has turned this seed into another schedule.
    */
   readonly seed: number;
-}
-
-/** A change of the compiled code. */
-export interface Edit {
-  /** The path of the file in build/. */
-  readonly file: string;
-  /** Occurs exactly once in the file. */
-  readonly code: string;
-  /** The replacement. */
-  readonly broken: string;
 }
 
 const consensus = "src/protocol/consensus";

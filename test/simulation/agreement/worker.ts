@@ -2,20 +2,9 @@
  * Worker: runs schedules in a separate thread, until there are none left or enough of them have failed.
  */
 import { parentPort, workerData } from "node:worker_threads";
-import { failedAt, takenAt } from "../progress.ts";
+import { failedAt, type Order, takenAt } from "../progress.ts";
 import { emptyTally, type Tally } from "../tally.ts";
 import { runSchedule } from "./run-schedule.ts";
-
-/** The task of a worker. */
-export interface Order {
-  /** The seed of the first schedule. The others follow. */
-  readonly firstSeed: number;
-  readonly schedules: number;
-  /** All workers end when this many schedules have failed. */
-  readonly failuresMax: number;
-  /** The counters that all workers share; see progress.ts. */
-  readonly progress: SharedArrayBuffer;
-}
 
 const schedulesAtATime = 20;
 

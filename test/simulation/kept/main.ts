@@ -4,11 +4,9 @@ import { keptMutations } from "./mutations.ts";
 import { runSchedule } from "./run-schedule.ts";
 
 await runCommand({
-  command: "simulate:kept",
+  name: "kept",
   does: `Runs programs that keep and follow values through schedules of faults, each made from a seed, and checks
 that every follower knows what is the case.`,
-  folder: "simulation/kept",
-  reportPath: ".cache/kept-report.json",
   mutations: keptMutations,
   counted: ["ready"],
   runSchedule,

@@ -1,5 +1,5 @@
 /** Mutations: for each rule of the protocol of kept values, a way to break it. The simulation has to find each. */
-import type { Mutation } from "../agreement/mutations.ts";
+import type { Mutation } from "../mutated-build.ts";
 
 const kept = "src/protocol/kept";
 

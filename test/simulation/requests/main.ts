@@ -4,11 +4,9 @@ import { questionMutations } from "./mutations.ts";
 import { runSchedule } from "./run-schedule.ts";
 
 await runCommand({
-  command: "simulate:questions",
+  name: "requests",
   does: `Runs requesters and responders that join, restart, pause and drain, in schedules made from a seed.
 Checks that each request starts at most one handler, never starts late, ends once, and leaves nothing in memory.`,
-  folder: "simulation/requests",
-  reportPath: ".cache/questions-report.json",
   mutations: questionMutations,
   counted: ["requests", "replies"],
   runSchedule,

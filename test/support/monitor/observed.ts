@@ -4,7 +4,7 @@ import { jsonCodec } from "plexo/json";
 import { Monitor, type MonitorEvent, type MonitorOptions } from "plexo/monitor";
 import { expect } from "vitest";
 import { z } from "zod";
-import { freeUdpPort } from "../multicast.ts";
+import { freePort } from "../free-port.ts";
 import { quietPlexus } from "../wired.ts";
 
 export const home = new Namespace("dev.plexo.test");
@@ -19,7 +19,7 @@ export type Transport = (typeof transports)[number];
 /** The URL of a program. */
 export async function urlOf(transport: Transport): Promise<string> {
   if (transport === "multicast") {
-    return `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
+    return `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   }
   return `${transport}://127.0.0.1:0${transport === "pubsub" ? "" : "?bind"}`;
 }

@@ -15,10 +15,9 @@ import {
 import { CustomGanglion } from "plexo/custom";
 import { jsonCodec } from "plexo/json";
 import { until } from "../../../src/testing/until.ts";
+import { freePort } from "../free-port.ts";
 import { openPlexus } from "../joined.ts";
-import { freeUdpPort } from "../multicast.ts";
 import { oneCurve } from "../one-curve.ts";
-import { randomPort } from "../random-port.ts";
 
 export const shop: Namespace = new Namespace("dev.shop");
 export const Charge: Neuron = new Neuron("Charge", shop, jsonCodec());
@@ -39,7 +38,7 @@ export type Network = (slot: number) => Promise<Ganglion>;
 export async function createNetwork(transport: Transport, size = 2): Promise<Network> {
   if (transport === "custom") return new Bus().open;
   if (transport === "multicast") {
-    const url = `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
+    const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
     return () => openGanglion(url);
   }
   const security = transport.endsWith("CURVE") ? { curve: await oneCurve() } : {};
@@ -93,7 +92,7 @@ export class Bus {
 export async function freeAddresses(count: number): Promise<string[]> {
   const addresses = new Set<string>();
   while (addresses.size < count) {
-    const port = randomPort();
+    const port = await freePort();
     const server = createServer().listen(port, "127.0.0.1");
     try {
       await once(server, "listening");

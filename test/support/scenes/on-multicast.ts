@@ -6,7 +6,7 @@ import type { Member } from "./scene.ts";
 
 /** Resolves when each member hears all others. */
 export async function onMulticast(...members: readonly Member[]): Promise<void> {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const joined: MulticastGanglion[] = [];
   for (const { plexus } of members) {
     const node = await nodes.open();

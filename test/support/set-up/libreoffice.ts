@@ -4,7 +4,7 @@ import { MissingPeer } from "./missing-peer.ts";
 import { run, runs } from "./process.ts";
 
 /** @throws {MissingPeer} (rejects) if there is none. The message says how to get one. */
-export default async function setUpLibreOffice(): Promise<void> {
+export async function setUpLibreOffice(): Promise<void> {
   const isThere = (): Promise<boolean> => runs("soffice", ["--version"]);
   if (!(await isThere()) && (await mayInstallFromDebian())) {
     await installFromDebian(["libreoffice-calc-nogui"]);

@@ -1,10 +1,9 @@
 /** What `diagnose` says of slow, irregular and stopped programs, with a fake clock. */
-import { setTimeout as realSleep } from "node:timers/promises";
 import { AnswerError, Neuron, Plexus, Question } from "plexo";
 import { CustomGanglion } from "plexo/custom";
 import { jsonCodec } from "plexo/json";
 import { diagnose, explain, Network } from "plexo/network";
-import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { background, systemClock } from "../../../src/io/clock.ts";
 import { brewery, Temperature, topic } from "../../support/why/network.ts";
 import { fail, linesOfFindings, never } from "../../support/why/scene.ts";
@@ -79,15 +78,6 @@ function useFakeClock() {
     systemClock.startTimer(...args),
   );
 }
-
-// Files share a worker. A fast periodic timer that an earlier file has left would move to the fake
-// clock, and make each fake minute take many seconds. So it moves to one that is then thrown away.
-beforeAll(async () => {
-  useFakeClock();
-  await realSleep(600);
-  vi.useRealTimers();
-  vi.restoreAllMocks();
-});
 
 beforeEach(() => {
   useFakeClock();

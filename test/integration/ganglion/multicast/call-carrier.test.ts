@@ -5,8 +5,8 @@ import { openGanglion } from "../../../../src/ganglion/open.ts";
 import { Namespace } from "../../../../src/namespace.ts";
 import { Neuron } from "../../../../src/neuron.ts";
 import { Question } from "../../../../src/question.ts";
+import { freePort } from "../../../support/free-port.ts";
 import { openPair, openPlexus } from "../../../support/joined.ts";
-import { freeUdpPort } from "../../../support/multicast.ts";
 
 const neuron = (name) => new Neuron(name, new Namespace("dev.shop"), jsonCodec());
 const Pay = new Question(neuron("Charge"), neuron("Receipt"));
@@ -15,7 +15,7 @@ test("a bridge forwards no copy of a request while messages have no id for pyple
   vi.spyOn(ControlPlane.prototype, "hasLegacyPeers", "get").mockReturnValue(true);
   vi.spyOn(ControlPlane.prototype, "isCompact", "get").mockReturnValue(false);
   onTestFinished(() => void vi.restoreAllMocks());
-  const url = `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
+  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const [near, far] = await openPair();
   const requester = openPlexus({ ganglia: [near] });
   const bridge = openPlexus({ ganglia: [far, await openGanglion(url)] });
@@ -38,7 +38,7 @@ test("a bridge forwards no copy of a request while messages have no id for pyple
 test.each([0, 1])(
   "a logger gets requests and replies while only %i subscribers have acknowledged their addresses",
   async (acknowledgedCount) => {
-    const url = `multicast://239.255.0.0/16:${await freeUdpPort()}?interface=127.0.0.1`;
+    const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
     const open = async () => openPlexus({ ganglia: [await openGanglion(url)] });
     const [requester, responder, logger] = await Promise.all([open(), open(), open()]);
     const logged = [];

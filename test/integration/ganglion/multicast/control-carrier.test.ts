@@ -24,7 +24,7 @@ function plexusOf(...ganglia) {
 const isInGroup = (node) => [...node.node.channels].some(({ group }) => group === talkGroup);
 
 test("only who uses kept values joins the group for talk", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const [user, other] = [await nodes.open(), await nodes.open()];
   const plexus = plexusOf(user);
   plexusOf(other).react(Count, () => {});
@@ -36,7 +36,7 @@ test("only who uses kept values joins the group for talk", async () => {
 });
 
 test("with a group key, a newcomer has the values of all senders, also of one that begins later", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const groupKey = new Uint8Array(32).fill(7);
   const open = async () => plexusOf(await nodes.open({ groupKey }));
   const [hall, cellar, attic, panel] = [await open(), await open(), await open(), await open()];
@@ -54,7 +54,7 @@ test("with a group key, a newcomer has the values of all senders, also of one th
 });
 
 test("a value that was sent just before is there, though its sender was not known to keep any", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const [one, other] = [await nodes.open(), await nodes.open()];
   await nodes.meet(one, other);
   const [hall, panel] = [plexusOf(one), plexusOf(other)];
@@ -65,7 +65,7 @@ test("a value that was sent just before is there, though its sender was not know
 });
 
 test("who looks at a network waits for a program that is slow to join the group", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const [busy, looker] = [await nodes.open(), await nodes.open()];
   await nodes.meet(busy, looker);
   const { node } = busy;
@@ -83,7 +83,7 @@ test("who looks at a network waits for a program that is slow to join the group"
 });
 
 test("who has followed kept values before waits, too, when it begins to look", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const [other, looker] = [await nodes.open(), await nodes.open()];
   await nodes.meet(other, looker);
   plexusOf(other);
@@ -95,7 +95,7 @@ test("who has followed kept values before waits, too, when it begins to look", a
 });
 
 test("a value may be as long as a message", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const messageBytesMax = 100_000;
   const [hall, panel] = [
     plexusOf(await nodes.open({ messageBytesMax })),
@@ -110,7 +110,7 @@ test("a value may be as long as a message", async () => {
 
 test("it goes on when the network has changed", async () => {
   const opened = vi.spyOn(NodeSockets.prototype, "open");
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const node = await nodes.open();
   const [uplink] = opened.mock.contexts;
   opened.mockRestore();
@@ -127,7 +127,7 @@ test("it goes on when the network has changed", async () => {
 
 test("what is no talk is counted as malformed", async () => {
   needs("sockets bound to a group");
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const node = await nodes.open();
   const plexus = plexusOf(node);
   await plexus.state(Door).ready;

@@ -11,12 +11,12 @@ import {
 import { ControlMessageCodec } from "../../../../src/protocol/consensus/messages/message-codec.ts";
 import type { RouteOutput } from "../../../../src/protocol/consensus/output.ts";
 import { turn, until } from "../../../../src/testing/until.ts";
+import { freePort } from "../../../support/free-port.ts";
 import { MulticastNodes } from "../../../support/multicast-nodes.ts";
 import { makeLatch } from "../../../support/notebook.ts";
-import { randomPort } from "../../../support/random-port.ts";
 
 const topic = "dev.plexo.test.Count.json";
-const port = randomPort();
+const port = await freePort();
 
 async function open(route: (route: RouteOutput) => Promise<void>): Promise<ControlPlane> {
   const node = await EpgmNode.open({ port, interface: "127.0.0.1", graceMs: 0 });
@@ -78,7 +78,7 @@ test("a node that closes says goodbye, even while a group is being joined", asyn
 });
 
 test("a low messageBytesMax is for the application's messages, not for control messages", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const receiver = await nodes.open({ messageBytesMax: 100 });
   const names = Array.from({ length: 20 }, (_, index) => `dev.plexo.test.Type${index}.json`);
   await Promise.all(names.map((name) => receiver.reactRaw(name, () => {}).ready));

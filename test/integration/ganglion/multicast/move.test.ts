@@ -32,7 +32,7 @@ async function moveTo(port: number, address: number, epoch: bigint): Promise<voi
 }
 
 test("G5: while a type moves to another address, no message is lost, repeated or reordered", async () => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const sender = await nodes.open();
   const got: number[][] = [[], []];
   for (const counts of got) {
@@ -69,7 +69,7 @@ test("G5: while a type moves to another address, no message is lost, repeated or
 
 test("G5: neither are waiting messages, even if they take longer than receivers wait for the old address", async () => {
   needs("sockets bound to a group");
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const sender = await nodes.open({ bitsPerSecond: 1_000_000 });
   const receiver = await nodes.open();
   const got: number[] = [];
@@ -96,7 +96,7 @@ test.each([
   ["a ganglion", (node) => node],
   ["a plexus", (node) => openPlexus({ ganglia: [node] })],
 ])("while a type moves, %s does not count a new subscriber as a receiver", async (_, senderOf) => {
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const node = await nodes.open();
   const sender = senderOf(node);
   await node.ready(Count, { receivers: 0 });

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { EpgmNode } from "../../../../src/epgm/node.ts";
 import { ClosedError, TransportError, UsageError } from "../../../../src/errors.ts";
 import { NodeSockets } from "../../../../src/ganglion/multicast/node-sockets.ts";
-import { randomPort } from "../../../support/random-port.ts";
+import { freePort } from "../../../support/free-port.ts";
 
 /** An uplink whose address changes. @returns Whether all is joined anew, and the node there was before. */
 async function change(
@@ -10,7 +10,7 @@ async function change(
 ): Promise<{ isJoined: boolean; old: EpgmNode; failures: TransportError[] }> {
   const failures: TransportError[] = [];
   const uplink: NodeSockets = new NodeSockets(
-    { port: randomPort(), interface: "127.0.0.1" },
+    { port: await freePort(), interface: "127.0.0.1" },
     {
       rejoin: () => rejoin(uplink),
       interfaceChanged: () => {},

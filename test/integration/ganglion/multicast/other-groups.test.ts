@@ -23,7 +23,7 @@ function bindAsOnWindows(): void {
 
 test("messages of groups that a socket has not joined are ignored without an incident", async () => {
   bindAsOnWindows();
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const both = [nodes.make(), nodes.make()];
   const incidents = both.map(incidentsAt);
   const [sender, receiver] = both.map((node) => openPlexus({ ganglia: [node] }));
@@ -43,7 +43,7 @@ test("messages of groups that a socket has not joined are ignored without an inc
 
 test("a sender's silent source in another group does not hold its messages back", async () => {
   bindAsOnWindows();
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const [sender, receiver] = [await nodes.open(), await nodes.open()];
   const counts = [];
   const incidents = incidentsAt(receiver);
@@ -65,7 +65,7 @@ test("a sender's silent source in another group does not hold its messages back"
 
 test("a malformed message with the topic of a control group is still reported", async () => {
   bindAsOnWindows();
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const [node, other] = [await nodes.open(), await nodes.open()];
   other.on("incident", () => {});
   const incidents = incidentsAt(node);

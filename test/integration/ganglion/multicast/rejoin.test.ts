@@ -12,7 +12,7 @@ const Count = new Neuron("Count", new Namespace("dev.plexo.test"), jsonCodec<num
 
 test("types use a new address of the host, even while the control groups cannot be joined there", async () => {
   const opened = vi.spyOn(NodeSockets.prototype, "open");
-  const nodes = new MulticastNodes();
+  const nodes = await MulticastNodes.create();
   const sender = await nodes.open();
   const [uplink] = opened.mock.contexts as NodeSockets[];
   opened.mockRestore();

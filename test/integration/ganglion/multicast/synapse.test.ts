@@ -13,8 +13,8 @@ import { DuplicateWindowPool } from "../../../../src/impulse-id.ts";
 import type { Incident } from "../../../../src/incident.ts";
 import { completeQueueOptions } from "../../../../src/queue.ts";
 import { until } from "../../../../src/testing/until.ts";
+import { freePort } from "../../../support/free-port.ts";
 import { needs } from "../../../support/platform.ts";
-import { randomPort } from "../../../support/random-port.ts";
 
 const topic = "dev.plexo.test.Count.json";
 const groupOf = (address: number): string => `239.255.7.${address}`;
@@ -77,7 +77,7 @@ async function makeStage(more: EpgmOptions = {}): Promise<{
   readonly synapse: MulticastSynapse;
   readonly hear: (address: number) => Promise<string[]>;
 }> {
-  const options = { port: randomPort(), interface: "127.0.0.1", graceMs: 0, ...more };
+  const options = { port: await freePort(), interface: "127.0.0.1", graceMs: 0, ...more };
   const [node, other] = [await EpgmNode.open(options), await EpgmNode.open(options)];
   onTestFinished(async () => {
     await Promise.all([node.close({ lingerMs: 0 }), other.close()]);

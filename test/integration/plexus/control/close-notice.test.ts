@@ -22,7 +22,7 @@ const transports = {
     return [near, () => new PairGanglion({ connect: near.address })];
   },
   async multicast() {
-    const nodes = new MulticastNodes();
+    const nodes = await MulticastNodes.create();
     return [await nodes.open(), () => nodes.open()];
   },
 };

@@ -5,7 +5,6 @@
 import { setTimeout as passed } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePort } from "../../../support/free-port.ts";
-import { randomPort } from "../../../support/random-port.ts";
 import { checkSame } from "../check-same.ts";
 import type { Peer } from "../peer.ts";
 import type { Playable } from "../playable.ts";
@@ -173,7 +172,7 @@ interface Urls {
 
 async function urlsOf(transport: Transport): Promise<Urls> {
   if (transport === "multicast") {
-    const url = `multicast://239.255.0.0/16:${randomPort()}?interface=127.0.0.1`;
+    const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
     return { theirs: url, keeper: [url], newcomer: [url] };
   }
   const [one, two, three] = [await address(), await address(), await address()];

@@ -14,7 +14,7 @@ export function pythonCasesOf(peers: readonly Peer[]): readonly Playable[] {
   return peers.flatMap((peer) => {
     const play = peer.name === "pyzmq" ? withPyzmq : peer.name === "original" && withPyplexo;
     const name = `Python recipe; ${peer.name}`;
-    return play ? [{ name, runsOnce: true, play: () => play(peer) }] : [];
+    return play ? [{ name, play: () => play(peer) }] : [];
   });
 }
 

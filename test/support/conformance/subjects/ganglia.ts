@@ -9,6 +9,7 @@ import { Plexus } from "../../../../src/plexus.ts";
 import type { Capabilities, GanglionWorld } from "../../../../src/testing/ganglion-cases.ts";
 import { turn } from "../../../../src/testing/until.ts";
 import { BroadcastWorld } from "../../broadcast-world.ts";
+import { freePort } from "../../free-port.ts";
 import type { GanglionSubject } from "../../ganglion-suite.ts";
 import { MemoryWorld } from "../../memory-world.ts";
 import { MulticastWorld } from "../../multicast-world.ts";
@@ -186,7 +187,7 @@ export const multicastGanglia: readonly GanglionSubject[] = [
   {
     name: "MulticastGanglion",
     capabilities: multicastCapabilities,
-    makeWorld: (capabilities) => new MulticastWorld(capabilities),
+    makeWorld: async (capabilities) => new MulticastWorld(capabilities, await freePort()),
   },
 ];
 

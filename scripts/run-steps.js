@@ -1,0 +1,91 @@
+/**
+ * `node scripts/run-steps.js ci|release [STEP…] [OPTION…]`: runs the steps of `steps.js`, each once. Options
+ * go to the command of the one step that is named. After a failure the next step runs nevertheless.
+ *
+ * The last line counts the tests and checks that the steps report. A step without a report counts as one.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { resolve } from "node:path";
+import process from "node:process";
+import { runInGroup } from "./process-group.js";
+import { casesOf, readReport } from "./reports.js";
+import { ciStages, releaseStages } from "./steps.js";
+
+/** @typedef {import("./steps.js").Step} Step */
+
+const [suite, ...args] = process.argv.slice(2);
+const firstOption = args.findIndex((each) => each.startsWith("-"));
+const names = firstOption === -1 ? args : args.slice(0, firstOption);
+const options = args.slice(names.length);
+const stages = suite === "release" ? releaseStages : ciStages;
+const steps = stages.flat();
+const isKnown = (/** @type {string} */ name) => steps.some((step) => step.name === name);
+if (
+  !names.every(isKnown) ||
+  options.includes("--help") ||
+  (options.length > 0 && names.length !== 1)
+) {
+  console.log("Name any of these steps, or none to run all. Options need exactly one step.\n");
+  for (const { name, proves } of steps) console.log(`${name.padEnd(18)}${proves}`);
+  process.exit(options.includes("--help") ? 0 : 2);
+}
+
+// Behave as in CI on every machine: a missing program is installed or fails the step, and is never skipped.
+process.env["CI"] = "true";
+const folder = resolve(".cache/steps");
+mkdirSync(folder, { recursive: true });
+
+const startedMs = performance.now();
+const results = [];
+for (const stage of stages) {
+  const selected = stage.filter(({ name }) => names.length === 0 || names.includes(name));
+  results.push(...(await Promise.all(selected.map((step) => run(step, selected.length === 1)))));
+  // npm writes this file when all packages are installed. Without them no other step can run.
+  if (selected.length > 0 && !existsSync("node_modules/.package-lock.json")) break;
+}
+
+console.log(`\n=== all steps, ${secondsSince(startedMs)} s`);
+for (const { name, seconds, cases } of results) {
+  console.log(`${name.padEnd(18)}${seconds.padStart(7)} s  ${totalsOf(cases)}`);
+}
+const all = results.flatMap(({ cases }) => cases);
+for (const { name, ok, detail } of all) if (!ok) console.log(`failed: ${name}: ${detail}`);
+console.log(totalsOf(all));
+process.exitCode = all.every(({ ok }) => ok) ? 0 : 1;
+
+/**
+ * @param {Step} step
+ * @param {boolean} isAlone Otherwise its output is shown when it has ended.
+ */
+async function run({ name, proves, command: own, minutesMax, hasReport = true }, isAlone) {
+  const command = [own, ...options.map(quoted)].join(" ");
+  const [report, log] = [`${folder}/${name}.json`, `${folder}/${name}.log`];
+  // The report of an older run must not be taken for that of this one.
+  rmSync(report, { force: true });
+  console.log(`\n=== ${name}: ${command}\n=== if it passes, ${proves}`);
+  const stepStartedMs = performance.now();
+  const reporting = `export CASE_REPORT=${quoted(report)}; ${command}`;
+  const line = isAlone ? reporting : `{ ${reporting}; } >${quoted(log)} 2>&1`;
+  const problem = await runInGroup(line, minutesMax * 60_000);
+  const seconds = secondsSince(stepStartedMs);
+  if (!isAlone) console.log(`\n=== the output of ${name}:\n${readFileSync(log, "utf8")}`);
+  console.log(`=== ${name}: ${problem ?? "done"}, ${seconds} s`);
+  const read = hasReport ? () => readReport(report) : undefined;
+  return { name, seconds, cases: casesOf({ name, problem, read }) };
+}
+
+/** @param {string} word */
+function quoted(word) {
+  return /^[\w./=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}
+
+/** @param {readonly import("./reports.js").Case[]} cases */
+function totalsOf(cases) {
+  const passed = cases.filter(({ ok }) => ok).length;
+  return `${passed} passed, ${cases.length - passed} failed`;
+}
+
+/** @param {number} sinceMs */
+function secondsSince(sinceMs) {
+  return ((performance.now() - sinceMs) / 1000).toFixed(1);
+}

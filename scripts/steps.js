@@ -1,0 +1,234 @@
+/**
+ * The steps of `.ci/run` and of `npm run test:release`, and what each of them proves. Stages run one after the
+ * other, and the steps of a stage at the same time. A step that depends on real time shares its stage with no
+ * step that computes.
+ */
+import { randomInt } from "node:crypto";
+
+/**
+ * @typedef {object} Step
+ * @property {string} name
+ * @property {string} proves What holds if it passes.
+ * @property {string} command For a POSIX shell.
+ * @property {number} minutesMax Ends a step that hangs. Far more than it takes on two cores.
+ * @property {false} [hasReport] False if the command writes no cases to the file that CASE_REPORT names.
+ */
+
+/** `npm run …` in several steps at once would each check the build. */
+const vitest = "node node_modules/vitest/vitest.mjs run";
+const simulate = "node build/test/simulation/main.js";
+const fuzz = "node build/test/fuzz/main.js";
+const interop = "node build/test/services/interop/main.js";
+
+/**
+ * The result depends on the code only: seeds, counts and the versions of packages are fixed.
+ * @type {readonly (readonly Step[])[]}
+ */
+export const ciStages = [
+  [
+    {
+      name: "cit",
+      proves: "the README's test command passes with an empty npm cache",
+      command: `cache=$(mktemp -d); trap 'rm -rf "$cache"' EXIT; npm_config_cache=$cache npm cit`,
+      minutesMax: 15,
+    },
+  ],
+  [
+    {
+      name: "check",
+      proves: "types, lint, format, exports, the packed tarball and the API reference are in order",
+      command: "npm run check",
+      minutesMax: 15,
+    },
+    {
+      name: "peers",
+      proves: "the peers of the interop tests can be installed",
+      command: `${interop} --set-up`,
+      minutesMax: 20,
+      hasReport: false,
+    },
+  ],
+  [
+    {
+      name: "long",
+      proves: "the unit tests that `npm test` leaves out pass",
+      command: `${vitest} --project unit --tags-filter=long`,
+      minutesMax: 15,
+    },
+    {
+      name: "fuzz",
+      proves: "no bytes break a decoder",
+      command: `${fuzz} --seed 1 --inputs 3000`,
+      minutesMax: 15,
+    },
+  ],
+  ...simulations({ agreement: 1_000, kept: 100, requests: 1_000 }, 1),
+  [
+    {
+      name: "integration",
+      proves: "transports, examples and the command work with real sockets and processes",
+      command: "npm run test:integration --",
+      minutesMax: 25,
+    },
+  ],
+  [
+    {
+      name: "demo",
+      proves: "the README's demo loses no message",
+      command: "npm run demo",
+      minutesMax: 5,
+      hasReport: false,
+    },
+  ],
+  [
+    {
+      name: "nodes",
+      proves: "sockets, codecs and the smoke tests work on the other supported versions of Node",
+      command: "node scripts/test-nodes.js",
+      minutesMax: 15,
+    },
+  ],
+  [
+    {
+      name: "runtimes",
+      proves: "all transports without a broker work in Bun and Deno",
+      command: "node scripts/test-runtimes.js",
+      minutesMax: 10,
+    },
+  ],
+  [
+    {
+      name: "services",
+      proves: "plexo works with NATS, mosquitto, browsers and other programs, and as a package",
+      command: "npm run test:services --",
+      minutesMax: 30,
+    },
+  ],
+  [
+    {
+      name: "interop",
+      proves: "the releases, pyplexo, pyzmq, libzmq and Rust exchange messages with this version",
+      command: `${interop} --ours`,
+      minutesMax: 20,
+    },
+  ],
+];
+
+/** New in each run. Each step prints its command, and so the seed that repeats a failure. */
+const seed = randomInt(2 ** 31);
+
+/** @type {readonly (readonly Step[])[]} */
+export const releaseStages = [
+  {
+    name: "seeds",
+    proves: "all unit tests pass with a new seed, and with all tries of their properties",
+    command: `TEST_SEED=${seed} ${vitest} --project unit`,
+    minutesMax: 20,
+  },
+  {
+    name: "fuzz",
+    proves: "new inputs break no decoder",
+    command: `${fuzz} --seed ${seed} --seconds 60`,
+    minutesMax: 10,
+  },
+  ...simulations({ agreement: 8_000, kept: 400, requests: 3_000 }, seed).flat(),
+  ...Object.entries({
+    agreement: "",
+    kept: " --first-seed 1 --schedules 200",
+    requests: " --first-seed 1 --schedules 1000",
+  }).map(([name, options]) => ({
+    name: `mutate-${name}`,
+    proves: `the simulation "${name}" fails if a rule of its protocol is broken`,
+    command: `${simulate} ${name} --mutations${options}`,
+    minutesMax: 40,
+  })),
+  {
+    name: "model",
+    proves: "the agreement on addresses is right in every state of a small network, by Spin",
+    command: "node build/test/release/model/main.js",
+    minutesMax: 40,
+  },
+  {
+    name: "nodes",
+    proves: "all that uses a module of Node works on the other supported versions",
+    command: "node scripts/test-nodes.js --all",
+    minutesMax: 40,
+  },
+  {
+    name: "oldest-libraries",
+    proves: "codecs and WebSocket work with the oldest libraries that package.json allows",
+    command: "node scripts/test-peers.js",
+    minutesMax: 10,
+  },
+  {
+    name: "newest-libraries",
+    proves: "codecs, WebSocket and NATS work with what the registry has now",
+    command: "node scripts/test-peers.js --newest",
+    minutesMax: 10,
+  },
+  {
+    name: "interop",
+    proves: "all peers exchange messages, also with each other",
+    command: interop,
+    minutesMax: 30,
+  },
+  ...Object.entries({
+    "nats-faults": "no message is lost when NATS servers and programs are killed under load",
+    spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
+    diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
+  }).map(([name, proves]) => ({
+    name,
+    proves,
+    command: `${vitest} --project release test/release/${name}/`,
+    minutesMax: 20,
+  })),
+  {
+    name: "home-assistant",
+    proves: "a real Home Assistant shows announced types, commands them, and keeps no ghosts",
+    command: "node test/release/home-assistant/run.js",
+    minutesMax: 20,
+  },
+  {
+    name: "hosts",
+    proves: "multicast works between hosts, with faults in their network",
+    command: "node build/test/release/hosts/main.js",
+    minutesMax: 10,
+  },
+  {
+    name: "kept-processes",
+    proves: "subscribers have the kept values while programs are killed, paused and restarted",
+    command: `node build/test/release/kept-processes/main.js --seed ${seed} --seconds 60`,
+    minutesMax: 30,
+  },
+  {
+    name: "soak",
+    proves: "memory does not grow with messages and reconnects",
+    command: "npm run bench -- soak --quick",
+    minutesMax: 10,
+    hasReport: /** @type {const} */ (false),
+  },
+  {
+    name: "bench",
+    proves: "the benchmarks run; their figures are not judged",
+    command: "npm run bench -- --quick && npm run bench -- network --quick",
+    minutesMax: 20,
+    hasReport: /** @type {const} */ (false),
+  },
+].map((step) => [step]);
+
+/**
+ * One stage for each simulation, since each uses all cores.
+ * @param {Readonly<Record<string, number>>} schedules Their number, by the name of the simulation.
+ * @param {number} firstSeed
+ * @returns {Step[][]}
+ */
+function simulations(schedules, firstSeed) {
+  return Object.entries(schedules).map(([name, count]) => [
+    {
+      name,
+      proves: `the protocol keeps its guarantees in ${count} simulated schedules with faults`,
+      command: `${simulate} ${name} --first-seed ${firstSeed} --schedules ${count}`,
+      minutesMax: 20,
+    },
+  ]);
+}
