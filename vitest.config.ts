@@ -88,8 +88,10 @@ export default defineConfig({
     // the time goes to loading.
     isolate: false,
     // Most code runs only a few times here. V8 compiles it at its first call then, which is cheaper than to
-    // interpret it, and collects young objects less often.
-    execArgv: ["--always-sparkplug", "--max-semi-space-size=64"],
+    // interpret it, and collects young objects less often. Threads do not take these flags.
+    execArgv: process.argv.includes("--pool=vmThreads")
+      ? []
+      : ["--always-sparkplug", "--max-semi-space-size=64"],
     restoreMocks: true,
     silent: "passed-only",
     reporters: [new BriefReporter(), caseReporter],

@@ -1,6 +1,6 @@
 /**
- * `node scripts/run-steps.js ci|release [STEP…] [OPTION…]`: runs the steps of `steps.js`, each once. Options
- * go to the command of the one step that is named. After a failure the next step runs nevertheless.
+ * `node scripts/run-steps.js ci|release [STEP…]`: runs the steps of `steps.js`, each once. After a single
+ * name, further arguments go to that step's command. After a failure the next step runs nevertheless.
  *
  * The last line counts the tests and checks that the steps report. A step without a report counts as one.
  */
@@ -14,18 +14,15 @@ import { ciStages, releaseStages } from "./steps.js";
 /** @typedef {import("./steps.js").Step} Step */
 
 const [suite, ...args] = process.argv.slice(2);
-const firstOption = args.findIndex((each) => each.startsWith("-"));
-const names = firstOption === -1 ? args : args.slice(0, firstOption);
-const options = args.slice(names.length);
 const stages = suite === "release" ? releaseStages : ciStages;
 const steps = stages.flat();
-const isKnown = (/** @type {string} */ name) => steps.some((step) => step.name === name);
-if (
-  !names.every(isKnown) ||
-  options.includes("--help") ||
-  (options.length > 0 && names.length !== 1)
-) {
-  console.log("Name any of these steps, or none to run all. Options need exactly one step.\n");
+const firstOther = args.findIndex((each) => !steps.some(({ name }) => name === each));
+const names = firstOther === -1 ? args : args.slice(0, firstOther);
+const options = args.slice(names.length);
+if (options.length > 0 && names.length !== 1) {
+  console.log(
+    "Name any of these steps, or none to run all. After one name, further arguments go to its command.\n",
+  );
   for (const { name, proves } of steps) console.log(`${name.padEnd(18)}${proves}`);
   process.exit(options.includes("--help") ? 0 : 2);
 }

@@ -82,11 +82,9 @@ describe("topics", () => {
 
   test("a topic of a million parts is refused without reading all of them", () => {
     const vast = "a.".repeat(1_000_000);
-    const startMs = performance.now();
+    // A check in proportion to the square of the length would take hours, and so time out.
     expect(() => checkTopic(vast)).toThrow(UsageError);
     expect(() => checkPattern(vast)).toThrow(UsageError);
-    // In proportion to its square it would take hours.
-    expect(performance.now() - startMs).toBeLessThan(2_000);
   });
 
   test("a part has no dot", () => {

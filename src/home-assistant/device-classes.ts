@@ -1,6 +1,6 @@
 /**
  * The device classes of Home Assistant 2026.12, with the units and state classes that it accepts.
- * `npm run test:home-assistant` compares them with the real ones.
+ * `npm run test:release home-assistant` compares them with the real ones.
  */
 
 const anyStateClass = ["measurement", "measurement_angle", "total", "total_increasing"];

@@ -1,6 +1,5 @@
 /**
- * Fuzzes the decoders; see `npm run fuzz "--" --help`. Also writes the results to
- * .cache/fuzz-report.json, and failing inputs to .cache/fuzz.
+ * Fuzzes the decoders; see `npm run fuzz "--" --help`. Writes failing inputs to .cache/fuzz.
  */
 import { randomInt } from "node:crypto";
 import { readFileSync } from "node:fs";

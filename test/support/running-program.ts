@@ -2,7 +2,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import process from "node:process";
 
-/** What runs programs: this Node, unless `npm run test:runtimes` names another runtime and its options. */
+/** What runs programs: this Node, unless scripts/test-runtimes.js names another runtime and its options. */
 const [runtime = process.execPath, ...runtimeOptions] =
   process.env["PROGRAM_RUNTIME"]?.split(" ") ?? [];
 

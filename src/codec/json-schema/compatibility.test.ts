@@ -312,7 +312,9 @@ describe("in doubt", () => {
   });
 });
 
-test("without obstacles, the reader's validator accepts every value that the writer's accepts", () => {
+test("without obstacles, the reader's validator accepts every value that the writer's accepts", {
+  tags: "long",
+}, () => {
   const { schema } = fc.letrec<{ schema: Part }>((tie) => {
     const number = fc.nat({ max: 3 });
     const limits = fc.record(

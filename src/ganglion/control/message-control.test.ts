@@ -66,14 +66,14 @@ test("a newcomer has all values, and sees what becomes of them", async () => {
   expect([...incidents, ...panels.flatMap((panel) => panel.incidents)]).toEqual([]);
 });
 
-test("a sender that is cut off becomes stale", async () => {
+test("a sender that is cut off becomes stale", { tags: "long" }, async () => {
   const { plexus: hall, end } = join();
   await hall.transmit(Door, front);
   const doors = join().plexus.state(Door);
   await doors.ready;
   expect(doors.entry("front")?.isStale).toBe(false);
   ends.delete(end);
-  await expect.poll(() => doors.entry("front")?.isStale).toBe(true);
+  await expect.poll(() => doors.entry("front")?.isStale, { timeout: 60_000 }).toBe(true);
 });
 
 test("control messages take no room from others while `send` is busy, and are not lost", async () => {

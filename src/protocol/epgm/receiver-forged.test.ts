@@ -156,7 +156,7 @@ test("forged: an address that is not that of a host is ignored", () => {
   }
 });
 
-test("forged: endless new sessions take no memory", () => {
+test("forged: endless new sessions take no memory", { tags: "long" }, () => {
   const receiver = makeReceiver({ heldBytesMax: 2 ** 17 });
   for (let index = 0; index < 1_000; index += 1) {
     const tsi = { gsi: makeGsi(index), port: 1 };

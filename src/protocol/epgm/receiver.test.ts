@@ -345,7 +345,9 @@ describe("a window that is too small for the source's packets", () => {
   });
 });
 
-test("10,000 gaps close one after the other, each with the next message or two", () => {
+test("10,000 gaps close one after the other, each with the next message or two", {
+  tags: "long",
+}, () => {
   const receiver = makeReceiver({ packetsMax: 65_536 });
   give(receiver, 0, spm(0, -1));
   for (let sequence = 1; sequence < 20_000; sequence += 2) {

@@ -276,7 +276,7 @@ describe("NAKs", () => {
     expect(dataCount).toBeGreaterThan(0.9 * ((200_000 + 96_000) / 2 / 1_480));
   });
 
-  test("in a flood delay the repairs of other receivers only by one turn", () => {
+  test("in a flood delay the repairs of other receivers only by one turn", { tags: "long" }, () => {
     const source = startedSource({ bitsPerSecond: 100_000_000 });
     const [flooder, receiver] = [Uint8Array.of(10, 0, 0, 66), Uint8Array.of(10, 0, 0, 7)];
     const latenciesMs: number[] = [];

@@ -79,7 +79,9 @@ describe("SubscriptionIndex, against a list of all pairs", () => {
     { maxLength: 60 },
   );
 
-  test("after any changes the same subscribers are found, and each change has a new version", () => {
+  test("after any changes the same subscribers are found, and each change has a new version", {
+    tags: "long",
+  }, () => {
     fc.assert(
       fc.property(steps, fc.array(prefixes, { minLength: 1, maxLength: 10 }), (stepsIn, topics) => {
         const index = new SubscriptionIndex<number>();
@@ -145,7 +147,7 @@ describe("SubscriptionIndex, limits", () => {
     expect(index.match(bytes("DDDDDD"))).toEqual(["one"]);
   });
 
-  test("the default limits are 65,536 prefixes and 4 MiB", () => {
+  test("the default limits are 65,536 prefixes and 4 MiB", { tags: "long" }, () => {
     const index = new SubscriptionIndex<string>();
     for (let count = 0; count < 65_536; count++) index.add("one", Uint8Array.of(count >> 8, count));
     expect(() => index.add("one", nothing)).toThrow(/65537 subscriptions .* at most 65536/);

@@ -288,7 +288,7 @@ describe("files", () => {
     expect(readFileSync(paths[0] ?? "").toString("hex", 0, 3)).toBe("efbbbf");
   });
 
-  test("sheets have valid and distinct names, and frozen headings", async () => {
+  test("sheets have valid and distinct names, and frozen headings", { tags: "long" }, async () => {
     const path = join(newDirectory(), "out.xlsx");
     await exportEvents(ofTopics, { path });
     const { sheets } = await readXlsx(readFileSync(path));

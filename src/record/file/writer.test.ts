@@ -34,7 +34,7 @@ async function writerWith(replace, { clock = systemClock, onError } = {}) {
   return { path, writer: new EventWriter({ file, zstd: await loadZstd(), clock, onError }) };
 }
 
-test("every field of a message is read back exactly", async () => {
+test("every field of a message is read back exactly", { tags: "long" }, async () => {
   const maybe = (arbitrary) => fc.option(arbitrary, { nil: undefined });
   const text = fc.oneof(fc.string({ unit: "binary" }), fc.constantFrom("", "\ud800", "\ufeffa"));
   const time = fc.oneof(
@@ -115,7 +115,9 @@ test("timers write an open chunk within a second, and then sync the file", async
   expect(timers.size).toBe(0);
 });
 
-test("a stalled disk gives backpressure, and what exceeds the queue is a loss in the file", async () => {
+test("a stalled disk gives backpressure, and what exceeds the queue is a loss in the file", {
+  tags: "long",
+}, async () => {
   let resume;
   const resumed = new Promise((resolve) => (resume = resolve));
   const { path, writer } = await writerWith((real) => ({
@@ -178,7 +180,9 @@ test("times never decrease, a wrong time is refused, and payloads are copied", a
   expect(await eventsOf(path)).toEqual([message(5), { ...message(4), timeMs: startMs + 5 }]);
 });
 
-test("a large index leaves no temporary file, and byteCount foresees its size", async () => {
+test("a large index leaves no temporary file, and byteCount foresees its size", {
+  tags: "long",
+}, async () => {
   const path = await temporaryPath();
   const file = await createRecordingFile(path);
   for (let at = 0; at < 30_000; at += 1) {

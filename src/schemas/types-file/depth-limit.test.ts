@@ -51,7 +51,9 @@ test.each([
   expect(file).toContain("export type Other = string;");
 });
 
-test("schemas that combine in millions of ways give a file of limited size", () => {
+test("schemas that combine in millions of ways give a file of limited size", {
+  tags: "long",
+}, () => {
   const to = (at) => ({ $ref: `#/$defs/a${at}` });
   const $defs = Object.fromEntries(
     Array.from({ length: 26 }, (_, at) => {
@@ -66,7 +68,7 @@ test("schemas that combine in millions of ways give a file of limited size", () 
   expect(file.length).toBeLessThan(5_000_000);
 });
 
-test("a schema that is almost too deep makes a codec", () => {
+test("a schema that is almost too deep makes a codec", { tags: "long" }, () => {
   const texts = [
     nested(depthMax - 1, '{"type":"array","items":', '{"type":"string"}', "}"),
     references(depthMax / 2 - 1),

@@ -319,8 +319,7 @@ test("a listener that throws still gets all other messages", async () => {
     });
   });
   expect(texts).toEqual(["one", "two", "three"]);
-  await vi.waitUntil(() => thrown.length > 0);
-  expect(thrown).toEqual([new Error("thrown by a listener")]);
+  await expect.poll(() => thrown).toEqual([new Error("thrown by a listener")]);
 });
 
 test("a message without parts, or one that is too long, is refused", async () => {

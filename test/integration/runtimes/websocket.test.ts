@@ -1,4 +1,4 @@
-/** WebSocket peers in their own process: in Node, or in the runtime that `npm run test:runtimes` names. */
+/** WebSocket peers in their own process: in Node, or in the runtime that scripts/test-runtimes.js names. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";

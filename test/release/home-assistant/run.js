@@ -1,5 +1,5 @@
 /**
- * `npm run test:home-assistant`: installs Home Assistant once, then runs scenario.ts in a network
+ * Installs Home Assistant once, then runs scenario.ts in a network
  * namespace with only loopback, because Home Assistant listens on all addresses and scans its network.
  */
 import { spawnSync } from "node:child_process";

@@ -1,6 +1,6 @@
 /*
  * The agreement on the address of one type in one epoch, for Spin: three nodes, two of which
- * propose, a network that loses, repeats and reorders, and one restart. `npm run model` checks it;
+ * propose, a network that loses, repeats and reorders, and one restart. `npm run test:release model` checks it;
  * README.md has the rules (R1 to R7), the claims (G1, G2), and the results.
  *
  * The model does all that a core may do, and more: where a rule only keeps a node from acting, the

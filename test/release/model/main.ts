@@ -1,7 +1,6 @@
 /**
  * Checks all states of the address agreement's model with Spin: with the actual rules, and with each
- * rule broken on purpose. See `npm run model -- --help`. Also writes the results to
- * .cache/model-report.json.
+ * rule broken on purpose. See `npm run test:release "--" model --help`.
  */
 import { totalmem } from "node:os";
 import process from "node:process";
@@ -11,7 +10,7 @@ import { type Check, checks, type Expected } from "./checks.ts";
 import { setUpSpin } from "./set-up.ts";
 import { type SpinResult, searchAll, tidyUp } from "./spin.ts";
 
-const help = `npm run model -- [options] [word…]
+const help = `npm run test:release "--" model [options] [word…]
 
 Checks the model of the address agreement, test/release/model/address-agreement.pml, in all its states.
 Words are those that the names of checks must have, all of them, to be made.

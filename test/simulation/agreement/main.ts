@@ -128,7 +128,7 @@ async function replay(replayedSeed: number): Promise<void> {
 
 function failureText({ seed: failedSeed, message }: Failure, broken: Mutation | undefined): string {
   const option = broken === undefined ? "" : ` --mutation ${broken.name}`;
-  return `${message}\n  npm run simulate "--" --seed ${failedSeed}${option}`;
+  return `${message}\n  npm run simulate "--" agreement --seed ${failedSeed}${option}`;
 }
 
 function mutationNamed(name: string | undefined): Mutation | undefined {

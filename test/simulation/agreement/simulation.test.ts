@@ -1,4 +1,4 @@
-/** Runs a few schedules, always the same ones. `npm run simulate` runs many different ones. */
+/** Runs a few schedules, always the same ones. `npm run simulate agreement` runs many different ones. */
 import { describe, expect, test } from "vitest";
 import { emptyTally } from "../tally.ts";
 import { makeSchedule } from "./make-schedule.ts";
@@ -7,12 +7,12 @@ import { seedsThatFound } from "./seeds.ts";
 import { World } from "./world.ts";
 
 describe("the agreement keeps its guarantees", () => {
-  test("in 50 schedules", () => {
+  test("in 50 schedules", { tags: "long" }, () => {
     const tally = emptyTally();
     for (let seed = 1; seed <= 50; seed += 1) {
       const failure = runSchedule(seed, tally);
       if (failure === undefined) continue;
-      expect.fail(`npm run simulate "--" --seed ${seed}\n${failure.message}`);
+      expect.fail(`npm run simulate "--" agreement --seed ${seed}\n${failure.message}`);
     }
     expect(tally.conditionHeld).toBeGreaterThan(15);
     expect(tally.withRivals).toBeGreaterThan(1);

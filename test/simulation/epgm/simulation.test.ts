@@ -12,9 +12,12 @@ import { play } from "./world.ts";
 const scheduleCount = Number(process.env["EPGM_SCHEDULES"] ?? 100);
 const firstSeed = Number(process.env["EPGM_SEED"] ?? 1);
 
-test(`${scheduleCount} schedules from seed ${firstSeed}: all messages arrive in order and once, or a gap is reported`, async () => {
+test(`${scheduleCount} schedules from seed ${firstSeed}: all messages arrive in order and once, or a gap is reported`, {
+  tags: "long",
+  timeout: 3_600_000,
+}, async () => {
   await expectAllOrGaps(firstSeed, scheduleCount);
-}, 3_600_000);
+});
 
 test("a thousand other schedules: the same", { tags: "long", timeout: 3_600_000 }, async () => {
   await expectAllOrGaps(1_000_000, 1_000);

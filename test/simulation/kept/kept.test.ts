@@ -1,20 +1,20 @@
-/** Runs a few schedules, always the same ones. `npm run simulate:kept` runs many different ones. */
+/** Runs a few schedules, always the same ones. `npm run simulate kept` runs many different ones. */
 import { expect, test } from "vitest";
 import { emptyTally } from "../tally.ts";
 import { runSchedule } from "./run-schedule.ts";
 
-test("followers know what is kept, in 5 schedules", () => {
+test("followers know what is kept, in 5 schedules", { tags: "long" }, () => {
   const tally = emptyTally();
   for (let seed = 1; seed <= 5; seed += 1) {
     const failure = runSchedule(seed, tally);
     if (failure !== undefined) {
-      expect.fail(`npm run simulate:kept -- --seed ${seed}\n${failure.message}`);
+      expect.fail(`npm run simulate "--" kept --seed ${seed}\n${failure.message}`);
     }
   }
   expect(tally.checks["ready"]).toBeGreaterThan(2);
 });
 
-test("running a seed again gives the same trace", () => {
+test("running a seed again gives the same trace", { tags: "long" }, () => {
   const traces = [0, 1].map(() => {
     const lines: string[] = [];
     runSchedule(7, emptyTally(), (line) => lines.push(line));

@@ -1,4 +1,4 @@
-/** Simulates the protocol of kept values; see `npm run simulate:kept -- --help`. */
+/** Simulates the protocol of kept values; see `npm run simulate "--" kept --help`. */
 import { runCommand } from "../seeded-command.ts";
 import { keptMutations } from "./mutations.ts";
 import { runSchedule } from "./run-schedule.ts";

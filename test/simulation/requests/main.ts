@@ -1,4 +1,4 @@
-/** Simulates requests and replies; see `npm run simulate:questions -- --help`. */
+/** Simulates requests and replies; see `npm run simulate "--" requests --help`. */
 import { runCommand } from "../seeded-command.ts";
 import { questionMutations } from "./mutations.ts";
 import { runSchedule } from "./run-schedule.ts";

@@ -17,7 +17,7 @@ export function runCapnpTool(args: readonly string[], input: Uint8Array | string
  */
 export async function setUpCapnpTool(): Promise<void> {
   if (await isHere()) return;
-  // An ordinary `npm test` does not install anything.
+  // An ordinary run does not install anything.
   if (peersArePromised() && (await mayInstallFromDebian())) await installFromDebian(["capnproto"]);
   if (await isHere()) return;
   throw new MissingPeer(

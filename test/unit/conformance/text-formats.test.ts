@@ -26,7 +26,7 @@ describe.each(jsonCodecsOfFoo)("the original's messages in %s", (_name, codec) =
 
 describe("laws", () => {
   const json = jsonCodec<unknown>();
-  test("any text stays the same, and is encoded like by TextEncoder", () => {
+  test("any text stays the same, and is encoded like by TextEncoder", { tags: "long" }, () => {
     fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 2_000 }), (text) => {
         const bytes = stringCodec.encode(text);

@@ -27,7 +27,7 @@ test("a page sends over a channel", async () => {
 
 test("an incident that nobody listens to goes to the console", async () => {
   await page.failUnheard();
-  await vi.waitFor(() => expect(warn).toHaveBeenCalledOnce());
+  await expect.poll(() => warn).toHaveBeenCalledOnce();
   expect(warn).toHaveBeenCalledWith(expect.stringMatching(/^PlexoIncident: .*the tank is empty/s));
 });
 

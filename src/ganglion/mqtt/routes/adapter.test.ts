@@ -223,7 +223,7 @@ describe("bad input", () => {
     expect([await values(), dropped["topic-limit"]]).toEqual([{ A: 2, D: 3 }, 2]);
   });
 
-  test("floods leave room for the program's own kept values", async () => {
+  test("floods leave room for the program's own kept values", { tags: "long" }, async () => {
     const { send, plexus, dropped } = start({
       read: (text, { tank }) => ({ tank: tank + text, celsius: 1 }),
       presence,

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../../src/codec/json.ts";
 import { EpgmNode } from "../../../../src/epgm/node.ts";
@@ -6,7 +7,7 @@ import { Namespace } from "../../../../src/namespace.ts";
 import { Network } from "../../../../src/network/index.ts";
 import { Neuron } from "../../../../src/neuron.ts";
 import { Plexus } from "../../../../src/plexus.ts";
-import { turn, until } from "../../../../src/testing/until.ts";
+import { until } from "../../../../src/testing/until.ts";
 import { incidentsAt, MulticastNodes } from "../../../support/multicast-nodes.ts";
 import { needs } from "../../../support/platform.ts";
 
@@ -71,9 +72,10 @@ test("who looks at a network waits for a program that is slow to join the group"
   const { node } = busy;
   const join = node.join.bind(node);
   node.join = async (group, ...others) => {
-    // More turns than a program needs that has nothing else to do.
-    const turns = group === talkGroup ? 250 : 0;
-    for (let count = 0; count < turns; count++) await turn();
+    // A node waits 4 such steps for a program that has nothing else to do, and 40 for one that it has
+    // asked to join. Steps, unlike milliseconds, stretch for both alike when the host is busy.
+    const stepCount = group === talkGroup ? 10 : 0;
+    for (let count = 0; count < stepCount; count++) await sleep(25);
     return join(group, ...others);
   };
   plexusOf(busy);

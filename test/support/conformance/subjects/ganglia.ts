@@ -1,5 +1,5 @@
 /**
- * The ganglia that pass the suite, by transport. Each group has a test file in `../ganglion/`, so that
+ * The ganglia that pass the suite, by transport. Each group has a test file of its own, so that
  * they are tested in parallel.
  */
 import type { Ganglion } from "../../../../src/ganglion/ganglion.ts";

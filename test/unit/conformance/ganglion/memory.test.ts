@@ -3,5 +3,4 @@
 import { memoryGanglia } from "../../../support/conformance/subjects/ganglia.ts";
 import { testGanglia } from "../../../support/ganglion-suite.ts";
 
-testGanglia(memoryGanglia.slice(0, 1));
-testGanglia(memoryGanglia.slice(1), { tags: "long" });
+testGanglia(memoryGanglia, { tags: "long" });
