@@ -1,8 +1,8 @@
 /**
- * `npm run bench:console`: the real `plexo console` with Chromium, on a busy network. It needs Linux.
- * `-- start`, `-- load` or `-- million` runs one part. The load lasts a minute, or `-- --minutes 10`.
- * With `-- --quick` the runs are short, and their results are not saved. `-- --publish` also replaces
- * the console's tables of bench/RESULTS.md.
+ * `npm run bench -- console`: the real `plexo console` with Chromium, on a busy network. It needs
+ * Linux. `start`, `load` or `million` runs one part. The load lasts a minute, or `--minutes 10`.
+ * With `--quick` the runs are short, and their results are not saved. `--publish` also replaces the
+ * console's tables of bench/RESULTS.md.
  */
 import { readFile, writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
@@ -31,7 +31,7 @@ const parts = new Map(Object.entries({ start: starting, load: underLoad, million
 const { browser, close } = await launch("chromium");
 try {
   console.log(
-    `Made by \`npm run bench:console\` on ${machine}, with ${await browser.version()}.\n`,
+    `Made by \`npm run bench -- console\` on ${machine}, with ${await browser.version()}.\n`,
   );
   for (const name of positionals.length > 0 ? positionals : parts.keys()) {
     const run = parts.get(name);

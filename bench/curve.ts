@@ -1,5 +1,5 @@
 /**
- * `npm run bench:curve`: an encrypted TCP pair, of plexo and of libzmq. With `-- --quick` the runs
+ * `npm run bench -- curve`: an encrypted TCP pair, of plexo and of libzmq. With `--quick` the runs
  * are short.
  */
 import process from "node:process";
@@ -18,7 +18,7 @@ for (const payloadBytes of [64, 1024]) {
   const title = `TCP pair with CURVE, one way, ${payloadBytes} B`;
   sections.push({
     title,
-    how: `Made by \`npm run bench:curve\` on ${machine}, ${rounds} rounds. As the pair without it; both encrypt with XSalsa20-Poly1305, plexo by @noble/ciphers in JavaScript, zeromq by libsodium.`,
+    how: `Made by \`npm run bench -- curve\` on ${machine}, ${rounds} rounds. As the pair without it; both encrypt with XSalsa20-Poly1305, plexo by @noble/ciphers in JavaScript, zeromq by libsodium.`,
     unit: "messages/s",
     higherIsBetter: true,
     figures: await throughput(curveEntrants, rounds, scale, (entrant, load) =>

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:epgm`: EPGM, of plexo and of libzmq. Needs Linux and root.
+ * `npm run bench -- epgm`: EPGM, of plexo and of libzmq. Needs Linux and root.
  *
  * One sender and one or three receivers, each on a host of its own (a network namespace), exchange
  * messages of 64 B, 1 kB and 64 kB, without packet loss and with 1 %, at the same rate limit. The

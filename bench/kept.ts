@@ -1,8 +1,8 @@
 /**
- * `npm run bench:kept`: kept values. Measures how soon a newcomer has them, how soon those of a sender that
- * has gone are stale, what their control messages cost, and how fast durable ones are written and restored.
- * With `-- --quick` the runs are short, and their results are not saved.
- * `-- newcomer`, `-- stale`, `-- durable` or `-- traffic` runs only that part.
+ * `npm run bench -- kept`: kept values. Measures how soon a newcomer has them, how soon those of a
+ * sender that has gone are stale, what their control messages cost, and how fast durable ones are
+ * written and restored. With `--quick` the runs are short, and their results are not saved.
+ * `newcomer`, `stale`, `durable` or `traffic` runs only that part.
  */
 import process from "node:process";
 import { NatsServer } from "../test/support/nats-server.ts";
@@ -24,7 +24,7 @@ const [natsProgram, mqttProgram] = [await setUpNatsServer(), await setUpMosquitt
 await using natsServer = await NatsServer.start(natsProgram.file, { jetstream: true });
 await using broker = await Broker.start(mqttProgram);
 const ports = { nats: natsServer.port, mqtt: broker.port };
-const made = `Made by \`npm run bench:kept\` on ${machine}, with nats-server ${natsProgram.version}, mosquitto ${mqttProgram.version} and mqtt ${npmVersion("mqtt")}, over loopback.`;
+const made = `Made by \`npm run bench -- kept\` on ${machine}, with nats-server ${natsProgram.version}, mosquitto ${mqttProgram.version} and mqtt ${npmVersion("mqtt")}, over loopback.`;
 
 const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
   newcomer: () => newcomerSections(made, rounds, ports),

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:mqtt`: plexo on mosquitto, compared with the client library that it uses.
- * With `-- --quick` the runs are short, and their results are not saved.
+ * `npm run bench -- mqtt`: plexo on mosquitto, compared with the client library that it uses.
+ * With `--quick` the runs are short, and their results are not saved.
  */
 import process from "node:process";
 import { setUpMosquitto } from "../test/support/set-up/mosquitto.ts";
@@ -17,7 +17,7 @@ const isQuick = process.argv.includes("--quick");
 const rounds = isQuick ? 1 : 5;
 const program = await setUpMosquitto();
 await using broker = await Broker.start(program);
-const made = `Made by \`npm run bench:mqtt\` on ${machine}, ${rounds} rounds, MQTT.js ${npmVersion("mqtt")} and mosquitto ${program.version}.`;
+const made = `Made by \`npm run bench -- mqtt\` on ${machine}, ${rounds} rounds, MQTT.js ${npmVersion("mqtt")} and mosquitto ${program.version}.`;
 const sections: Section[] = [];
 for (const qos of [0, 1] as const) {
   sections.push({

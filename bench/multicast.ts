@@ -1,9 +1,8 @@
 /**
- * `npm run bench:multicast`: the multicast transport on the loopback interface of Linux. Measures its
- * throughput compared with pub/sub over TCP, its traffic at rest, the cost of idle programs, and the
- * time until many types are ready. With `-- --quick` the runs are short, and their results are not
- * saved. `-- throughput`, `-- rest`, `-- quiet` or `-- ready` runs only that
- * part.
+ * `npm run bench -- multicast`: the multicast transport on the loopback interface of Linux.
+ * Measures its throughput compared with pub/sub over TCP, its traffic at rest, the cost of idle
+ * programs, and the time until many types are ready. With `--quick` the runs are short, and their
+ * results are not saved. `throughput`, `rest`, `quiet` or `ready` runs only that part.
  */
 import process from "node:process";
 import { machine } from "./machine.ts";
@@ -18,7 +17,7 @@ import { throughput } from "./wire/throughput.ts";
 
 const isQuick = process.argv.includes("--quick");
 const rounds = isQuick ? 1 : 5;
-const made = `Made by \`npm run bench:multicast\` on ${machine}.`;
+const made = `Made by \`npm run bench -- multicast\` on ${machine}.`;
 
 const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
   throughput: throughputSections,

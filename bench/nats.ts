@@ -1,6 +1,6 @@
 /**
- * `npm run bench:nats`: plexo on a nats-server, compared with the client library that it uses.
- * With `-- --quick` the runs are short, and their results are not saved.
+ * `npm run bench -- nats`: plexo on a nats-server, compared with the client library that it uses.
+ * With `--quick` the runs are short, and their results are not saved.
  */
 import process from "node:process";
 import { NatsCluster } from "../test/support/nats-cluster.ts";
@@ -21,7 +21,7 @@ const rounds = isQuick ? 1 : 5;
 const scale = isQuick ? 0.25 : 1;
 const { file, version } = await setUpNatsServer();
 await using server = await NatsServer.start(file, { jetstream: true });
-const made = `Made by \`npm run bench:nats\` on ${machine}, ${rounds} rounds, nats.js ${npmVersion("@nats-io/transport-node")} and nats-server ${version}.`;
+const made = `Made by \`npm run bench -- nats\` on ${machine}, ${rounds} rounds, nats.js ${npmVersion("@nats-io/transport-node")} and nats-server ${version}.`;
 const targets: Section["targets"] = [
   { ours: "plexo raw, NATS", rival: "nats.js", ratio: 0.9 },
   { ours: "plexo typed JSON, NATS", rival: "nats.js, JSON" },

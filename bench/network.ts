@@ -1,7 +1,7 @@
 /**
- * `npm run bench:network`: what it costs that programs tell what they send and listen to, and how soon
- * somebody who looks knows it. With `-- --quick` the runs are short, and their results are not
- * saved. `-- watched`, `-- crowd` or `-- message` runs only that part.
+ * `npm run bench -- network`: what it costs programs to announce the types that they send and
+ * subscribe to, and how soon an observer knows them. With `--quick` the runs are short, and their
+ * results are not saved. `watched`, `crowd` or `message` runs only that part.
  */
 import process from "node:process";
 import { machine } from "./machine.ts";
@@ -11,7 +11,7 @@ import type { Section } from "./report.ts";
 import { tell } from "./results-file.ts";
 
 const isQuick = process.argv.includes("--quick");
-const made = `Made by \`npm run bench:network\` on ${machine}, over loopback.`;
+const made = `Made by \`npm run bench -- network\` on ${machine}, over loopback.`;
 
 const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
   watched: () =>

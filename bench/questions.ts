@@ -1,6 +1,6 @@
 /**
- * `npm run bench:questions`: a request and its reply, compared with a round trip by hand and with other
- * libraries. With `-- --quick` the runs are short, and their results are not saved.
+ * `npm run bench -- questions`: a request and its reply, compared with a round trip by hand and
+ * with other libraries. With `--quick` the runs are short, and their results are not saved.
  */
 import process from "node:process";
 import { NatsServer } from "../test/support/nats-server.ts";
@@ -21,7 +21,7 @@ await using server = await NatsServer.start(file);
 const libraries = ["@nats-io/transport-node", "@grpc/grpc-js", "moleculer"].map(
   (name) => `${name} ${npmVersion(name)}`,
 );
-const made = `Made by \`npm run bench:questions\` on ${machine}, ${rounds === 1 ? "1 round" : `${rounds} rounds`}, ${libraries.join(", ")}, nats-server ${version}.`;
+const made = `Made by \`npm run bench -- questions\` on ${machine}, ${rounds === 1 ? "1 round" : `${rounds} rounds`}, ${libraries.join(", ")}, nats-server ${version}.`;
 const how = `${made} Two processes over loopback, nats.js with a server between them; each process encodes and decodes a JSON value. "By hand" is plexo with two neurons and a table of promises: it has no timeouts, errors or discovery.`;
 
 const entrants: readonly Entrant[] = [

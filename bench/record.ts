@@ -1,7 +1,8 @@
 /**
- * `npm run bench:record`: records 100,000 messages a second of 200 B from another process over TCP, beside
- * a bare `McapWriter`. It lasts 40 seconds, or `-- --seconds 600`. With `-- --quick` the run is short, and
- * its result is not saved. `-- --publish` also replaces the table of recordings in bench/RESULTS.md.
+ * `npm run bench -- record`: records 100,000 messages a second of 200 B from another process over
+ * TCP, beside a bare `McapWriter`. It lasts 40 seconds, or `--seconds 600`. With `--quick` the run
+ * is short, and its result is not saved. `--publish` also replaces the table of recordings in
+ * bench/RESULTS.md.
  */
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -24,7 +25,7 @@ const isQuick = values.quick === true;
 const seconds = Number(values.seconds ?? (isQuick ? 3 : 40));
 if (!(seconds > 0)) throw new Error(`--seconds needs a positive number, not ${values.seconds}`);
 
-console.log(`Made by \`npm run bench:record\` on ${machine}.\n`);
+console.log(`Made by \`npm run bench -- record\` on ${machine}.\n`);
 const folder = await mkdtemp(join(tmpdir(), "plexo-bench-"));
 try {
   const load = await recordLoad(join(folder, "plexo.mcap"), 1_000 * seconds);

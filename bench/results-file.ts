@@ -1,4 +1,4 @@
-/** Saves the results of the benchmarks, from which `npm run bench:results` makes bench/RESULTS.md. */
+/** Saves the results of the benchmarks, from which `npm run bench -- results` makes bench/RESULTS.md. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { machine } from "./machine.ts";
 import { renderSection, type Section } from "./report.ts";

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:results`: runs the benchmarks that bench/RESULTS.md shows, one after the other, and
- * replaces the tables of that page. It needs Linux, root and an idle machine. `-- --saved` uses the
- * saved results of earlier runs on this machine instead.
+ * `npm run bench -- results`: runs the benchmarks that bench/RESULTS.md shows, one after the other,
+ * and replaces the tables of that page. It needs Linux, root and an idle machine. `--saved` uses
+ * the saved results of earlier runs on this machine instead.
  */
 import { execSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
@@ -9,21 +9,22 @@ import process from "node:process";
 import { pageTables } from "./results/tables.ts";
 import { savedResults } from "./results-file.ts";
 
-const scripts = [
-  "bench",
-  "bench:questions",
-  "bench:nats",
-  "bench:mqtt",
-  "bench:websocket",
-  "bench:console",
-  "bench:record",
-  "bench:multicast -- throughput ready quiet",
-  "bench:epgm -- --fast",
-  "bench:kept -- newcomer stale durable",
+/** The arguments of each run; the main benchmarks need none. */
+const runs = [
+  "",
+  "questions",
+  "nats",
+  "mqtt",
+  "websocket",
+  "console",
+  "record",
+  "multicast throughput ready quiet",
+  "epgm --fast",
+  "kept newcomer stale durable",
 ];
 
 if (!process.argv.includes("--saved")) {
-  for (const script of scripts) execSync(`npm run ${script}`, { stdio: "inherit" });
+  for (const args of runs) execSync(`npm run bench -- ${args}`, { stdio: "inherit" });
 }
 const tables = pageTables(await savedResults());
 const file = new URL("../../bench/RESULTS.md", import.meta.url);

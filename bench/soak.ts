@@ -1,8 +1,8 @@
 /**
- * `npm run soak`: ten million messages, then 1,000 reconnects, over a pair and over pub/sub. Prints the
- * memory and the handles in use at the start, in the middle and at the end of each part. Fails if they
- * grow, or if a message was neither received nor counted as dropped. `npm run soak -- --quick` runs
- * half as much.
+ * `npm run bench -- soak`: ten million messages, then 1,000 reconnects, over a pair and over
+ * pub/sub. Prints the memory and the handles in use at the start, in the middle and at the end of
+ * each part. Fails if they grow, or if a message was neither received nor counted as dropped.
+ * `--quick` runs half as much.
  */
 import process from "node:process";
 import { type Transport, transports } from "./soak/ends.ts";

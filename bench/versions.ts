@@ -5,11 +5,16 @@ interface Lock {
   readonly packages: Readonly<Record<string, { readonly version: string }>>;
 }
 
-/** Returns the version of an npm package that `npm ci` installs here. */
+/** In the order in which a benchmark finds their packages. */
+const lockFiles = ["bench/package-lock.json", "package-lock.json"];
+
+/** Returns the locked version of an npm package, which need not be installed. */
 export function npmVersion(name: string): string {
-  // "as": package-lock.json, which npm writes, has this form.
-  const { packages } = JSON.parse(readFileSync("package-lock.json", "utf8")) as Lock;
-  const version = packages[`node_modules/${name}`]?.version;
-  if (version === undefined) throw new Error(`package-lock.json has no ${name}`);
-  return version;
+  for (const file of lockFiles) {
+    // "as": a lock file, which npm writes, has this form.
+    const { packages } = JSON.parse(readFileSync(file, "utf8")) as Lock;
+    const version = packages[`node_modules/${name}`]?.version;
+    if (version !== undefined) return version;
+  }
+  throw new Error(`${name} is neither in ${lockFiles.join(" nor in ")}`);
 }

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:websocket`: plexo beside Socket.IO and bare `ws`, in Chromium and with 1,000 clients.
- * `-- page` or `-- crowd` runs one part. With `-- --quick` the runs are short, and their results are not
- * saved. `-- --publish` also replaces the WebSocket tables of bench/RESULTS.md.
+ * `npm run bench -- websocket`: plexo beside Socket.IO and bare `ws`, in Chromium and with 1,000
+ * clients. `page` or `crowd` runs one part. With `--quick` the runs are short, and their results
+ * are not saved. `--publish` also replaces the WebSocket tables of bench/RESULTS.md.
  */
 import { readFile, writeFile } from "node:fs/promises";
 import process from "node:process";
@@ -14,7 +14,7 @@ import { inChromium } from "./websocket/in-chromium.ts";
 import { webSocketTable } from "./websocket/table.ts";
 
 const isQuick = process.argv.includes("--quick");
-const made = `Made by \`npm run bench:websocket\` on ${machine}, with Socket.IO ${npmVersion("socket.io")} and ws ${npmVersion("ws")}.`;
+const made = `Made by \`npm run bench -- websocket\` on ${machine}, with Socket.IO ${npmVersion("socket.io")} and ws ${npmVersion("ws")}.`;
 const parts = Object.entries({ page: inChromium, crowd });
 const named = parts.filter(([name]) => process.argv.includes(name));
 for (const [, run] of named.length > 0 ? named : parts) {

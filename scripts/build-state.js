@@ -66,5 +66,6 @@ function newestMs(path) {
   const own = statSync(path, { throwIfNoEntry: false });
   if (own === undefined) return Number.POSITIVE_INFINITY;
   if (!own.isDirectory()) return own.mtimeMs;
-  return Math.max(own.mtimeMs, ...readdirSync(path).map((name) => newestMs(join(path, name))));
+  const names = readdirSync(path).filter((name) => name !== "node_modules");
+  return Math.max(own.mtimeMs, ...names.map((name) => newestMs(join(path, name))));
 }

@@ -56,6 +56,14 @@ test.each(sources)("a change to %s since the build began makes it stale", (path)
   expect(isBuildCurrent()).toBe(false);
 });
 
+test("packages installed in a folder of programs do not count", () => {
+  mkdirSync("bench/node_modules/mitt", { recursive: true });
+  utimesSync("bench/node_modules/mitt", after, after);
+  utimesSync("bench", before, before);
+  recordBuild(startedMs);
+  expect(isBuildCurrent()).toBe(true);
+});
+
 test.each(["src/io/listener.ts", "test/support/relay.ts"])("%s removed makes it stale", (path) => {
   recordBuild(startedMs);
   rmSync(path);

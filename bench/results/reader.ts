@@ -91,5 +91,5 @@ function table(head: readonly string[], rows: readonly string[][], textCount: nu
 }
 
 function missing(what: string): Error {
-  return new Error(`there is no saved result for "${what}"; run npm run bench:results`);
+  return new Error(`there is no saved result for "${what}"; run npm run bench -- results`);
 }
