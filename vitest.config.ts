@@ -26,8 +26,8 @@ const setUp = (name: string): string => `test/support/vitest/${name}.ts`;
 const withIo = {
   maxWorkers: availableParallelism() + 2,
   testTimeout: 120_000,
-  hookTimeout: 60_000,
-  expect: { poll: { timeout: 30_000 } },
+  hookTimeout: 120_000,
+  expect: { poll: { timeout: 60_000 } },
 };
 
 /** Home Assistant scans its network. Its run.js sets this variable, inside a network namespace. */

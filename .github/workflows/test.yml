@@ -1,4 +1,4 @@
-# The README's commands on each system. The full suite, .ci/run, needs Linux and root.
+# The README's commands and the integration tests on each system. The full suite, .ci/run, needs Linux and root.
 name: test
 
 on:
@@ -35,6 +35,4 @@ jobs:
       - run: node build/examples/brewery.js
       - run: npm run demo
       - run: npm test
-        env:
-          # As on a user's machine: a test whose foreign tool is missing is skipped, and does not fail.
-          CI: ""
+      - run: npm run test:integration

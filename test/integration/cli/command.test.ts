@@ -16,7 +16,7 @@ const open: PairGanglion[] = [];
 
 beforeAll(() => {
   command = new BuiltCommand();
-}, 120_000);
+});
 
 afterEach(async () => {
   await Promise.all(open.splice(0).map((ganglion) => ganglion.close()));
@@ -44,7 +44,7 @@ function saidBy(...commands: RunningCommand[]): string[] {
   return lines.filter((line) => !line.startsWith("plexo: no message yet; "));
 }
 
-describe("the command plexo, as processes,", { timeout: 60_000 }, () => {
+describe("the command plexo, as processes,", () => {
   test("sends what another prints, started before it or after", async () => {
     const url = `pair://127.0.0.1:${await freePort()}`;
     const before = command.start(["send", topic, "--via", url, "--wait", "1m"]);

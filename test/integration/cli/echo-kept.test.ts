@@ -7,11 +7,9 @@ import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import { PubSubGanglion } from "plexo/pubsub";
 import { fileStore } from "plexo/store";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const home = new Namespace("dev.home");
 const byName = { keep: ({ name }) => name };

@@ -55,7 +55,7 @@ describe("plexo keygen on a full disk", () => {
   let command: BuiltCommand;
   beforeAll(() => {
     command = new BuiltCommand();
-  }, 120_000);
+  });
   afterAll(() => command.remove());
 
   test("leaves no file, so that it works once there is room", async () => {

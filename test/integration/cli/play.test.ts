@@ -111,7 +111,7 @@ test("--live does not trigger a responder in another process; --requests does, o
   ]);
   expect(await built.start([...args, "--requests"]).exitCode).toBe(0);
   await expect.poll(() => got.map(String).sort(), patiently).toEqual(["1", "1", "asked", "plain"]);
-}, 90_000);
+});
 
 test("a late subscriber in another process gets the state, and sees the replay end", async () => {
   const level = (atMs, tank, more) => message(atMs, Level, { tank, atMs }, more);
@@ -136,7 +136,7 @@ test("a late subscriber in another process gets the state, and sees the replay e
   command.child.kill("SIGINT");
   await command.exitCode;
   await expect.poll(() => state.entry("D").isStale, patiently).toBe(true);
-}, 90_000);
+});
 
 test("echo decodes a live replay by the recorded schemas", async () => {
   const via = ["--via", await multicast()];
@@ -147,4 +147,4 @@ test("echo decodes a live replay by the recorded schemas", async () => {
   command.child.kill("SIGINT");
   await command.exitCode;
   expect(values).toEqual([{ litres: 4 }, { gallons: 1 }]);
-}, 90_000);
+});

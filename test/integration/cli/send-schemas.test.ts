@@ -24,8 +24,6 @@ import { readingSchema } from "../../support/protobuf/shared-imports.ts";
 import { SpecimenSchema } from "../../support/protobuf/specimen_pb.ts";
 import { everything } from "../../support/protobuf/specimens.ts";
 
-vi.setConfig({ testTimeout: 60_000 });
-
 const brewery = new Namespace("dev.brewery");
 const reading = z.object({ tank: z.string(), celsius: z.number() });
 const good = '{"tank":"A","celsius":11.4}';

@@ -1,7 +1,8 @@
 import { Buffer } from "node:buffer";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Ganglion } from "plexo";
 import { PairGanglion } from "plexo/pair";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
 import { makeDeafPeer } from "./deaf-peer.ts";
@@ -135,14 +136,15 @@ describe("plexo send", () => {
     "with --wait 0 and no receiver on %s, ends soon and says how many were not sent",
     async (url) => {
       const args = ["send", "a.B.json", "--via", url, "--wait", "0", "--quiet"];
-      const startMs = performance.now();
-      const { exitCode, stderr } = await shellWith("1\n2\n").run(...args);
+      // Less than the 10 s that a receiver gets.
+      const { exitCode, stderr } = await withinFakeTime(9_500, () =>
+        shellWith("1\n2\n").run(...args),
+      );
       expect(stderr).toBe(
         "plexo: messages that were not sent: 2; there was no receiver for a.B.json; " +
           "start one, or raise --wait\n",
       );
       expect(exitCode).toBe(1);
-      expect(performance.now() - startMs).toBeLessThan(9_500);
     },
   );
 
@@ -212,3 +214,17 @@ describe("plexo send", () => {
     expect(exitCode).toBe(0);
   });
 });
+
+/** Runs `act` on a fake clock that stops after `timeMs`, so that a longer wait never ends. */
+async function withinFakeTime(timeMs, act) {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const result = act();
+  // Loading code takes real time, in which the clock must not run.
+  for (let leftMs = timeMs; leftMs > 0; leftMs -= 100) {
+    await vi.dynamicImportSettled();
+    if ((await Promise.race([result, sleep(10)])) !== undefined) break;
+    vi.advanceTimersByTime(100);
+  }
+  return await result;
+}

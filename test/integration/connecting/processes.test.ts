@@ -11,7 +11,7 @@ let built: BuiltPackage;
 
 beforeAll(() => {
   built = new BuiltPackage();
-}, 120_000);
+});
 
 afterAll(() => built.remove());
 

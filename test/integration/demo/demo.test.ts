@@ -1,14 +1,11 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { until } from "../../../src/testing/until.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
 import { RunningProgram } from "../../support/running-program.ts";
-
-// Each test starts up to nine processes, while other tests run.
-vi.setConfig({ testTimeout: 60_000 });
 
 /** The folder for the demo's temporary files. */
 let folder: string;

@@ -4,13 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
 import { RunningProgram } from "../../support/running-program.ts";
-
-// The tests start processes, while other tests run.
-vi.setConfig({ testTimeout: 60_000 });
 
 function start(name: string, url: string): RunningProgram {
   const program = new RunningProgram(`examples/deployment/${name}`, [], { PLEXO_VIA: url });

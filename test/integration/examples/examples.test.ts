@@ -1,12 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { Bars, Foo, Foos } from "../../../examples/foo-bar.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
 import { RunningProgram } from "../../support/running-program.ts";
-
-// Each test starts processes, while other tests run.
-vi.setConfig({ testTimeout: 60_000 });
 
 /** The output of the examples that run alone. */
 const outputs: Readonly<Record<string, readonly string[]>> = {
@@ -185,7 +182,7 @@ test("a web server asks the storehouse, and tells what it says", async () => {
   const message = "there is no such tank";
   expect(await get("Z")).toEqual([404, { message, tanks: ["A", "B"] }]);
   storehouse.kill();
-  await expect.poll(() => get("A"), { timeout: 20_000 }).toMatchObject([503, {}]);
+  await expect.poll(() => get("A")).toMatchObject([503, {}]);
   website.kill("SIGTERM");
   await website.ended;
 });

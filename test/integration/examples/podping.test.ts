@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import { openGanglion, Plexus } from "plexo";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { Batch } from "../../../examples/podping/batch.ts";
 import { isIri } from "../../../examples/podping/iri.ts";
 import { Medium, Reason } from "../../../examples/podping/podping.capnp.ts";
@@ -8,9 +8,6 @@ import { PodpingWrite } from "../../../examples/podping/types.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
 import { RunningProgram } from "../../support/running-program.ts";
-
-// Each test starts processes, while other tests run.
-vi.setConfig({ testTimeout: 60_000 });
 
 function start(name: string, ...args: readonly string[]): RunningProgram {
   const program = new RunningProgram(`examples/podping/${name}`, args);

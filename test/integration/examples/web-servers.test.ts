@@ -3,15 +3,13 @@ import { createServer } from "node:http";
 import { Plexus } from "plexo";
 import { WebSocketGanglion } from "plexo/websocket";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { Pour, Temperature } from "../../../examples/web/servers/types.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
 import { RunningProgram } from "../../support/running-program.ts";
 
-// Each test starts a process, while other tests run.
-vi.setConfig({ testTimeout: 90_000 });
 const patiently = { timeout: 60_000 };
 const origin = "https://brewery.example";
 

@@ -24,7 +24,7 @@ import { isOver, Scene, Stage, Text } from "./scene.ts";
 let built: BuiltPackage;
 beforeAll(() => {
   built = new BuiltPackage();
-}, 120_000);
+});
 afterAll(() => built.remove());
 
 let stage: Stage;

@@ -25,7 +25,7 @@ beforeAll(async () => {
   const file = fileURLToPath(new URL("racer.js", import.meta.url));
   racers = Array.from({ length: racerCount }, () => fork(file, [built.file("ganglion/pair.js")]));
   await Promise.all(racers.map(answer));
-}, 120_000);
+});
 
 afterAll(() => {
   for (const racer of racers) racer.kill("SIGKILL");

@@ -124,7 +124,7 @@ describe("timing", () => {
       results.push(await play(recording, plexus));
     });
     await plexus.transmit(Count, 1);
-    await expect.poll(() => results, { timeout: 10_000 }).toMatchObject([{ sentCount: 1 }]);
+    await expect.poll(() => results).toMatchObject([{ sentCount: 1 }]);
   });
 
   test.each([
@@ -331,7 +331,7 @@ describe("networks", () => {
     const url = `pubsub://?peers=${transport.name.replace("pubsub://", "")}`;
     const state = plexusOf({ ganglia: [await openGanglion(url)] }).state(Level);
     await state.ready;
-    await expect.poll(() => summaryOf(state), { timeout: 10_000 }).toEqual(expected);
+    await expect.poll(() => summaryOf(state)).toEqual(expected);
   });
 
   test("malformed and filtered topics are counted", async () => {

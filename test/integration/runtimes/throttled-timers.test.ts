@@ -6,7 +6,7 @@ import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 
 const SetPoint = new Neuron("SetPoint", new Namespace("dev.tab"), jsonCodec(), { keep: true });
-const built = (file) => JSON.stringify(new URL(`../../dist/${file}.js`, import.meta.url).href);
+const built = (file) => JSON.stringify(new URL(`../../../dist/${file}.js`, import.meta.url).href);
 
 const source = `(async () => {
   const { parentPort } = require("node:worker_threads");

@@ -22,7 +22,7 @@ const hasContainers = spawnSync(container[0], [...container.slice(1), "true"]).s
 let built: BuiltPackage;
 beforeAll(() => {
   built = new BuiltPackage();
-}, 120_000);
+});
 afterAll(() => built.remove());
 
 function argumentsFor({ directory }: StoreFolder): string[] {

@@ -1,5 +1,5 @@
 /**
- * `npm run cost`: a table of what the agreement on addresses costs in messages, bytes and memory, for
+ * `npm run bench agreement-cost`: a table of what the agreement on addresses costs in messages, bytes and memory, for
  * networks of several sizes. It uses neither random numbers nor a clock, so every run has the same
  * result.
  *

@@ -33,7 +33,7 @@ test("a bridge forwards no copy of a request while messages have no id for pyple
   await vi.waitFor(() => expect(seen).toContain("message"), { timeout: 20_000 });
   expect(seen).toEqual(["message"]);
   expect(incidents).toContainEqual(expect.stringContaining("subscribers get no copy"));
-}, 30_000);
+});
 
 test.each([0, 1])(
   "a logger gets requests and replies while only %i subscribers have acknowledged their addresses",

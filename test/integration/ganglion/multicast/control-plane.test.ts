@@ -18,9 +18,12 @@ import { makeLatch } from "../../../support/notebook.ts";
 const topic = "dev.plexo.test.Count.json";
 const port = await freePort();
 
-async function open(route: (route: RouteOutput) => Promise<void>): Promise<ControlPlane> {
+async function open(
+  route: (route: RouteOutput) => Promise<void>,
+  heartbeatIntervalMs?: number,
+): Promise<ControlPlane> {
   const node = await EpgmNode.open({ port, interface: "127.0.0.1", graceMs: 0 });
-  const plane = new ControlPlane(new AddressSpace("239.255.0.0/16"), undefined, {
+  const plane = new ControlPlane(new AddressSpace("239.255.0.0/16"), heartbeatIntervalMs, {
     route,
     recorded: () => {},
     changed: () => {},
@@ -63,7 +66,10 @@ test("an address is announced only after its group was joined", async () => {
 
 test("a node that closes says goodbye, even while a group is being joined", async () => {
   const gate = makeLatch();
-  const [leaving, staying] = [await open(() => gate.opened), await open(() => Promise.resolve())];
+  // So rare that only the close notice can make the other node forget it within this test.
+  const heartbeatIntervalMs = 60_000;
+  const leaving = await open(() => gate.opened, heartbeatIntervalMs);
+  const staying = await open(() => Promise.resolve(), heartbeatIntervalMs);
   await until("they hear each other", () =>
     [leaving, staying].every(({ peers }) => peers.some(({ voter }) => voter)),
   );
@@ -71,10 +77,8 @@ test("a node that closes says goodbye, even while a group is being joined", asyn
   const closed = leaving.close(1_000);
   gate.open();
   await closed;
-  const closedMs = performance.now();
-  // Long before it would be missed.
   await until("it is known to have gone", () => staying.peers.length === 0);
-  expect(performance.now() - closedMs).toBeLessThan(3_000);
+  expect(staying.peers).toEqual([]);
 });
 
 test("a low messageBytesMax is for the application's messages, not for control messages", async () => {

@@ -150,4 +150,4 @@ test("over all nodes, the sent messages are the delivered and the dropped ones",
     }),
     { numRuns: tries(20) },
   );
-}, 60_000);
+});

@@ -100,4 +100,4 @@ test("an observed nested plexus closes under fake timers", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   await expect(outer.close()).resolves.toBeUndefined();
-}, 30_000);
+});
