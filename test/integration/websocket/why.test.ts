@@ -11,7 +11,7 @@ function keepSending(plexus: Plexus): void {
   onTestFinished(() => clearInterval(timer));
 }
 
-/** The findings that are neither `ok` nor a note. */
+/** The findings that are neither `ok` nor a note. A pause of this process can add one, so tests poll. */
 async function suspicions({ ganglion }: Server, topic = Reading.name) {
   const { stdout, stderr } = await new TestShell().run(
     "why",
@@ -34,22 +34,23 @@ describe.each([
     const readings = await collect(listener, Reading);
     keepSending(sender.plexus);
     await until(() => expect(readings).not.toEqual([]));
-    expect(await suspicions(server)).toEqual([]);
+    await expect.poll(() => suspicions(server)).toEqual([]);
   });
 
   test("nor is it for requests", async () => {
     const server = await serve();
     const [requester, responder] = [await visit(server, options), await visit(server, options)];
     await responder.plexus.answer(Double, (value) => 2 * value).ready;
-    expect(await requester.plexus.ask(Double, 1, { timeoutMs: 30_000 })).toBe(2);
-    expect(await suspicions(server, Double.asked.name)).toEqual([]);
+    await expect.poll(() => requester.plexus.ask(Double, 1, { timeoutMs: 30_000 })).toBe(2);
+    await expect.poll(() => suspicions(server, Double.asked.name)).toEqual([]);
   });
 
   test("the server does not count as a listener", async () => {
     const server = await serve();
     keepSending((await visit(server, options)).plexus);
-    const found = await suspicions(server);
-    expect(found[0]).toMatchObject({ cause: "nobody-listens", state: "wrong" });
+    await expect
+      .poll(async () => (await suspicions(server))[0])
+      .toMatchObject({ cause: "nobody-listens", state: "wrong" });
   });
 });
 
@@ -64,10 +65,12 @@ test("a server that does not forward a type to its other transport is named", as
   await collect({ plexus: quietPlexus({ name: "logger", ganglia: [far] }) }, Reading);
   await until(() => expect([near.peerCount, far.peerCount]).toEqual([1, 1]));
   keepSending((await visit(server)).plexus);
-  expect(await suspicions(server)).toMatchObject([
-    {
-      cause: "bridge",
-      text: expect.stringContaining("server is between them, but does not forward"),
-    },
-  ]);
+  await expect
+    .poll(() => suspicions(server))
+    .toMatchObject([
+      {
+        cause: "bridge",
+        text: expect.stringContaining("server is between them, but does not forward"),
+      },
+    ]);
 });

@@ -45,12 +45,13 @@ test("whoever connects to it learns that it does not answer", async () => {
   (await openMember("office", url)).react(Temperature, () => {});
   await expect.poll(() => findingsOf(topic, url)).toMatchObject([{ state: "ok" }]);
   child.kill("SIGSTOP");
-  const [finding] = await findingsOf(topic, url);
-  expect(finding).toMatchObject({
-    cause: "no-answer",
-    state: "wrong",
-    text: `The program at ${address} does not answer`,
-  });
+  await expect
+    .poll(async () => (await findingsOf(topic, url))[0])
+    .toMatchObject({
+      cause: "no-answer",
+      state: "wrong",
+      text: `The program at ${address} does not answer`,
+    });
 });
 
 test("on multicast nothing shows it, and that is said", async () => {
@@ -59,11 +60,10 @@ test("on multicast nothing shows it, and that is said", async () => {
   (await openMember("office", url)).react(Temperature, () => {});
   await expect.poll(() => findingsOf(topic, url)).toMatchObject([{ state: "ok" }]);
   child.kill("SIGSTOP");
-  const findings = await findingsOf(topic, url);
+  let findings = [];
+  const texts = async () => (findings = await findingsOf(topic, url)).map(({ text }) => text);
+  await expect.poll(texts).toContain(`None of the programs found has sent ${topic}`);
   expect(findings.map(({ state }) => state)).not.toContain("ok");
-  expect(findings.map(({ text }) => text)).toContain(
-    `None of the programs found has sent ${topic}`,
-  );
   expect(findings.at(-1)).toMatchObject({
     state: "unseen",
     text: expect.stringMatching(/is stopped/),

@@ -1,13 +1,18 @@
 /** Starts programs, and checks what `plexo why` reports before and after a test plants a failure. */
-import { setTimeout as sleep } from "node:timers/promises";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { TestContext } from "vitest";
 import { findingsOf, topic } from "./network.ts";
 import { detailsOf, type Scene } from "./scene.ts";
 
 export const patience = { timeout: 80_000 };
 
-/** `why` takes a message that arrived just before its start for an arrival. This is well beyond that. */
-const justNowMs = 2_000;
+/**
+ * A run that reports "ok" watches for at least a second. So the last message before a failure can
+ * arrive during one run, and still be recent at the start of the next.
+ */
+const lateOkCountMax = 2;
 
 export async function expectOk({ expect }: TestContext, urls: readonly string[]): Promise<void> {
   await expect
@@ -15,21 +20,21 @@ export async function expectOk({ expect }: TestContext, urls: readonly string[])
     .toContainEqual(expect.objectContaining({ cause: "arrives", state: "ok" }));
 }
 
-/** Runs `why` until a finding matches `wanted`. No run until then may report "ok". */
+/** Runs `why` until a finding matches `wanted`, and none is "ok". */
 export async function expectFailure(
   { expect }: TestContext,
   urls: readonly string[],
   wanted: RegExp,
 ): Promise<void> {
-  await sleep(justNowMs);
-  const states = new Set<string>();
+  let okCount = 0;
   const lines = async (): Promise<string[]> => {
     const findings = await findingsOf(topic, ...urls);
-    for (const { state } of findings) states.add(state);
-    return detailsOf(findings);
+    if (!findings.some(({ state }) => state === "ok")) return detailsOf(findings);
+    okCount += 1;
+    return ["ok"];
   };
   await expect.poll(lines, patience).toContainEqual(expect.stringMatching(wanted));
-  expect([...states]).not.toContain("ok");
+  expect(okCount).toBeLessThanOrEqual(lateOkCountMax);
 }
 
 /** Starts `cellar`, which sends steadily, or `office`, which listens. */
@@ -39,4 +44,12 @@ export async function start(scene: Scene, name: string, ...ways: Parameters<Scen
   if (name === "cellar") scene.repeat(() => program.plexus.transmit(Temperature, 11));
   else program.plexus.react(Temperature, () => {});
   return program;
+}
+
+/** Writes a file that only this user can read, and returns its path for a URL. */
+export function keyFile(scene: Scene, ...lines: readonly string[]): string {
+  const folder = mkdtempSync(join(tmpdir(), "plexo-why-"));
+  scene.atEnd(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "key"), lines.join("\n"), { mode: 0o600 });
+  return encodeURIComponent(join(folder, "key"));
 }

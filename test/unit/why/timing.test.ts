@@ -1,17 +1,18 @@
-/** What `diagnose` says of slow, irregular and stopped programs, with a fake clock. */
+/** What `diagnose` says of slow, irregular and stopped programs, in virtual time. */
 import { AnswerError, Neuron, Plexus, Question } from "plexo";
 import { CustomGanglion } from "plexo/custom";
 import { jsonCodec } from "plexo/json";
 import { diagnose, explain, Network } from "plexo/network";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { background, systemClock } from "../../../src/io/clock.ts";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { brewery, Temperature, topic } from "../../support/why/network.ts";
 import { fail, linesOfFindings, never } from "../../support/why/scene.ts";
 
 const minute = 60_000;
 const Level = new Question(Temperature, new Neuron("Level", brewery, jsonCodec()));
 let members;
-let plexuses;
+
+useSimulatedHost();
 
 /** All programs get everything that one of them sends; a deaf one only the control messages. */
 function open(name, options = {}) {
@@ -27,36 +28,22 @@ function open(name, options = {}) {
   members.add(member);
   const plexus = new Plexus({ name, ganglia: [member], ...options });
   plexus.on("incident", () => {});
-  plexuses.push(plexus);
+  onTestFinished(() => plexus.close({ lingerMs: 0 }));
   return Object.assign(plexus, { member });
-}
-
-const pass = (timeMs) => vi.advanceTimersByTimeAsync(timeMs);
-const sleep = (timeMs) => new Promise((resolve) => setTimeout(resolve, timeMs));
-
-/** Lets the fake clock run until a promise has settled. */
-async function until(promise) {
-  let isOver = false;
-  const result = promise.finally(() => (isOver = true));
-  // oxlint-disable-next-line no-unmodified-loop-condition
-  while (!isOver) {
-    await vi.dynamicImportSettled();
-    await pass(50);
-  }
-  return await result;
 }
 
 async function why(wanted = topic) {
   const observer = open("why", { visibility: "hidden" });
   const network = new Network(observer);
-  const findings = await until(network.ready.then(() => diagnose(network, wanted)));
-  await until(observer.close());
+  await network.ready;
+  const findings = await diagnose(network, wanted);
+  await observer.close();
   return findings;
 }
 
 async function sendAfter(cellar, gapsMs) {
   for (const gapMs of gapsMs) {
-    await pass(gapMs);
+    await sleep(gapMs);
     await cellar.transmit(Temperature, 11);
   }
 }
@@ -70,31 +57,14 @@ function line(react = (): unknown => undefined, senderOptions = {}) {
 const times = (count, gapMs) => Array.from({ length: count }, () => gapMs);
 const steadily = (action, gapMs = 100) => setInterval(() => void action().catch(() => {}), gapMs);
 
-function useFakeClock() {
-  vi.useFakeTimers({
-    toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
-  });
-  vi.spyOn(background, "startTimer").mockImplementation((...args) =>
-    systemClock.startTimer(...args),
-  );
-}
-
 beforeEach(() => {
-  useFakeClock();
   members = new Set();
-  plexuses = [];
-});
-
-afterEach(async () => {
-  await until(Promise.all(plexuses.map((each) => each.close({ lingerMs: 0 }))));
-  vi.useRealTimers();
-  vi.restoreAllMocks();
 });
 
 test("a slow sender is idle within its usual interval, and has stopped long after it", async () => {
   const { cellar } = line();
   await sendAfter(cellar, times(4, minute));
-  await pass(40_000);
+  await sleep(40_000);
   expect(await why()).toEqual([
     {
       cause: "idle",
@@ -105,7 +75,7 @@ test("a slow sender is idle within its usual interval, and has stopped long afte
       ),
     },
   ]);
-  await pass(3 * minute);
+  await sleep(3 * minute);
   expect(await why()).toMatchObject([
     {
       cause: "sender-stopped",
@@ -126,15 +96,15 @@ test.each([
   ["bursts with a long pause before", [...times(30, 100), 5 * minute, ...times(30, 100)]],
 ])("a sender that has sent %s is not overdue", async (_, gapsMs) => {
   await sendAfter(line().cellar, gapsMs);
-  await pass(2 * minute);
+  await sleep(2 * minute);
   expect(await why()).toMatchObject([{ cause: "idle", state: "note" }]);
 });
 
 test("the age is right although another program has been observing for long", async () => {
   const { cellar } = line();
-  await until(new Network(open("console")).ready);
+  await new Network(open("console")).ready;
   await sendAfter(cellar, times(3, 20_000));
-  await pass(30_000);
+  await sleep(30_000);
   const [{ evidence }] = await why();
   expect(evidence).toMatch(/sent 3\d s ago; the usual interval is 20 s$/);
 });
@@ -153,7 +123,7 @@ test("a stopped sender beside a slow one that is on time is a note", async () =>
 test("messages that stop arriving are wrong, of a fast sender and of a slow one", async () => {
   const { cellar, office } = line();
   await sendAfter(cellar, times(4, 20_000));
-  await pass(1_000);
+  await sleep(1_000);
   office.member.isDeaf = true;
   await sendAfter(cellar, [19_000]);
   expect(await why()).toMatchObject([{ cause: "connection", state: "unseen" }]);
@@ -170,7 +140,7 @@ test("messages that stop arriving are wrong, of a fast sender and of a slow one"
 test("a listener's own messages do not hide that those of others are lost", async () => {
   const { cellar, office } = line();
   for (const each of [cellar, office]) steadily(() => each.transmit(Temperature, 11));
-  await pass(5_000);
+  await sleep(5_000);
   office.member.isDeaf = true;
   expect(linesOfFindings(await why())).toEqual([
     `wrong connection: cellar sends ${topic}, and nothing arrives at office, which listens`,
@@ -181,9 +151,9 @@ test("a listener's own messages do not hide that those of others are lost", asyn
 test("a sender that does not describe itself is judged by what arrives", async () => {
   const { cellar } = line(() => {}, { visibility: "hidden" });
   await sendAfter(cellar, times(4, 20_000));
-  await pass(5_000);
+  await sleep(5_000);
   expect(await why()).toMatchObject([{ cause: "idle", state: "note" }]);
-  await pass(2 * minute);
+  await sleep(2 * minute);
   expect((await why())[0]).toMatchObject({ cause: "sender-stopped", state: "wrong" });
   steadily(() => cellar.transmit(Temperature, 11));
   expect(linesOfFindings(await why())).toEqual([
@@ -194,13 +164,13 @@ test("a sender that does not describe itself is judged by what arrives", async (
 test("the overview has the rate of such a sender for as long as it sends", async () => {
   const { cellar, office } = line(() => {}, { visibility: "hidden" });
   const timer = steadily(() => cellar.transmit(Temperature, 11));
-  await pass(10_000);
+  await sleep(10_000);
   const network = new Network(office);
-  await until(network.ready);
+  await network.ready;
   expect(network.type(topic)).toMatchObject({ senders: [], hasUnknownSender: true });
   expect(network.type(topic).perSecond).toBeCloseTo(10, -0.5);
   clearInterval(timer);
-  await pass(5_000);
+  await sleep(5_000);
   expect(network.type(topic)).not.toHaveProperty("hasUnknownSender");
 });
 
@@ -208,10 +178,10 @@ test("a slow reactant is a note within its usual time, and hangs long after it",
   let work = () => sleep(20_000);
   const { cellar } = line(() => work());
   await sendAfter(cellar, times(10, 10));
-  await pass(45_000);
+  await sleep(45_000);
   expect(await why()).toMatchObject([{ cause: "reactant-busy", state: "note" }]);
   work = never;
-  await pass(minute);
+  await sleep(minute);
   expect(await why()).toMatchObject([{ cause: "reactant-busy", state: "wrong" }]);
 });
 
@@ -220,12 +190,12 @@ test("one failure of a slow sender's message is a note, several are wrong, and a
   const { cellar } = line(() => work());
   const states = async () => (await why()).map(({ state, cause }) => `${state} ${cause}`);
   await sendAfter(cellar, times(4, 2 * minute));
-  await pass(1_000);
+  await sleep(1_000);
   work = fail;
   await sendAfter(cellar, [2 * minute]);
   expect(await states()).toEqual(["note idle", "note reactant-fails"]);
   await sendAfter(cellar, times(2, 2 * minute));
-  await pass(90_000);
+  await sleep(90_000);
   expect(await states()).toEqual(["wrong reactant-fails"]);
   work = () => {};
   await sendAfter(cellar, [30_000]);
@@ -236,7 +206,7 @@ test.each([0, 30])("values that cannot be encoded are named, after %i good ones"
   const { cellar } = line();
   await sendAfter(cellar, times(count, 100));
   steadily(() => cellar.transmit(Temperature, Number.NaN));
-  await pass(10_000);
+  await sleep(10_000);
   expect(linesOfFindings(await why())).toEqual([
     `wrong not-sent: cellar transmits values that do not fit the codec of ${topic}`,
   ]);
@@ -245,7 +215,7 @@ test.each([0, 30])("values that cannot be encoded are named, after %i good ones"
 test("a reactant that falls behind gets a note", async () => {
   const { cellar } = line(() => sleep(200));
   steadily(() => cellar.transmit(Temperature, 11));
-  await pass(20_000);
+  await sleep(20_000);
   expect(await why()).toMatchObject([
     { state: "note", text: expect.stringMatching(/^office falls behind: \d+ messages wait$/) },
     { state: "ok" },
@@ -255,7 +225,7 @@ test("a reactant that falls behind gets a note", async () => {
 test("failures are counted although their incidents are held back", async () => {
   const { cellar } = line(fail);
   await sendAfter(cellar, times(72, 200));
-  await pass(20_000);
+  await sleep(20_000);
   const [{ evidence }] = await why();
   expect(evidence).toMatch(/^72 times, the last time 2\d s ago$/);
 });
@@ -264,7 +234,7 @@ test("a listener that has recovered is ok, however often it failed before", asyn
   let work = fail;
   const { cellar } = line(() => work());
   steadily(() => cellar.transmit(Temperature, 11));
-  await pass(minute);
+  await sleep(minute);
   work = () => {};
   expect(await why()).toMatchObject([{ state: "note" }, { state: "ok" }]);
 });
@@ -273,27 +243,27 @@ test("explain says ok without a second sample only for a message that has just a
   const { cellar, office } = line();
   const causesNow = async () => {
     const network = new Network(office);
-    await until(network.ready);
+    await network.ready;
     const causes = explain(network, topic).map(({ cause }) => cause);
     network.close();
     return causes;
   };
   await sendAfter(cellar, [0]);
   expect(await causesNow()).toEqual(["arrives"]);
-  await pass(10_000);
+  await sleep(10_000);
   expect(await causesNow()).toEqual(["idle"]);
 });
 
 test("a listener to a pattern is one before the first message", async () => {
   await open("cellar").transmit(Temperature, 11);
-  await pass(5_000);
+  await sleep(5_000);
   open("logs").reactRaw("dev.>", () => {});
   expect(await why()).toMatchObject([{ cause: "too-early", state: "unseen" }]);
 });
 
 test("a responder that replies is ok, under the request topic and under the reply topic", async () => {
   const till = open("till");
-  await until(open("store").answer(Level, () => 1).ready);
+  await open("store").answer(Level, () => 1).ready;
   steadily(() => till.ask(Level, 0));
   for (const wanted of [topic, Level.answered.name]) {
     expect(linesOfFindings(await why(wanted))).toEqual([
@@ -307,19 +277,19 @@ test("a reply stream that runs for long does not hang", async () => {
   const stream = async function* () {
     for (;;) yield await sleep(200).then(() => 1);
   };
-  await until(open("store").answer(Level, stream).ready);
+  await open("store").answer(Level, stream).ready;
   const read = async () => {
     for await (const _ of till.askAll(Level, 0, { timeoutMs: 10 * minute }));
   };
   steadily(read, 8_000);
-  await pass(25_000);
+  await sleep(25_000);
   expect((await why()).map(({ state }) => state)).toEqual(["ok"]);
 });
 
 test("replies that are all errors are neither ok nor wrong", async () => {
   const till = open("till");
   const refuse = () => Promise.reject(new AnswerError("no such tank"));
-  await until(open("store").answer(Level, refuse).ready);
+  await open("store").answer(Level, refuse).ready;
   steadily(() => till.ask(Level, 0));
   expect(linesOfFindings(await why())).toEqual([
     `note no-reply: store replies to ${topic} only with errors`,
@@ -328,19 +298,19 @@ test("replies that are all errors are neither ok nor wrong", async () => {
 
 test("responders that wait for their turn with a slow requester are idle", async () => {
   const till = open("till");
-  for (const name of "abcdef") await until(open(name).answer(Level, () => 1).ready);
+  for (const name of "abcdef") await open(name).answer(Level, () => 1).ready;
   steadily(() => till.ask(Level, 0), 20_000);
-  await pass(165_000);
+  await sleep(165_000);
   const findings = await why();
   expect(findings.map(({ cause }) => cause)).toEqual(times(6, "idle"));
 });
 
 test("of two responders, the one that hangs is named", async () => {
   const till = open("till");
-  await until(open("store").answer(Level, () => 1).ready);
-  await until(open("depot").answer(Level, never).ready);
+  await open("store").answer(Level, () => 1).ready;
+  await open("depot").answer(Level, never).ready;
   steadily(() => till.ask(Level, 0, { timeoutMs: 1_000 }));
-  await pass(10_000);
+  await sleep(10_000);
   expect(linesOfFindings(await why())).toEqual([
     "wrong reactant-busy: The handler of depot is busy",
     `note no-reply: till gets no reply to some requests of ${topic}`,

@@ -1,25 +1,14 @@
 // @module-tag long
 /** Keys that change after messages have arrived: `plexo why` must name them, and not report "ok". */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { generateCurveKeys } from "plexo/curve";
-import { test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
 import { topic } from "../../support/why/network.ts";
-import { expectFailure, expectOk, patience, start } from "../../support/why/planted.ts";
+import { expectOk, keyFile, start } from "../../support/why/planted.ts";
 import { Scene } from "../../support/why/scene.ts";
+import { expectFailureWithoutOk, useHostWithoutFirewall } from "../../support/why/simulated.ts";
 
-// They wait most of the time.
-vi.setConfig({ maxConcurrency: 20, testTimeout: 180_000 });
-
-/** Writes a file that only this user can read, and returns its path for a URL. */
-function keyFile(scene, ...lines) {
-  const folder = mkdtempSync(join(tmpdir(), "plexo-why-"));
-  scene.atEnd(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, "key"), lines.join("\n"), { mode: 0o600 });
-  return encodeURIComponent(join(folder, "key"));
-}
+useHostWithoutFirewall();
 
 /** A pair with CURVE. `cellar` restarts with the keys that `change` returns, or without any. */
 const withCurve = (change) => async (scene) => {
@@ -83,15 +72,15 @@ const failures = {
 };
 
 for (const [name, [setUp, wanted]] of Object.entries(failures)) {
-  test.concurrent(`after success, ${name}`, async (context) => {
+  test(`after success, ${name}`, async (context) => {
     const { urls, plant } = await setUp(new Scene(context));
     await expectOk(context, urls);
     await plant();
-    await expectFailure(context, urls, wanted);
+    await expectFailureWithoutOk(urls, wanted);
   });
 }
 
-test.concurrent("after one message, the sender gets another multicast key", async (context) => {
+test("after one message, the sender gets another multicast key", async (context) => {
   const scene = new Scene(context);
   const group = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const [url, other] = ["07", "08"].map((key) => `${group}&key=${keyFile(scene, key.repeat(32))}`);
@@ -99,8 +88,8 @@ test.concurrent("after one message, the sender gets another multicast key", asyn
   const { plexus: cellar } = await scene.open("cellar", [url]);
   await cellar.ready(topic);
   await cellar.transmit(scene.neuron("Temperature"), 11);
-  await vi.waitUntil(() => office.statsOf(topic).received > 0, patience);
+  await expect.poll(() => office.statsOf(topic).received).toBeGreaterThan(0);
   await cellar.close();
   await start(scene, "cellar", other);
-  await expectFailure(context, [url], /^wrong connection: .*group key/);
+  await expectFailureWithoutOk([url], /^wrong connection: .*group key/);
 });

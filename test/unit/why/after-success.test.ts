@@ -1,19 +1,19 @@
 // @module-tag long
 /** Failures that begin after `plexo why` has said "ok": it must name them, and never say "ok" again. */
 import { Buffer } from "node:buffer";
-import { setTimeout as sleep } from "node:timers/promises";
 import { Neuron, openGanglion } from "plexo";
 import { msgpackCodec } from "plexo/msgpack";
-import { test, vi } from "vitest";
+import { expect, test } from "vitest";
 import * as z from "zod";
 import { freePort } from "../../support/free-port.ts";
 import { Relay } from "../../support/relay.ts";
+import { sleep } from "../../support/simulated/host.ts";
 import { brewery, findingsOf, topic } from "../../support/why/network.ts";
-import { expectFailure, expectOk, patience, start } from "../../support/why/planted.ts";
+import { expectOk, patience, start } from "../../support/why/planted.ts";
 import { anyPort, fail, linesOfFindings, never, Scene } from "../../support/why/scene.ts";
+import { expectFailureWithoutOk, useHostWithoutFirewall } from "../../support/why/simulated.ts";
 
-// They wait most of the time.
-vi.setConfig({ maxConcurrency: 32, testTimeout: 180_000 });
+useHostWithoutFirewall();
 
 /** A failure of `Scene.line`, or of `Scene.shop`. */
 const onLine = (plant, options) => async (scene) => {
@@ -70,7 +70,7 @@ const failures = {
     onLine(async (line) => {
       // Long enough for a usual interval.
       const count = line.cellar.plexus.statsOf(topic).sent + 30;
-      await vi.waitUntil(() => line.cellar.plexus.statsOf(topic).sent > count, patience);
+      await expect.poll(() => line.cellar.plexus.statsOf(topic).sent).toBeGreaterThan(count);
       line.stop();
     }),
     /^wrong sender-stopped: cellar has stopped sending/,
@@ -392,16 +392,15 @@ const cases = [
 ];
 
 for (const { name, when, setUp, wanted } of cases) {
-  test.concurrent(`${when}, ${name}`, async (context) => {
+  test(`${when}, ${name}`, async (context) => {
     const { urls, plant } = await setUp(new Scene(context));
     if (when === "after success") await expectOk(context, urls);
     await plant();
-    await expectFailure(context, urls, wanted);
+    await expectFailureWithoutOk(urls, wanted);
   });
 }
 
-test.concurrent("after success, one of two listeners gets a misspelt name", async (context) => {
-  const { expect } = context;
+test("after success, one of two listeners gets a misspelt name", async (context) => {
   const scene = new Scene(context);
   const { urls, Temperature } = await scene.line();
   const logs = await scene.open("logs", urls);
@@ -421,7 +420,7 @@ test.concurrent("after success, one of two listeners gets a misspelt name", asyn
 });
 
 // Some messages still arrive, so "ok" remains beside the finding.
-test.concurrent("after success, a slow peer fills the sender's queue", async (context) => {
+test("after success, a slow peer fills the sender's queue", async (context) => {
   const scene = new Scene(context);
   const cellar = await scene.open("cellar", [["pair://127.0.0.1:0?bind", smallQueue]]);
   const urls = [`pair://${cellar.address}`];
@@ -433,7 +432,6 @@ test.concurrent("after success, a slow peer fills the sender's queue", async (co
   scene.repeat(() => cellar.plexus.transmit(Temperature, isSlow ? "x".repeat(500_000) : 11));
   await expectOk(context, urls);
   isSlow = true;
-  const { expect } = context;
   await expect
     .poll(async () => linesOfFindings(await findingsOf(topic, ...urls)), patience)
     .toContainEqual(expect.stringMatching(/^(note|wrong) queue: A queue at cellar is full/));

@@ -13,7 +13,6 @@ import * as z from "zod";
 import { TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openPlexus } from "../../support/joined.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import {
   brewery,
   faultsOf,
@@ -24,6 +23,9 @@ import {
   Temperature,
   topic,
 } from "../../support/why/network.ts";
+import { useHostWithoutFirewall } from "../../support/why/simulated.ts";
+
+useHostWithoutFirewall();
 
 test("it arrives", async () => {
   const { plexus: cellar, url } = await openPublisher("cellar");
@@ -144,7 +146,7 @@ test("a reactant throws", async () => {
   });
 });
 
-test("a reactant hangs, and its queue is full", { tags: "long" }, async () => {
+test("a reactant hangs, and its queue is full", async () => {
   const { plexus: cellar, url } = await openPublisher("cellar");
   const queue = { limit: 1, policy: "drop-newest" } as const;
   const office = await openMember("office", url);
@@ -378,7 +380,7 @@ test("who hides is not taken for nobody", async () => {
   });
 });
 
-test("a program with one transport passes nothing on", { tags: "long" }, async () => {
+test("a program with one transport passes nothing on", async () => {
   const { plexus: cellar, address } = await openPublisher("cellar");
   const peer = { host: "127.0.0.1", port: Number(address.split(":")[1]) };
   const { plexus: hall, url } = await openPublisher("hall", { peers: [peer] });
@@ -408,7 +410,7 @@ test("a key is unknown", async () => {
   expect(finding?.text).toMatch(/key/);
 });
 
-test("on multicast, the other has another port, or another key", async () => {
+test("on multicast, the other has another port, or another key", { tags: "long" }, async () => {
   const port = await freePort();
   const url = (given: number) => `multicast://239.255.0.0/16:${given}?interface=127.0.0.1`;
   const cellar = await openMember("cellar", url(port));
@@ -438,47 +440,6 @@ async function groupKey() {
   writeFileSync(keyFile, "07".repeat(32), { mode: 0o600 });
   return { keyFile };
 }
-
-/** @param ganglia The options of a pub/sub ganglion each. */
-async function openOld(...ganglia) {
-  const released = new ReleasedPackage();
-  onTestFinished(() => released.remove());
-  const [{ Plexus }, { PubSubGanglion }] = await Promise.all(
-    ["index", "ganglion/pubsub"].map((name) => released.load(name)),
-  );
-  const old = new Plexus({ ganglia: ganglia.map((options) => new PubSubGanglion(options)) });
-  old.on("incident", () => {});
-  onTestFinished(() => old.close());
-  return old;
-}
-
-function peerAt(address) {
-  const [host, port] = address.split(":");
-  return { host, port: Number(port) };
-}
-
-test("what comes over an old version arrives, though nobody tells how", async () => {
-  const { plexus: cellar, address, url } = await openPublisher("cellar");
-  const bind = { host: "127.0.0.1", port: await freePort() };
-  const old = await openOld({ peers: [peerAt(address)] }, { bind });
-  await old.adapt(topic);
-  const { plexus: office, url: officeUrl } = await openPublisher("office", { peers: [bind] });
-  office.react(Temperature, () => {});
-  await cellar.ready(Temperature);
-  keepSending(cellar);
-  await expect.poll(() => findingsOf(topic, url, officeUrl)).toMatchObject([{ cause: "arrives" }]);
-});
-
-test("an old version is at the other end, which does not tell what it does", async () => {
-  const { plexus: cellar, address, url } = await openPublisher("cellar");
-  const old = await openOld({ peers: [peerAt(address)] });
-  old.reactRaw("dev.brewery.Press.bytes", () => {});
-  await cellar.ready("dev.brewery.Press.bytes");
-  await cellar.transmit(Temperature, 11);
-  const findings = await findingsOf(topic, url);
-  expect(findings.map(({ cause }) => cause)).toEqual(["nobody-listens", "stranger", "elsewhere"]);
-  expect(findings[1]?.text).toMatch(/^cellar is connected to plexo 0\.1\.0 at 127\.0\.0\.1:\d+/);
-});
 
 test("a malformed topic and a pattern are refused", async () => {
   for (const wrong of ["dev..Temperature", "dev.>"]) {

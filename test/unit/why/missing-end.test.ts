@@ -13,6 +13,9 @@ import {
   Temperature,
   topic,
 } from "../../support/why/network.ts";
+import { useHostWithoutFirewall } from "../../support/why/simulated.ts";
+
+useHostWithoutFirewall();
 
 const neuronOf = (name) => new Neuron(name, brewery, jsonCodec());
 
@@ -101,7 +104,9 @@ test("a receiver that a pair has refused is mentioned", async () => {
     });
 });
 
-test("a receiver that reads nothing more is seen by the queue of its sender", async () => {
+test("a receiver that reads nothing more is seen by the queue of its sender", {
+  tags: "long",
+}, async () => {
   const queue = { limit: 2, policy: "drop-newest" };
   const { plexus: cellar, url } = await openPublisher("cellar", { queue });
   const office = await openMember("office", url);
