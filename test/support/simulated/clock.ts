@@ -24,16 +24,23 @@ export function startVirtualTime(context: TestContext): () => void {
     ...[expect, context.expect].map((each) => vi.spyOn(each, "poll").mockImplementation(poll)),
   ];
   let busyCount = 0;
+  let isStopped = false;
   const step = (): void => {
+    if (isStopped) return;
+    // Imports and files take real time, during which the clock must not advance.
+    if (isImporting()) {
+      void vi.dynamicImportSettled().then(() => setImmediate(step));
+      return;
+    }
     const resources = process.getActiveResourcesInfo();
-    immediate = setImmediate(step);
-    if (resources.some((each) => /^(?:FSReq|CloseReq)/.test(each)) || isImporting()) return;
+    setImmediate(step);
+    if (resources.some((each) => /^(?:FSReq|CloseReq)/.test(each))) return;
     if (!resources.includes("Immediate")) advance();
     else if (++busyCount % ticksPerMs === 0) vi.advanceTimersByTime(1);
   };
-  let immediate = setImmediate(step);
+  setImmediate(step);
   return () => {
-    clearImmediate(immediate);
+    isStopped = true;
     for (const spy of spies) spy.mockRestore();
     vi.useRealTimers();
   };
@@ -85,9 +92,11 @@ const poll: typeof expect.poll = (read, { interval = 50, timeout = 30_000 } = {}
           return async (...args: unknown[]) => {
             for (const endsMs = performance.now() + timeout; ; await sleep(interval)) {
               try {
+                // oxlint-disable-next-line vitest/valid-expect
                 const assertion = expect(await read());
                 const target = isNegated ? assertion.not : assertion;
-                return void Reflect.apply(Reflect.get(target, name), target, args);
+                const matcher = Reflect.get(target, name) as (...given: unknown[]) => void;
+                return matcher.apply(target, args);
               } catch (error) {
                 if (performance.now() >= endsMs) throw error;
               }

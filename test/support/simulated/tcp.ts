@@ -54,7 +54,7 @@ class MemoryServer extends EventEmitter {
     const port = typeof given === "number" ? given : given.port;
     if (port === undefined) throw new Error("Unix-domain sockets are not simulated");
     const listening = rest.at(-1);
-    if (typeof listening === "function") this.once("listening", () => listening());
+    if (typeof listening === "function") this.once("listening", listening as () => void);
     if (this.#tcp.servers.has(port)) {
       setImmediate(() => this.emit("error", systemError("listen", "EADDRINUSE", port)));
       return this;
