@@ -70,7 +70,7 @@ const failures = {
     onLine(async (line) => {
       // Long enough for a usual interval.
       const count = line.cellar.plexus.statsOf(topic).sent + 30;
-      await expect.poll(() => line.cellar.plexus.statsOf(topic).sent).toBeGreaterThan(count);
+      while (line.cellar.plexus.statsOf(topic).sent <= count) await sleep(50);
       line.stop();
     }),
     /^wrong sender-stopped: cellar has stopped sending/,

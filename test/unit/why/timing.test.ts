@@ -100,7 +100,9 @@ test.each([
   expect(await why()).toMatchObject([{ cause: "idle", state: "note" }]);
 });
 
-test("the age is right although another program has been observing for long", async () => {
+test("the age is right although another program has been observing for long", {
+  tags: "long",
+}, async () => {
   const { cellar } = line();
   await new Network(open("console")).ready;
   await sendAfter(cellar, times(3, 20_000));
@@ -185,7 +187,9 @@ test("a slow reactant is a note within its usual time, and hangs long after it",
   expect(await why()).toMatchObject([{ cause: "reactant-busy", state: "wrong" }]);
 });
 
-test("one failure of a slow sender's message is a note, several are wrong, and a success ends that", async () => {
+test("one failure of a slow sender's message is a note, several are wrong, and a success ends that", {
+  tags: "long",
+}, async () => {
   let work = () => {};
   const { cellar } = line(() => work());
   const states = async () => (await why()).map(({ state, cause }) => `${state} ${cause}`);
@@ -230,7 +234,9 @@ test("failures are counted although their incidents are held back", async () => 
   expect(evidence).toMatch(/^72 times, the last time 2\d s ago$/);
 });
 
-test("a listener that has recovered is ok, however often it failed before", async () => {
+test("a listener that has recovered is ok, however often it failed before", {
+  tags: "long",
+}, async () => {
   let work = fail;
   const { cellar } = line(() => work());
   steadily(() => cellar.transmit(Temperature, 11));
@@ -272,7 +278,7 @@ test("a responder that replies is ok, under the request topic and under the repl
   }
 });
 
-test("a reply stream that runs for long does not hang", async () => {
+test("a reply stream that runs for long does not hang", { tags: "long" }, async () => {
   const till = open("till");
   const stream = async function* () {
     for (;;) yield await sleep(200).then(() => 1);
@@ -296,7 +302,9 @@ test("replies that are all errors are neither ok nor wrong", async () => {
   ]);
 });
 
-test("responders that wait for their turn with a slow requester are idle", async () => {
+test("responders that wait for their turn with a slow requester are idle", {
+  tags: "long",
+}, async () => {
   const till = open("till");
   for (const name of "abcdef") await open(name).answer(Level, () => 1).ready;
   steadily(() => till.ask(Level, 0), 20_000);
