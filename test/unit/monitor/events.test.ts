@@ -17,7 +17,10 @@ import {
   Tank,
   tankText,
 } from "../../support/monitor/observed.ts";
+import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
+
+useSimulatedHost();
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 
@@ -185,7 +188,9 @@ test("a gap that has just opened is reported when the monitor closes", async () 
   expect(all("loss")).toMatchObject([{ topic: Count.name, count: 1, reason: "gap" }]);
 });
 
-test("a busy consumer slows the sender down, and gets everything in order", async () => {
+test("a busy consumer slows the sender down, and gets everything in order", {
+  tags: "long",
+}, async () => {
   const { program, url } = await startProgram("pair", async (early) => {
     await early.transmit(Tank, { tank: "A", celsius: -1 });
   });
@@ -201,7 +206,7 @@ test("a busy consumer slows the sender down, and gets everything in order", asyn
     program.withdraw(Tank, "A");
   })();
   // Longer than a sender may be silent: its heartbeats wait behind its messages.
-  await new Promise((resolve) => setTimeout(resolve, 4_500));
+  await sleep(4_500);
   expect(plexus.stats().received).toBeLessThan(counts.length / 2);
   gate = undefined;
   open();
