@@ -59,7 +59,7 @@ afterEach(async () => {
 
 test("each of a thousand open questions ends once, whoever is killed meanwhile", async () => {
   const asker = await freePort();
-  const ports = Array.from({ length: answererCount }, (_, index) => asker + 1 + index);
+  const ports = await Promise.all(Array.from({ length: answererCount }, freePort));
   const peers = ports.map((port) => ({ host: "127.0.0.1", port }));
   const ganglion = new PubSubGanglion({ bind: { host: "127.0.0.1", port: asker }, peers });
   const plexus = openPlexus({ ganglia: [ganglion] });

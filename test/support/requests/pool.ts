@@ -8,7 +8,7 @@ import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { Namespace, Neuron, NoAnswerError, openGanglion, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { openPlexus } from "../joined.ts";
 
 export interface PoolUrls {
@@ -21,6 +21,8 @@ const durationMs = 1_000 * Number(process.env["PLEXO_POOL_SECONDS"] ?? 5);
 const requestsPerMs = 0.5;
 /** Fits the queue of one worker, so that a slow machine lowers the rate and causes no `busy`. */
 const pendingMax = 1_000;
+/** The id of the requests before the load, which are not counted. */
+const probeId = -1;
 
 const script = `
   import { appendFileSync } from "node:fs";
@@ -62,6 +64,9 @@ export async function rotate(urls: PoolUrls, signal: "SIGTERM" | "SIGKILL") {
   const plexus = openPlexus({ ganglia: [await openGanglion(urls.requester)] });
   plexus.on("incident", () => {});
 
+  // Without a known responder, a pause of this process could end the first requests with `nobody`.
+  await expect.poll(() => plexus.ask(Work, probeId)).toBe(probeId);
+
   const outcomes: Promise<string>[] = [];
   let pendingCount = 0;
   const request = async (id: number): Promise<string> => {
@@ -93,7 +98,8 @@ export async function rotate(urls: PoolUrls, signal: "SIGTERM" | "SIGKILL") {
   clearInterval(load);
 
   const ended = await Promise.all(outcomes);
-  const executions = readFileSync(file, "utf8").split("\n").slice(0, -1).map(Number);
+  const lines = readFileSync(file, "utf8").split("\n").slice(0, -1);
+  const executions = lines.map(Number).filter((id) => id !== probeId);
   const executed = new Set(executions);
   const failures: Record<string, number> = {};
   for (const each of ended) if (each !== "ok") failures[each] = (failures[each] ?? 0) + 1;

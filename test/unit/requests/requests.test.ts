@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { AnswerError, ClosedError, NoAnswerError } from "../../../src/errors.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
@@ -9,6 +9,9 @@ import { Question } from "../../../src/question.ts";
 import { makeLatch } from "../../../src/waiting/latch.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 import { outcomeOf } from "../../support/notebook.ts";
+import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
+
+useSimulatedHost();
 
 const brewery = new Namespace("dev.brewery");
 const Stock = new Neuron("Stock", brewery, jsonCodec<{ tank: string }>());
@@ -65,10 +68,8 @@ test("without anybody who answers it is refused at once, and late after the time
   const { cellar, office } = await openTwo();
   await expect(cellar.ask(Count, { tank: "A" })).rejects.toMatchObject({ reason: "nobody" });
   await office.answer(Count, () => new Promise(() => {})).ready;
-  await vi.waitFor(async () => {
-    const late = cellar.ask(Count, { tank: "A" }, { timeoutMs: 50 });
-    await expect(late).rejects.toMatchObject({ reason: "timed-out" });
-  });
+  const late = () => cellar.ask(Count, { tank: "A" }, { timeoutMs: 50 }).catch((error) => error);
+  await expect.poll(late, { timeout: 1_000 }).toMatchObject({ reason: "timed-out" });
   const lonely = openPlexus({ ganglia: [await openGanglion("pair://127.0.0.1:0?bind")] });
   await expect(lonely.ask(Count, { tank: "A" }, { timeoutMs: 50 })).rejects.toBeInstanceOf(
     NoAnswerError,
@@ -83,12 +84,12 @@ test("giving up reaches the answerer, and so does the end of the time", async ()
   });
   const controller = new AbortController();
   const asked = cellar.ask(Count, { tank: "A" }, { signal: controller.signal });
-  await vi.waitFor(() => expect(signals).toHaveLength(1));
+  await expect.poll(() => signals).toHaveLength(1);
   controller.abort(new Error("changed my mind"));
   await expect(asked).rejects.toThrow("changed my mind");
-  await vi.waitFor(() => expect(signals[0].aborted).toBe(true));
+  await expect.poll(() => signals[0].aborted).toBe(true);
   await expect(cellar.ask(Count, { tank: "A" }, { timeoutMs: 20 })).rejects.toThrow(/in time/);
-  await vi.waitFor(() => expect(signals[1].aborted).toBe(true));
+  await expect.poll(() => signals[1].aborted).toBe(true);
 });
 
 test("an answer can come in parts", async () => {
@@ -138,12 +139,12 @@ test("an answerer that closes, or ends, is gone for those who wait", async () =>
   });
   const asked = cellar.ask(Count, { tank: "A" });
   asked.catch(() => {});
-  await vi.waitFor(() => expect(calls).toHaveLength(1));
+  await expect.poll(() => calls).toHaveLength(1);
   await office.close();
   await expect(asked).rejects.toMatchObject({ reason: "gone" });
   const own = cellar.ask(Count, { tank: "A" }, { match: () => false });
   own.catch(() => {});
-  await new Promise((resolve) => setTimeout(resolve, 20));
+  await sleep(20);
   await cellar.close();
   await expect(own).rejects.toBeInstanceOf(ClosedError);
 });
@@ -193,9 +194,9 @@ test("over two plexuses in between that pass the types on", async () => {
   }
   const office = openPlexus({ ganglia: [f] });
   await office.answer(Count, ({ tank }) => ({ bottles: tank.length })).ready;
-  await vi.waitFor(async () => {
-    expect(await cellar.ask(Count, { tank: "AB" })).toEqual({ bottles: 2 });
-  });
+  await expect
+    .poll(() => cellar.ask(Count, { tank: "AB" }), { timeout: 1_000 })
+    .toEqual({ bottles: 2 });
 });
 
 test("a question may wait for ever, and an error without data is not one with data", async () => {

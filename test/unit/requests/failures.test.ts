@@ -3,12 +3,16 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { AnswerError, UsageError } from "../../../src/errors.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
+import { nextImmediate } from "../../../src/io/immediate.ts";
 import { Namespace } from "../../../src/namespace.ts";
 import { Neuron } from "../../../src/neuron.ts";
 import { Question } from "../../../src/question.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 import { Relay } from "../../support/relay.ts";
+import { useSimulatedHost } from "../../support/simulated/host.ts";
+
+useSimulatedHost();
 
 const brewery = new Namespace("dev.brewery");
 const Stock = new Neuron("Stock", brewery, jsonCodec());
@@ -76,10 +80,27 @@ test("who asked learns that the answerer closes, also if it took no more questio
   await answering.ready;
   const asked = cellar.ask(Count, {}, { timeoutMs: Number.POSITIVE_INFINITY });
   asked.catch(() => {});
-  await vi.waitFor(() => expect(office.stats().delivered).toBe(1));
+  // A request that has only arrived would be handed back, and wait for another responder.
+  await expect.poll(() => office.stats().requests[Stock.name].running).toBe(1);
+  expect(office.stats().delivered).toBe(1);
   answering.unsubscribe();
   await office.close();
   await expect(asked).rejects.toMatchObject({ reason: "gone" });
+});
+
+test("a request that has arrived but not started waits for the next responder", async () => {
+  const { cellar, office } = await openTwo();
+  const first = office.answer(Count, () => ({ tank: "first" }));
+  await first.ready;
+  await cellar.ask(Count, {});
+  const asked = cellar.ask(Count, {}, { timeoutMs: Number.POSITIVE_INFINITY });
+  // The request arrives late, so the responder looks for a cancellation before it starts the handler.
+  vi.advanceTimersByTime(100);
+  while (office.stats().delivered === 1) await nextImmediate();
+  expect(office.stats().requests[Stock.name]).toMatchObject({ running: 0, waiting: 1 });
+  first.unsubscribe();
+  office.answer(Count, () => ({ tank: "second" }));
+  expect(await asked).toEqual({ tank: "second" });
 });
 
 test("an answer that cannot be read ends its question, and says why", async () => {

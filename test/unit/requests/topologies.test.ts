@@ -1,3 +1,4 @@
+// @module-tag long
 /** Requests through bridges, between nested plexuses, and with encrypted types. */
 import { randomBytes } from "node:crypto";
 import { Neuron, type Plexus, Question } from "plexo";
@@ -23,63 +24,36 @@ import {
   shop,
   statsOf,
 } from "../../support/requests/network.ts";
+import { expectRequestsToWork } from "../../support/requests/scenarios.ts";
+import { useSimulatedHost } from "../../support/simulated/host.ts";
 
-/** Checks replies, errors, streams and cancellation, and that each request runs once. */
-async function expectRequestsToWork(requester: Plexus, responder: Plexus): Promise<void> {
-  const runs: unknown[] = [];
-  let hasEnded = false;
-  const count = async function* () {
-    try {
-      for (let part = 0; ; part++) yield part;
-    } finally {
-      hasEnded = true;
-    }
-  };
-  const handler = (request: unknown) => {
-    runs.push(request);
-    if (request === "fail") throw Pay.error("no funds", { status: 402 });
-    return request === "stream" ? count() : request;
-  };
-  responder.answer(Pay, probed(handler));
-  await discover(requester);
-  const replies = range(20).map((id) => requester.ask(Pay, id, patient));
-  expect(await Promise.all(replies)).toEqual(range(20));
-  await expect(requester.ask(Pay, "fail", patient)).rejects.toMatchObject({ status: 402 });
-  const parts: unknown[] = [];
-  // More than one window of credit.
-  for await (const { value, error } of requester.askAll(Pay, "stream", patient)) {
-    if (parts.push(error ?? value) === 1_100) break;
-  }
-  expect(parts).toEqual(range(1_100));
-  await until("the generator has ended", () => hasEnded);
-  expect(runs).toEqual([...range(20), "fail", "stream"]);
-}
+useSimulatedHost();
 
 describe("through bridges", () => {
   describe.each([
-    ["pair + pub/sub", []],
-    ["pair + multicast + custom", []],
-    ["pub/sub + multicast", ["long"]],
-    ["custom + pair with CURVE", ["long"]],
-    ["multicast + pair + pub/sub", ["long"]],
-    ["pub/sub + custom + pair", ["long"]],
-  ])("over %s", (chain, tags) => {
-    test("requests work", { tags }, async () => {
+    "pair + pub/sub",
+    "pair + multicast + custom",
+    "pub/sub + multicast",
+    "custom + pair with CURVE",
+    "multicast + pair + pub/sub",
+    "pub/sub + custom + pair",
+  ])("over %s", (chain) => {
+    test("requests work", async () => {
       const { requester, responder } = await openChain(chain);
       await expectRequestsToWork(requester, responder);
     });
   });
 
   describe.each([
-    ["pair + pub/sub", 0, []],
-    ["multicast + pair", 0, ["long"]],
-    ["pair + multicast", 0, ["long"]],
-    ["pair + custom", 0, ["long"]],
-    ["pair + pub/sub + pair", 0, ["long"]],
-    ["pair + pub/sub + pair", 1, ["long"]],
-    ["pub/sub + custom + pair", 1, ["long"]],
-  ])("over %s, when bridge %i restarts", (chain, index, tags) => {
-    test("a running request gets its reply", { tags }, async () => {
+    ["pair + pub/sub", 0],
+    ["multicast + pair", 0],
+    ["pair + multicast", 0],
+    ["pair + custom", 0],
+    ["pair + pub/sub + pair", 0],
+    ["pair + pub/sub + pair", 1],
+    ["pub/sub + custom + pair", 1],
+  ])("over %s, when bridge %i restarts", (chain, index) => {
+    test("a running request gets its reply", async () => {
       const { requester, responder, bridges, startBridge } = await openChain(chain);
       const gate = makeLatch();
       const runs: unknown[] = [];

@@ -1,9 +1,9 @@
+// @module-tag long
 /** Reply streams: flow control, and cleanup when either side leaves. */
-import { Neuron, openGanglion, type Plexus } from "plexo";
+import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { until } from "../../../src/testing/until.ts";
-import { Relay } from "../../support/relay.ts";
 import {
   collect,
   discover,
@@ -12,33 +12,15 @@ import {
   patient,
   plateauOf,
   probed,
-  quietPlexus,
   range,
   shop,
   statsOf,
   transports,
 } from "../../support/requests/network.ts";
+import { answerEndlessly, expectCleanup, openWithRelay } from "../../support/requests/scenarios.ts";
+import { useSimulatedHost } from "../../support/simulated/host.ts";
 
-/** Answers with a generator that never waits and ignores its signal. */
-function answerEndlessly(responder: Plexus) {
-  const generator = { madeCount: 0, hasEnded: false, signal: undefined };
-  const handler = async function* (_: never, { signal }) {
-    generator.signal = signal;
-    try {
-      for (;;) yield generator.madeCount++;
-    } finally {
-      generator.hasEnded = true;
-    }
-  };
-  responder.answer(Pay, probed(handler));
-  return generator;
-}
-
-async function expectCleanup(generator, responder: Plexus): Promise<void> {
-  await until("the generator has ended", () => generator.hasEnded);
-  expect(generator.signal.aborted).toBe(true);
-  await until("its slot is free", () => statsOf(responder).running === 0);
-}
+useSimulatedHost();
 
 describe.each(transports)("over %s", (transport) => {
   test("the generator waits for a slow reader, and all parts arrive", async () => {
@@ -67,8 +49,7 @@ describe.each(transports)("over %s", (transport) => {
     expect(statsOf(requester).open).toBe(0);
   });
 
-  const tags = transport === "pair" ? [] : ["long"];
-  test("a timeout ends a stream on both sides, even without a reader", { tags }, async () => {
+  test("a timeout ends a stream on both sides, even without a reader", async () => {
     const [responder, requester] = await openPlexuses(transport);
     const generator = answerEndlessly(responder);
     await discover(requester);
@@ -91,29 +72,6 @@ describe.each(transports)("over %s", (transport) => {
   });
 });
 
-test("over pub/sub, a stream of 100 parts of 500 kB is complete", { tags: "long" }, async () => {
-  const [responder, requester] = await openPlexuses("pub/sub");
-  const part = "x".repeat(500_000);
-  const handler = async function* () {
-    for (const _ of range(100)) yield part;
-  };
-  responder.answer(Pay, probed(handler));
-  await discover(requester);
-  const lengths: unknown[] = [];
-  for await (const { value, error } of requester.askAll(Pay, null, patient)) {
-    lengths.push(error ?? value.length);
-  }
-  expect(lengths).toEqual(range(100).map(() => part.length));
-});
-
-test("a local stream that never waits lets timers run", async () => {
-  const plexus = quietPlexus([]);
-  const generator = answerEndlessly(plexus);
-  const signal = AbortSignal.timeout(50);
-  await expect(plexus.ask(Pay, null, { ...patient, signal })).rejects.toThrow(/timeout/);
-  await expectCleanup(generator, plexus);
-});
-
 test("readers of an idle state free their slots", async () => {
   const Door = new Neuron("Door", shop, jsonCodec(), { keep: true });
   const [responder, requester] = await openPlexuses("pair");
@@ -134,40 +92,10 @@ test("readers of an idle state free their slots", async () => {
   await until("all slots are free", () => statsOf(responder).running === 0);
 });
 
-/** A responder, and a requester that connects to it through a relay. */
-async function openWithRelay(scheme: "pair" | "pubsub") {
-  const server = await openGanglion(`${scheme}://127.0.0.1:0${scheme === "pair" ? "?bind" : ""}`);
-  await server.opened;
-  const relay = await Relay.open();
-  onTestFinished(() => relay.close());
-  relay.target = server.address;
-  const address = `127.0.0.1:${relay.address.port}`;
-  const url = scheme === "pair" ? `pair://${address}` : `pubsub://?peers=${address}`;
-  const responder = quietPlexus([server], { lingerMs: 0 });
-  const requester = quietPlexus([await openGanglion(url, { retryMinMs: 10 })], { lingerMs: 0 });
-  return { relay, responder, requester };
-}
-
-test.each(["pair", "pubsub"] as const)("over %s, a stream survives a reconnect", async (scheme) => {
-  const { relay, responder, requester } = await openWithRelay(scheme);
-  let runCount = 0;
-  const handler = async function* () {
-    runCount += 1;
-    yield* range(2_000);
-  };
-  responder.answer(Pay, probed(handler), { silenceMsMax: 30_000 });
-  await discover(requester);
-  const parts: unknown[] = [];
-  for await (const { value, error } of requester.askAll(Pay, null, patient)) {
-    if (parts.push(error ?? value) === 300) relay.cut();
-  }
-  expect([parts, runCount]).toEqual([range(2_000), 1]);
-});
-
 test.for([
   ["pair", "stall"],
   ["pubsub", "cut"],
-] as const)("over %s, both sides end a stream after a %s", { tags: ["long"] }, async (row) => {
+] as const)("over %s, both sides end a stream after a %s", async (row) => {
   const [scheme, failure] = row;
   const { relay, responder, requester } = await openWithRelay(scheme);
   const generator = answerEndlessly(responder);

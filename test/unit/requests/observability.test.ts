@@ -18,6 +18,9 @@ import {
   statsOf,
   transports,
 } from "../../support/requests/network.ts";
+import { useSimulatedHost } from "../../support/simulated/host.ts";
+
+useSimulatedHost();
 
 const trace = { traceparent: `00-${"ab".repeat(16)}-${"cd".repeat(8)}-01`, tracestate: "a=b" };
 const failure = jsonCodec(z.object({ code: z.enum(["declined"]) }));

@@ -1,10 +1,10 @@
+// @module-tag long
 /** Which handlers a request starts, and who receives requests and replies. */
 import { openGanglion } from "plexo";
 import { describe, expect, test } from "vitest";
 import { until } from "../../../src/testing/until.ts";
 import {
   Bus,
-  block,
   Charge,
   collect,
   createNetwork,
@@ -19,8 +19,10 @@ import {
   range,
   sharedTransports,
   statsOf,
-  transports,
 } from "../../support/requests/network.ts";
+import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
+
+useSimulatedHost();
 
 describe.each(sharedTransports)("over %s", (transport) => {
   test("a responder that joins does not run the requests of another", async () => {
@@ -36,7 +38,7 @@ describe.each(sharedTransports)("over %s", (transport) => {
     let count = 0;
     for (let bySecond = 0; bySecond < 10; ) {
       if ((await requester.ask(Pay, count++, patient)) === "second") bySecond += 1;
-      await new Promise((resolve) => setTimeout(resolve, 2));
+      await sleep(2);
     }
     await joining;
     await discover(requester, 2);
@@ -94,7 +96,7 @@ describe.each(sharedTransports)("over %s", (transport) => {
       .poll(async () => {
         for (const log of logs) log.requests.length = log.replies.length = 0;
         await discover(requester, 2);
-        await new Promise((resolve) => setTimeout(resolve, 50));
+        await sleep(50);
         return logs.map(({ requests, replies }) => [requests.length, replies.length]);
       })
       .toEqual(logs.map(() => [1, 2]));
@@ -108,21 +110,6 @@ describe.each(sharedTransports)("over %s", (transport) => {
     expect(logged()).toEqual(expected);
     expect(ids(runs)).toEqual([...range(21), 20]);
   });
-});
-
-test.each(transports)("over %s, a request that expired in a pause does not start", async (each) => {
-  const [responder, requester] = await openPlexuses(each);
-  const runs: string[] = [];
-  responder.answer(
-    Pay,
-    probed((request: string) => runs.push(request)),
-  );
-  await discover(requester);
-  const stale = requester.ask(Pay, "stale", { timeoutMs: 50 });
-  block(150);
-  await expect(stale).rejects.toMatchObject({ reason: "timed-out" });
-  await requester.ask(Pay, "fresh", patient);
-  expect(runs).toEqual(["fresh"]);
 });
 
 test("a request that expired on a stalled link does not start", async () => {
@@ -178,20 +165,10 @@ describe("a pub/sub client", () => {
     const responder = quietPlexus([ganglion]);
     await responder.answer(Pay, () => "paid").ready;
     // The first attempt to connect fails in this time.
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     const client = quietPlexus([await openGanglion(`pubsub://${other}?peers=${own}`)]);
     expect(await client.ask(Pay, null, patient)).toBe("paid");
   });
-});
-
-test.each(["pair", "pub/sub"] as const)("over %s, 60 replies of 500 kB arrive", async (each) => {
-  const [responder, requester] = await openPlexuses(each);
-  const photo = "x".repeat(500_000);
-  responder.answer(Pay, () => photo);
-  await discover(requester);
-  const lengths = range(60).map(async (id) => (await requester.ask(Pay, id, patient)).length);
-  expect(await Promise.all(lengths)).toEqual(range(60).map(() => photo.length));
-  expect(responder.stats().dropped).toEqual({});
 });
 
 test("the error distinguishes a responder that closed from one that never existed", async () => {

@@ -9,6 +9,9 @@ import {
   range,
   sharedTransports,
 } from "../../support/requests/network.ts";
+import { useSimulatedHost } from "../../support/simulated/host.ts";
+
+useSimulatedHost();
 
 test.each(sharedTransports)(
   "%s: a subscriber gets each request once after a fallback to notes",

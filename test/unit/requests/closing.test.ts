@@ -19,6 +19,9 @@ import {
   statsOf,
   transports,
 } from "../../support/requests/network.ts";
+import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
+
+useSimulatedHost();
 
 const Audit = new Neuron("Audit", shop, jsonCodec());
 const Price = new Question(
@@ -26,7 +29,6 @@ const Price = new Question(
   new Neuron("Price", shop, jsonCodec()),
 );
 const linger = { lingerMs: 30_000 };
-const pause = (timeMs: number) => new Promise((resolve) => setTimeout(resolve, timeMs));
 
 describe.each(transports)("over %s, during close", (transport) => {
   test("running handlers finish, and can transmit and ask", async () => {
@@ -47,7 +49,7 @@ describe.each(transports)("over %s, during close", (transport) => {
     const replies = Promise.all(range(5).map((id) => till.ask(Pay, id, patient)));
     await until("all have started", () => statsOf(worker).running === 5);
     const closing = worker.close(linger);
-    await pause(30);
+    await sleep(30);
     gate.open();
     expect(await replies).toEqual([100, 101, 102, 103, 104]);
     await closing;
@@ -76,7 +78,7 @@ describe.each(transports)("over %s, during close", (transport) => {
     let hasEnded = false;
     const handler = async function* () {
       try {
-        for (;;) yield await pause(5).then(() => "part");
+        for (;;) yield await sleep(5).then(() => "part");
       } finally {
         hasEnded = true;
       }
@@ -119,7 +121,7 @@ describe.each(sharedTransports)("over %s", (transport) => {
   });
 });
 
-test("silenceMsMax lets a request outlast a silence", { tags: ["long"] }, async () => {
+test("silenceMsMax lets a request outlast a silence", async () => {
   const bus = new Bus();
   const [worker, till] = [quietPlexus([await bus.open()]), quietPlexus([await bus.open()])];
   const gate = makeLatch();
@@ -137,7 +139,7 @@ test("silenceMsMax lets a request outlast a silence", { tags: ["long"] }, async 
   await until("both have started", () => signals.length === 2);
   bus.hold();
   await expect(usual).rejects.toMatchObject({ reason: "gone" });
-  await pause(1_000);
+  await sleep(1_000);
   bus.release();
   gate.open();
   expect(await tolerant).toBe("done");
