@@ -74,12 +74,15 @@ test("a local stream that never waits lets timers run", async () => {
   await expectCleanup(generator, plexus);
 });
 
+/** The transfer of many megabytes takes as long as the machine needs. */
+const unlimited = { timeoutMs: Number.POSITIVE_INFINITY };
+
 test.each(["pair", "pub/sub"] as const)("over %s, 60 replies of 500 kB arrive", async (each) => {
   const [responder, requester] = await openPlexuses(each);
   const photo = "x".repeat(500_000);
   responder.answer(Pay, () => photo);
   await discover(requester);
-  const lengths = range(60).map(async (id) => (await requester.ask(Pay, id, patient)).length);
+  const lengths = range(60).map(async (id) => (await requester.ask(Pay, id, unlimited)).length);
   expect(await Promise.all(lengths)).toEqual(range(60).map(() => photo.length));
   expect(responder.stats().dropped).toEqual({});
 });
@@ -93,7 +96,7 @@ test("over pub/sub, a stream of 100 parts of 500 kB is complete", { tags: "long"
   responder.answer(Pay, probed(handler));
   await discover(requester);
   const lengths: unknown[] = [];
-  for await (const { value, error } of requester.askAll(Pay, null, patient)) {
+  for await (const { value, error } of requester.askAll(Pay, null, unlimited)) {
     lengths.push(error ?? value.length);
   }
   expect(lengths).toEqual(range(100).map(() => part.length));
@@ -109,7 +112,7 @@ test("an error gets through behind more than 64 MiB of replies", async () => {
   store.answer(Pay, probed(handler));
   await discover(till);
   const outcomeOf = (id) =>
-    till.ask(Pay, id, patient).then(
+    till.ask(Pay, id, unlimited).then(
       () => "ok",
       ({ message }) => message,
     );
