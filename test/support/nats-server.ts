@@ -6,8 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { endWithUs } from "./end-with-us.ts";
+import { freePort } from "./free-port.ts";
 
-const announcement = /Listening for client connections on 127\.0\.0\.1:(\d+)/;
+const announcement = "Listening for client connections";
 const monitorAnnouncement = /Starting http monitor on 127\.0\.0\.1:(\d+)/;
 
 export interface NatsServerOptions {
@@ -28,15 +29,16 @@ interface Connections {
 }
 
 export class NatsServer implements AsyncDisposable {
+  /** Not chosen by the system, which could give it to a client while the server is stopped. */
+  readonly port: number;
   readonly #file: string;
   readonly #folder: string;
   readonly #hasJetStream: boolean;
   #child: ChildProcess | undefined;
-  /** 0 before the first start. The port stays the same after that. */
-  #port = 0;
   #monitorPort = 0;
 
-  private constructor(file: string, folder: string, hasJetStream: boolean) {
+  private constructor(file: string, folder: string, hasJetStream: boolean, port: number) {
+    this.port = port;
     this.#file = file;
     this.#folder = folder;
     this.#hasJetStream = hasJetStream;
@@ -47,8 +49,9 @@ export class NatsServer implements AsyncDisposable {
    * @param file The program.
    */
   static async start(file: string, options: NatsServerOptions = {}): Promise<NatsServer> {
+    const port = await freePort();
     const folder = mkdtempSync(join(tmpdir(), "plexo-nats-"));
-    const server = new NatsServer(file, folder, options.jetstream === true);
+    const server = new NatsServer(file, folder, options.jetstream === true, port);
     for (const [name, text] of Object.entries(options.files ?? {})) {
       writeFileSync(join(folder, name), text, { mode: 0o600 });
     }
@@ -62,13 +65,9 @@ export class NatsServer implements AsyncDisposable {
     return server;
   }
 
-  get port(): number {
-    return this.#port;
-  }
-
   /** `HOST:PORT`. */
   get address(): string {
-    return `127.0.0.1:${this.#port}`;
+    return `127.0.0.1:${this.port}`;
   }
 
   /** The path of a file in the server's folder. */
@@ -101,9 +100,8 @@ export class NatsServer implements AsyncDisposable {
 
   /** Starts the server again after `stop`, with the same port and store. */
   async restart(): Promise<void> {
-    // Port -1 means a free one, which the log contains.
-    const port = this.#port === 0 ? -1 : this.#port;
-    const args = ["--addr", "127.0.0.1", "--port", `${port}`, "--config", this.path("server.conf")];
+    const config = this.path("server.conf");
+    const args = ["--addr", "127.0.0.1", "--port", `${this.port}`, "--config", config];
     const child = spawn(this.#file, args, { stdio: ["ignore", "ignore", "pipe"] });
     this.#child = child;
     endWithUs(child);
@@ -111,11 +109,9 @@ export class NatsServer implements AsyncDisposable {
     for await (const line of createInterface({ input: child.stderr })) {
       log.push(line);
       this.#monitorPort = Number(monitorAnnouncement.exec(line)?.[1] ?? this.#monitorPort);
-      const announced = announcement.exec(line)?.[1];
-      if (announced === undefined) continue;
+      if (!line.includes(announcement)) continue;
       // If nobody read the log, the server would block at some point.
       child.stderr.resume();
-      this.#port = Number(announced);
       return;
     }
     throw new Error(`${this.#file} ended before it took connections:\n${log.join("\n")}`);

@@ -6,6 +6,7 @@ import process from "node:process";
 import { build } from "vite";
 import { expect, onTestFinished, test } from "vitest";
 import { tsc } from "../../../scripts/compiler.js";
+import { freePort } from "../../support/free-port.ts";
 import { RunningProgram } from "../../support/running-program.ts";
 import { run } from "../../support/set-up/process.ts";
 import { screenshot, serve, useBrowser } from "./harness.ts";
@@ -13,10 +14,10 @@ import { screenshot, serve, useBrowser } from "./harness.ts";
 const browser = useBrowser("chromium");
 
 async function startServer(port, origin) {
-  const server = new RunningProgram("examples/web/server", [port, origin]);
+  const server = new RunningProgram("examples/web/server", [String(port), origin]);
   onTestFinished(() => server.kill());
   await server.prints("listening at");
-  return { server, port: /:(\d+)/.exec(server.lines[0])[1] };
+  return server;
 }
 
 /** `NODE_ENV` is "test", so these are development builds, in which `StrictMode` subscribes twice. */
@@ -34,7 +35,8 @@ test.each(["react", "vue", "svelte"])("the page in %s", async (framework) => {
   const folder = await mkdtemp(join(tmpdir(), "plexo-page-"));
   onTestFinished(() => rm(folder, { recursive: true }));
   const { origin } = await serve({ folder });
-  const { server, port } = await startServer("0", origin);
+  const port = await freePort();
+  const server = await startServer(port, origin);
   await buildPage(framework, folder, port);
   const page = await browser.open(origin, { expectedErrors: /WebSocket connection to/ });
   const texts = (selector) => () =>

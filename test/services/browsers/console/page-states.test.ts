@@ -4,6 +4,7 @@ import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import * as z from "zod";
+import { openNetwork } from "../../../support/console/network.ts";
 import { startConsole } from "../../../support/console/running-console.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { useBrowser } from "../harness.ts";
@@ -23,7 +24,10 @@ import {
 const browser = useBrowser("chromium");
 
 test("a lost console is announced, and the URL of its restart brings the same view back", async () => {
-  const { tab, program, server, via } = await openConsole(browser, { expectedErrors: /ERR_|401/ });
+  const { program, via } = await openNetwork();
+  const defaults = ["--port", String(await freePort()), "--no-open"];
+  const server = await startConsole(["--via", via], { defaults });
+  const tab = await browser.open(server.url, { expectedErrors: /ERR_|401/ });
   const sender = await program("cellar");
   await sender.transmit(Temperature, { tank: "A", celsius: 11.4, litres: 700 });
   await tab.locator(".plot-fields button:last-child").click();
@@ -33,7 +37,6 @@ test("a lost console is announced, and the URL of its restart brings the same vi
   await expectText(tab, ".moment", "Offline");
   await picture(tab, "lost");
 
-  const defaults = ["--port", new URL(server.origin).port, "--no-open"];
   const restarted = await startConsole(["--via", via], { defaults });
   await expectText(tab, ".notices", "restarted with a new token");
   await expectAccessible(tab);
