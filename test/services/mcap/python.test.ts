@@ -11,12 +11,12 @@ import {
   temporaryPath,
   writeChunks,
 } from "../../support/recording-files.ts";
-import { setUpPythonEnvironment } from "../../support/set-up/python-environment.ts";
+import { setUpMcap } from "../../support/set-up/mcap.ts";
 
 let python;
 beforeAll(async () => {
-  ({ python } = await setUpPythonEnvironment("mcap", "import mcap.reader; print('mcap')"));
-}, 240_000);
+  ({ python } = await setUpMcap());
+});
 
 async function read(...args) {
   const script = "test/services/interop/peers/mcap/read.py";

@@ -37,7 +37,7 @@ const probes = routeIn("probes/{tank}/celsius", Temperature, {
 
 const { devices } = JSON.parse(readFileSync("test/golden/mqtt-devices.json", "utf8"));
 const samples = devices.flatMap(({ messages }) => messages);
-const patience = { timeout: 20_000, interval: 10 };
+const patience = { interval: 10 };
 
 async function startGateway({ url }, routes) {
   const ganglion = await openGanglion(url, { routes });
@@ -210,10 +210,7 @@ test("malformed, huge and flooding messages are counted, and the next one arrive
   expect(ganglion.stats().dropped).toEqual({ malformed: 2, undecodable: 1, "topic-limit": 800 });
 });
 
-test("the guide's MicroPython script reports, and is stale when it is killed", {
-  // The first run downloads MicroPython.
-  timeout: 180_000,
-}, async ({ skip }) => {
+test("the guide's MicroPython script reports, and is stale when it is killed", async ({ skip }) => {
   const script = "examples/micropython/probe.py";
   const [, excerpt] = /```python\n(.*?)```/s.exec(readFileSync("docs/sensors.md", "utf8"));
   expect(readFileSync(script, "utf8")).toContain(excerpt);

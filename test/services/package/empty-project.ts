@@ -1,45 +1,12 @@
 /** A new project outside the repository, in which the packed plexo is installed. */
-import { exec, execFile } from "node:child_process";
-import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { execFile } from "node:child_process";
+import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { isBuildCurrent } from "../../../scripts/build-state.js";
-
-const checkout = fileURLToPath(new URL("../../..", import.meta.url));
-
-// npm tells its scripts the folder of their project. Another npm started by them would use the same
-// one.
-const environment = Object.fromEntries(
-  Object.entries(process.env).filter(([name]) => !name.toLowerCase().startsWith("npm_")),
-);
-
-/** The fields of a package.json that the tests read. */
-export interface Manifest {
-  readonly name: string;
-  readonly version: string;
-  readonly exports: Readonly<Record<string, unknown>>;
-  readonly dependencies: Readonly<Record<string, string>>;
-  readonly peerDependencies: Readonly<Record<string, string>>;
-}
-
-export const manifest = await manifestIn(checkout);
-
-async function manifestIn(folder: string): Promise<Manifest> {
-  // "as": npm has read the same file.
-  return JSON.parse(await readFile(join(folder, "package.json"), "utf8")) as Manifest;
-}
-
-/** The names of the dependencies of a package, and of theirs. */
-async function requiredBy({ dependencies = {} }: Partial<Manifest>): Promise<string[]> {
-  const names = Object.keys(dependencies);
-  const indirect = await Promise.all(
-    names.map(async (name) => requiredBy(await manifestIn(join(checkout, "node_modules", name)))),
-  );
-  return [...new Set([...names, ...indirect.flat()])];
-}
+import { inject } from "vitest";
+import { checkout, environment } from "../../support/set-up/packed-project.ts";
 
 export class EmptyProject {
   readonly folder: string;
@@ -48,41 +15,11 @@ export class EmptyProject {
     this.folder = folder;
   }
 
-  /**
-   * Packs the built plexo, and the installed versions of all packages that it requires, directly or
-   * not. Installs these tarballs without a registry and without npm's cache.
-   * @throws {Error} if the build is older than the sources.
-   */
+  /** Copies the project that the global setup has installed. */
   static async withPlexo(): Promise<EmptyProject> {
-    if (!isBuildCurrent()) {
-      throw new Error("dist is not what the sources would give; run: npm run build");
-    }
     const project = new EmptyProject(await mkdtemp(join(tmpdir(), "plexo-package-")));
-    try {
-      await project.#installPlexo();
-    } catch (error) {
-      await project[Symbol.asyncDispose]();
-      throw error;
-    }
+    await cp(inject("packedProject"), project.folder, { recursive: true, verbatimSymlinks: true });
     return project;
-  }
-
-  async #installPlexo(): Promise<void> {
-    const required = (await requiredBy(manifest)).map((name) => `./node_modules/${name}`);
-    const here = { cwd: checkout, env: environment };
-    await promisify(execFile)(process.execPath, ["scripts/pack.js", this.folder], here);
-    await promisify(exec)(
-      `npm pack --ignore-scripts --pack-destination "${this.folder}" ${required.join(" ")}`,
-      here,
-    );
-    const tarballs = (await readdir(this.folder)).map((tarball) => `./${tarball}`);
-    // An empty one, so that a missing tarball fails on every machine.
-    const cache = this.path(".npm");
-    await this.write("package.json", '{ "private": true, "type": "module" }');
-    await promisify(exec)(`npm install --offline --cache "${cache}" ${tarballs.join(" ")}`, {
-      cwd: this.folder,
-      env: environment,
-    });
   }
 
   /** Adds packages that are installed in this repository, with their dependencies. */

@@ -10,7 +10,8 @@ import { openNetwork } from "../../support/console/network.ts";
 import { startConsole } from "../../support/console/running-console.ts";
 import { has } from "../../support/platform.ts";
 import { loadPage } from "../../support/runtimes/load-page.ts";
-import { EmptyProject, manifest } from "./empty-project.ts";
+import { manifest } from "../../support/set-up/packed-project.ts";
+import { EmptyProject } from "./empty-project.ts";
 
 const entryPoints = Object.keys(manifest.exports)
   .filter((key) => key !== "./package.json")
@@ -22,7 +23,7 @@ const manualBytesMax = 950_000;
 /** The paths of the manual within the package: pages, pictures and examples. */
 const manualPattern = /^(?:docs\/|examples\/|bench\/RESULTS\.md$|[A-Z]+\.md$)/;
 
-// Each test starts Node, npm or the compiler, while other tests run.
+// Each test starts Node or the compiler, while other tests run.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 let project: EmptyProject;

@@ -17,7 +17,7 @@ import { type Host, Lan } from "../interop/epgm/lan.ts";
 import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
 import { EmptyProject } from "./empty-project.ts";
 
-// The tests start npm, the compiler and a dozen programs, while other tests run.
+// The tests start the compiler and a dozen programs, while other tests run.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 240_000 });
 const patiently = { timeout: 90_000 };
 

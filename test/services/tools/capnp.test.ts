@@ -23,7 +23,7 @@ beforeAll(async () => {
     if (!(error instanceof MissingPeer) || peersArePromised()) throw error;
     missing = error.message;
   }
-}, 120_000);
+});
 
 function skipWithoutTool({ skip }: TestContext): void {
   if (missing !== undefined) skip(missing);

@@ -7,7 +7,6 @@ import process from "node:process";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
 import { allNeed } from "../../support/platform.ts";
-import { installFromDebian, mayInstallFromDebian } from "../../support/set-up/debian.ts";
 import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
 import { runs } from "../../support/set-up/process.ts";
 
@@ -89,9 +88,7 @@ describe("the script of plexo completion", () => {
   });
 
   test.for(["zsh", "fish"] as const)("does so in %s", { tags: "long" }, async (name, { skip }) => {
-    const isHere = (): Promise<boolean> => runs(name, ["--version"]);
-    if (!(await isHere()) && (await mayInstallFromDebian())) await installFromDebian([name]);
-    if (!(await isHere())) miss(name, skip);
+    if (!(await runs(name, ["--version"]))) miss(name, skip);
     expect(await callsIn(name)).toEqual(wanted);
   });
 });

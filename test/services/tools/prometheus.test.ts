@@ -14,9 +14,6 @@ import { freePort } from "../../support/free-port.ts";
 import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
 import { setUpPrometheus } from "../../support/set-up/prometheus.ts";
 
-/** Prometheus takes five seconds to begin. */
-const patience = { timeout: 25_000 };
-
 let program;
 let missing;
 
@@ -27,7 +24,7 @@ beforeAll(async () => {
     if (!(error instanceof MissingPeer) || peersArePromised()) throw error;
     missing = error.message;
   }
-}, 120_000);
+});
 
 /** Serves the metrics. @returns The port. */
 async function serve(plexus) {
@@ -86,10 +83,10 @@ test("Prometheus reads the counters with their topics, types, units and help", a
 
   // What Prometheus cannot read it names here.
   const target = async () => (await ask("targets"))?.activeTargets;
-  await expect.poll(target, patience).toMatchObject([{ lastError: "", health: "up" }]);
+  await expect.poll(target).toMatchObject([{ lastError: "", health: "up" }]);
   const calls = async () => (await ask("query?query=plexo_topic_reactant_calls_total"))?.result;
   await expect
-    .poll(calls, patience)
+    .poll(calls)
     .toMatchObject([{ metric: { topic: Order.name }, value: [expect.anything(), "1"] }]);
   expect(await ask("targets/metadata?metric=plexo_sent_bytes")).toMatchObject([
     { type: "counter", unit: "bytes", help: "Payloads accepted for sending to other processes" },

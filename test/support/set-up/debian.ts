@@ -18,12 +18,20 @@ async function aptGet(
   await run("flock", [join(tmpdir(), "plexo-apt-get.lock"), "apt-get", ...args], options);
 }
 
+let isUpdated = false;
+
+/** Fetches the package lists, once for each process. */
+async function update(): Promise<void> {
+  if (!isUpdated) await aptGet(["update"]);
+  isUpdated = true;
+}
+
 /** Installs packages. Failures are only logged: the caller checks what is available afterwards. */
 export async function installFromDebian(packages: readonly string[]): Promise<void> {
   console.log(`installing from Debian: ${packages.join(" ")}`);
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
   try {
-    await aptGet(["update"], { env });
+    await update();
     await aptGet(["install", "-y", "--no-install-recommends", ...packages], { env });
   } catch (error) {
     // Not every release has every package.
@@ -40,7 +48,7 @@ export async function unpackFromDebian(folder: string, packages: readonly string
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   try {
-    await aptGet(["update"]);
+    await update();
     await aptGet(["download", ...packages], { cwd: folder });
     await run("sh", ["-c", 'for file in *.deb; do dpkg-deb -x "$file" .; done'], { cwd: folder });
   } catch (error) {

@@ -24,7 +24,7 @@ export interface EnvironmentOptions {
 }
 
 /**
- * Installs the packages in `test/interop/peers/NAME/requirements.txt`.
+ * Installs the packages in `test/services/interop/peers/NAME/requirements.txt`.
  * @param statement Python code that imports the packages and prints the description.
  * @throws {MissingPeer} (rejects) if no suitable Python is available, or the installation fails.
  */

@@ -1,28 +1,74 @@
-/** Finds or installs the programs that the selected test files need, before several workers would do so at once. */
+/**
+ * Finds or installs the programs that the selected test files need. In the workers, installations would
+ * collide, count against the timeouts of tests, and take CPU time from tests that depend on real time.
+ */
+import { rm } from "node:fs/promises";
 import type { TestProject } from "vitest/node";
 import { setUpBrowser } from "../set-up/browsers.ts";
+import { setUpCapnpTool } from "../set-up/capnp-tool.ts";
 import { setUpLibreOffice } from "../set-up/libreoffice.ts";
+import { setUpMcap } from "../set-up/mcap.ts";
+import { setUpMicroPython } from "../set-up/micropython.ts";
+import { MissingPeer } from "../set-up/missing-peer.ts";
 import { setUpMosquitto } from "../set-up/mosquitto.ts";
 import { setUpNatsServer } from "../set-up/nats-server.ts";
+import { setUpPackedProject } from "../set-up/packed-project.ts";
+import { setUpPaho } from "../set-up/paho.ts";
 import { run } from "../set-up/process.ts";
+import { setUpPrometheus } from "../set-up/prometheus.ts";
+import { installShells } from "../set-up/shells.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
     readonly natsServer: string;
+    /** The folder of a project in which the packed plexo is installed. Tests work on copies. */
+    readonly packedProject: string;
   }
 }
 
-export default async function installPrograms(project: TestProject): Promise<void> {
-  const paths = project.vitest.state.getPaths();
-  const isSelected = (folder: string): boolean =>
-    paths.some((path) => path.includes(`/test/${project.name}/${folder}`));
+/** Whether a selected file's path, from the folder of its project, begins with one of these. */
+type IsSelected = (...prefixes: readonly string[]) => boolean;
 
+/** Programs for single files, by the prefix of the file. If one is missing, its file fails or skips. */
+const tools: Readonly<Record<string, () => Promise<unknown>>> = {
+  "mcap/": setUpMcap,
+  "mqtt/requests.": setUpPaho,
+  "mqtt/routes.": setUpMicroPython,
+  "tools/capnp.": setUpCapnpTool,
+  "tools/completion.": installShells,
+  "tools/generate-capnp.": setUpCapnpTool,
+  "tools/prometheus.": setUpPrometheus,
+};
+
+/** @returns The teardown. */
+export default async function installPrograms(project: TestProject): Promise<() => Promise<void>> {
+  const paths = project.vitest.state.getPaths();
+  const isSelected: IsSelected = (...prefixes) =>
+    prefixes.some((prefix) =>
+      paths.some((path) => path.includes(`/test/${project.name}/${prefix}`)),
+    );
+
+  await installServices(project, isSelected);
+  for (const [prefix, setUp] of Object.entries(tools)) {
+    if (!isSelected(prefix)) continue;
+    await setUp().catch((error: unknown) => {
+      if (!(error instanceof MissingPeer)) throw error;
+    });
+  }
+  if (!isSelected("package/", "browsers/scene.")) return async () => {};
+  const folder = await setUpPackedProject();
+  project.provide("packedProject", folder);
+  return () => rm(folder, { recursive: true, force: true });
+}
+
+/** Programs that a whole folder needs. If one is missing, the run ends. */
+async function installServices(project: TestProject, isSelected: IsSelected): Promise<void> {
   if (isSelected("nats")) {
     const { file, version } = await setUpNatsServer();
     console.log(`nats-server ${version}: ${file}`);
     project.provide("natsServer", file);
   }
-  if (isSelected("mqtt")) {
+  if (isSelected("mqtt", "browsers/scene.")) {
     const { file, version } = await setUpMosquitto();
     console.log(`mosquitto ${version}: ${file}`);
   }
