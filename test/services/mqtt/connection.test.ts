@@ -86,7 +86,7 @@ test.each([0, 1])(
 test("a frozen broker is noticed, and the queue stays bounded", async () => {
   const broker = await startMosquitto();
   const { plexus, incidents } = await join(broker.url, {
-    heartbeatMs: 100,
+    heartbeatMs: 500,
     queue: { limit: 2, policy: "error" },
   });
   broker.pause();

@@ -9,7 +9,7 @@ import { quietPlexus } from "../../support/wired.ts";
 import { startMosquitto } from "./broker.ts";
 
 export function expectSoon(read: () => unknown) {
-  return expect.poll(read, { timeout: 20_000, interval: 10 });
+  return expect.poll(read, { interval: 10 });
 }
 
 /** A client that speaks MQTT 3.1.1, as most devices do. */

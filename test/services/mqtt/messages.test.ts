@@ -129,10 +129,11 @@ test("ls and why show a sensor without plexo", { tags: "long" }, async () => {
   onTestFinished(() => clearInterval(timer));
   await expect.poll(() => counts.length).toBeGreaterThan(40);
   await expect.poll(() => findingsOf(Count.name, url)).toMatchObject([{ state: "ok" }]);
-  const { stdout } = await new TestShell().run("ls", "--via", url);
-  expect(linesOf(stdout)).toMatchObject([
-    { senders: [], hasUnknownSender: true, perSecond: expect.any(Number) },
-  ]);
+  // `ls` waits for a rate for a limited time.
+  const list = async () => linesOf((await new TestShell().run("ls", "--via", url)).stdout);
+  await expect
+    .poll(list)
+    .toMatchObject([{ senders: [], hasUnknownSender: true, perSecond: expect.any(Number) }]);
 });
 
 test("why names the broker's refusal", { tags: "long" }, async () => {

@@ -220,14 +220,15 @@ test("closing the ganglion also ends the wait for a subscription to be ready", a
 
 test("an unreferenced ganglion does not keep the process alive", async () => {
   const server = await startServer();
-  const before = process.getActiveResourcesInfo();
+  const countSockets = (): number =>
+    process.getActiveResourcesInfo().filter((kind) => kind === "TCPSocketWrap").length;
+  // This may include sockets of earlier tests that are still closing.
+  const before = countSockets();
   const { ganglion } = await connect(server, { heartbeatMs: 10 });
-  const countOf = (kind: string): number =>
-    process.getActiveResourcesInfo().filter((each) => each === kind).length -
-    before.filter((each) => each === kind).length;
-  expect(countOf("TCPSocketWrap")).toBe(1);
+  const connected = countSockets();
   ganglion.unref();
-  expect(countOf("TCPSocketWrap")).toBe(0);
+  expect(countSockets()).toBe(connected - 1);
+  expect(countSockets()).toBeLessThanOrEqual(before);
   ganglion.ref();
-  expect(countOf("TCPSocketWrap")).toBe(1);
+  expect(countSockets()).toBe(connected);
 });

@@ -1,10 +1,7 @@
 /** The demo and an example work over a NATS server, only by a different URL. */
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { RunningProgram } from "../../support/running-program.ts";
 import { startServer } from "./server.ts";
-
-// Each test starts up to seven processes.
-vi.setConfig({ testTimeout: 60_000 });
 
 function start(file: string, ...args: readonly string[]): RunningProgram {
   const program = new RunningProgram(file, args);

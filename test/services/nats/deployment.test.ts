@@ -1,11 +1,9 @@
 /** The programs of the compose file in docs/deployment.md, with its URL, but on loopback. */
 import { readFileSync } from "node:fs";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { needs } from "../../support/platform.ts";
 import { RunningProgram } from "../../support/running-program.ts";
 import { startServer } from "./server.ts";
-
-vi.setConfig({ testTimeout: 60_000 });
 
 /** Starts a service of the compose file, and resolves when it has failed to connect. */
 async function startEarly(name: string, address: string): Promise<RunningProgram> {
@@ -15,7 +13,7 @@ async function startEarly(name: string, address: string): Promise<RunningProgram
   const env = { PLEXO_VIA: url.replace("nats:4222", address) };
   const program = new RunningProgram(`examples/deployment/${name}`, [], env);
   onTestFinished(() => program.kill());
-  await vi.waitFor(() => expect(program.complaints).toContain("no connection yet"), 50_000);
+  await expect.poll(() => program.complaints, { timeout: 60_000 }).toContain("no connection yet");
   return program;
 }
 

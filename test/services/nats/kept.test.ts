@@ -1,10 +1,12 @@
 /** Kept values over a NATS server: they go past groups and streams, and whoever may not hear them works on. */
 import { connect as connectBare } from "@nats-io/transport-node";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { systemClock } from "../../../src/io/clock.ts";
 import { Namespace } from "../../../src/namespace.ts";
 import { Neuron } from "../../../src/neuron.ts";
 import { Plexus } from "../../../src/plexus.ts";
+import { until } from "../../../src/testing/until.ts";
 import { openPair } from "../../support/joined.ts";
 import { begin, connect, startServer } from "./server.ts";
 
@@ -25,6 +27,24 @@ const join = async (server, options) => {
 };
 const stream = { name: "HOME" };
 
+/**
+ * Opens a state, and waits until it is ready. A server does not list its clients, so `ready` takes 250 ms of
+ * silence for the end of all snapshots. To keep a slow machine from being that silent, the clock runs at a
+ * fiftieth of its speed until `size` values have arrived. A `ready` that does not wait still fails the caller.
+ */
+async function readyState(plexus, neuron, size) {
+  const startMs = performance.now();
+  const clock = vi.spyOn(systemClock, "nowMs");
+  clock.mockImplementation(() => startMs + (performance.now() - startMs) / 50);
+  const state = plexus.state(neuron);
+  let isReady = false;
+  const ready = state.ready.then(() => (isReady = true));
+  await until("the values have arrived", () => isReady || state.size >= size);
+  clock.mockRestore();
+  await ready;
+  return state;
+}
+
 describe.each([
   ["a plain server", {}],
   ["a prefix", { prefix: "plant7" }],
@@ -37,8 +57,10 @@ describe.each([
     await hall.transmit(Door, front);
     await hall.transmit(Door, back);
     const panels = [await join(server, options), await join(server, options)];
-    const states = panels.map(({ plexus }) => plexus.state(Door));
-    for (const doors of states) {
+    const states = [];
+    for (const { plexus } of panels) {
+      const doors = await readyState(plexus, Door, 2);
+      states.push(doors);
       expect(await doors.ready).toEqual({ isComplete: false, missingCount: 0 });
       expect([doors.get("front"), doors.get("back")]).toEqual([front, back]);
     }
@@ -46,7 +68,7 @@ describe.each([
     for (const doors of states) await expect.poll(() => [...doors.keys()]).toEqual(["back"]);
     await hall.close();
     for (const doors of states) {
-      await expect.poll(() => doors.entry("back")?.isStale, { timeout: 2_400 }).toBe(true);
+      await expect.poll(() => doors.entry("back")?.stale?.reason).toBe("closed");
     }
     expect([...incidents, ...panels.flatMap((panel) => panel.incidents)]).toEqual([]);
   });
@@ -56,8 +78,7 @@ test("a sender that is cut off becomes stale", async () => {
   const server = await startServer();
   const { plexus: hall, ganglion } = await join(server);
   await hall.transmit(Door, front);
-  const doors = (await join(server)).plexus.state(Door);
-  await doors.ready;
+  const doors = await readyState((await join(server)).plexus, Door, 1);
   expect(doors.entry("front")?.isStale).toBe(false);
   await ganglion.close();
   await expect.poll(() => doors.entry("front")?.isStale).toBe(true);
@@ -69,8 +90,7 @@ test("a state that is made before there is a connection has all values", async (
   await hall.transmit(Door, front);
   const { ganglion } = begin({ servers: [server.address] });
   const panel = new Plexus({ ganglia: [ganglion] });
-  const doors = panel.state(Door);
-  await doors.ready;
+  const doors = await readyState(panel, Door, 1);
   expect(doors.get("front")).toEqual(front);
   await panel.close();
 });
@@ -87,8 +107,7 @@ test("other programs see none of it, whatever pattern they react to", async () =
   const { plexus: hall } = await join(server);
   await hall.transmit(Door, front);
   const { plexus: panel } = await join(server);
-  const doors = panel.state(Door);
-  await doors.ready;
+  const doors = await readyState(panel, Door, 1);
   expect(doors.get("front")).toEqual(front);
   await hall.flush();
   await ganglion.flush();
@@ -128,7 +147,7 @@ test("an incident says once that a value is too long to be told again, and the o
     await hall.plexus.transmit(Gate, { name: `${index}`, text: "x".repeat(100) });
   }
   for (let count = 0; count < 2; count++) {
-    const gates = (await join(server)).plexus.state(Gate);
+    const gates = await readyState((await join(server)).plexus, Gate, 100);
     expect(await gates.ready).toEqual({ isComplete: false, missingCount: 0 });
     expect(gates.size).toBe(100);
   }
@@ -148,8 +167,8 @@ test("who may speak of one topic cannot speak of another one there", async () =>
   });
   await bare.flush();
   const { plexus: panel } = await join(server);
-  const [doors, gates] = [panel.state(Door), panel.state(Gate)];
-  await Promise.all([doors.ready, gates.ready]);
+  const [opening, gates] = [readyState(panel, Door, 1), panel.state(Gate)];
+  const [doors] = await Promise.all([opening, gates.ready]);
   expect([doors.size, gates.size]).toEqual([1, 0]);
 });
 
@@ -212,7 +231,6 @@ test.each(Object.keys(others))("a bridge to %s brings all values", async (other)
   await hall.transmit(Door, front);
   await hall.flush();
   const { plexus: panel } = await join(server);
-  const doors = panel.state(Door);
-  await doors.ready;
+  const doors = await readyState(panel, Door, 1);
   expect(doors.get("front")).toEqual(front);
 });

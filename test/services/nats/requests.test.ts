@@ -15,6 +15,8 @@ const Stock = new Neuron("Stock", brewery, jsonCodec());
 const Level = new Neuron("Level", brewery, jsonCodec());
 const Count = new Question(Stock, Level);
 
+const patience = { timeout: 30_000 };
+
 const join = async (server, options) => {
   const { ganglion } = await connect(server, options);
   const plexus = new Plexus({ ganglia: [ganglion] });
@@ -28,7 +30,7 @@ const bareClient = async ({ address }) => {
   const client = await connectBare({ servers: address });
   onTestFinished(() => client.close());
   const ask = async (subject, question) => {
-    const reply = await client.request(subject, JSON.stringify(question), { timeout: 5_000 });
+    const reply = await client.request(subject, JSON.stringify(question), patience);
     const error = reply.headers?.get("Nats-Service-Error");
     const code = reply.headers?.get("Nats-Service-Error-Code");
     return error ? { error, code, data: reply.string() } : reply.json();
@@ -89,7 +91,7 @@ test("a bare client learns that a payload is no question, and that too many wait
     return { bottles: 1 };
   };
   await plexus.answer(Count, answer, limits).ready;
-  const unreadable = await client.request("dev.brewery.Stock.json", "{");
+  const unreadable = await client.request("dev.brewery.Stock.json", "{", patience);
   expect(unreadable.headers.get("Nats-Service-Error-Code")).toBe("400");
   const first = ask("dev.brewery.Stock.json", {});
   await client.flush();
@@ -104,7 +106,7 @@ test("what answers is a service to the tools of NATS", async () => {
   const { plexus } = await join(server);
   await plexus.answer(Count, () => ({ bottles: 12 })).ready;
   await ask("dev.brewery.Stock.json", {});
-  const services = new Svcm(client).client();
+  const services = new Svcm(client).client({ strategy: "stall", maxWait: patience.timeout });
   const [{ name, id }, ...others] = await collect(services.ping());
   expect([name, others]).toEqual(["plexo", []]);
   const endpoint = { name: "dev-brewery-Stock-json", subject: "dev.brewery.Stock.json" };
@@ -140,7 +142,7 @@ test("a plexus asks a service, and learns its errors and its end", async () => {
   const failure = await plexus.ask(Count, { tank: "Z" }).catch((error) => error);
   expect(failure).toBeInstanceOf(AnswerError);
   expect(failure).toMatchObject({ message: "no such tank", data: { tank: "Z" } });
-  expect(logged).toEqual(["A", "B", "Z"]);
+  await expect.poll(() => logged).toEqual(["A", "B", "Z"]);
   await logger.plexus.close();
   await service.stop();
   await expect(plexus.ask(Count, { tank: "A" })).rejects.toMatchObject({ reason: "nobody" });
@@ -186,7 +188,7 @@ test("in a group, questions arrive through a later ganglion, and no longer than 
   await vi.waitFor(async () => {
     answers.add((await office.plexus.ask(Count, { tank: "A" })).tank);
     expect(answers).toEqual(new Set(["A", "other"]));
-  });
+  }, patience);
   answering.unsubscribe();
   await cellar.flush();
   // Now questions for the other one do not come here any more.

@@ -13,6 +13,8 @@ test("if a server comes back without its store, the stream is created again, and
   const [sender, receiver] = [await join(server), await join(server, { service: "billing" })];
   const got = await countsOf(receiver);
   await sendCounts(sender.ganglion, 3);
+  // Messages that the stream has not confirmed would be sent again.
+  await sender.ganglion.flush();
   await until("they have come", () => got.length === 3);
   await server.stop("SIGKILL");
   rmSync(server.path("store"), { recursive: true });

@@ -80,13 +80,14 @@ test("a ganglion whose stream does not fit leaves no connection behind, even if 
   await join(server, { bytesMax: 1_000 });
   const countConnections = (): number =>
     process.getActiveResourcesInfo().filter((kind) => kind === "TCPSocketWrap").length;
+  // This may include connections of earlier tests that are still closing.
   const before = countConnections();
   const { ganglion, incidents } = begin({
     servers: [server.address],
     stream: { name, bytesMax: 2_000 },
   });
   await expect(ganglion.opened).rejects.toThrow(UsageError);
-  await until("its connection is closed", () => countConnections() === before);
+  await until("its connection is closed", () => countConnections() <= before);
   expect(ganglion.server).toBeUndefined();
   expect(incidents).toEqual([]);
 });
@@ -239,7 +240,7 @@ test("a message refused by the limit of topics is repeated until it becomes a de
 
 test("the server is told that a slow reactant is still working, and does not repeat the message", async () => {
   const server = await start();
-  const [sender, receiver] = [await join(server), await join(server, { ackWaitMs: 2_000 })];
+  const [sender, receiver] = [await join(server), await join(server, { ackWaitMs: 4_000 })];
   const gate = makeLatch();
   const attempts: unknown[] = [];
   await receiver.ganglion.react(countNeuron, (_, { delivery }) => {

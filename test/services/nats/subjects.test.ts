@@ -45,10 +45,9 @@ test("the ganglion subscribes only to wanted topics, and to none twice", async (
   const all = ganglion.reactRaw("dev.plexo.>", () => {});
   await all.ready;
   // A replaced subscription ends when the new one exists.
-  const patience = { timeout: 25_000 };
-  await expect.poll(() => server.subjects(), patience).toEqual(["dev.plexo.>"]);
+  await expect.poll(() => server.subjects()).toEqual(["dev.plexo.>"]);
   all.unsubscribe();
-  await expect.poll(() => server.subjects(), patience).toEqual([topic]);
+  await expect.poll(() => server.subjects()).toEqual([topic]);
   typed.unsubscribe();
   await ganglion.flush();
   expect(await server.subjects()).toEqual([]);

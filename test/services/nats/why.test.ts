@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { openPlexus } from "../../support/joined.ts";
 import { brewery, findingsOf, openMember, Temperature, topic } from "../../support/why/network.ts";
+import { expectFailure } from "../../support/why/planted.ts";
 import { startServer } from "./server.ts";
 
 test.each([
@@ -46,16 +47,20 @@ test("programs with different prefixes are not connected", async () => {
   ]);
   office.react(Temperature, () => {});
   await cellar.transmit(Temperature, 11);
-  expect(await findingsOf(topic, url, `${url}?prefix=plant8`)).toMatchObject([
-    { cause: "connection", evidence: expect.stringMatching(/\(prefix plant8\)/) },
-  ]);
+  await expect
+    .poll(() => findingsOf(topic, url, `${url}?prefix=plant8`))
+    .toMatchObject([{ cause: "connection", evidence: expect.stringMatching(/\(prefix plant8\)/) }]);
   // Others can receive there without saying so.
-  const findings = await findingsOf(topic, `${url}?prefix=plant8`);
-  expect(findings.every(({ state }) => state === "unseen")).toBe(true);
-  expect(findings.map(({ cause }) => cause)).toContain("nobody-listens");
+  await expect
+    .poll(() => findingsOf(topic, `${url}?prefix=plant8`))
+    .toSatisfy(
+      (findings) =>
+        findings.every(({ state }) => state === "unseen") &&
+        findings.some(({ cause }) => cause === "nobody-listens"),
+    );
 });
 
-test("a sensor without plexo is ok while it sends, and ls shows its rate", async () => {
+test("a sensor without plexo is ok while it sends, and ls shows its rate", async (context) => {
   const server = await startServer();
   const url = `nats://127.0.0.1:${server.port}`;
   let count = 0;
@@ -68,14 +73,18 @@ test("a sensor without plexo is ok while it sends, and ls shows its rate", async
   });
   await expect.poll(() => count).toBeGreaterThan(40);
   await expect.poll(() => findingsOf(topic, url)).toMatchObject([{ state: "ok" }]);
-  const { stdout, stderr } = await new TestShell().run("ls", "--via", url);
-  expect(linesOf(stdout)).toMatchObject([
-    { senders: [], hasUnknownSender: true, perSecond: expect.any(Number) },
-  ]);
-  expect(stderr).toContain("may be missing");
+  // `ls` waits for a rate for a limited time.
+  const list = async () => {
+    const { stdout, stderr } = await new TestShell().run("ls", "--via", url);
+    return { lines: linesOf(stdout), stderr };
+  };
+  await expect.poll(list).toMatchObject({
+    lines: [{ senders: [], hasUnknownSender: true, perSecond: expect.any(Number) }],
+    stderr: expect.stringContaining("may be missing"),
+  });
   clearInterval(timer);
-  const findings = await findingsOf(topic, url);
-  expect(findings.map(({ state }) => state)).not.toContain("ok");
+  await client.flush();
+  await expectFailure(context, [url], /^unseen nobody-sends/);
 });
 
 test("the first ls has all types and schemas of a program that takes long to write them", async () => {

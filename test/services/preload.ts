@@ -1,0 +1,8 @@
+/**
+ * Loads the modules that plexo loads on demand. Vitest compiles a module at its first import, which on a
+ * busy machine can take longer than a request waits for its reply.
+ */
+/* oxlint-disable import/no-unassigned-import */
+import "../../src/ganglion/mqtt/discovery/adapter.ts";
+import "../../src/plexus/control-services.ts";
+import "../../src/plexus/requests/request-service.ts";
