@@ -1,5 +1,7 @@
 /** Pages as peers in Chromium. Each browser has a file, so that both run at the same time. */
+import { codecTests } from "./codecs.ts";
 import { useBrowser } from "./harness.ts";
+import { harnessTests } from "./harness-tests.ts";
 import { accessTests } from "./peers/access.ts";
 import { buildTests } from "./peers/builds.ts";
 import { outageTests } from "./peers/outages.ts";
@@ -7,6 +9,8 @@ import { trafficTests } from "./peers/traffic.ts";
 
 const browser = useBrowser("chromium");
 
+harnessTests(browser, "chromium");
+codecTests(browser);
 buildTests(browser);
 trafficTests(browser);
 outageTests(browser);

@@ -1,23 +1,24 @@
 /**
  * What a test in a browser needs. Everything that a test opens here is closed when the test ends.
  *
- *     describe.each(browserNames)("%s", (name) => {
- *       const browser = useBrowser(name);
- *       test("…", async () => {
- *         const site = await servePage(`import { Plexus } from "plexo"; globalThis.result = …`);
- *         const tab = await browser.open(site.origin);
- *         await expect.poll(() => tab.evaluate("globalThis.result")).toBe(…);
- *       });
+ *     const browser = useBrowser("chromium");
+ *     test("…", async () => {
+ *       const site = await servePage(`import { Plexus } from "plexo"; globalThis.result = …`);
+ *       const tab = await browser.open(site.origin);
+ *       await expect.poll(() => tab.evaluate("globalThis.result")).toBe(…);
  *     });
+ *
+ * Firefox starts slowly, so tests for both browsers are functions that `chromium.test.ts` and
+ * `firefox.test.ts` call.
  */
 import { mkdirSync } from "node:fs";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { afterAll, expect, onTestFinished } from "vitest";
 import type { BrowserName } from "../../support/set-up/browsers.ts";
+// oxlint-disable-next-line import/no-unassigned-import
+import "../preload.ts";
 import { launch, type RunningBrowser } from "./launch.ts";
 import { openSite, pageFiles, type Site, type SiteOptions } from "./site.ts";
-
-export const browserNames: readonly BrowserName[] = ["chromium", "firefox"];
 
 /** Chromium throttles a hidden tab intensively after one second instead of five minutes. */
 export const soonThrottled = "--enable-features=IntensiveWakeUpThrottling:grace_period_seconds/1";

@@ -18,6 +18,17 @@ export interface RunningBrowser {
 /** Puppeteer's watching of the network would triple the cost of each WebSocket frame. */
 const connection = { networkEnabled: false, defaultViewport: null, protocolTimeout: 120_000 };
 
+/** With these, Chromium starts two more processes for each window, which take longer than a test's page. */
+const unusedFeatures = [
+  "InitialWebUI",
+  "PreloadTopChromeWebUI",
+  "SpareRendererForSitePerProcess",
+  "WebUIOmniboxAimPopup",
+  "WebUIOmniboxFullPopup",
+  "WebUIOmniboxPopup",
+  "WebUIReloadButton",
+];
+
 /** @param flags More arguments for the browser's command line. */
 export async function launch(
   name: BrowserName,
@@ -87,8 +98,10 @@ function spawnChromium(file: string, profile: string, flags: readonly string[]):
     "--no-proxy-server",
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
     ...(process.getuid?.() === 0 ? ["--no-sandbox"] : []),
+    // Each window costs CPU time, so only the tests open one.
+    "--no-startup-window",
+    `--disable-features=${unusedFeatures.join()}`,
     ...flags,
-    "about:blank",
   ];
   // Its temporary files go into the profile, since a killed browser does not remove them.
   const env = { ...process.env, TMPDIR: profile };

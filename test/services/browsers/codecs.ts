@@ -1,10 +1,9 @@
-import { describe, expect, test } from "vitest";
+/** Codecs in a page. */
+import { expect, test } from "vitest";
 import { samples, schemaTexts } from "./codecs-page.ts";
-import { browserNames, servePage, useBrowser } from "./harness.ts";
+import { servePage, type TestBrowser } from "./harness.ts";
 
-describe.each(browserNames)("codecs in %s", (name) => {
-  const browser = useBrowser(name);
-
+export function codecTests(browser: TestBrowser): void {
   async function resultOf(source: string): Promise<unknown> {
     const tab = await browser.open((await servePage(source)).origin);
     return await tab.evaluate("globalThis.result");
@@ -44,4 +43,4 @@ describe.each(browserNames)("codecs in %s", (name) => {
       ),
     );
   });
-});
+}

@@ -1,11 +1,11 @@
+/** Tests of the harness itself. */
 import { statSync } from "node:fs";
-import { describe, expect, test } from "vitest";
-import { browserNames, screenshot, servePage, useBrowser } from "./harness.ts";
+import { expect, test } from "vitest";
+import type { BrowserName } from "../../support/set-up/browsers.ts";
+import { screenshot, servePage, type TestBrowser } from "./harness.ts";
 
-describe.each(browserNames)("the harness in %s", (name) => {
-  const browser = useBrowser(name);
-
-  test("runs the built package in visible tabs, and takes screenshots", async () => {
+export function harnessTests(browser: TestBrowser, name: BrowserName): void {
+  test("the harness runs the built package in visible tabs, and takes screenshots", async () => {
     const site = await servePage(
       `import { Plexus } from "plexo"; document.body.append(typeof Plexus);`,
     );
@@ -16,4 +16,4 @@ describe.each(browserNames)("the harness in %s", (name) => {
       expect(statSync(await screenshot(tab, `harness-${name}`)).size).toBeGreaterThan(0);
     }
   });
-});
+}
