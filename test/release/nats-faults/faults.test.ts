@@ -1,7 +1,8 @@
 /**
  * Servers and programs that are killed: a stream has every confirmed message once, and it is processed.
  */
-import { expect, test } from "vitest";
+import { connect as connectBare } from "@nats-io/transport-node";
+import { expect, onTestFinished, test } from "vitest";
 import type { NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { countNeuron, numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { turn } from "../../../src/testing/until.ts";
@@ -95,10 +96,7 @@ test.each(orders)(
   },
 );
 
-test("the server that distributes a stream's messages is killed: another one takes over", {
-  // The receiver waits longer if it first waits for the killed server.
-  timeout: 40_000,
-}, async () => {
+test("the server that distributes a stream's messages is killed: another one takes over", async () => {
   const cluster = await NatsCluster.start(startServer);
   const servers = cluster.addresses;
   const stream = { replicas: 3, service: "billing" };
@@ -110,7 +108,13 @@ test("the server that distributes a stream's messages is killed: another one tak
   const others = servers.filter((address) => address !== leader.address);
   const sender = await join({ address: "" }, { replicas: 3 }, { servers: others, sendTimeoutMs });
   const receiver = await join({ address: "" }, stream, { servers: others });
+  const bare = await connectBare({ servers: receiver.ganglion.server ?? "" });
+  onTestFinished(() => bare.close());
+  const pulls = bare.subscribe("$JS.API.CONSUMER.MSG.NEXT.>", { max: 1 });
+  await bare.flush();
   const record = await recordOf(receiver);
+  // The receiver waits for the killed server until two heartbeats are missing. So they are frequent.
+  for await (const pull of pulls) expect(pull.json()).toMatchObject({ idle_heartbeat: 2.5e9 });
   await send(sender, 1);
   await until(() => record.size === 1);
   await leader.stop("SIGKILL");

@@ -38,8 +38,11 @@ export function codecTests(browser: TestBrowser): void {
       ].map((create) => { try { create(); } catch (error) { return String(error); } });
     `);
     expect(errors).toEqual(
-      ["avroCodec", "structuredCloneCodec", "brotli", "zstd"].map((what) =>
-        expect.stringMatching(`^UsageError: ${what} does not work in a browser.*: use `),
+      ["avroCodec", "structuredCloneCodec", "brotli", "zstd"].map(
+        (what) =>
+          expect.stringMatching(
+            `^UsageError: ${what} does not work in a browser.*: use `,
+          ) as unknown,
       ),
     );
   });

@@ -1,5 +1,5 @@
 /** Starts a headless browser with a new profile. The benchmarks use this too, so it knows no test runner. */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -8,6 +8,7 @@ import process from "node:process";
 import puppeteer, { type Browser } from "puppeteer-core";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { type BrowserName, setUpBrowser } from "../../support/set-up/browsers.ts";
+import { runs } from "../../support/set-up/process.ts";
 
 export interface RunningBrowser {
   readonly browser: Browser;
@@ -48,7 +49,7 @@ export async function launch(
       if (child !== undefined) endWithUs(child);
       return { browser, close };
     }
-    child = spawnChromium(file, profile, flags);
+    child = await spawnChromium(file, profile, flags);
     endWithUs(child);
     const browserWSEndpoint = await debuggingUrl(child);
     return { browser: await puppeteer.connect({ ...connection, browserWSEndpoint }), close };
@@ -79,7 +80,11 @@ function launchFirefox(file: string, profile: string, flags: readonly string[]):
 }
 
 /** Not by Puppeteer, whose flags switch off the throttling of hidden tabs. */
-function spawnChromium(file: string, profile: string, flags: readonly string[]): ChildProcess {
+async function spawnChromium(
+  file: string,
+  profile: string,
+  flags: readonly string[],
+): Promise<ChildProcess> {
   const args = [
     "--headless",
     "--remote-debugging-port=0",
@@ -105,7 +110,12 @@ function spawnChromium(file: string, profile: string, flags: readonly string[]):
   ];
   // Its temporary files go into the profile, since a killed browser does not remove them.
   const env = { ...process.env, TMPDIR: profile };
-  return spawn(file, args, { env, stdio: ["ignore", "ignore", "pipe"], detached: true });
+  const options: SpawnOptions = { env, stdio: ["ignore", "ignore", "pipe"], detached: true };
+  // As root, Chromium raises its own priority, and takes CPU time from tests that depend on real time.
+  const withoutPriority = ["--bounding-set=-sys_nice", "--inh-caps=-sys_nice"];
+  return (await runs("setpriv", [...withoutPriority, "true"]))
+    ? spawn("setpriv", [...withoutPriority, file, ...args], options)
+    : spawn(file, args, options);
 }
 
 function debuggingUrl(child: ChildProcess): Promise<string> {

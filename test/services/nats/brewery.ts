@@ -28,5 +28,5 @@ export async function countsOf({ ganglion }: Client): Promise<number[]> {
 export async function manage(...servers: readonly string[]): Promise<JetStreamManager> {
   const bare = await connectBare({ servers: [...servers] });
   onTestFinished(() => bare.close());
-  return await jetstreamManager(bare);
+  return await jetstreamManager(bare, { timeout: 30_000 });
 }

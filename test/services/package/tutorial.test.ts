@@ -17,8 +17,6 @@ import { type Host, Lan } from "../interop/epgm/lan.ts";
 import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
 import { EmptyProject } from "./empty-project.ts";
 
-// The tests start the compiler and a dozen programs, while other tests run.
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 240_000 });
 const patiently = { timeout: 90_000 };
 
 /** A code block, and the prose since the previous one. The last step has only prose. */
@@ -201,7 +199,8 @@ beforeAll(async () => {
 });
 afterAll(() => project?.[Symbol.asyncDispose]());
 
-test("the tutorial works on one machine", async () => {
+// It starts the compiler and a dozen programs, one after the other, while other tests run.
+test("the tutorial works on one machine", { timeout: 600_000 }, async () => {
   // Other tests use the same topics on this machine, so this one gets a port of its own.
   const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const reader = new Reader(project);

@@ -35,9 +35,7 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
 
   await expectText(tab, "#tab-panel").toMatch(/A.*°C.*B.*°C.*C.*°C.*D.*°C/s);
   await expectText(tab, "#why").toContain("panel listens to another name");
-  // Only now, because a busy machine may start the console later than any fixed time.
   await expectText(tab, "#map ul").toMatch(/shed \([\d.]+\/s\)/);
-  demo.kill("SIGUSR2");
 
   await tab.waitForSelector('#send option[value="dev.brewery.office.Stock.json"]');
   await tab.select("#send select", "dev.brewery.office.Stock.json");
@@ -51,6 +49,9 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
   await tab.locator('#send [name="/celsius"]').fill("30");
   await press(tab, "#send .go");
   await expectText(tab, "#send .outcome").toContain('{"from": 15, "to": 30}');
+  // Only now: a busy machine may start the console later than any fixed time, and a request has 10 s, which
+  // the network should not spend on waiting for the killed sensor.
+  demo.kill("SIGUSR2");
   await expect.poll(() => temperatures.get("C")?.celsius, patiently).toBeGreaterThan(19.5);
   await expect.poll(() => alerts, patiently).toContain("Tank C above 19.5 °C");
 

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Namespace, Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
@@ -211,7 +212,7 @@ test("load: 1,000 busy types are a screenful of rows, with one poll at a time an
   // Over TCP: on a loaded machine, multicast takes too long to set up so many types.
   const url = `pair://127.0.0.1:${await freePort()}`;
   const network = { via: `${url}?bind`, program: (name: string) => startProgram(name, url) };
-  const { tab, program } = await openConsole(browser, { network });
+  const { tab, program, server } = await openConsole(browser, { network });
   await tab.setViewport(sizes.desktop);
   await tab.evaluate(`{
     const original = fetch;
@@ -228,11 +229,17 @@ test("load: 1,000 busy types are a screenful of rows, with one poll at a time an
     { length: 1000 },
     (_, index) => new Neuron(`Sensor${1000 + index}`, plant, codec),
   );
-  const timer = setInterval(
-    () => neurons.forEach((neuron, index) => void sender.transmit(neuron, index)),
-    500,
-  );
-  onTestFinished(() => clearInterval(timer));
+  // Each round waits for the console, so that a slow machine lowers the rate and builds up no backlog.
+  const ending = new AbortController();
+  const sending = (async () => {
+    while (!ending.signal.aborted) {
+      await Promise.all(neurons.map((neuron, index) => sender.transmit(neuron, index)));
+      await sender.flush();
+      await server.call("status", {});
+      await sleep(500);
+    }
+  })();
+  onTestFinished(() => (ending.abort(), sending));
   await expectText(tab, ".group", "1000");
   await tab.focus(".tree");
   await tab.keyboard.press("End");
