@@ -2,9 +2,9 @@ import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { useBrowser } from "../harness.ts";
-import { openConsole } from "./fixture.ts";
-import { brewery, expectText, press } from "./panels.ts";
+import { openConsole } from "../../services/browsers/console/fixture.ts";
+import { brewery, expectText, press } from "../../services/browsers/console/panels.ts";
+import { useBrowser } from "../../services/browsers/harness.ts";
 
 const browser = useBrowser("firefox");
 const Level = new Neuron("Level", brewery, jsonCodec(z.object({ litres: z.number().max(900) })), {

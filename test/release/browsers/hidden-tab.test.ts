@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { WebSocketServer } from "ws";
 import { leaseMs } from "../../../src/protocol/kept/peer-table.ts";
 import { silenceMsMax } from "../../../src/protocol/kept/topic-subscriber.ts";
-import { hide, servePage, soonThrottled, useBrowser } from "./harness.ts";
+import { hide, servePage, soonThrottled, useBrowser } from "../../services/browsers/harness.ts";
 
 const browser = useBrowser("chromium", [soonThrottled]);
 

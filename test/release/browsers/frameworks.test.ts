@@ -6,10 +6,10 @@ import process from "node:process";
 import { build } from "vite";
 import { expect, onTestFinished, test } from "vitest";
 import { tsc } from "../../../scripts/compiler.js";
+import { screenshot, serve, useBrowser } from "../../services/browsers/harness.ts";
 import { freePort } from "../../support/free-port.ts";
 import { RunningProgram } from "../../support/running-program.ts";
 import { run } from "../../support/set-up/process.ts";
-import { screenshot, serve, useBrowser } from "./harness.ts";
 
 const browser = useBrowser("chromium");
 

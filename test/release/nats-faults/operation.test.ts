@@ -1,9 +1,9 @@
 /** Requests between real processes: restarts under 500 requests a second, and a long stream. */
 
 import { expect, test, vi } from "vitest";
+import { startServer } from "../../services/nats/server.ts";
 import { expectFlatMemory } from "../../support/requests/long-stream.ts";
 import { rotate } from "../../support/requests/pool.ts";
-import { startServer } from "./server.ts";
 
 vi.setConfig({ testTimeout: 180_000 });
 
