@@ -1,4 +1,4 @@
-/** Pages as peers in Firefox. Each browser has a file, so that both run at the same time. */
+/** Pages as peers in Firefox. The service tests run the same in Chromium. */
 import { codecTests } from "../../services/browsers/codecs.ts";
 import { useBrowser } from "../../services/browsers/harness.ts";
 import { harnessTests } from "../../services/browsers/harness-tests.ts";

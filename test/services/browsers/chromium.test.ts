@@ -1,4 +1,4 @@
-/** Pages as peers in Chromium. Each browser has a file, so that both run at the same time. */
+/** Pages as peers in Chromium. The release tests run the same in Firefox. */
 import { codecTests } from "./codecs.ts";
 import { useBrowser } from "./harness.ts";
 import { harnessTests } from "./harness-tests.ts";

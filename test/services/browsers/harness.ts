@@ -8,8 +8,8 @@
  *       await expect.poll(() => tab.evaluate("globalThis.result")).toBe(…);
  *     });
  *
- * Firefox starts slowly, so tests for both browsers are functions that `chromium.test.ts` and
- * `firefox.test.ts` call.
+ * Tests for both browsers are functions that `chromium.test.ts` and
+ * `test/release/browsers/firefox.test.ts` call.
  */
 import { mkdirSync } from "node:fs";
 import type { BrowserContext, Page } from "puppeteer-core";

@@ -4,7 +4,7 @@
  */
 import { rm } from "node:fs/promises";
 import type { TestProject } from "vitest/node";
-import { setUpBrowser } from "../set-up/browsers.ts";
+import { type BrowserName, setUpBrowser } from "../set-up/browsers.ts";
 import { setUpCapnpTool } from "../set-up/capnp-tool.ts";
 import { setUpLibreOffice } from "../set-up/libreoffice.ts";
 import { setUpMcap } from "../set-up/mcap.ts";
@@ -73,10 +73,11 @@ async function installServices(project: TestProject, isSelected: IsSelected): Pr
     console.log(`mosquitto ${version}: ${file}`);
   }
   if (isSelected("spreadsheets")) await setUpLibreOffice();
-  if (isSelected("browsers")) {
-    for (const name of ["chromium", "firefox"] as const) {
-      const file = await setUpBrowser(name);
-      console.log(`${(await run(file, ["--version"])).trim()}: ${file}`);
-    }
-  }
+  if (isSelected("browsers")) await installBrowser("chromium");
+  if (isSelected("browsers/firefox")) await installBrowser("firefox");
+}
+
+async function installBrowser(name: BrowserName): Promise<void> {
+  const file = await setUpBrowser(name);
+  console.log(`${(await run(file, ["--version"])).trim()}: ${file}`);
 }
