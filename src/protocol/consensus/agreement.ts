@@ -125,7 +125,10 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
         else this.#refusals.count("throttled");
       },
     };
-    this.#exchange = new RecordExchange(shared);
+    this.#exchange = new RecordExchange({
+      ...shared,
+      cannotReceive: (typeName) => this.#listened.has(markUnreceivable(typeName)),
+    });
     this.#routes = new Routes({
       ...shared,
       heldAddresses: (typeName) => this.#held.of(typeName),
@@ -446,10 +449,11 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
       this.#refusals.count("buckets");
       return;
     }
-    for (const record of assignment.records) {
+    const { instanceId, records, digest } = assignment;
+    for (const record of records) {
       this.#decisions.adopt(record, nowMs);
       if (this.#table.covers(record))
-        this.#routes.acknowledge(assignment.instanceId, record, nowMs);
+        this.#routes.acknowledge(instanceId, record, nowMs, digest !== 0n);
     }
     if (this.#state === "joining") this.#joinPhase.handleAssignment(assignment);
     this.#exchange.handleAssignment(assignment, nowMs);

@@ -162,6 +162,11 @@ export class PeerListenedTypes {
     this.#index = index;
   }
 
+  /** Whether all names of the peer's current list have arrived. */
+  get isComplete(): boolean {
+    return this.#isComplete;
+  }
+
   /**
    * While the peer is announcing a changed list, this also covers the types of its previous list.
    */

@@ -38,6 +38,8 @@ export interface RecordExchangeOptions {
   readonly membership: Membership;
   readonly random: () => number;
   readonly send: (message: Assignment) => void;
+  /** Whether this node has failed to join the group of a type that it listens to. */
+  readonly cannotReceive: (typeName: string) => boolean;
 }
 
 export class RecordExchange {
@@ -235,11 +237,14 @@ export class RecordExchange {
   }
 
   #send(parts: Partial<Assignment>): void {
-    const { instanceId, table, send } = this.#options;
+    const { instanceId, table, send, cannotReceive } = this.#options;
+    // A record may overtake the heartbeat that reports a failed join. A digest of 0 keeps senders
+    // from counting this node as a receiver because of the record.
+    const hasFailedJoin = parts.records?.some(({ typeName }) => cannotReceive(typeName)) === true;
     send({
       kind: "assignment",
       instanceId,
-      digest: table.digest,
+      digest: hasFailedJoin ? 0n : table.digest,
       firstBucket: 0,
       bucketCount: 0,
       records: [],

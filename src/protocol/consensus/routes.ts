@@ -49,7 +49,10 @@ interface Route {
   target: number | undefined;
   /** When that record arrived. */
   targetMs: number;
-  /** The nodes that have sent that record, each with the `heartbeatCount` at the time. */
+  /**
+   * The nodes that have sent that record, each with the `heartbeatCount` at the time, or infinity if
+   * the node may have failed to join the group.
+   */
   acknowledgedBy: Map<bigint, number>;
   /**
    * Old addresses still listened on, each with the time when all nodes had acknowledged the target.
@@ -89,9 +92,8 @@ export class Routes {
 
   /**
    * The number of nodes that listen to the type and can receive it. A node that has sent the record
-   * may still have failed to join the group, which it reports in its next heartbeat, so it counts
-   * only from that heartbeat on. Records and heartbeats use different groups, so the record may
-   * arrive first.
+   * counts only from its next heartbeat on: release 0.2 reports a failed join in heartbeats only, and
+   * the record may arrive first, because it uses another group.
    */
   receiverCount(typeName: string): number {
     return [...this.#receivers(typeName)].length;
@@ -107,6 +109,8 @@ export class Routes {
     if (table.get(typeName) === undefined) return;
     const acknowledgedBy = this.#routes.get(typeName)?.acknowledgedBy;
     for (const node of membership.listenersTo(typeName)) {
+      // The rest of the node's list may mark this type as unreceivable.
+      if (node.digest === 0n && !node.listened.isComplete) continue;
       const acknowledgedAt = acknowledgedBy?.get(node.instanceId) ?? Number.POSITIVE_INFINITY;
       if (this.#hasMatchingDigest(node, typeName) || node.lastHeartbeat > acknowledgedAt)
         yield node;
@@ -144,13 +148,16 @@ export class Routes {
     this.#proceed(route, nowMs);
   }
 
-  /** Records that a node has sent this record, and so acknowledged it. */
-  acknowledge(instanceId: bigint, record: AddressRecord, nowMs: number): void {
+  /**
+   * Records that a node has sent this record, and so acknowledged it.
+   * @param canReceive False if the node may have failed to join the group. The record then does not
+   *   make it a receiver.
+   */
+  acknowledge(instanceId: bigint, record: AddressRecord, nowMs: number, canReceive = true): void {
     const route = this.#routes.get(record.typeName);
     if (route === undefined || record.address !== route.target) return;
-    if (!route.acknowledgedBy.has(instanceId)) {
-      route.acknowledgedBy.set(instanceId, this.#options.membership.heartbeatCount);
-    }
+    const at = canReceive ? this.#options.membership.heartbeatCount : Number.POSITIVE_INFINITY;
+    route.acknowledgedBy.set(instanceId, Math.min(at, route.acknowledgedBy.get(instanceId) ?? at));
     if (this.#moving.has(route)) this.#proceed(route, nowMs);
   }
 

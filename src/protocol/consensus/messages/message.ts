@@ -108,7 +108,10 @@ export interface Approval {
 export interface Assignment {
   readonly kind: "assignment";
   readonly instanceId: bigint;
-  /** The digest of all the sender's records, as in its heartbeat. */
+  /**
+   * The digest of all the sender's records, as in its heartbeat. 0 if the sender cannot receive the
+   * type of one of `records`.
+   */
   readonly digest: bigint;
   readonly firstBucket: number;
   readonly bucketCount: number;
