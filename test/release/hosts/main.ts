@@ -1,13 +1,13 @@
 /**
- * `npm run hosts`: tests multicast without configuration on 5 hosts (network namespaces on a bridge)
- * with 3 processes each, all of which listen to 50 types. The processes start in random order, and 2 %
- * of all datagrams are always lost. The network is cut in two and healed; a host is killed and started
- * again. In the end, all processes must have the same map of addresses, and have received every message
- * once and in order from all processes they could reach.
+ * `npm run test:release -- hosts`: tests multicast without configuration on 5 hosts (network namespaces
+ * on a bridge) with 3 processes each, all of which listen to 50 types. The processes start in random
+ * order, and 2 % of all datagrams are always lost. The network is cut in two and healed; a host is killed
+ * and started again. In the end, all processes must have the same map of addresses, and have received
+ * every message once and in order from all processes they could reach.
  *
  * Needs Linux and root. Writes the times to .cache/hosts-times.json.
  */
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { Lan } from "../../services/interop/epgm/lan.ts";
 import { setUpNamespaces } from "../../services/interop/epgm/namespaces.ts";
@@ -15,7 +15,7 @@ import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
 import { run } from "../../support/set-up/process.ts";
 import type { Member } from "./members.ts";
 import { Network, pause } from "./network.ts";
-import { type Row, rivals } from "./plan.ts";
+import { types as commonTypes, type Row, rivals } from "./plan.ts";
 
 const hostNames = ["host0", "host1", "host2", "host3", "host4"] as const;
 const parts = { near: hostNames.slice(0, 3), far: hostNames.slice(3) } as const;
@@ -64,6 +64,7 @@ console.log("\n| what | measured |\n| --- | ---: |");
 for (const [what, measured] of Object.entries(times)) console.log(`| ${what} | ${measured} |`);
 console.log(`\nAll took ${Math.round((performance.now() - startedMs) / 1_000)} s.`);
 writeCaseReport(cases);
+mkdirSync(".cache", { recursive: true });
 writeFileSync(".cache/hosts-times.json", `${JSON.stringify(times, undefined, 2)}\n`);
 process.exitCode = cases.every(({ ok }) => ok) ? 0 : 1;
 
@@ -89,6 +90,11 @@ async function play(lan: Lan, network: Network): Promise<void> {
     useRivals(near, rivals.near);
     useRivals(far, rivals.far);
     await pause(cutMs);
+    // Only types that get their addresses during the cut collide.
+    const typeCount = commonTypes.length + rivals.near.length;
+    await network.until("an address for each type", () =>
+      all().every(({ state }) => state.types === typeCount),
+    );
     await Promise.all([network.agreed(near), network.agreed(far)]);
   });
   await steady("while the parts meet again, within each part", [near, far], async () => {

@@ -1,11 +1,11 @@
 /**
- * `npm run kept`: eight programs on this machine keep and change values, and follow those of the others,
- * over several transports with bridges between them. They start, close, are killed, stopped and continued
- * at random. Now and then all rest, and then everybody must know exactly what the living programs keep
- * that it can hear.
+ * `npm run test:release -- kept-processes`: eight programs on this machine keep and change values, and
+ * subscribe to those of the others, over several transports with bridges between them. They start, close,
+ * are killed, paused and continued at random. Now and then all rest, and then each program must have
+ * exactly the values of the running programs that it can reach.
  *
  * `--seconds N` says how long (120), and `--seed N` repeats the faults of a run, though not its exact
- * times. Writes the cases to .cache/kept-report.json.
+ * times.
  */
 import { parseArgs } from "node:util";
 import { Random } from "plexo/testing";
@@ -27,7 +27,7 @@ const pauseMsMax = 1_500;
 
 /** Connections that broke are made again, and what was lost is asked for. */
 const settledMsMax = 15_000;
-/** When values of a program that does not answer, or has closed, must be stale; a busy machine may add some. */
+/** When the values of a silent or closed program must be stale. Waits for a CPU do not count. */
 const cutMsMax = 4_000;
 const closedMsMax = 0;
 const leewayMs = 1_000;

@@ -1,5 +1,6 @@
 /** Town: the programs at all places, and what each of them should know. */
 import type { Random } from "plexo/testing";
+import { Stopwatch } from "../../services/interop/scenes/stopwatch.ts";
 import { freePort } from "../../support/free-port.ts";
 import { networks, type Place, places } from "./plan.ts";
 import { differenceOf, Program } from "./program.ts";
@@ -62,14 +63,15 @@ export class Town implements AsyncDisposable {
 
   /**
    * Resolves when everybody knows exactly what those keep whom they can hear.
-   * @returns How long it took, and what was still wrong if that was too long.
+   * @returns How long it took, without the waits for a CPU, and what was still wrong if that was too long.
    */
   async settled(msMax: number): Promise<{ readonly tookMs: number; readonly wrong: string }> {
-    const beganMs = performance.now();
+    const processIds = [...this.programs.values()].flatMap(({ processId }) => processId ?? []);
+    const stopwatch = new Stopwatch(processIds);
     for (;;) {
-      const askedMs = performance.now();
+      const tookMs = stopwatch.ownMs();
       const wrong = await this.#wrong();
-      if (wrong === "" || askedMs - beganMs > msMax) return { tookMs: askedMs - beganMs, wrong };
+      if (wrong === "" || tookMs > msMax) return { tookMs, wrong };
       await new Promise((resolve) => setTimeout(resolve, lookMs));
     }
   }

@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { splitLines } from "./lines.ts";
 
-// Much longer than most steps take. What has not happened by then will never happen.
-const patienceMsUsual = 20_000;
+// Only ends a case that hangs: no step takes nearly as long, even on an overloaded machine.
+const patienceMsUsual = 60_000;
 const complaintLengthMax = 1_000;
 
 /** `Line`: the possible lines, which are objects with the name of the event. */
@@ -22,7 +22,7 @@ export abstract class LineProgram<Line extends { readonly event: string }>
    * Starts the process.
    * @param name For error messages.
    * @param command The file to run, and its arguments.
-   * @param patienceMs The maximum time for each `until`. Default: 20,000.
+   * @param patienceMs The maximum time for each `until`. Default: 60,000.
    */
   constructor(
     name: string,

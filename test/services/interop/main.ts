@@ -3,8 +3,9 @@
  * A peer that is not available is omitted with its cases; in CI that is a failure.
  *
  * Arguments select cases. Each one must be part of a case's name or of its column in the table:
- * `rust surplus`. With `--ours`, cases between two foreign peers are left out; with `--set-up` the peers
- * are only set up.
+ * `rust surplus`. `--quick` selects the cases for CI: it leaves out those between two foreign peers,
+ * repeated variations, and the cases in network namespaces with their tools. With `--set-up` the peers are
+ * only set up.
  */
 import { availableParallelism } from "node:os";
 import process from "node:process";
@@ -30,6 +31,7 @@ import { requestCasesOf } from "./requests/cases.ts";
 import { type InteropScene, nameOf as nameOfScene } from "./scenes/scene.ts";
 import { scenesOf } from "./scenes/scenes.ts";
 import { Stage } from "./scenes/stage.ts";
+import { quickSelectionOf } from "./selection.ts";
 import { peerInPython } from "./set-up/in-python.ts";
 import { setUpReleased } from "./set-up/released.ts";
 import { setUpRust } from "./set-up/rust.ts";
@@ -48,6 +50,10 @@ const casesAtOnceMax = 2 * availableParallelism();
 // Each has up to six programs, which wait for heartbeats. Their times are shown.
 const multicastCasesAtOnceMax = availableParallelism();
 
+const options = ["--quick", "--set-up"];
+const words = process.argv.slice(2).filter((each) => !options.includes(each));
+const isQuick = process.argv.includes("--quick");
+
 const startedMs = performance.now();
 const peers: Peer[] = [ours];
 const missing: CaseResult[] = [];
@@ -56,7 +62,7 @@ for (const [name, setUp] of Object.entries(setUps)) {
   if (peer !== undefined) peers.push(peer);
 }
 const natsServer = await unlessMissing("nats", setUpNatsServer);
-const epgmTools = await unlessMissing("epgm", setUpEpgmTools);
+const epgmTools = isQuick ? undefined : await unlessMissing("epgm", setUpEpgmTools);
 const originalWithEpgm =
   epgmTools && (await unlessMissing("multicast", () => setUpOriginalWithEpgm(epgmTools.python)));
 for (const { name, description } of peers) console.log(`${name.padEnd(12)}  ${description}`);
@@ -64,15 +70,12 @@ if (epgmTools !== undefined) console.log(`epgm          ${epgmTools.description}
 if (originalWithEpgm !== undefined) console.log(`multicast     ${originalWithEpgm.description}`);
 for (const { name, detail } of missing) console.log(`\nleft out: ${name}: ${detail}`);
 
-const options = ["--ours", "--set-up"];
-const words = process.argv.slice(2).filter((each) => !options.includes(each));
 if (process.argv.includes("--set-up"))
   process.exit(missing.length > 0 && peersArePromised() ? 1 : 0);
 const isWanted = (name: string): boolean => words.every((word) => name.includes(word));
-const isForAll = !process.argv.includes("--ours");
-const cases = casesOf(peers)
-  .filter(({ setting }) => isForAll || [setting.sender, setting.responder].includes(ours))
-  .filter((each) => isWanted(`${each.plot.column}; ${nameOf(each)}`));
+const cases = (isQuick ? quickSelectionOf(casesOf(peers)) : casesOf(peers)).filter((each) =>
+  isWanted(`${each.plot.column}; ${nameOf(each)}`),
+);
 const scenes = scenesOf(peers).filter((each) => isWanted(nameOfScene(each)));
 const exampleCases = [
   ...conversationCasesOf(peers),

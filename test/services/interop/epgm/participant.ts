@@ -124,7 +124,7 @@ export function programOf(
   return kind === "ours"
     ? [node, fileURLToPath(new URL(`../peers/ours/epgm-${role}.js`, import.meta.url))]
     : // -B: writes no compiled files beside the sources.
-      [python, "-B", resolve(`test/interop/peers/libzmq/epgm_${role}.py`)];
+      [python, "-B", resolve(`test/services/interop/peers/libzmq/epgm_${role}.py`)];
 }
 
 export interface Runtimes {

@@ -34,7 +34,9 @@ export async function talk(setting: Setting, talking: Talk): Promise<Ended> {
   await using encounter = await Encounter.open(setting);
   const startResponder = (): Promise<Program> => encounter.start("responder", { subscribe });
   const early = first === "responder" ? await startResponder() : undefined;
+  if (early !== undefined) await firstAttemptFailed(setting, "responder", early);
   const sender = await encounter.start("sender");
+  if (early === undefined) await firstAttemptFailed(setting, "sender", sender);
   // A pair keeps messages until it can deliver them. Published messages without a subscriber are lost.
   if (setting.transport === "pair") sender.tell(...told);
   const responder = early ?? (await startResponder());
@@ -51,6 +53,16 @@ export async function talk(setting: Setting, talking: Talk): Promise<Ended> {
   checkSame("Foos at the responder", responder.values, foos);
   checkSame("Bars at the sender", sender.values, barsFor(foos, nodeIdUsual));
   return ended;
+}
+
+/**
+ * If plexo connects to a pair and has started first, waits until it has found no peer. Otherwise a peer
+ * that starts quickly could already be listening at the first attempt.
+ */
+async function firstAttemptFailed(setting: Setting, act: Act, program: Program): Promise<void> {
+  if (setting.transport !== "pair" || act === setting.binder || setting[act].name !== "ours")
+    return;
+  await program.reported("connection-failed");
 }
 
 /** Exchanges Foos and Bars between running programs, which may have exchanged others before. */

@@ -1,6 +1,6 @@
 /** Scenes with only one route between any two plexuses. */
 import { checkSame } from "../check-same.ts";
-import { checkKinds, checkTimes, type InteropScene, tell, textsOf } from "./scene.ts";
+import { checkKinds, checkTimes, echoGuardMs, type InteropScene, tell, textsOf } from "./scene.ts";
 
 const count = 100;
 
@@ -33,7 +33,7 @@ const misguarded: InteropScene = {
   needs: ["original"],
   play: async (stage) => {
     const [near, far] = await stage.pubsub();
-    const ours = await stage.plexus("ours", { ...near, echoGuardMs: 10_000 });
+    const ours = await stage.plexus("ours", { ...near, echoGuardMs });
     const original = await stage.plexus("original", far);
     await stage.joined();
     tell(ours, ["20.0", "20.0", "20.0"]);

@@ -1,5 +1,5 @@
 /** Scenes in a network that returns messages to their sender: a proxy of libzmq (XSUB and XPUB). */
-import { checkKinds, checkTimes, type InteropScene, tell, textsOf } from "./scene.ts";
+import { checkKinds, checkTimes, echoGuardMs, type InteropScene, tell, textsOf } from "./scene.ts";
 
 const count = 100;
 const again = Array.from({ length: 5 }, () => "20.0");
@@ -37,5 +37,5 @@ function proxied(options: object, timesHere: number, what: string): InteropScene
 
 export const byProxy: readonly InteropScene[] = [
   proxied({}, 2, "each hears its own messages again"),
-  proxied({ echoGuardMs: 10_000 }, 1, "with echoGuardMs: each hears each message once"),
+  proxied({ echoGuardMs }, 1, "with echoGuardMs: each hears each message once"),
 ];

@@ -14,6 +14,9 @@ export interface InteropScene {
   play(stage: Stage): Promise<string | void>;
 }
 
+/** Longer than any scene, so that no echo arrives too late to be recognised. */
+export const echoGuardMs = 600_000;
+
 export function nameOf({ what }: InteropScene): string {
   return `scene; ${what}`;
 }

@@ -15,9 +15,9 @@ export interface Network {
 export type Link = readonly [Network, Network];
 
 const probeIntervalMs = 20;
-/** No step in a scene takes longer. A storm is over when nothing has arrived for this time. */
+/** The shortest pause in forwarding. A storm is over when nothing has arrived for this time. */
 const quietMs = 1_000;
-const quietMsMax = 20_000;
+const quietMsMax = 60_000;
 
 export class Stage implements AsyncDisposable {
   readonly #peers: readonly Peer[];
@@ -26,6 +26,7 @@ export class Stage implements AsyncDisposable {
   readonly #heard = new Map<string, number>();
   /** The number of senders that each plexus hears in all its networks. */
   readonly #plexuses = new Map<Program, number>();
+  #probeRound = 0;
 
   constructor(peers: readonly Peer[]) {
     this.#peers = peers;
@@ -82,29 +83,38 @@ export class Stage implements AsyncDisposable {
     return program;
   }
 
-  /** Resolves when each plexus hears everybody it should. */
+  /** Resolves when each plexus has received a new probe from each of its peers. */
   async joined(): Promise<void> {
-    const timer = setInterval(() => {
+    const round = ++this.#probeRound;
+    const probe = (): void => {
       for (const [index, program] of [...this.#plexuses.keys()].entries()) {
-        program.tell({ probe: `${index}` });
+        program.tell({ probe: `${round} ${index}` });
       }
-    }, probeIntervalMs);
+    };
+    probe();
+    const timer = setInterval(probe, probeIntervalMs);
     try {
-      for (const [program, count] of this.#plexuses) await program.probedFrom(count);
+      for (const [program, count] of this.#plexuses) await program.probedFrom(round * count);
     } finally {
       clearInterval(timer);
     }
   }
 
-  /** Resolves when no more messages arrive anywhere. */
+  /**
+   * Resolves when no more messages arrive anywhere. Silence alone does not prove that, because a program
+   * may be waiting for a CPU. So probes follow it, which queue behind all messages in flight. A second
+   * round covers the messages that a plexus was about to forward.
+   */
   async quiet(): Promise<void> {
     const sinceMs = performance.now();
     const endsMs = sinceMs + quietMsMax;
     for (;;) {
-      const silenceMs = performance.now() - Math.max(sinceMs, this.lastArrivalMs);
-      if (silenceMs > quietMs) return;
+      const { lastArrivalMs } = this;
+      await passed(Math.max(0, Math.max(sinceMs, lastArrivalMs) + quietMs - performance.now()));
+      if (this.lastArrivalMs === lastArrivalMs) await this.joined();
+      if (this.lastArrivalMs === lastArrivalMs) await this.joined();
+      if (this.lastArrivalMs === lastArrivalMs) return;
       if (performance.now() > endsMs) throw new Error(`messages arrive for ${quietMsMax} ms`);
-      await passed(quietMs - silenceMs + 1);
     }
   }
 

@@ -2,7 +2,7 @@
  * Scenes in which both a pair and pub/sub connect a plexus of this package with one of the original.
  */
 import type { Program } from "../program.ts";
-import { checkKinds, checkTimes, type InteropScene, tell, textsOf } from "./scene.ts";
+import { checkKinds, checkTimes, echoGuardMs, type InteropScene, tell, textsOf } from "./scene.ts";
 import type { Stage } from "./stage.ts";
 
 const count = 100;
@@ -55,7 +55,7 @@ const guarded: InteropScene = {
   what: "the same with echoGuardMs: one of the two that come back is taken for an echo",
   needs: ["original"],
   play: async (stage) => {
-    const lan = { segment: "lan", echoGuardMs: 10_000 };
+    const lan = { segment: "lan", echoGuardMs };
     const { ours, original } = await open(stage, [lan, lan]);
     const here = textsOf("of ours", count);
     tell(ours, here);

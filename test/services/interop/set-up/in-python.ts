@@ -4,7 +4,7 @@ import type { PythonEnvironment } from "../../../support/set-up/python-environme
 import type { Peer } from "../peer.ts";
 
 /**
- * Creates a peer whose programs are in `test/interop/peers/NAME`.
+ * Creates a peer whose programs are in `test/services/interop/peers/NAME`.
  * @param remark An addition to its description.
  */
 export function peerInPython(

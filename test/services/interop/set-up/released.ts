@@ -12,12 +12,15 @@ const releases = {
 
 type Release = keyof typeof releases;
 
-/** Unpacks it anew each time, because the programs may have changed. */
+/**
+ * Unpacks it into a folder of this process, because the programs may have changed, and another run may be
+ * using its own copy.
+ */
 export async function setUpReleased(name: Release): Promise<Peer> {
   const { commit, description } = releases[name];
   const packed = resolve(`test/golden/plexo-${commit}.tgz`);
   const folder = folderOf(name);
-  rmSync(folder, { recursive: true, force: true });
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
   const installed = `${folder}/node_modules/plexo`;
   mkdirSync(installed, { recursive: true });
   // Its other packages are found in the folders above, among those of this repository.
@@ -42,5 +45,5 @@ export function programOfReleased(program: string, name: Release = "released"): 
 }
 
 function folderOf(name: Release): string {
-  return resolve(".cache/interop", name);
+  return resolve(".cache/interop", `${name}.${process.pid}`);
 }

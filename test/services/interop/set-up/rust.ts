@@ -1,7 +1,7 @@
 /** A peer in Rust with libzmq sockets and Cap'n Proto envelopes, built here from crates.io. */
 import { cpSync, existsSync } from "node:fs";
 import { homedir } from "node:os";
-import { resolve } from "node:path";
+import { isAbsolute, resolve } from "node:path";
 import process from "node:process";
 import { installFromDebian, mayInstallFromDebian } from "../../../support/set-up/debian.ts";
 import { MissingPeer } from "../../../support/set-up/missing-peer.ts";
@@ -14,15 +14,17 @@ const target = resolve(".cache/interop/rust");
 const program = `${target}/debug/plexo-peer`;
 /** The minimum in the manifest. */
 const minorVersionMin = 85;
+const libzmq = "libzmq.so.5";
 
 /** @throws {MissingPeer} (rejects) if a Rust or C++ compiler is missing, or the build fails. */
 export async function setUpRust(): Promise<Peer> {
   const cargo = await findCargo();
+  const linkOptions = (await hasSystemLibzmq()) ? await systemLibzmqOptions(cargo) : [];
   cpSync("test/services/interop/peers/rust", source, { recursive: true, preserveTimestamps: true });
   const args = ["build", "--manifest-path", `${source}/Cargo.toml`, "--target-dir", target];
   if (!existsSync(program)) console.log(`building the peer in Rust in ${target}, once`);
   try {
-    await run(cargo, args);
+    await run(cargo, [...args, ...linkOptions]);
   } catch (cause) {
     // Probably there is no network.
     throw new MissingPeer(`it cannot be built: ${String(cause)}`, { cause });
@@ -33,6 +35,24 @@ export async function setUpRust(): Promise<Peer> {
     description: `crates zmq, with ${version.trim()}, and capnp`,
     command: (name) => [program, name],
   };
+}
+
+/** Whether the linker finds a libzmq. On Debian it is installed if necessary. */
+async function hasSystemLibzmq(): Promise<boolean> {
+  const isFound = async (): Promise<boolean> =>
+    isAbsolute(await run("c++", [`-print-file-name=${libzmq}`]));
+  if (await isFound()) return true;
+  if (await mayInstallFromDebian()) await installFromDebian(["libzmq5"]);
+  return await isFound();
+}
+
+/**
+ * Replaces the build script of the crate `zmq-sys`, which needs two minutes of CPU time to compile its own
+ * libzmq.
+ */
+async function systemLibzmqOptions(cargo: string): Promise<readonly string[]> {
+  const host = /^host: (\S+)$/m.exec(await run(cargo, ["-vV"]))?.[1];
+  return ["--config", `target.${host}.zmq.rustc-link-lib=["dylib:+verbatim=${libzmq}"]`];
 }
 
 /** Finds a cargo that is new enough, and makes sure that there is a C++ compiler. */

@@ -20,6 +20,9 @@ export type RequestCommand =
   /** Abort the request with this text. */
   | { readonly cancel: string };
 
+/** Longer than the harness waits, so that no timeout ends a request or aborts its handler. */
+const timeoutMs = 600_000;
+
 const [name, ...networks] = process.argv.slice(2);
 const form = stringForm();
 const question = new Question(form.foo, form.bar, { failure: stringCodec });
@@ -41,8 +44,6 @@ async function run(command: RequestCommand): Promise<unknown> {
   if ("askAll" in command) return await askAll(command.askAll).catch((error) => [textOf(error)]);
   const aborter = new AbortController();
   aborters.set(command.ask, aborter);
-  // A timeout also aborts the handler. This one is so long that only the cancellation can do that.
-  const timeoutMs = command.ask.startsWith("hang") ? 60_000 : 10_000;
   const options = { signal: aborter.signal, timeoutMs };
   return await plexus.ask(question, command.ask, options).catch(textOf);
 }
@@ -57,13 +58,13 @@ async function become(role: "responder" | "logger" | "bridge"): Promise<void> {
 
 /** Release 0.2 fails with `nobody` at once if the offer of a responder has not arrived yet. */
 async function discover(): Promise<void> {
-  while ((await plexus.ask(question, "probe").catch(textOf)) === "no reply: nobody")
+  while ((await plexus.ask(question, "probe", { timeoutMs }).catch(textOf)) === "no reply: nobody")
     await passed(20);
 }
 
 async function askAll(request: string): Promise<readonly string[]> {
   const replies: string[] = [];
-  for await (const { value, error } of plexus.askAll(question, request)) {
+  for await (const { value, error } of plexus.askAll(question, request, { timeoutMs })) {
     replies.push(value ?? textOf(error));
   }
   return replies;
