@@ -25,6 +25,7 @@ import { ours } from "./ours.ts";
 import type { Peer } from "./peer.ts";
 import { placeCases } from "./places/cases.ts";
 import { type Played, playAll } from "./play-all.ts";
+import type { Playable } from "./playable.ts";
 import { podpingCasesOf } from "./podping/cases.ts";
 import { pythonCasesOf } from "./python/cases.ts";
 import { requestCasesOf } from "./requests/cases.ts";
@@ -49,6 +50,9 @@ const setUps = {
 const casesAtOnceMax = 2 * availableParallelism();
 // Each has up to six programs, which wait for heartbeats. Their times are shown.
 const multicastCasesAtOnceMax = availableParallelism();
+// A storm keeps two programs busy for a moment. Most of the time, its scene waits for silence.
+const stormsAtOnceMax = availableParallelism();
+const quickStormSizeMax = 100;
 
 const options = ["--quick", "--set-up"];
 const words = process.argv.slice(2).filter((each) => !options.includes(each));
@@ -76,7 +80,11 @@ const isWanted = (name: string): boolean => words.every((word) => name.includes(
 const cases = (isQuick ? quickSelectionOf(casesOf(peers)) : casesOf(peers)).filter((each) =>
   isWanted(`${each.plot.column}; ${nameOf(each)}`),
 );
-const scenes = scenesOf(peers).filter((each) => isWanted(nameOfScene(each)));
+const allScenes = scenesOf(peers)
+  .filter(({ stormSize = 0 }) => !isQuick || stormSize <= quickStormSizeMax)
+  .filter((each) => isWanted(nameOfScene(each)));
+const scenes = allScenes.filter(({ stormSize }) => stormSize === undefined);
+const storms = allScenes.filter(({ stormSize }) => stormSize !== undefined);
 const exampleCases = [
   ...conversationCasesOf(peers),
   ...podpingCasesOf(peers),
@@ -92,29 +100,31 @@ const multicastCases = (
   epgmTools === undefined ? [] : multicastCasesOf(originalWithEpgm?.python)
 ).filter(({ name }) => isWanted(name));
 console.log(
-  `\n${cases.length} cases, ${scenes.length} scenes, ${exampleCases.length} cases of examples, ` +
+  `\n${cases.length} cases, ${allScenes.length} scenes, ${exampleCases.length} cases of examples, ` +
     `${epgmCases.length} of EPGM and places, ${multicastCases.length} of multicast, ` +
     `set up in ${secondsSince(startedMs)} s`,
 );
 const results = await playAll(
   [
     ...cases.map((each) => ({ name: nameOf(each), play: () => each.plot.play(each.setting) })),
-    ...scenes.map((each) => ({ name: nameOfScene(each), play: () => playScene(each, peers) })),
+    ...scenes.map(playableOf),
     ...exampleCases,
   ],
   casesAtOnceMax,
 );
+const stormResults = await playAll(storms.map(playableOf), stormsAtOnceMax);
 const epgmResults = await playAll(epgmCases, casesAtOnceMax);
 const multicastResults = await playAll(multicastCases, multicastCasesAtOnceMax);
 const outcomes = cases.map((each, index) => ({ case: each, ok: results[index]?.ok ?? false }));
 for (const line of [...tablesOf(outcomes), "", ...legendOf(outcomes)]) console.log(line);
-list("scenes", results.slice(cases.length, cases.length + scenes.length));
+list("scenes", [...results.slice(cases.length, cases.length + scenes.length), ...stormResults]);
 list("examples", results.slice(cases.length + scenes.length));
 list("EPGM and places", epgmResults);
 list("multicast", multicastResults);
 
 const reported = [
   ...results,
+  ...stormResults,
   ...epgmResults,
   ...multicastResults,
   ...(peersArePromised() ? missing : []),
@@ -148,9 +158,14 @@ function list(title: string, played: readonly Played[]): void {
   }
 }
 
-async function playScene(scene: InteropScene, available: readonly Peer[]): Promise<string | void> {
-  await using stage = new Stage(available);
-  return await scene.play(stage);
+function playableOf(scene: InteropScene): Playable {
+  return {
+    name: nameOfScene(scene),
+    play: async () => {
+      await using stage = new Stage(peers);
+      return await scene.play(stage);
+    },
+  };
 }
 
 function secondsSince(sinceMs: number): string {

@@ -94,6 +94,7 @@ function oneSidedStorm(sender: "original" | "third"): InteropScene {
       `two links, no segment, pub/sub leads only here, one message from the ${sender}: a storm whose ` +
       "copies come by pub/sub, that ours ends, and tells of",
     needs: ["original"],
+    stormSize: 1,
     play: async (stage) => {
       const pair = await stage.pair();
       const [near, far, alone] = await stage.pubsubWithThird();
@@ -118,6 +119,7 @@ function storm(sender: keyof Ends, texts: readonly string[]): InteropScene {
   return {
     what: `two links, no segment, ${what} from ${sender}: a storm, that ours ends, and tells of`,
     needs: ["original"],
+    stormSize: texts.length,
     play: async (stage) => {
       const ends = await open(stage, [{}, {}]);
       const isBounded = texts.length <= boundedCountMax;
