@@ -125,10 +125,8 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
         else this.#refusals.count("throttled");
       },
     };
-    this.#exchange = new RecordExchange({
-      ...shared,
-      cannotReceive: (typeName) => this.#listened.has(markUnreceivable(typeName)),
-    });
+    const cannotReceive = (name: string): boolean => this.#listened.has(markUnreceivable(name));
+    this.#exchange = new RecordExchange({ ...shared, cannotReceive });
     this.#routes = new Routes({
       ...shared,
       heldAddresses: (typeName) => this.#held.of(typeName),

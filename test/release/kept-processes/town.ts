@@ -69,7 +69,7 @@ export class Town implements AsyncDisposable {
     const processIds = [...this.programs.values()].flatMap(({ processId }) => processId ?? []);
     const stopwatch = new Stopwatch(processIds);
     for (;;) {
-      const tookMs = stopwatch.ownMs();
+      const tookMs = stopwatch.parallelMs();
       const wrong = await this.#wrong();
       if (wrong === "" || tookMs > msMax) return { tookMs, wrong };
       await new Promise((resolve) => setTimeout(resolve, lookMs));

@@ -1,9 +1,10 @@
 /** Selects the table cases for `--quick`: few cases that still cover every peer with every plot. */
 import type { InteropCase } from "./interop-case.ts";
+import { isReleased } from "./peer.ts";
 import { exchange } from "./plots/exchange.ts";
 
 /**
- * Picks cases with plexo, in their order, until they cover all combinations of `combinationsOf` (a greedy
+ * Picks cases with plexo until they cover all combinations of `combinationsOf` (a greedy
  * set cover). The same peers always give the same selection.
  */
 export function quickSelectionOf(all: readonly InteropCase[]): readonly InteropCase[] {
@@ -27,11 +28,14 @@ export function quickSelectionOf(all: readonly InteropCase[]): readonly InteropC
 function combinationsOf({ setting, plot }: InteropCase): readonly string[] {
   const { transport, form, binder } = setting;
   const act = setting.sender.name === "ours" ? "sender" : "responder";
-  const peer = setting[act === "sender" ? "responder" : "sender"].name;
+  const other = setting[act === "sender" ? "responder" : "sender"];
+  const peer = other.name;
   const side = act === binder ? "binds" : "connects";
   const layout = `${transport} ${act} ${side}`;
+  // The releases share most code with this version, and two Node processes take long to start.
+  const variations = isReleased(other) && plot !== exchange ? [""] : [transport, form, act, side];
   return [
-    ...[transport, form, act, side].map((variation) => `${peer} ${variation}`),
+    ...variations.map((variation) => `${peer} ${variation}`),
     layout,
     ...(plot === exchange ? [`${peer} ${layout}`, `${peer} ${form} ${act}`] : []),
   ].map((combination) => `${plot.what}: ${combination}`);

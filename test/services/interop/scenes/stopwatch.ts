@@ -28,13 +28,23 @@ export class Stopwatch {
    */
   ownMs(atMs?: number): number {
     const elapsedMs = this.elapsedMs(atMs);
-    const spent = this.#started.map(([id, before]) => {
-      const { workedMs, waitedMs } = processorTimeOf(id);
-      return { workedMs: workedMs - before.workedMs, waitedMs: waitedMs - before.waitedMs };
-    });
+    const spent = this.#spent();
     const waitedMs = spent.reduce((sum, each) => sum + each.waitedMs, 0);
     const workedMs = Math.max(...spent.map((each) => each.workedMs));
     return Math.min(elapsedMs, Math.max(elapsedMs - waitedMs, workedMs));
+  }
+
+  /** The elapsed time without the longest wait for a CPU, for programs that work in parallel. */
+  parallelMs(): number {
+    const waitedMs = Math.max(0, ...this.#spent().map((each) => each.waitedMs));
+    return Math.max(0, this.elapsedMs() - waitedMs);
+  }
+
+  #spent(): readonly ProcessorTime[] {
+    return this.#started.map(([id, before]) => {
+      const { workedMs, waitedMs } = processorTimeOf(id);
+      return { workedMs: workedMs - before.workedMs, waitedMs: waitedMs - before.waitedMs };
+    });
   }
 }
 
