@@ -91,7 +91,8 @@ async function atTheirWriter(peer: Peer): Promise<void> {
     );
     checkPrinted(await front.program.ended);
     const iris = writer.values.map((value) => (value as Write).iri);
-    checkSame("IRIs at the writer", iris, ofOurFront.iris);
+    // The front sends its requests concurrently, and each waits for a responder's offer on its own.
+    checkSame("IRIs at the writer, sorted", iris.sort(), [...ofOurFront.iris].sort());
     await writer.finish();
   } finally {
     silent.close();
