@@ -43,7 +43,7 @@ export const ciStages = [
     {
       name: "peers",
       proves: "the peers of the interop tests can be installed",
-      command: `${interop} --set-up`,
+      command: `${interop} --quick --set-up`,
       minutesMax: 20,
       hasReport: false,
     },
@@ -108,7 +108,7 @@ export const ciStages = [
     {
       name: "interop",
       proves: "the releases, pyplexo, pyzmq, libzmq and Rust exchange messages with this version",
-      command: `${interop} --ours`,
+      command: `${interop} --quick`,
       minutesMax: 20,
     },
   ],
@@ -168,12 +168,13 @@ export const releaseStages = [
   },
   {
     name: "interop",
-    proves: "all peers exchange messages, also with each other",
+    proves: "all cases pass, also between foreign peers and between hosts with losses",
     command: interop,
     minutesMax: 30,
   },
   ...Object.entries({
     "nats-faults": "no message is lost when NATS servers and programs are killed under load",
+    browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
   }).map(([name, proves]) => ({

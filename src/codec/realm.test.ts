@@ -6,14 +6,7 @@ import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { cborCodec } from "./cbor.ts";
 import { msgpackCodec } from "./msgpack.ts";
-import {
-  dataClass,
-  listOf,
-  mapOf,
-  pickleCodec,
-  recordOf,
-  setOf,
-} from "./pickle.ts";
+import { dataClass, listOf, mapOf, pickleCodec, recordOf, setOf } from "./pickle.ts";
 import { structuredCloneCodec } from "./structured-clone.ts";
 
 class Cask {

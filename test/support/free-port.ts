@@ -9,8 +9,8 @@ import { createSocket } from "node:dgram";
 import { createServer, type Server } from "node:net";
 
 // Below the ports that systems assign to clients (from 32768 on Linux). Otherwise a client could take a
-// port before its test binds it, or connect to itself while it retries.
-const lowestPort = 10_000;
+// port before its test binds it, or connect to itself while it retries. Browsers and `fetch` refuse 10080.
+const lowestPort = 10_100;
 const portsPerRange = 400;
 const rangeCount = 56;
 

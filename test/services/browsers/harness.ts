@@ -16,7 +16,6 @@ import type { BrowserContext, Page } from "puppeteer-core";
 import { afterAll, expect, onTestFinished } from "vitest";
 import type { BrowserName } from "../../support/set-up/browsers.ts";
 // oxlint-disable-next-line import/no-unassigned-import
-import "../preload.ts";
 import { launch, type RunningBrowser } from "./launch.ts";
 import { openSite, pageFiles, type Site, type SiteOptions } from "./site.ts";
 

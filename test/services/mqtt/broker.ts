@@ -2,8 +2,8 @@
 import { onTestFinished } from "vitest";
 import { Mosquitto, type MosquittoOptions } from "../../support/mosquitto.ts";
 import { type MosquittoProgram, setUpMosquitto } from "../../support/set-up/mosquitto.ts";
+
 // oxlint-disable-next-line import/no-unassigned-import
-import "../preload.ts";
 
 let program: Promise<MosquittoProgram> | undefined;
 

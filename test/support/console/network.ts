@@ -1,8 +1,7 @@
 /** A network for one test of the console. Everything in it is closed when the test ends. */
-import { createSocket } from "node:dgram";
-import { once } from "node:events";
 import { openGanglion, Plexus, type PlexusOptions } from "plexo";
 import { onTestFinished } from "vitest";
+import { freePort } from "../free-port.ts";
 
 export interface TestNetwork {
   /** For `--via`. */
@@ -13,10 +12,7 @@ export interface TestNetwork {
 
 /** Multicast on loopback, with a port of its own. */
 export async function openNetwork(): Promise<TestNetwork> {
-  const socket = createSocket("udp4").bind(0, "127.0.0.1");
-  await once(socket, "listening");
-  const via = `multicast://239.255.0.0/16:${socket.address().port}?interface=127.0.0.1`;
-  await once(socket.close(), "close");
+  const via = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   return { via, program: (name, options) => startProgram(name, via, options) };
 }
 
