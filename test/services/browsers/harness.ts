@@ -15,7 +15,6 @@ import { mkdirSync } from "node:fs";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { afterAll, expect, onTestFinished } from "vitest";
 import type { BrowserName } from "../../support/set-up/browsers.ts";
-// oxlint-disable-next-line import/no-unassigned-import
 import { launch, type RunningBrowser } from "./launch.ts";
 import { openSite, pageFiles, type Site, type SiteOptions } from "./site.ts";
 

@@ -3,7 +3,6 @@ import { inject, onTestFinished } from "vitest";
 import { NatsGanglion, type NatsOptions } from "../../../src/ganglion/nats.ts";
 import type { Incident } from "../../../src/incident.ts";
 import { NatsServer, type NatsServerOptions } from "../../support/nats-server.ts";
-// oxlint-disable-next-line import/no-unassigned-import
 
 export async function startServer(options?: NatsServerOptions): Promise<NatsServer> {
   const server = await NatsServer.start(inject("natsServer"), options);

@@ -11,7 +11,6 @@ import { startConsole } from "../../support/console/running-console.ts";
 import { has } from "../../support/platform.ts";
 import { loadPage } from "../../support/runtimes/load-page.ts";
 import { manifest } from "../../support/set-up/packed-project.ts";
-// oxlint-disable-next-line import/no-unassigned-import
 import { EmptyProject } from "./empty-project.ts";
 
 const entryPoints = Object.keys(manifest.exports)
