@@ -24,7 +24,6 @@ const setUp = (name: string): string => `test/support/vitest/${name}.ts`;
 
 /** These tests wait for sockets and programs most of the time. A timeout only ends a test that hangs. */
 const withIo = {
-  setupFiles: [setUp("preload")],
   maxWorkers: availableParallelism() + 2,
   testTimeout: 120_000,
   hookTimeout: 120_000,
@@ -60,7 +59,6 @@ const projects: NonNullable<TestProjectInlineConfiguration["test"]>[] = [
     name: "release",
     include: [isIsolated ? "test/release/home-assistant/scenario.ts" : "test/release/**/*.test.ts"],
     globalSetup: [setUp("install-programs")],
-    setupFiles: [setUp("preload")],
     // Each file keeps the processors busy, with several servers or hosts.
     maxWorkers: 1,
     testTimeout: 300_000,
@@ -77,7 +75,9 @@ export default defineConfig({
       extends: true,
       test: { ...test, sequence: { groupOrder } },
     })),
-    setupFiles: [setUp("each-file")],
+    setupFiles: [setUp("each-file"), setUp("preload")],
+    // vitest does not pass its option --exclude on to projects.
+    exclude: ["**/node_modules/**", ...(process.env["TEST_EXCLUDE"]?.split(" ") ?? [])],
     tags: [
       {
         name: "long",

@@ -13,7 +13,9 @@ const via = "multicast://?interface=127.0.0.1";
 
 // Not a static import, because the file exists only after a build.
 /** @type {unknown} */
-const built = await import(new URL("../build/test/browsers/launch.js", import.meta.url).href);
+const built = await import(
+  new URL("../build/test/services/browsers/launch.js", import.meta.url).href
+);
 const { launch } = /** @type {typeof import("../test/services/browsers/launch.ts")} */ (built);
 const options = ["--console", "--no-open", "--port", "0", "--kill-after", "35", "--via", via];
 const demo = spawn(process.execPath, ["build/demo/main.js", ...options], {

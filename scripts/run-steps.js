@@ -4,6 +4,7 @@
  *
  * The last line counts the tests and checks that the steps report. A step without a report counts as one.
  */
+import { execSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import process from "node:process";
@@ -27,10 +28,14 @@ if (options.length > 0 && names.length !== 1) {
   process.exit(options.includes("--help") ? 0 : 2);
 }
 
-// Behave as in CI on every machine: a missing program is installed or fails the step, and is never skipped.
+// Behave as in CI on every machine: a missing server or peer is installed, or fails the step.
 process.env["CI"] = "true";
 const folder = resolve(".cache/steps");
 mkdirSync(folder, { recursive: true });
+
+// Single steps use an existing installation, and must not test an older build.
+if (names.length > 0 && !names.includes("cit"))
+  execSync("npm run --silent prepare", { stdio: "inherit" });
 
 const startedMs = performance.now();
 const results = [];

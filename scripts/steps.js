@@ -11,7 +11,7 @@ import { randomInt } from "node:crypto";
  * @property {string} proves What holds if it passes.
  * @property {string} command For a POSIX shell.
  * @property {number} minutesMax Ends a step that hangs. Far more than it takes on two cores.
- * @property {false} [hasReport] False if the command writes no cases to the file that CASE_REPORT names.
+ * @property {boolean} [hasReport] False if the command writes no cases to the file that CASE_REPORT names.
  */
 
 /** `npm run …` in several steps at once would each check the build. */
@@ -21,7 +21,7 @@ const fuzz = "node build/test/fuzz/main.js";
 const interop = "node build/test/services/interop/main.js";
 
 /**
- * The result depends on the code only: seeds, counts and the versions of packages are fixed.
+ * Seeds, counts and the versions of libraries are fixed, so that the result does not depend on the day.
  * @type {readonly (readonly Step[])[]}
  */
 export const ciStages = [
@@ -206,14 +206,14 @@ export const releaseStages = [
     proves: "memory does not grow with messages and reconnects",
     command: "npm run bench -- soak --quick",
     minutesMax: 10,
-    hasReport: /** @type {const} */ (false),
+    hasReport: false,
   },
   {
     name: "bench",
     proves: "the benchmarks run; their figures are not judged",
     command: "npm run bench -- --quick && npm run bench -- network --quick",
     minutesMax: 20,
-    hasReport: /** @type {const} */ (false),
+    hasReport: false,
   },
 ].map((step) => [step]);
 

@@ -17,7 +17,13 @@ const closeToNode = [
   "test/integration/codec/",
   "test/integration/smoke/",
 ];
-const all = ["src/", "test/unit/", "test/integration/", "test/services/package/"];
+const all = [
+  "src/",
+  "test/unit/",
+  "test/integration/",
+  "test/services/package/",
+  "test/services/tools/",
+];
 
 /**
  * What uses no module of Node, and so is the same on each: protocol cores, routing, and our own tools. What
@@ -32,14 +38,14 @@ const options = [
   "--tags-filter=!long || node",
   // The suite of ganglia is repeated inside a plexus: routing again. Those tests have these words in their names.
   "--testNamePattern=^(?!.*in a plexus: )",
-  ...sameOnAll.map((files) => `--exclude=${files}`),
 ];
+const env = { TEST_EXCLUDE: sameOnAll.join(" ") };
 const files = process.argv.includes("--all") ? all : closeToNode;
 
 finishWith(
   supported
     .filter((line) => line !== process.versions.node.split(".")[0])
     .flatMap((line) =>
-      runVitest({ label: `Node ${line}`, node: obtainNode(line), files, options }),
+      runVitest({ label: `Node ${line}`, node: obtainNode(line), files, options, env }),
     ),
 );

@@ -119,7 +119,7 @@ struct PlexoAssignment @0xf547c4cad83940b1 {
   instanceId @0 :UInt64;
   # Of the sender.
   digest @1 :UInt64;
-  # Over all its records, as in its heartbeat.
+  # Over all its records, as in its heartbeat. 0 if it cannot receive the type of one of these records.
   firstBucket @2 :UInt64;
   bucketCount @3 :UInt64;
   # Of these buckets all its records are here.

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type Composite, dataClass, listOf, oneOf, pickleCodec, tupleOf } from "./pickle.ts";
+import { dataClass, listOf, oneOf, pickleCodec, tupleOf } from "./pickle.ts";
 
 const ascii = new TextEncoder();
 

@@ -6,7 +6,6 @@ import { snippetsOf } from "./code/snippets.ts";
 import { compact, indented } from "./json-text.ts";
 import { differenceOf } from "./messages/difference.ts";
 import { shapeOf } from "./schema/shape.ts";
-import { commandOf } from "./send/command.ts";
 import { draftOf, jsonOf } from "./send/draft.ts";
 import { problemsOf } from "./send/validate.ts";
 import { runsOf } from "./why/near-miss.ts";

@@ -9,7 +9,7 @@ import {
   type EpgmOptions,
   openEpgm,
 } from "plexo/epgm";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { canReusePort } from "../../../src/io/datagram-socket.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openOnLoopback, someGroup } from "../../support/multicast.ts";

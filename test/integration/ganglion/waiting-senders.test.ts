@@ -10,7 +10,7 @@ const text = textNeuron();
 const options = { queue: { limit: 3 }, lingerMs: 0 };
 
 interface Sender {
-  readonly open: () => Ganglion;
+  readonly open: () => Ganglion | Promise<Ganglion>;
   /** How many messages it takes before senders wait. */
   readonly places: number;
 }

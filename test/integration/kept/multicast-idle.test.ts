@@ -29,8 +29,8 @@ class Network {
   sent: Packet[] = [];
   isLost: (packet: Packet) => boolean = () => false;
 
-  constructor(port) {
-    this.#port = port;
+  constructor(ownPort) {
+    this.#port = ownPort;
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
     const { send } = Socket.prototype as { send: (...args: unknown[]) => void };
     const onWire = (packet: Packet): boolean => {

@@ -38,7 +38,9 @@ const transports = {
   },
 };
 
-describe.each(Object.entries(transports))("%s", (_, urlsOf) => exchange(urlsOf));
+describe.each(Object.entries(transports))("%s", (_, urlsOf) => {
+  exchange(urlsOf);
+});
 
 describe("a pair over a Unix-domain socket", () => {
   allNeed("Unix-domain sockets");

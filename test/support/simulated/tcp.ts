@@ -12,7 +12,7 @@ interface Options {
   readonly allowHalfOpen?: boolean;
 }
 
-export function systemError(call: string, code: string, port?: number): Error {
+function systemError(call: string, code: string, port?: number): Error {
   const place = port === undefined ? "" : ` ${host}:${port}`;
   return Object.assign(new Error(`${call} ${code}${place}`), { code, syscall: call });
 }

@@ -3,16 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "vitest";
+import { sleep } from "../simulated/clock.ts";
 import { findingsOf, topic } from "./network.ts";
 import { detailsOf, type Scene } from "./scene.ts";
 
 export const patience = { timeout: 80_000 };
 
-/**
- * A run that reports "ok" watches for at least a second. So the last message before a failure can
- * arrive during one run, and still be recent at the start of the next.
- */
-const lateOkCountMax = 2;
+/** `why` takes a message that arrived just before its start for an arrival. This is well beyond that. */
+const justNow = { stepCount: 40, stepMs: 50 };
 
 export async function expectOk({ expect }: TestContext, urls: readonly string[]): Promise<void> {
   await expect
@@ -20,21 +18,22 @@ export async function expectOk({ expect }: TestContext, urls: readonly string[])
     .toContainEqual(expect.objectContaining({ cause: "arrives", state: "ok" }));
 }
 
-/** Runs `why` until a finding matches `wanted`, and none is "ok". */
+/** Runs `why` until a finding matches `wanted`. No run until then may report "ok". */
 export async function expectFailure(
-  { expect }: TestContext,
+  { expect }: Pick<TestContext, "expect">,
   urls: readonly string[],
   wanted: RegExp,
 ): Promise<void> {
-  let okCount = 0;
+  // In steps, so that a pause of this process, in which it reads no messages, counts as only one.
+  for (let count = 0; count < justNow.stepCount; count++) await sleep(justNow.stepMs);
+  const states = new Set<string>();
   const lines = async (): Promise<string[]> => {
     const findings = await findingsOf(topic, ...urls);
-    if (!findings.some(({ state }) => state === "ok")) return detailsOf(findings);
-    okCount += 1;
-    return ["ok"];
+    for (const { state } of findings) states.add(state);
+    return detailsOf(findings);
   };
   await expect.poll(lines, patience).toContainEqual(expect.stringMatching(wanted));
-  expect(okCount).toBeLessThanOrEqual(lateOkCountMax);
+  expect([...states]).not.toContain("ok");
 }
 
 /** Starts `cellar`, which sends steadily, or `office`, which listens. */

@@ -9,9 +9,9 @@ import { freePort } from "../../support/free-port.ts";
 import { Relay } from "../../support/relay.ts";
 import { sleep } from "../../support/simulated/host.ts";
 import { brewery, findingsOf, topic } from "../../support/why/network.ts";
-import { expectOk, patience, start } from "../../support/why/planted.ts";
+import { expectFailure, expectOk, patience, start } from "../../support/why/planted.ts";
 import { anyPort, fail, linesOfFindings, never, Scene } from "../../support/why/scene.ts";
-import { expectFailureWithoutOk, useHostWithoutFirewall } from "../../support/why/simulated.ts";
+import { useHostWithoutFirewall } from "../../support/why/simulated.ts";
 
 useHostWithoutFirewall();
 
@@ -396,7 +396,7 @@ for (const { name, when, setUp, wanted } of cases) {
     const { urls, plant } = await setUp(new Scene(context));
     if (when === "after success") await expectOk(context, urls);
     await plant();
-    await expectFailureWithoutOk(urls, wanted);
+    await expectFailure(context, urls, wanted);
   });
 }
 

@@ -4,9 +4,9 @@ import { generateCurveKeys } from "plexo/curve";
 import { expect, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
 import { topic } from "../../support/why/network.ts";
-import { expectOk, keyFile, start } from "../../support/why/planted.ts";
+import { expectFailure, expectOk, keyFile, start } from "../../support/why/planted.ts";
 import { Scene } from "../../support/why/scene.ts";
-import { expectFailureWithoutOk, useHostWithoutFirewall } from "../../support/why/simulated.ts";
+import { useHostWithoutFirewall } from "../../support/why/simulated.ts";
 
 useHostWithoutFirewall();
 
@@ -76,7 +76,7 @@ for (const [name, [setUp, wanted]] of Object.entries(failures)) {
     const { urls, plant } = await setUp(new Scene(context));
     await expectOk(context, urls);
     await plant();
-    await expectFailureWithoutOk(urls, wanted);
+    await expectFailure(context, urls, wanted);
   });
 }
 
@@ -91,5 +91,5 @@ test("after one message, the sender gets another multicast key", async (context)
   await expect.poll(() => office.statsOf(topic).received).toBeGreaterThan(0);
   await cellar.close();
   await start(scene, "cellar", other);
-  await expectFailureWithoutOk([url], /^wrong connection: .*group key/);
+  await expectFailure(context, [url], /^wrong connection: .*group key/);
 });
