@@ -52,7 +52,8 @@ const casesAtOnceMax = 2 * availableParallelism();
 const multicastCasesAtOnceMax = availableParallelism();
 // A storm keeps two programs busy for a moment. Most of the time, its scene waits for silence.
 const stormsAtOnceMax = availableParallelism();
-const quickStormSizeMax = 100;
+// Many different messages in one storm reach the rate limit only on an idle machine.
+const quickStormSizeMax = 1;
 
 const options = ["--quick", "--set-up"];
 const words = process.argv.slice(2).filter((each) => !options.includes(each));
