@@ -52,8 +52,6 @@ const casesAtOnceMax = 2 * availableParallelism();
 const multicastCasesAtOnceMax = availableParallelism();
 // A storm keeps two programs busy for a moment. Most of the time, its scene waits for silence.
 const stormsAtOnceMax = availableParallelism();
-// Many different messages in one storm reach the rate limit only on an idle machine.
-const quickStormSizeMax = 1;
 
 const options = ["--quick", "--set-up"];
 const words = process.argv.slice(2).filter((each) => !options.includes(each));
@@ -82,10 +80,10 @@ const cases = (isQuick ? quickSelectionOf(casesOf(peers)) : casesOf(peers)).filt
   isWanted(`${each.plot.column}; ${nameOf(each)}`),
 );
 const allScenes = scenesOf(peers)
-  .filter(({ stormSize = 0 }) => !isQuick || stormSize <= quickStormSizeMax)
+  .filter(({ isStorm }) => !isQuick || !isStorm)
   .filter((each) => isWanted(nameOfScene(each)));
-const scenes = allScenes.filter(({ stormSize }) => stormSize === undefined);
-const storms = allScenes.filter(({ stormSize }) => stormSize !== undefined);
+const scenes = allScenes.filter(({ isStorm }) => !isStorm);
+const storms = allScenes.filter(({ isStorm }) => isStorm);
 const exampleCases = [
   ...conversationCasesOf(peers),
   ...podpingCasesOf(peers),

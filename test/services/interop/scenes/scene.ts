@@ -11,10 +11,10 @@ export interface InteropScene {
   /** The peers that are needed besides plexo. */
   readonly needs: readonly Peer["name"][];
   /**
-   * The number of messages that start a storm, if the scene has one. plexo recognises a storm by its rate,
+   * True if the scene has a storm. plexo recognises a storm by its rate,
    * so the programs of such a scene must not compete with other cases for a CPU.
    */
-  readonly stormSize?: number;
+  readonly isStorm?: true;
   /** Rejects with the reason of a failure. May resolve with a measured result. */
   play(stage: Stage): Promise<string | void>;
 }

@@ -94,7 +94,7 @@ function oneSidedStorm(sender: "original" | "third"): InteropScene {
       `two links, no segment, pub/sub leads only here, one message from the ${sender}: a storm whose ` +
       "copies come by pub/sub, that ours ends, and tells of",
     needs: ["original"],
-    stormSize: 1,
+    isStorm: true,
     play: async (stage) => {
       const pair = await stage.pair();
       const [near, far, alone] = await stage.pubsubWithThird();
@@ -119,7 +119,7 @@ function storm(sender: keyof Ends, texts: readonly string[]): InteropScene {
   return {
     what: `two links, no segment, ${what} from ${sender}: a storm, that ours ends, and tells of`,
     needs: ["original"],
-    stormSize: texts.length,
+    isStorm: true,
     play: async (stage) => {
       const ends = await open(stage, [{}, {}]);
       const isBounded = texts.length <= boundedCountMax;
