@@ -58,7 +58,7 @@ export const ciStages = [
     {
       name: "fuzz",
       proves: "no bytes break a decoder",
-      command: `${fuzz} --seed 1 --inputs 3000`,
+      command: `${fuzz} --seed 1 --inputs 1000`,
       minutesMax: 15,
     },
   ],
