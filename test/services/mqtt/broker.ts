@@ -3,7 +3,6 @@ import { onTestFinished } from "vitest";
 import { Mosquitto, type MosquittoOptions } from "../../support/mosquitto.ts";
 import { type MosquittoProgram, setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 
-
 let program: Promise<MosquittoProgram> | undefined;
 
 /** Starts a broker that ends with the test. */
