@@ -16,6 +16,8 @@ import { randomInt } from "node:crypto";
 
 /** `npm run …` in several steps at once would each check the build. */
 const vitest = "node node_modules/vitest/vitest.mjs run";
+/** vitest would import all files to find the tag. */
+const filesWithLongTests = `$(grep -rlE --include='*.test.ts' 'tags:.*"long"|@module-tag long' src console scripts test)`;
 const simulate = "node build/test/simulation/main.js";
 const fuzz = "node build/test/fuzz/main.js";
 const interop = "node build/test/services/interop/main.js";
@@ -47,12 +49,10 @@ export const ciStages = [
       minutesMax: 20,
       hasReport: false,
     },
-  ],
-  [
     {
       name: "long",
       proves: "the unit tests that `npm test` leaves out pass",
-      command: `${vitest} --project unit --tags-filter=long`,
+      command: `${vitest} --project unit --tags-filter=long ${filesWithLongTests}`,
       minutesMax: 15,
     },
     {
@@ -79,16 +79,12 @@ export const ciStages = [
       minutesMax: 5,
       hasReport: false,
     },
-  ],
-  [
     {
       name: "nodes",
       proves: "sockets, codecs and the smoke tests work on the other supported versions of Node",
       command: "node scripts/test-nodes.js",
       minutesMax: 15,
     },
-  ],
-  [
     {
       name: "runtimes",
       proves: "all transports without a broker work in Bun and Deno",

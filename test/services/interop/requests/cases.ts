@@ -49,6 +49,7 @@ async function playCast(testbed: Testbed, cast: Cast): Promise<void> {
   ]);
   await subscribed(testbed, requester, "foo", responders.length + 1);
   for (const each of responders) await subscribed(testbed, each, "bar", 1);
+  if (cast.requester === old) await requester.run({ discover: responders.length });
 
   await runLogged(new Workload(requester, responders), logger);
   checkNoIncidents(requester, logger);
@@ -67,6 +68,7 @@ async function playBridge(testbed: Testbed, ends: Version, middle: Version): Pro
   await subscribed(testbed, requester, "foo", 1);
   await subscribed(testbed, responder, "bar", 1);
   await subscribed(testbed, bridge, "foo", 2);
+  if (ends === old) await requester.run({ discover: 1 });
   await runLogged(new Workload(requester, [responder]), logger);
   checkNoIncidents(requester, bridge, responder, logger);
 }
@@ -77,6 +79,7 @@ async function playClose(testbed: Testbed): Promise<void> {
   const requester = testbed.own(new RequestProgram("requester", old, hub));
   const closing = await start(testbed, "responder", "ours", closingUrls);
   await subscribed(testbed, requester, "foo", 1);
+  await requester.run({ discover: 1 });
   const ask = (requests: readonly string[]) =>
     Promise.all(requests.map((request) => requester.run({ ask: request })));
   const repliesOf = ({ name }: RequestProgram, requests: readonly string[]) =>
@@ -91,7 +94,7 @@ async function playClose(testbed: Testbed): Promise<void> {
 
   // A pair has queued the earlier requests for the successor.
   const successor = await start(testbed, "responder", "ours", successorUrls);
-  await requester.run({ discover: true });
+  await requester.run({ discover: 1 });
   const later = numbered("later", 5);
   checkSame("replies of the successor", await ask(later), repliesOf(successor, later));
   await successor.reported("executed", ...later);

@@ -13,8 +13,8 @@ export type RequestCommand =
   | { readonly become: "responder" | "logger" | "bridge" }
   /** Wait until a type has so many subscribers. */
   | { readonly ready: "foo" | "bar"; readonly receivers: number }
-  /** Wait until a responder replies. Responders do not report these requests. */
-  | { readonly discover: true }
+  /** Wait until so many responders have replied. Nobody reports these requests or their replies. */
+  | { readonly discover: number }
   | { readonly ask: string }
   | { readonly askAll: string }
   /** Abort the request with this text. */
@@ -39,7 +39,7 @@ async function run(command: RequestCommand): Promise<unknown> {
   if ("become" in command) return await become(command.become);
   if ("ready" in command)
     return await plexus.ready(form[command.ready], { receivers: command.receivers });
-  if ("discover" in command) return await discover();
+  if ("discover" in command) return await discover(command.discover);
   if ("cancel" in command) return aborters.get(command.cancel)?.abort("cancelled");
   if ("askAll" in command) return await askAll(command.askAll).catch((error) => [textOf(error)]);
   const aborter = new AbortController();
@@ -52,14 +52,25 @@ async function become(role: "responder" | "logger" | "bridge"): Promise<void> {
   if (role === "responder") return await plexus.answer(question, handle).ready;
   for (const type of [form.foo, form.bar]) {
     if (role === "bridge") await plexus.adapt(type);
-    else await plexus.react(type, (text) => say("logged", { text })).ready;
+    else await plexus.react(type, log).ready;
   }
 }
 
-/** Release 0.2 fails with `nobody` at once if the offer of a responder has not arrived yet. */
-async function discover(): Promise<void> {
-  while ((await plexus.ask(question, "probe", { timeoutMs }).catch(textOf)) === "no reply: nobody")
-    await passed(20);
+function log(text: string): void {
+  if (!text.endsWith("probe")) say("logged", { text });
+}
+
+/**
+ * Release 0.2 fails with `nobody` if the offer of a responder has not arrived yet. Over NATS it waits only
+ * 250 ms for offers, which a busy machine may exceed.
+ */
+async function discover(responders: number): Promise<void> {
+  const replies = new Set<string>();
+  while (replies.size < responders) {
+    const reply = await plexus.ask(question, "probe", { timeoutMs }).catch(textOf);
+    if (reply === "no reply: nobody" || replies.has(reply)) await passed(20);
+    else replies.add(reply);
+  }
 }
 
 async function askAll(request: string): Promise<readonly string[]> {
