@@ -1,24 +1,17 @@
 /** All tests that vitest runs. CONTRIBUTING.md says where a new test belongs. */
-import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { BriefReporter } from "./scripts/brief-reporter.js";
 import { caseReporter } from "./scripts/case-reporter.js";
+import { entryPoints, sourceOf } from "./scripts/entry-points.js";
 
 // A test imports "plexo" as users do and gets src: of what the package exports, what it is built from.
-const manifest = JSON.parse(readFileSync("package.json", "utf8")) as {
-  readonly exports: Readonly<Record<string, string | { readonly default: string }>>;
-};
-const alias = Object.entries(manifest.exports).flatMap(([key, target]) => {
-  if (typeof target === "string") return [];
-  const source = target.default.replace("./dist/", "./src/").replace(/\.js$/, ".ts");
-  return {
-    find: new RegExp(`^${key.replace(".", "plexo")}$`),
-    replacement: fileURLToPath(new URL(source, import.meta.url)),
-  };
-});
+const alias = entryPoints.map(({ specifier, name }) => ({
+  find: new RegExp(`^${specifier}$`),
+  replacement: fileURLToPath(new URL(`src/${sourceOf(name)}.ts`, import.meta.url)),
+}));
 
 const setUp = (name: string): string => `test/support/vitest/${name}.ts`;
 

@@ -31,8 +31,6 @@ async function build() {
   const [dist, types, programs] = ["dist.new", "dist.types", "build.new"];
   for (const folder of [dist, types, programs]) rmSync(folder, { recursive: true, force: true });
   mkdirSync(programs);
-  // The compiler finds the sources of "plexo" by `outDir` in its configuration, so that must not
-  // change.
   const compiling = allCompile([
     ["src/tsconfig.build.json", "--emitDeclarationOnly", "--declarationDir", types],
     ["scripts/tsconfig.programs.json", "--outDir", programs],

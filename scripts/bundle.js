@@ -6,11 +6,12 @@
 import { readFileSync } from "node:fs";
 import { rolldown } from "rolldown";
 import { markPure } from "./bundle-pure.js";
+import { commandName, entryPoints, sourceOf } from "./entry-points.js";
 import { disguisePrivateMethods, revealPrivateMethods, shortLines } from "./short-lines.js";
 
 const keepNames = { function: true, class: true };
 /** Node prints the line of an uncaught error. `keepNames` does not apply to a class from another file. */
-const errorNames = readFileSync("src/errors.ts", "utf8").match(/(?<=export class )\w+/g) ?? [];
+const errorNames = readFileSync("src/util/errors.ts", "utf8").match(/(?<=export class )\w+/g) ?? [];
 /** Modules that nothing imports: the `browser` field of package.json puts them in the place of others. */
 const browserReplacements = ["schemas/browser-codecs"];
 
@@ -19,18 +20,16 @@ const browserReplacements = ["schemas/browser-codecs"];
  * bundler drops a whole file that a page does not use, but within a file it keeps all that might have a side effect.
  */
 const vocabulary = [
-  "neuron",
-  "namespace",
-  "question",
+  "core/neuron",
+  "core/namespace",
+  "core/question",
   "codec/bytes",
   "codec/string",
-  "checks/choice",
+  "util/checks/choice",
 ];
 /** @param {string} path */
 const isVocabulary = (path) =>
   vocabulary.some((name) => path.replaceAll("\\", "/").endsWith(`/src/${name}.ts`));
-
-/** @typedef {{ exports: Record<string, string | { default: string, browser?: string }>, bin: Record<string, string> }} Manifest */
 
 /**
  * Writes the bundle.
@@ -38,9 +37,13 @@ const isVocabulary = (path) =>
  *   package.json gives it in dist.
  */
 export async function bundle(folder) {
-  const names = [...entryPoints(), ...browserReplacements];
+  const names = [
+    ...entryPoints.flatMap(({ name, browserName }) => [name, browserName ?? []].flat()),
+    commandName,
+    ...browserReplacements,
+  ];
   const build = await rolldown({
-    input: Object.fromEntries(names.map((name) => [name, `src/${name}.ts`])),
+    input: Object.fromEntries(names.map((name) => [name, `src/${sourceOf(name)}.ts`])),
     platform: "node",
     // Other packages are not bundled: a user may have another version of them, or none. This pattern
     // must not match the paths of plexo's own modules, which begin with a drive on Windows.
@@ -89,19 +92,4 @@ export async function bundle(folder) {
     },
   });
   await build.close();
-}
-
-/**
- * Returns the entry points in package.json and the command, without folder and extension: "codec/json".
- */
-function entryPoints() {
-  const { exports, bin } = /** @type {Manifest} */ (
-    JSON.parse(readFileSync("package.json", "utf8"))
-  );
-  const exported = Object.values(exports).flatMap((target) =>
-    typeof target === "string" ? [] : [target.default, target.browser ?? []].flat(),
-  );
-  return [...exported, ...Object.values(bin)].map((file) =>
-    file.slice("./dist/".length, -".js".length),
-  );
 }

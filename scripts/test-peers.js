@@ -25,7 +25,7 @@ const codecTests = [
   ...["avro", "binary", "browser", "capnp", "encrypted", "json-schema", "protobuf"].map(
     (name) => `src/codec/${name}`,
   ),
-  "src/curve",
+  "src/ganglion/curve",
   "test/unit/conformance/codec",
   "test/unit/conformance/binary",
   "test/integration/ganglion/websocket/url",

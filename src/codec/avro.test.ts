@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CodecError, UsageError } from "../errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import { type AvroSchema, avroCodec } from "./avro.ts";
 
 function reading(...fields: readonly object[]): AvroSchema {

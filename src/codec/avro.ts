@@ -9,11 +9,10 @@
  * codec rejects values that do not match the schema, and unknown fields; it never changes a value.
  */
 
-import { checkChoice } from "../checks/choice.ts";
-import { checkOptions, type OptionTable } from "../checks/options.ts";
-import { type CodecError, UsageError } from "../errors.ts";
-import type { Schema } from "../schema.ts";
-import { reasonOf } from "../text/failure-reason.ts";
+import { checkChoice } from "../util/checks/choice.ts";
+import { checkOptions, type OptionTable } from "../util/checks/options.ts";
+import { type CodecError, UsageError } from "../util/errors.ts";
+import { reasonOf } from "../util/text/failure-reason.ts";
 import { AvroReader } from "./avro/avro-reader.ts";
 import { AvroWriter } from "./avro/avro-writer.ts";
 import { fingerprintOf } from "./avro/fingerprint.ts";
@@ -25,6 +24,7 @@ import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { validationError } from "./data/validation-error.ts";
 import { ValuePath } from "./data/value-path.ts";
+import type { Schema } from "./schema.ts";
 
 export type { AvroSchema };
 

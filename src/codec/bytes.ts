@@ -1,5 +1,5 @@
 /** The codec for raw bytes. The topic ends in `bytes`. */
-import { CodecError } from "../errors.ts";
+import { CodecError } from "../util/errors.ts";
 import type { Codec } from "./codec.ts";
 
 /**

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import * as schema from "../../test/support/capnp/specimen.capnp.ts";
 import { defaults, everything } from "../../test/support/capnp/specimens.ts";
 import { specimenVectors, vectorBytes } from "../../test/support/capnp/vectors.ts";
-import { CodecError, UsageError } from "../errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import { capnpCodec } from "./capnp.ts";
 
 const specimen = capnpCodec(schema.Specimen);

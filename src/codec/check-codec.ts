@@ -1,5 +1,5 @@
 /** Checks the argument of a codec that wraps another codec. */
-import { hasFunctions, wrongArgument } from "../checks/arguments.ts";
+import { hasFunctions, wrongArgument } from "../util/checks/arguments.ts";
 
 /** The members of a codec that are checked. */
 interface AnyCodec {

@@ -1,5 +1,5 @@
 /** The interface of a codec (serializer), which converts a value to bytes and back. */
-import type { Schema } from "../schema.ts";
+import type { Schema } from "./schema.ts";
 
 /** Encodes and decodes the values of a neuron. */
 export interface Codec<T> {

@@ -1,7 +1,7 @@
 import * as zlib from "node:zlib";
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { CodecError, UsageError } from "../errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import { bytesCodec } from "./bytes.ts";
 import { compressedCodec } from "./compressed.ts";
 import { jsonCodec } from "./json.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { CodecError, UsageError } from "../errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import { compressedCodec } from "./compressed.ts";
 import { type EncryptionKey, encryptedCodec } from "./encrypted.ts";
 import { jsonCodec } from "./json.ts";

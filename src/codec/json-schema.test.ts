@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Ajv } from "ajv";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test, vi } from "vitest";
-import { CodecError, UsageError } from "../errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import type { Validate } from "./codec.ts";
 import { compileAlone } from "./json/ajv.ts";
 import { requireAjv } from "./json/require-ajv.ts";

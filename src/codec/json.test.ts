@@ -3,7 +3,7 @@ import { type } from "arktype";
 import * as v from "valibot";
 import { describe, expect, test, vi } from "vitest";
 import * as z from "zod";
-import { CodecError, UsageError } from "../errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import type { Codec, Validate } from "./codec.ts";
 import { jsonCodec } from "./json.ts";
 

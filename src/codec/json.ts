@@ -17,7 +17,7 @@
  * such as 9223372036854776000, is read as that double.
  */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { checkOptions, type OptionTable } from "../checks/options.ts";
+import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import type { Codec } from "./codec.ts";
 import {
   type AnyStepOptions,

@@ -2,7 +2,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import { loadOptional, loadUnbundled } from "./optional-package.ts";
 
 const ajv = { name: "ajv", version: "8", neededBy: "jsonSchemaCodec" };

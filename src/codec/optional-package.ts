@@ -3,7 +3,7 @@
  * synchronously, and a CommonJS program cannot load a module with top-level `await`.
  */
 import { createRequire } from "node:module";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 
 /** A package that users of `neededBy` install themselves. */
 export interface OptionalPackage {

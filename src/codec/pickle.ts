@@ -8,7 +8,7 @@
  *
  * docs/classes.md lists the matching types.
  */
-import { checkOptions, type OptionTable } from "../checks/options.ts";
+import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { namesIn } from "./pickle/class-names.ts";

@@ -9,7 +9,7 @@ import {
 import { expect, test } from "vitest";
 import { type Specimen, SpecimenSchema } from "../../test/support/protobuf/specimen_pb.ts";
 import { empty, everything } from "../../test/support/protobuf/specimens.ts";
-import { CodecError, UsageError } from "../errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import { protobufCodec } from "./protobuf.ts";
 
 const codec = protobufCodec(SpecimenSchema);

@@ -8,8 +8,8 @@
  * codecs.
  */
 
-import { wrongArgument } from "../checks/arguments.ts";
-import { UsageError } from "../errors.ts";
+import { wrongArgument } from "../util/checks/arguments.ts";
+import { UsageError } from "../util/errors.ts";
 import { type ScalarName, type Scalars, scalarNames } from "./shape/scalar.ts";
 import type { EnumShape, ShapeStructure } from "./shape/structure.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CodecError } from "../errors.ts";
+import { CodecError } from "../util/errors.ts";
 import { stringCodec } from "./string.ts";
 
 const utf8 = new TextEncoder();

@@ -1,5 +1,5 @@
 /** The codec for plain text, compatible with pyplexo. The topic ends in `string_UTF-8`. */
-import { CodecError } from "../errors.ts";
+import { CodecError } from "../util/errors.ts";
 import type { Codec } from "./codec.ts";
 import { readUtf8, utf8Writer } from "./utf8.ts";
 

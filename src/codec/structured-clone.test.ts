@@ -1,6 +1,6 @@
 import { createSecretKey } from "node:crypto";
 import { afterEach, expect, test, vi } from "vitest";
-import { CodecError, UsageError } from "../errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import { dataClass, listOf, oneOf, structuredCloneCodec } from "./structured-clone.ts";
 
 const codec = structuredCloneCodec();

@@ -8,9 +8,9 @@
  * own part of the buffer only. docs/classes.md has the details.
  */
 import { deserialize, serialize } from "node:v8";
-import { checkOptions, type OptionTable } from "../checks/options.ts";
-import { CodecError, UsageError } from "../errors.ts";
-import { reasonOf } from "../text/failure-reason.ts";
+import { checkOptions, type OptionTable } from "../util/checks/options.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
+import { reasonOf } from "../util/text/failure-reason.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { schemaOfShape } from "./shape/schema.ts";

@@ -1,6 +1,6 @@
 /** Encodes and decodes UTF-8. */
-import { CodecError } from "../errors.ts";
-import { Utf8Writer } from "../text/utf8-writer.ts";
+import { CodecError } from "../util/errors.ts";
+import { Utf8Writer } from "../util/text/utf8-writer.ts";
 
 /**
  * Shared by all codecs, because there can be thousands and each writer holds a buffer. Results stay

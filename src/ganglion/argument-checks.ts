@@ -1,19 +1,19 @@
 /** Runtime checks for the arguments of a ganglion's methods, for callers without type checking. */
 
-import { checkFunction, wrongArgument } from "../checks/arguments.ts";
-import { checkOptions, type OptionTable } from "../checks/options.ts";
-import { checkMilliseconds } from "../checks/ranges.ts";
-import { UsageError } from "../errors.ts";
-import type { Neuron } from "../neuron.ts";
-import type { Patience } from "../queue.ts";
-import { type ReactOptions, reactOptionTable } from "../reactant.ts";
 import type {
   AdaptOptions,
   CloseOptions,
   FlushOptions,
   ReadyOptions,
   TransmitOptions,
-} from "./ganglion.ts";
+} from "../core/ganglion.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import { type ReactOptions, reactOptionTable } from "../core/reactant.ts";
+import { checkFunction, wrongArgument } from "../util/checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../util/checks/options.ts";
+import { checkMilliseconds } from "../util/checks/ranges.ts";
+import { UsageError } from "../util/errors.ts";
 
 const transmitOptionTable: OptionTable<TransmitOptions> = {
   signal: "an AbortSignal",

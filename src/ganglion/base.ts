@@ -2,23 +2,32 @@
  * The public methods that all ganglia share: `react`, `transmit`, `ready`, `close` and the others.
  */
 
-import { checkOptions } from "../checks/options.ts";
-import { checkCount } from "../checks/ranges.ts";
-import { UsageError } from "../errors.ts";
-import { Impulse } from "../impulse.ts";
-import { failureIncident, type IncidentListener } from "../incident.ts";
+import type {
+  AdaptOptions,
+  CloseOptions,
+  FlushOptions,
+  Ganglion,
+  ReadyOptions,
+  TransmitArguments,
+  TransmitOptions,
+} from "../core/ganglion.ts";
+import { Impulse } from "../core/impulse.ts";
+import { failureIncident, type IncidentListener } from "../core/incident.ts";
+import { checkNeuron, Neuron, topicOf } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import type { RawReactant, Reactant, ReactOptions } from "../core/reactant.ts";
+import { Receptor } from "../core/receptor.ts";
+import { Counters, type Counts, type Stats, totalOf } from "../core/stats.ts";
+import type { Subscription } from "../core/subscription.ts";
+import type { Synapse } from "../core/synapse.ts";
+import { checkPattern, checkTopic, isPattern, type TopicPattern } from "../core/topic.ts";
 import { systemClock } from "../io/clock.ts";
-import { checkNeuron, Neuron, topicOf } from "../neuron.ts";
-import type { Patience } from "../queue.ts";
-import type { RawReactant, Reactant, ReactOptions } from "../reactant.ts";
-import { Receptor } from "../receptor.ts";
-import { Counters, type Counts, type Stats, totalOf } from "../stats.ts";
-import type { Subscription } from "../subscription.ts";
-import type { Synapse } from "../synapse.ts";
-import { checkPattern, checkTopic, isPattern, type TopicPattern } from "../topic.ts";
-import { unlessAborted } from "../waiting/abort.ts";
-import { TrackedRejection } from "../waiting/tracked-rejection.ts";
-import type { Wait } from "../waiting/wait.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { checkCount } from "../util/checks/ranges.ts";
+import { UsageError } from "../util/errors.ts";
+import { unlessAborted } from "../util/waiting/abort.ts";
+import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import {
   adaptOptionTable,
   checkClose,
@@ -32,15 +41,6 @@ import {
   readyOptionTable,
 } from "./argument-checks.ts";
 import { GanglionCore } from "./core.ts";
-import type {
-  AdaptOptions,
-  CloseOptions,
-  FlushOptions,
-  Ganglion,
-  ReadyOptions,
-  TransmitArguments,
-  TransmitOptions,
-} from "./ganglion.ts";
 import type { GanglionOptions } from "./options.ts";
 import { checkReachable } from "./readiness.ts";
 import { RejectionWatcher } from "./rejection-watcher.ts";

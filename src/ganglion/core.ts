@@ -2,29 +2,29 @@
  * The internals of every ganglion: its topics, its attachment to a plexus, and the subclass hooks.
  */
 
-import { ClosedError, type PlexoError, UsageError } from "../errors.ts";
-import type { Impulse } from "../impulse.ts";
-import { DuplicateWindowPool } from "../impulse-id.ts";
+import type { Attachment, CloseOptions, Junction } from "../core/ganglion.ts";
+import type { Impulse } from "../core/impulse.ts";
+import { DuplicateWindowPool } from "../core/impulse-id.ts";
 import {
   type DropReason,
   dropIncident,
   type Incident,
   nobodyListensIncident,
-} from "../incident.ts";
-import { type Neuron, topicOf } from "../neuron.ts";
-import type { Patience } from "../queue.ts";
-import { Counters } from "../stats.ts";
-import type { Synapse } from "../synapse.ts";
-import { checkTopic, isTopic, type TopicPattern } from "../topic.ts";
-import type { Wait } from "../waiting/wait.ts";
+} from "../core/incident.ts";
+import type { Requests } from "../core/native-requests.ts";
+import { type Neuron, topicOf } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import { Counters } from "../core/stats.ts";
+import type { Synapse } from "../core/synapse.ts";
+import type { Talk } from "../core/talk.ts";
+import { checkTopic, isTopic, type TopicPattern } from "../core/topic.ts";
+import { ClosedError, type PlexoError, UsageError } from "../util/errors.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import { Filter } from "./filter.ts";
-import type { Attachment, CloseOptions, Junction } from "./ganglion.ts";
 import { Incidents } from "./incidents.ts";
-import type { Requests } from "./native-requests.ts";
 import { completeOptions, type GanglionOptions } from "./options.ts";
 import { Readiness } from "./readiness.ts";
 import { SynapseTable } from "./synapse-table.ts";
-import type { Talk } from "./talk.ts";
 import { TransientTopics } from "./transient-topics.ts";
 
 /** @typeParam S The ganglion's per-topic state. */

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { jsonCodec } from "../codec/json.ts";
-import { ClosedError } from "../errors.ts";
-import type { Incident } from "../incident.ts";
-import { Namespace } from "../namespace.ts";
-import { Neuron } from "../neuron.ts";
+import type { Incident } from "../core/incident.ts";
+import { Namespace } from "../core/namespace.ts";
+import { Neuron } from "../core/neuron.ts";
 import { EnvelopeTopic } from "../protocol/envelope.ts";
 import { turn, until } from "../testing/until.ts";
+import { ClosedError } from "../util/errors.ts";
 import { CustomGanglion, type Medium } from "./custom.ts";
 
 const count = new Neuron("Count", new Namespace("dev.plexo.test"), jsonCodec<number>());

@@ -5,28 +5,28 @@
  * Each message is an envelope, as on a pair: topic, payload, id and optional fields.
  */
 
-import { hasFunctions, wrongArgument } from "../checks/arguments.ts";
-import { checkOptions, type OptionTable } from "../checks/options.ts";
-import { ClosedError, PeerError, type PlexoError, UsageError } from "../errors.ts";
-import { fieldsOf, metadataOf } from "../impulse/metadata-fields.ts";
-import type { ArrivalMetadata, Impulse } from "../impulse.ts";
-import { arrivedLabel } from "../impulse-id.ts";
+import type { ArrivalMetadata, Impulse } from "../core/impulse.ts";
+import { arrivedLabel } from "../core/impulse-id.ts";
+import { fieldsOf, metadataOf } from "../core/metadata-fields.ts";
+import type { Neuron } from "../core/neuron.ts";
+import { type Patience, type QueueOptions, queueOptionTable } from "../core/queue.ts";
+import type { Talk } from "../core/talk.ts";
+import { topicBytesMax } from "../core/topic.ts";
 import { type AsyncContext, captureContext } from "../io/async-context.ts";
 import { runDueTimersSoon } from "../io/due-timers.ts";
-import type { Neuron } from "../neuron.ts";
 import { decodeTopic } from "../protocol/decode-topic.ts";
 import { EnvelopeReader } from "../protocol/envelope.ts";
 import { frameOf } from "../protocol/requests/call-mark.ts";
 import { Span } from "../protocol/span.ts";
-import { type Patience, type QueueOptions, queueOptionTable } from "../queue.ts";
-import { topicBytesMax } from "../topic.ts";
-import { DrainCounter } from "../waiting/drain-counter.ts";
-import { isThenable } from "../waiting/thenable.ts";
-import type { Wait } from "../waiting/wait.ts";
+import { hasFunctions, wrongArgument } from "../util/checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../util/checks/options.ts";
+import { ClosedError, PeerError, type PlexoError, UsageError } from "../util/errors.ts";
+import { DrainCounter } from "../util/waiting/drain-counter.ts";
+import { isThenable } from "../util/waiting/thenable.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import { controlTopic, MessageControl } from "./control/message-control.ts";
 import { closeWithin } from "./linger.ts";
 import { type GanglionOptions, ganglionOptionTable } from "./options.ts";
-import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
 import { EnvelopeSynapse } from "./wire/envelope-synapse.ts";
 import { type Carrier, Outbox } from "./wire/outbox.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { stringCodec } from "../codec/string.ts";
-import { UsageError } from "../errors.ts";
-import { Namespace } from "../namespace.ts";
-import { Neuron } from "../neuron.ts";
+import { Namespace } from "../core/namespace.ts";
+import { Neuron } from "../core/neuron.ts";
+import { UsageError } from "../util/errors.ts";
 import { Filter } from "./filter.ts";
 
 const note = new Neuron("Note", new Namespace("dev"), stringCodec);

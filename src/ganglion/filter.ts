@@ -1,10 +1,16 @@
 /** The filters that decide which neurons a ganglion accepts. */
 
-import { wrongArgument } from "../checks/arguments.ts";
-import type { OptionTable } from "../checks/options.ts";
 import type { Codec } from "../codec/codec.ts";
-import { type Neuron, topicOf } from "../neuron.ts";
-import { checkPattern, checkTopicPart, codecNameOf, matches, type TopicPattern } from "../topic.ts";
+import { type Neuron, topicOf } from "../core/neuron.ts";
+import {
+  checkPattern,
+  checkTopicPart,
+  codecNameOf,
+  matches,
+  type TopicPattern,
+} from "../core/topic.ts";
+import { wrongArgument } from "../util/checks/arguments.ts";
+import type { OptionTable } from "../util/checks/options.ts";
 
 /** Selects the neurons (message types) that a ganglion accepts. */
 export interface FilterOptions {

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { ManualClock } from "../../test/support/zmtp/manual-clock.ts";
-import { PeerError, TransportError } from "../errors.ts";
-import { dropIncident, failureIncident, type Incident } from "../incident.ts";
+import { dropIncident, failureIncident, type Incident } from "../core/incident.ts";
+import { PeerError, TransportError } from "../util/errors.ts";
 import { IncidentRateLimiter } from "./incident-rate-limiter.ts";
 
 let clock: ManualClock;

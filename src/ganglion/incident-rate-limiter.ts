@@ -9,12 +9,13 @@
  * seconds; it doubles while incidents continue, up to an hour. After a whole period without
  * incidents, the next one is reported immediately.
  */
-import { PlexoError } from "../errors.ts";
-import type { Incident } from "../incident.ts";
+
+import type { Incident } from "../core/incident.ts";
 import type { StreamAddress } from "../io/address.ts";
 import { Alarm } from "../io/alarm.ts";
 import { type Clock, systemClock } from "../io/clock.ts";
-import { userFramesOf } from "../text/stack-frames.ts";
+import { PlexoError } from "../util/errors.ts";
+import { userFramesOf } from "../util/text/stack-frames.ts";
 
 /** How many incidents of one series are reported individually by default. */
 const individualMaxDefault = 20;

@@ -1,6 +1,6 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { Incident } from "../incident.ts";
+import type { Incident } from "../core/incident.ts";
 import { IncidentReporter } from "./incidents.ts";
 
 const incident: Incident = {

@@ -1,14 +1,15 @@
 /** Delivers the incidents of one ganglion to its listeners, its plexus, or the process. */
+
+import type { Junction } from "../core/ganglion.ts";
 import {
   failureIncident,
   type Incident,
   type IncidentListener,
   reportUnhandled,
   withSimilarTopic,
-} from "../incident.ts";
-import { Registration, type Subscription } from "../subscription.ts";
-import { callSafely } from "../waiting/call-safely.ts";
-import type { Junction } from "./ganglion.ts";
+} from "../core/incident.ts";
+import { Registration, type Subscription } from "../core/subscription.ts";
+import { callSafely } from "../util/waiting/call-safely.ts";
 import { IncidentRateLimiter } from "./incident-rate-limiter.ts";
 
 export class Incidents {

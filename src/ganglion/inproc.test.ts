@@ -3,11 +3,11 @@ import { unfitText } from "../../test/support/counting-codec.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import type { Codec } from "../codec/codec.ts";
-import { ClosedError, TransportError, UsageError } from "../errors.ts";
-import type { Incident } from "../incident.ts";
-import { Namespace } from "../namespace.ts";
-import { Neuron } from "../neuron.ts";
-import type { Subscription } from "../subscription.ts";
+import type { Incident } from "../core/incident.ts";
+import { Namespace } from "../core/namespace.ts";
+import { Neuron } from "../core/neuron.ts";
+import type { Subscription } from "../core/subscription.ts";
+import { ClosedError, TransportError, UsageError } from "../util/errors.ts";
 import { InprocGanglion } from "./inproc.ts";
 
 const text = textNeuron();

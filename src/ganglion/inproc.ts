@@ -1,14 +1,14 @@
 /** The in-process transport. Subscribers receive the transmitted value itself, without encoding. */
 
-import { checkOptions } from "../checks/options.ts";
-import type { Impulse } from "../impulse.ts";
-import type { Neuron } from "../neuron.ts";
-import type { Patience } from "../queue.ts";
-import { Synapse } from "../synapse.ts";
-import type { TopicPattern } from "../topic.ts";
-import { joinWaits, type Wait } from "../waiting/wait.ts";
+import type { Junction } from "../core/ganglion.ts";
+import type { Impulse } from "../core/impulse.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import { Synapse } from "../core/synapse.ts";
+import type { TopicPattern } from "../core/topic.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { GanglionBase } from "./base.ts";
-import type { Junction } from "./ganglion.ts";
 import { type GanglionOptions, ganglionOptionTable } from "./options.ts";
 
 /**

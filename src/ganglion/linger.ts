@@ -1,7 +1,7 @@
 /** Limits how long a ganglion may take to close. */
 
 import { systemClock } from "../io/clock.ts";
-import { makeLatch } from "../waiting/latch.ts";
+import { makeLatch } from "../util/waiting/latch.ts";
 
 /** Calls `close` with a promise that resolves when the clock reaches `endsMs`. */
 export async function closeWithin(

@@ -6,16 +6,18 @@
  * discovery translate the topics that devices have chosen for themselves.
  */
 
-import { checkOptions } from "../checks/options.ts";
-import { checkCount } from "../checks/ranges.ts";
-import { ClosedError, type PlexoError, TransportError, UsageError } from "../errors.ts";
-import type { Impulse } from "../impulse.ts";
-import { dropIncident, failureIncident, type Incident } from "../incident.ts";
-import type { Neuron } from "../neuron.ts";
-import type { Patience } from "../queue.ts";
-import { because } from "../text/failure-reason.ts";
-import type { TopicPattern } from "../topic.ts";
-import type { Wait } from "../waiting/wait.ts";
+import type { Impulse } from "../core/impulse.ts";
+import { dropIncident, failureIncident, type Incident } from "../core/incident.ts";
+import type { Requests } from "../core/native-requests.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import type { Talk } from "../core/talk.ts";
+import type { TopicPattern } from "../core/topic.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { checkCount } from "../util/checks/ranges.ts";
+import { ClosedError, type PlexoError, TransportError, UsageError } from "../util/errors.ts";
+import { because } from "../util/text/failure-reason.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
 import type { Arrival } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
@@ -33,14 +35,12 @@ import { MqttRequests } from "./mqtt/requests.ts";
 import { MqttSender } from "./mqtt/sender.ts";
 import { MqttSynapse } from "./mqtt/synapse.ts";
 import { isTopicName, MqttTopics, topicErrorOf } from "./mqtt/topics.ts";
-import type { Requests } from "./native-requests.ts";
-import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
 import { Outbox } from "./wire/outbox.ts";
 
-export * from "./mqtt/discovery/types.ts";
+export * from "../devices/discovery/types.ts";
+export * from "../devices/routes/index.ts";
 export type { MqttConnectionOptions, MqttOptions, MqttTlsOptions } from "./mqtt/options.ts";
-export * from "./mqtt/routes/index.ts";
 
 const queueBytesMaxDefault = 64 * 1024 * 1024;
 

@@ -7,22 +7,23 @@
  * read. A process joins only the groups of the types that it wants.
  */
 
-import { checkOptions } from "../checks/options.ts";
-import type { EpgmNode } from "../epgm/node.ts";
-import { ClosedError, ConsensusError } from "../errors.ts";
-import type { Impulse } from "../impulse.ts";
+import type { AdaptOptions } from "../core/ganglion.ts";
+import type { Impulse } from "../core/impulse.ts";
+import { type Neuron, topicOf } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import type { Counts, Stats } from "../core/stats.ts";
+import type { Talk } from "../core/talk.ts";
+import { isPattern, type TopicPattern } from "../core/topic.ts";
 import { systemClock, timerMsMax } from "../io/clock.ts";
 import type { MulticastInterface } from "../io/multicast-interface.ts";
-import { type Neuron, topicOf } from "../neuron.ts";
 import { AddressSpace } from "../protocol/consensus/address-space.ts";
 import type { RouteOutput } from "../protocol/consensus/output.ts";
-import type { Patience } from "../queue.ts";
-import type { Counts, Stats } from "../stats.ts";
-import { isPattern, type TopicPattern } from "../topic.ts";
-import { unlessAborted } from "../waiting/abort.ts";
-import { callSafely } from "../waiting/call-safely.ts";
-import type { Wait } from "../waiting/wait.ts";
-import type { AdaptOptions } from "./ganglion.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { ClosedError, ConsensusError } from "../util/errors.ts";
+import { unlessAborted } from "../util/waiting/abort.ts";
+import { callSafely } from "../util/waiting/call-safely.ts";
+import type { Wait } from "../util/waiting/wait.ts";
+import type { EpgmNode } from "./epgm/node.ts";
 import { closeWithin } from "./linger.ts";
 import { MulticastControlCarrier } from "./multicast/control-carrier.ts";
 import { type Assignment, ControlPlane, type MulticastPeer } from "./multicast/control-plane.ts";
@@ -33,7 +34,6 @@ import { NoSubscriberCheck } from "./multicast/no-subscriber-check.ts";
 import { epgmOptionsOf, NodeSockets } from "./multicast/node-sockets.ts";
 import { type MulticastOptions, multicastOptionTable } from "./multicast/options.ts";
 import { MulticastSynapse } from "./multicast/synapse.ts";
-import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
 
 export type { MulticastInterface } from "../io/multicast-interface.ts";

@@ -9,21 +9,22 @@
  * stream stores kept values.
  */
 
-import { checkOptions } from "../checks/options.ts";
-import { checkCount } from "../checks/ranges.ts";
-import { ClosedError, TransportError, UsageError } from "../errors.ts";
-import type { Impulse } from "../impulse.ts";
-import { type DropReason, dropIncident, failureIncident } from "../incident.ts";
-import type { Neuron } from "../neuron.ts";
-import type { Patience } from "../queue.ts";
-import { because } from "../text/failure-reason.ts";
-import { checkTopicPart, type TopicPattern } from "../topic.ts";
-import type { Wait } from "../waiting/wait.ts";
+import type { Impulse } from "../core/impulse.ts";
+import { type DropReason, dropIncident, failureIncident } from "../core/incident.ts";
+import type { Requests } from "../core/native-requests.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import type { Talk } from "../core/talk.ts";
+import { checkTopicPart, type TopicPattern } from "../core/topic.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { checkCount } from "../util/checks/ranges.ts";
+import { ClosedError, TransportError, UsageError } from "../util/errors.ts";
+import { because } from "../util/text/failure-reason.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
 import { withoutKeptMarks } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
 import { closeWithin } from "./linger.ts";
-import type { Requests } from "./native-requests.ts";
 import type { NatsArrival } from "./nats/arrival.ts";
 import { BucketStore } from "./nats/bucket/store.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
@@ -46,12 +47,11 @@ import {
   Subjects,
 } from "./nats/subjects.ts";
 import { NatsSynapse } from "./nats/synapse.ts";
-import type { Talk } from "./talk.ts";
 import { TransportGanglion } from "./transport.ts";
 import { Outbox } from "./wire/outbox.ts";
 
-export type { Delivery } from "../delivery.ts";
-export type { TraceContext } from "../trace-context.ts";
+export type { Delivery } from "../core/delivery.ts";
+export type { TraceContext } from "../core/trace-context.ts";
 export type {
   NatsCredentials,
   NatsOptions,

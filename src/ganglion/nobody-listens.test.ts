@@ -2,8 +2,8 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { MemoryGanglion, memoryPair } from "../../test/support/memory-ganglion.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf } from "../../test/support/notebook.ts";
-import { Plexus } from "../plexus.ts";
-import type { TopicPattern } from "../topic.ts";
+import type { TopicPattern } from "../core/topic.ts";
+import { Plexus } from "../plexus/plexus.ts";
 
 class Informed extends MemoryGanglion {
   wanted: TopicPattern[] = [];

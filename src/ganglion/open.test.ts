@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { UsageError } from "../errors.ts";
+import type { UsageError } from "../util/errors.ts";
 import { openGanglion } from "./open.ts";
 
 test("the stream parameters of a URL are added to those in the options", async () => {

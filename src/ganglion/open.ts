@@ -1,7 +1,8 @@
 /** Opens a transport by its URL, and loads only the code for that scheme. */
-import { wrongArgument } from "../checks/arguments.ts";
+
+import type { Ganglion } from "../core/ganglion.ts";
 import { checkSockets } from "../io/check-sockets.ts";
-import type { Ganglion } from "./ganglion.ts";
+import { wrongArgument } from "../util/checks/arguments.ts";
 import { openable } from "./openable.ts";
 import { type GanglionUrls, schemeOf, urlError } from "./url.ts";
 

@@ -1,5 +1,5 @@
 /** Tracks whether a ganglion has opened (bound or connected), or why it failed to. */
-import { failureIncident, type Incident } from "../incident.ts";
+import { failureIncident, type Incident } from "../core/incident.ts";
 
 /** What `Opening` needs from its ganglion. */
 export interface OpeningOwner {

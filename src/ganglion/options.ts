@@ -1,8 +1,8 @@
 /** The options that all ganglia share. */
 
-import type { OptionTable } from "../checks/options.ts";
-import { checkCount, checkMilliseconds } from "../checks/ranges.ts";
-import { UsageError } from "../errors.ts";
+import type { OptionTable } from "../util/checks/options.ts";
+import { checkCount, checkMilliseconds } from "../util/checks/ranges.ts";
+import { UsageError } from "../util/errors.ts";
 import { type FilterOptions, filterOptionTable } from "./filter.ts";
 
 /** Options of every ganglion. */

@@ -7,11 +7,11 @@
  * each other by properties in the READY command.
  */
 
-import { checkOptions } from "../checks/options.ts";
-import { ClosedError, PeerError, TransportError, UsageError } from "../errors.ts";
-import { metadataOf } from "../impulse/metadata-fields.ts";
-import type { ArrivalMetadata, Impulse } from "../impulse.ts";
-import { pairTakenReason } from "../incident.ts";
+import type { ArrivalMetadata, Impulse } from "../core/impulse.ts";
+import { pairTakenReason } from "../core/incident.ts";
+import { metadataOf } from "../core/metadata-fields.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
 import { formatUrl, type PeerAddress, type StreamAddress } from "../io/address.ts";
 import { checkAddress, checkRemoteAddress } from "../io/check-address.ts";
 import type { CloseReason, Connection } from "../io/connection.ts";
@@ -19,15 +19,14 @@ import { Connector, type ConnectorOptions } from "../io/connector.ts";
 import type { EndpointOwner } from "../io/endpoint.ts";
 import { type Listener, type ListenerOptions, listen } from "../io/listener.ts";
 import { byReferenceBytesMin } from "../io/send-buffer.ts";
-import type { Neuron } from "../neuron.ts";
 import type { CompactReader } from "../protocol/compact/reader.ts";
 import { TopicNumbering } from "../protocol/compact/topic.ts";
 import type { EnvelopeReader } from "../protocol/envelope.ts";
 import type { Label } from "../protocol/message-id.ts";
 import { Span } from "../protocol/span.ts";
-import type { Patience } from "../queue.ts";
-import type { Wait } from "../waiting/wait.ts";
-import { warmUpSoon } from "../warm-up/pair.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { ClosedError, PeerError, TransportError, UsageError } from "../util/errors.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
 import type { ConnectionControlOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
@@ -36,6 +35,7 @@ import { PairLink } from "./pair/link.ts";
 import { type AnyPairOptions, type PairOptions, pairOptionTable } from "./pair/options.ts";
 import { PeerSlot, type PeerSlotOwner } from "./pair/peer-slot.ts";
 import { PairSynapse } from "./pair/synapse.ts";
+import { warmUpSoon } from "./pair/warm-up.ts";
 import { withIdleTimeout } from "./wire/idle-timeout.ts";
 import type { WireLink } from "./wire/link.ts";
 import { NumberedSynapses } from "./wire/numbered-synapses.ts";
@@ -44,8 +44,8 @@ import { RepeatedFailureFilter } from "./wire/repeated-failure-filter.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
 import { UndeliveredFrames } from "./wire/undelivered-frames.ts";
 
-export type { Curve } from "../curve/option.ts";
 export type { IpcAddress, StreamAddress, TcpAddress } from "../io/address.ts";
+export type { Curve } from "./curve/option.ts";
 export type {
   ConnectingPairOptions,
   ListeningPairOptions,

@@ -10,17 +10,17 @@
  * by properties in the READY command.
  */
 
-import { checkOptions } from "../checks/options.ts";
-import { checkCount } from "../checks/ranges.ts";
-import { UsageError } from "../errors.ts";
-import type { Impulse } from "../impulse.ts";
+import type { Impulse } from "../core/impulse.ts";
+import type { Neuron } from "../core/neuron.ts";
+import { completeQueueOptions, type Patience } from "../core/queue.ts";
+import { type TopicPattern, topicBytesMax } from "../core/topic.ts";
 import { formatUrl, type StreamAddress } from "../io/address.ts";
 import { checkAddress } from "../io/check-address.ts";
 import { systemClock } from "../io/clock.ts";
-import type { Neuron } from "../neuron.ts";
-import { completeQueueOptions, type Patience } from "../queue.ts";
-import { type TopicPattern, topicBytesMax } from "../topic.ts";
-import type { Wait } from "../waiting/wait.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { checkCount } from "../util/checks/ranges.ts";
+import { UsageError } from "../util/errors.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
 import type { ConnectionControlOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
@@ -31,8 +31,8 @@ import { PubSubSynapse, type Subscriber } from "./pubsub/synapse.ts";
 import type { WireLink } from "./wire/link.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
 
-export type { Curve } from "../curve/option.ts";
 export type { IpcAddress, StreamAddress, TcpAddress } from "../io/address.ts";
+export type { Curve } from "./curve/option.ts";
 export type { PubSubOptions } from "./pubsub/options.ts";
 export type { StreamOptions } from "./wire/options.ts";
 

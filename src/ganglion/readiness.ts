@@ -1,6 +1,6 @@
 /** Tracks the pending `ready()` calls of one ganglion. */
-import { UsageError } from "../errors.ts";
-import { onAbort } from "../waiting/abort.ts";
+import { UsageError } from "../util/errors.ts";
+import { onAbort } from "../util/waiting/abort.ts";
 
 export class Readiness {
   /** The pending checks by topic. Checks that depend on all topics are under `undefined`. */

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { microtasks } from "../../test/support/notebook.ts";
-import { TrackedRejection } from "../waiting/tracked-rejection.ts";
+import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 import { RejectionWatcher } from "./rejection-watcher.ts";
 
 const cause = new Error("on purpose");

@@ -1,6 +1,6 @@
 /** Reports failed sends whose promise the caller has ignored. */
 import { CoalescedImmediate } from "../io/immediate.ts";
-import type { TrackedRejection } from "../waiting/tracked-rejection.ts";
+import type { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 
 /** Reports rejections that are still unhandled at the end of the event-loop tick. */
 export class RejectionWatcher<Place> {

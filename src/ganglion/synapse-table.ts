@@ -2,12 +2,12 @@
  * The synapses of one ganglion by topic, and the pattern subscriptions that apply to new topics.
  */
 
-import { wrongArgument } from "../checks/arguments.ts";
-import { UsageError } from "../errors.ts";
-import { checkNeuronCopy, type Neuron } from "../neuron.ts";
-import type { Receptor } from "../receptor.ts";
-import type { Synapse } from "../synapse.ts";
-import { isPattern, matches, type TopicPattern } from "../topic.ts";
+import { checkNeuronCopy, type Neuron } from "../core/neuron.ts";
+import type { Receptor } from "../core/receptor.ts";
+import type { Synapse } from "../core/synapse.ts";
+import { isPattern, matches, type TopicPattern } from "../core/topic.ts";
+import { wrongArgument } from "../util/checks/arguments.ts";
+import { UsageError } from "../util/errors.ts";
 
 export class SynapseTable<S extends Synapse> {
   readonly #make: (topic: string, neuron: Neuron | undefined) => S;

@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from "vitest";
-import { DuplicateWindowPool } from "../impulse-id.ts";
+import { DuplicateWindowPool } from "../core/impulse-id.ts";
+import { Synapse } from "../core/synapse.ts";
 import { Chunk } from "../protocol/chunk.ts";
 import { Span } from "../protocol/span.ts";
 import { topicHashOf } from "../protocol/topic-hash-table.ts";
-import { Synapse } from "../synapse.ts";
 import { TopicIndex } from "./topic-index.ts";
 import { WireSynapse } from "./transport.ts";
 

@@ -2,7 +2,7 @@
  * Limits the topics that a ganglion knows only from messages. A program may see a new topic for
  * each order or session, so the least active topics are evicted.
  */
-import type { Synapse } from "../synapse.ts";
+import type { Synapse } from "../core/synapse.ts";
 
 /** @typeParam S The ganglion's per-topic state. */
 export class TransientTopics<S extends Synapse> {

@@ -3,11 +3,11 @@ import { unfitBytes, unfitText } from "../../test/support/counting-codec.ts";
 import { MemoryGanglion, memoryPair } from "../../test/support/memory-ganglion.ts";
 import { namespace, textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
-import { ClosedError, CodecError, TransportError, UsageError } from "../errors.ts";
-import type { ImpulseId, Label } from "../impulse-id.ts";
-import type { Incident } from "../incident.ts";
-import { Neuron } from "../neuron.ts";
-import { Plexus } from "../plexus.ts";
+import type { ImpulseId, Label } from "../core/impulse-id.ts";
+import type { Incident } from "../core/incident.ts";
+import { Neuron } from "../core/neuron.ts";
+import { Plexus } from "../plexus/plexus.ts";
+import { ClosedError, CodecError, TransportError, UsageError } from "../util/errors.ts";
 
 const text = textNeuron();
 const ale = new TextEncoder().encode("ale");

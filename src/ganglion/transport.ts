@@ -1,19 +1,19 @@
 /** The base class of all ganglia that reach other processes. */
 
-import { ClosedError, PeerError } from "../errors.ts";
-import { type ArrivalMetadata, Impulse } from "../impulse.ts";
-import { type Label, Origin } from "../impulse-id.ts";
-import type { Neuron } from "../neuron.ts";
+import type { CarrierHost } from "../core/call-carrier.ts";
+import { type ArrivalMetadata, Impulse } from "../core/impulse.ts";
+import { type Label, Origin } from "../core/impulse-id.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import { Synapse } from "../core/synapse.ts";
+import type { Talk } from "../core/talk.ts";
+import { isPattern, type TopicPattern, TopicSet } from "../core/topic.ts";
 import { headsFor, isCopy, roleOnly } from "../protocol/requests/call-mark.ts";
-import type { Patience } from "../queue.ts";
-import { Synapse } from "../synapse.ts";
-import { Utf8Writer } from "../text/utf8-writer.ts";
-import { isPattern, type TopicPattern, TopicSet } from "../topic.ts";
-import { joinWaits, type Wait } from "../waiting/wait.ts";
+import { ClosedError, PeerError } from "../util/errors.ts";
+import { Utf8Writer } from "../util/text/utf8-writer.ts";
+import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { GanglionBase } from "./base.ts";
-import type { CarrierHost } from "./call-carrier.ts";
 import { Opening } from "./opening.ts";
-import type { Talk } from "./talk.ts";
 
 /** A transport's per-topic state, including the topic's bytes and whether the plexus subscribes. */
 export class WireSynapse extends Synapse {

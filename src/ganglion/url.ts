@@ -1,8 +1,9 @@
 /** The interface for a transport's URLs, and the parsing that transports share. */
-import type { Curve } from "../curve/option.ts";
-import { UsageError } from "../errors.ts";
+
+import type { Ganglion } from "../core/ganglion.ts";
 import { portMax, type StreamAddress } from "../io/address.ts";
-import type { Ganglion } from "./ganglion.ts";
+import { UsageError } from "../util/errors.ts";
+import type { Curve } from "./curve/option.ts";
 
 type OpeningGanglion = Ganglion & { readonly opened: Promise<void> };
 
@@ -256,7 +257,7 @@ export function urlError(given: string, why: string, cause?: unknown): UsageErro
  */
 export async function curveOf(path: string | undefined): Promise<{ readonly curve?: Curve }> {
   if (path === undefined) return {};
-  const { curve, readCurveFile } = await import("../curve/index.ts");
+  const { curve, readCurveFile } = await import("./curve/index.ts");
   return { curve: await curve(await readCurveFile(path)) };
 }
 

@@ -4,15 +4,17 @@
  */
 
 import { loadOptional } from "../codec/optional-package.ts";
-import { ClosedError, PeerError, UsageError } from "../errors.ts";
-import { metadataOf } from "../impulse/metadata-fields.ts";
-import { type ArrivalMetadata, Impulse } from "../impulse.ts";
-import { hopsMax, type Label, Origin, textOfOrigin } from "../impulse-id.ts";
-import { failureIncident } from "../incident.ts";
+import { type ArrivalMetadata, Impulse } from "../core/impulse.ts";
+import { hopsMax, type Label, Origin, textOfOrigin } from "../core/impulse-id.ts";
+import { failureIncident } from "../core/incident.ts";
+import { metadataOf } from "../core/metadata-fields.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import type { Talk } from "../core/talk.ts";
+import { isPattern, isTopic, type TopicPattern } from "../core/topic.ts";
 import { allHosts, formatAddress, type TcpAddress } from "../io/address.ts";
 import type { WsLibrary } from "../io/node-websocket.ts";
 import { WebSocketListener } from "../io/websocket-listener.ts";
-import type { Neuron } from "../neuron.ts";
 import { decodeFields } from "../protocol/compact/fields.ts";
 import { isCopy, roleOnly } from "../protocol/requests/call-mark.ts";
 import { closeCodes, subprotocol } from "../protocol/websocket/handshake.ts";
@@ -21,12 +23,10 @@ import {
   headBytesMax,
   type SessionMessage,
 } from "../protocol/websocket/session.ts";
-import type { Patience } from "../queue.ts";
-import { onOneLine } from "../text/one-line.ts";
-import { isPattern, isTopic, type TopicPattern } from "../topic.ts";
-import { joinWaits, type Wait } from "../waiting/wait.ts";
+import { ClosedError, PeerError, UsageError } from "../util/errors.ts";
+import { onOneLine } from "../util/text/one-line.ts";
+import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { closeWithin } from "./linger.ts";
-import type { Talk } from "./talk.ts";
 import { TransportGanglion, WireSynapse } from "./transport.ts";
 import { Admission, remoteOf } from "./websocket/admission.ts";
 import type { ClientSession, SessionOwner } from "./websocket/client-session.ts";

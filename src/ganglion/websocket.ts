@@ -3,14 +3,17 @@
  * `WebSocketServerGanglion`. It runs in browsers, Node, Deno and Bun.
  */
 
-import { PeerError, type PlexoError, TransportError, UsageError } from "../errors.ts";
-import { metadataOf } from "../impulse/metadata-fields.ts";
-import type { Impulse } from "../impulse.ts";
-import { Origin } from "../impulse-id.ts";
-import { dropIncident, failureIncident } from "../incident.ts";
+import type { Impulse } from "../core/impulse.ts";
+import { Origin } from "../core/impulse-id.ts";
+import { dropIncident, failureIncident } from "../core/incident.ts";
+import { metadataOf } from "../core/metadata-fields.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
+import { type ReadableStore, ValueStore } from "../core/readable-store.ts";
+import type { Talk } from "../core/talk.ts";
+import { isPattern, matches, type TopicPattern } from "../core/topic.ts";
 import { isTabHidden } from "../io/due-timers.ts";
 import { type FrameSocket, watchPage } from "../io/websocket.ts";
-import type { Neuron } from "../neuron.ts";
 import { decodeFields } from "../protocol/compact/fields.ts";
 import {
   type ClientNotice,
@@ -22,14 +25,11 @@ import {
   type Welcome,
 } from "../protocol/websocket/handshake.ts";
 import type { SessionMessage } from "../protocol/websocket/session.ts";
-import type { Patience } from "../queue.ts";
-import { type ReadableStore, ValueStore } from "../readable-store.ts";
-import { isPattern, matches, type TopicPattern } from "../topic.ts";
-import { CountWaiters } from "../waiting/count-waiters.ts";
-import type { Wait } from "../waiting/wait.ts";
+import { PeerError, type PlexoError, TransportError, UsageError } from "../util/errors.ts";
+import { CountWaiters } from "../util/waiting/count-waiters.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import { ConnectionCalls } from "./control/connection-calls.ts";
 import { closeWithin } from "./linger.ts";
-import type { Talk } from "./talk.ts";
 import { TransportGanglion, WireSynapse } from "./transport.ts";
 import { ClientControl } from "./websocket/client-control.ts";
 import { Dialer } from "./websocket/dialer.ts";

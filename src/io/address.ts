@@ -1,5 +1,5 @@
 /** The types of TCP and Unix-domain socket addresses, and their formatting. */
-import { TransportError } from "../errors.ts";
+import { TransportError } from "../util/errors.ts";
 
 /** A TCP host and port. */
 export interface TcpAddress {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import { BackOff } from "./back-off.ts";
 
 const lowest = (): number => 0;

@@ -1,5 +1,5 @@
 /** Exponential backoff with jitter, for the delays between retries. */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import { randomUint32 } from "./entropy.ts";
 
 export interface BackOffOptions {

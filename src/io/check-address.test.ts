@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { allNeed, needs } from "../../test/support/platform.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import type { IpcAddress, TcpAddress } from "./address.ts";
 import { checkAddress, checkRemoteAddress, pathBytesMax } from "./check-address.ts";
 

@@ -1,7 +1,7 @@
 /** Validates socket addresses. Separate from `address.ts`, because checking a path needs Node. */
 import { resolve } from "node:path";
-import { wrongArgument } from "../checks/arguments.ts";
-import { UsageError } from "../errors.ts";
+import { wrongArgument } from "../util/checks/arguments.ts";
+import { UsageError } from "../util/errors.ts";
 import { allHosts, type IpcAddress, portMax, type StreamAddress } from "./address.ts";
 
 /**

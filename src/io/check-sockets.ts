@@ -1,5 +1,5 @@
 /** Checks that the runtime has sockets. */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 
 /**
  * Rejects a URL that needs sockets in a runtime that has none.

@@ -6,7 +6,7 @@
  * in its handshake, provided that one has had at least a second, which is ample for a working
  * client. Established connections are never evicted.
  */
-import { TransportError } from "../errors.ts";
+import { TransportError } from "../util/errors.ts";
 import type { Clock } from "./clock.ts";
 import type { Connection } from "./connection.ts";
 

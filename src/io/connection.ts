@@ -1,11 +1,11 @@
 /** Runs a ZMTP session over a socket, and cleans up both when the connection ends. */
 import type { Socket } from "node:net";
-import { PeerError, TransportError } from "../errors.ts";
 import { FrameSealer } from "../protocol/zmtp/frame-sealer.ts";
 import type { Peer } from "../protocol/zmtp/handshake.ts";
 import type { FrameCipher, MechanismFactory } from "../protocol/zmtp/mechanism.ts";
 import { Session, type SessionOptions, type SessionSink } from "../protocol/zmtp/session.ts";
 import type { MessageSink } from "../protocol/zmtp/subscription.ts";
+import { PeerError, TransportError } from "../util/errors.ts";
 import type { PeerAddress, StreamAddress } from "./address.ts";
 import type { Clock } from "./clock.ts";
 import { DeferredAlarm } from "./deferred-alarm.ts";

@@ -1,7 +1,7 @@
 /** Connects to a TCP or Unix-domain address, and reconnects when the connection ends. */
 import type { Socket } from "node:net";
-import { PeerError, TransportError } from "../errors.ts";
 import { checkSessionOptions } from "../protocol/zmtp/session.ts";
+import { PeerError, TransportError } from "../util/errors.ts";
 import { formatAddress, type StreamAddress } from "./address.ts";
 import { Alarm } from "./alarm.ts";
 import { BackOff, type BackOffOptions } from "./back-off.ts";

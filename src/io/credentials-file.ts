@@ -3,7 +3,7 @@
  * while it connects.
  */
 import { readFileSync, statSync } from "node:fs";
-import { TransportError } from "../errors.ts";
+import { TransportError } from "../util/errors.ts";
 
 const credentialsBytesMax = 65_536;
 /** A system's bundle of trusted certificate authorities takes a quarter of this. */

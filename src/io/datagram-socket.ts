@@ -1,7 +1,7 @@
 /** A UDP socket for multicast, on an address that several processes on a host may bind. */
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
-import { TransportError } from "../errors.ts";
 import { parseIp } from "../protocol/ip.ts";
+import { TransportError } from "../util/errors.ts";
 import { hostInterfaces, scopeOf } from "./host-interfaces.ts";
 import type { InterfaceFilter } from "./interface-filter.ts";
 import type { MulticastInterface } from "./multicast-interface.ts";

@@ -5,7 +5,7 @@
 import { closeSync, constants, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { onOneLine } from "../text/one-line.ts";
+import { onOneLine } from "../util/text/one-line.ts";
 import { lockWithSocket } from "./socket-lock.ts";
 import { hasErrorCode } from "./system-error.ts";
 

@@ -1,6 +1,6 @@
 /** What listeners and connectors share: the interface of their owner, and the peer's address. */
 import type { Socket } from "node:net";
-import type { TransportError } from "../errors.ts";
+import type { TransportError } from "../util/errors.ts";
 import { formatAddress, type PeerAddress, type StreamAddress } from "./address.ts";
 import type { Connection, ConnectionSink } from "./connection.ts";
 

@@ -1,7 +1,7 @@
 /** Lists the host's network interfaces and their addresses. */
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { getSystemErrorMap } from "node:util";
-import { TransportError } from "../errors.ts";
+import { TransportError } from "../util/errors.ts";
 import { explainSystemError } from "./system-error.ts";
 
 /**

@@ -6,7 +6,7 @@
  * would receive from peers that cannot receive from it.
  */
 import { BlockList } from "node:net";
-import { TransportError } from "../errors.ts";
+import { TransportError } from "../util/errors.ts";
 import { systemClock } from "./clock.ts";
 import { deviceOf, hostInterfaces, scopeOf } from "./host-interfaces.ts";
 import type { MulticastInterface } from "./multicast-interface.ts";

@@ -2,7 +2,7 @@
  * Detects when a host must switch to another interface or address for multicast: after a new DHCP
  * lease, when a laptop wakes up on another network, or when a route or an interface appears.
  */
-import { TransportError } from "../errors.ts";
+import { TransportError } from "../util/errors.ts";
 import { type ClockTimer, systemClock } from "./clock.ts";
 import { hostInterfaces } from "./host-interfaces.ts";
 import { isSameInterface, type MulticastInterface } from "./multicast-interface.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { needs } from "../../test/support/platform.ts";
-import { TransportError, UsageError } from "../errors.ts";
+import { TransportError, UsageError } from "../util/errors.ts";
 import { readKeyFile } from "./key-file.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "plexo-key-"));

@@ -1,5 +1,5 @@
 /** Reads a shared secret key from a file that only its owner may read. */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import { readSecretFile } from "./secret-file.ts";
 
 // Re-exported, so that bundlers for browsers have one file to leave out.

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { type FileHandle, open, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { StoreError, UsageError } from "../errors.ts";
+import { StoreError, UsageError } from "../util/errors.ts";
 import { copyAccess } from "./file-access.ts";
 import { checkDestinations } from "./staging.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";

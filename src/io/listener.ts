@@ -1,7 +1,7 @@
 /** Accepts connections at a TCP or Unix-domain address, and passes them to an owner. */
 import type { Server, Socket } from "node:net";
-import { PlexoError, TransportError } from "../errors.ts";
 import { checkSessionOptions } from "../protocol/zmtp/session.ts";
+import { PlexoError, TransportError } from "../util/errors.ts";
 import { listenError, type StreamAddress } from "./address.ts";
 import { bind, bindTcp } from "./bind.ts";
 import { checkAddress } from "./check-address.ts";

@@ -1,7 +1,7 @@
 /** Selects the network interface that a host uses for multicast. */
 import { createSocket } from "node:dgram";
-import { TransportError, UsageError } from "../errors.ts";
 import { formatIp, parseIp } from "../protocol/ip.ts";
+import { TransportError, UsageError } from "../util/errors.ts";
 import { deviceOf, hostInterfaces } from "./host-interfaces.ts";
 
 /** A network interface, with one of its addresses. */

@@ -3,7 +3,7 @@
  * contents.
  */
 import { type FileHandle, open, rm } from "node:fs/promises";
-import { TransportError, UsageError } from "../errors.ts";
+import { TransportError, UsageError } from "../util/errors.ts";
 import { explainSystemError } from "./system-error.ts";
 
 /** The rest of a longer file is ignored. No file with real keys is that long. */

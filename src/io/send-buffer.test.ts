@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { ClosedError } from "../errors.ts";
+import { ClosedError } from "../util/errors.ts";
 import { SendBuffer, type SendBufferOptions, type SendTarget } from "./send-buffer.ts";
 
 const small = { highWater: 1_000, chunk: 64, byReferenceMin: 40, writeMax: 100, turnMax: 1e9 };

@@ -6,9 +6,10 @@
  * promises, becomes one write. Only one write is in flight at a time; later data waits in the
  * buffer.
  */
-import { ClosedError } from "../errors.ts";
+
 import { Chunk, noChunk } from "../protocol/chunk.ts";
-import { DrainCounter } from "../waiting/drain-counter.ts";
+import { ClosedError } from "../util/errors.ts";
+import { DrainCounter } from "../util/waiting/drain-counter.ts";
 
 /** The socket, as the buffer sees it. */
 export interface SendTarget {

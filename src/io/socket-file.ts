@@ -30,7 +30,7 @@ import {
 } from "node:fs";
 import { connect } from "node:net";
 import { basename, dirname, join } from "node:path";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import { listenError } from "./address.ts";
 import { pathBytesMax } from "./check-address.ts";
 import type { Clock } from "./clock.ts";

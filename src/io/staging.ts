@@ -1,7 +1,7 @@
 /** Prepares files in a hidden directory beside their destination, so that they appear only whole. */
 import { type FileHandle, link, lstat, mkdtemp, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { StoreError, UsageError } from "../errors.ts";
+import { StoreError, UsageError } from "../util/errors.ts";
 import { copyAccess } from "./file-access.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
 

@@ -1,6 +1,6 @@
 /** Publishes incidents that have no listener, on a diagnostics channel or as process warnings. */
 import type { Channel } from "node:diagnostics_channel";
-import { RepeatSuppressor } from "../text/repeat-suppressor.ts";
+import { RepeatSuppressor } from "../util/text/repeat-suppressor.ts";
 
 /**
  * The `node:diagnostics_channel` channel, whose subscribers get the `Incident`; undefined in a

@@ -5,7 +5,7 @@ import * as https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { WebSocketServer } from "ws";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import { allHosts, listenError, type TcpAddress } from "./address.ts";
 import { adaptNodeSocket, refusalHeader, type WsLibrary } from "./node-websocket.ts";
 import { explainSystemError } from "./system-error.ts";

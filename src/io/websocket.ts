@@ -1,5 +1,5 @@
 /** Opens a WebSocket in any runtime, and observes the page that contains it. */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 
 /** An open, or opening, WebSocket. After `close` or `abort`, it reports no more events. */
 export interface FrameSocket {

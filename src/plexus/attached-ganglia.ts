@@ -1,8 +1,8 @@
 /** The ganglia of one plexus: propagates subscriptions between them, and computes the routes. */
 
-import { isSameList } from "../collections/same-list.ts";
-import type { Ganglion, Junction } from "../ganglion/ganglion.ts";
-import { isPattern, type TopicPattern } from "../topic.ts";
+import type { Ganglion, Junction } from "../core/ganglion.ts";
+import { isPattern, type TopicPattern } from "../core/topic.ts";
+import { isSameList } from "../util/collections/same-list.ts";
 import { AttachedGanglion } from "./attached-ganglion.ts";
 import { type Holder, Interest } from "./interest.ts";
 import type { Segment } from "./loops/segment.ts";

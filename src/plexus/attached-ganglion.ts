@@ -1,15 +1,15 @@
 /** One ganglion that is attached to a plexus, with the plexus's subscriptions on it. */
 
-import { ClosedError } from "../errors.ts";
-import type { Attachment, Ganglion, Junction } from "../ganglion/ganglion.ts";
-import type { Requests } from "../ganglion/native-requests.ts";
-import type { Talk } from "../ganglion/talk.ts";
-import type { Impulse } from "../impulse.ts";
-import type { Patience } from "../queue.ts";
-import type { DeliveryRecorder } from "../receptor.ts";
-import type { TopicPattern } from "../topic.ts";
-import { TrackedRejection } from "../waiting/tracked-rejection.ts";
-import type { Wait } from "../waiting/wait.ts";
+import type { Attachment, Ganglion, Junction } from "../core/ganglion.ts";
+import type { Impulse } from "../core/impulse.ts";
+import type { Requests } from "../core/native-requests.ts";
+import type { Patience } from "../core/queue.ts";
+import type { DeliveryRecorder } from "../core/receptor.ts";
+import type { Talk } from "../core/talk.ts";
+import type { TopicPattern } from "../core/topic.ts";
+import { ClosedError } from "../util/errors.ts";
+import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import { Segment } from "./loops/segment.ts";
 
 export class AttachedGanglion {

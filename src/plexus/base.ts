@@ -3,25 +3,25 @@
  * and the network description. This class delegates most of the work to lazily loaded code.
  */
 
-import { checkChoice } from "../checks/choice.ts";
+import type { Ganglion, ReadyOptions } from "../core/ganglion.ts";
+import type { Impulse } from "../core/impulse.ts";
+import { Origin } from "../core/impulse-id.ts";
+import { failureIncident } from "../core/incident.ts";
+import type { LocalSender } from "../core/local-sender.ts";
+import { type Neuron, topicOf } from "../core/neuron.ts";
+import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../core/question.ts";
+import type { Reactant, ReactOptions } from "../core/reactant.ts";
+import { Receptor } from "../core/receptor.ts";
+import { checkedKey, State } from "../core/state.ts";
+import type { RequestStats } from "../core/stats.ts";
+import type { Subscription } from "../core/subscription.ts";
+import type { Talk } from "../core/talk.ts";
 import { GanglionBase } from "../ganglion/base.ts";
-import type { Ganglion, ReadyOptions } from "../ganglion/ganglion.ts";
-import type { LocalSender } from "../ganglion/local-sender.ts";
-import type { Talk } from "../ganglion/talk.ts";
-import type { Impulse } from "../impulse.ts";
-import { Origin } from "../impulse-id.ts";
-import { failureIncident } from "../incident.ts";
-import { type Neuron, topicOf } from "../neuron.ts";
 import type { KeptLimits } from "../protocol/kept/topic-cache.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
-import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../question.ts";
-import type { Reactant, ReactOptions } from "../reactant.ts";
-import { Receptor } from "../receptor.ts";
-import { checkedKey, State } from "../state.ts";
-import type { RequestStats } from "../stats.ts";
-import type { Subscription } from "../subscription.ts";
-import { stoppable } from "../waiting/stoppable-generator.ts";
-import { joinWaits, type Wait } from "../waiting/wait.ts";
+import { checkChoice } from "../util/checks/choice.ts";
+import { stoppable } from "../util/waiting/stoppable-generator.ts";
+import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
 import { ControlLoader } from "./control/loader.ts";
 import { networkTopic } from "./control/reserved-topics.ts";

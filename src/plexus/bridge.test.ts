@@ -4,8 +4,8 @@ import type { MemoryOptions } from "../../test/support/memory-ganglion.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, makeLatch, microtasks } from "../../test/support/notebook.ts";
 import { type Wire, Wiring } from "../../test/support/wiring.ts";
-import type { Incident } from "../incident.ts";
-import { Plexus } from "../plexus.ts";
+import type { Incident } from "../core/incident.ts";
+import { Plexus } from "./plexus.ts";
 
 const text = textNeuron();
 const ale = new TextEncoder().encode("ale");

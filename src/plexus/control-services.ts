@@ -2,11 +2,11 @@
  * Connects the control router to the features that any peer may use at any time: kept values, the
  * network description and the forwarding of call frames. They are loaded on demand, as one chunk.
  */
-import type { Ganglion } from "../ganglion/ganglion.ts";
+import type { Ganglion } from "../core/ganglion.ts";
 import { networkTopic } from "../protocol/kept/network-topic.ts";
 import { isCallFrame } from "../protocol/requests/call-kinds.ts";
 import { answersTopic } from "../protocol/requests/control-priority.ts";
-import type { Wait } from "../waiting/wait.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import { CallRouter } from "./calls/call-router.ts";
 import { ControlRouter } from "./control/router.ts";
 import type { PlexusHost } from "./host.ts";

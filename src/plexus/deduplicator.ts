@@ -2,10 +2,10 @@
  * Decides whether an arriving message is a duplicate, and how far it may travel. It uses the
  * message id. For messages without ids, it only prevents forwarding loops.
  */
-import type { Ganglion } from "../ganglion/ganglion.ts";
-import type { Impulse } from "../impulse.ts";
-import { hopsMax, type Label, type Origin } from "../impulse-id.ts";
-import type { Incident } from "../incident.ts";
+import type { Ganglion } from "../core/ganglion.ts";
+import type { Impulse } from "../core/impulse.ts";
+import { hopsMax, type Label, type Origin } from "../core/impulse-id.ts";
+import type { Incident } from "../core/incident.ts";
 import type { AttachedGanglia } from "./attached-ganglia.ts";
 import type { LoopCheck } from "./loops/loop-check.ts";
 import { LoopGuard, mayLoop } from "./loops/loop-guard.ts";

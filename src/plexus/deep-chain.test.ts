@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { CountingCodec } from "../../test/support/counting-codec.ts";
 import { incidentsOf, microtasks } from "../../test/support/notebook.ts";
-import { Namespace } from "../namespace.ts";
-import { Neuron } from "../neuron.ts";
-import { Plexus } from "../plexus.ts";
+import { Namespace } from "../core/namespace.ts";
+import { Neuron } from "../core/neuron.ts";
+import { Plexus } from "./plexus.ts";
 
 const brewery = new Namespace("dev.brewery");
 

@@ -1,6 +1,6 @@
 /** Collects the counters of the ganglia of a plexus, including ganglia that have closed. */
-import type { Ganglion } from "../ganglion/ganglion.ts";
-import { type Counts, countsOf, type Stats, sumOf } from "../stats.ts";
+import type { Ganglion } from "../core/ganglion.ts";
+import { type Counts, countsOf, type Stats, sumOf } from "../core/stats.ts";
 import type { AttachedGanglia } from "./attached-ganglia.ts";
 
 export class GanglionTotals {

@@ -6,10 +6,10 @@ import {
 } from "../../test/support/memory-ganglion.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, microtasks } from "../../test/support/notebook.ts";
+import { hopsMax, type ImpulseId, type Label } from "../core/impulse-id.ts";
+import type { Incident } from "../core/incident.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import { hopsMax, type ImpulseId, type Label } from "../impulse-id.ts";
-import type { Incident } from "../incident.ts";
-import { Plexus } from "../plexus.ts";
+import { Plexus } from "./plexus.ts";
 
 const text = textNeuron();
 const ale = new TextEncoder().encode("ale");

@@ -4,10 +4,10 @@ import { type MemoryGanglion, memoryPair } from "../../test/support/memory-gangl
 import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, microtasks } from "../../test/support/notebook.ts";
 import { tries } from "../../test/support/tries.ts";
+import type { Subscription } from "../core/subscription.ts";
+import { matches } from "../core/topic.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import { Plexus } from "../plexus.ts";
-import type { Subscription } from "../subscription.ts";
-import { matches } from "../topic.ts";
+import { Plexus } from "./plexus.ts";
 
 const neurons = [textNeuron("Ale"), textNeuron("Stout")] as const;
 const targets = ["dev.brewery.Ale.text", "dev.brewery.Stout.text", "dev.*.Ale.>", "dev.>"] as const;

@@ -2,7 +2,7 @@
  * Records who subscribes to which topics and patterns in a plexus. The plexus requests from each
  * ganglion only what another party subscribes to.
  */
-import { isPattern, matches, type TopicPattern } from "../topic.ts";
+import { isPattern, matches, type TopicPattern } from "../core/topic.ts";
 
 /** A party with subscriptions: an attached ganglion, the plexus itself, or its parent. */
 export type Holder = object;

@@ -7,10 +7,10 @@ import {
 } from "../../test/support/memory-ganglion.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
-import { ClosedError, UsageError } from "../errors.ts";
+import type { Incident } from "../core/incident.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import type { Incident } from "../incident.ts";
-import { Plexus } from "../plexus.ts";
+import { ClosedError, UsageError } from "../util/errors.ts";
+import { Plexus } from "./plexus.ts";
 
 const text = textNeuron();
 

@@ -1,10 +1,11 @@
 /** Bridges the time from a call of `state` until its code has loaded. */
-import { evictOldest } from "../collections/evict-oldest.ts";
-import type { Impulse } from "../impulse.ts";
-import type { Neuron } from "../neuron.ts";
-import { Receptor } from "../receptor.ts";
-import type { StateSource } from "../state.ts";
-import type { Wait } from "../waiting/wait.ts";
+
+import type { Impulse } from "../core/impulse.ts";
+import type { Neuron } from "../core/neuron.ts";
+import { Receptor } from "../core/receptor.ts";
+import type { StateSource } from "../core/state.ts";
+import { evictOldest } from "../util/collections/evict-oldest.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import type { ControlLoader } from "./control/loader.ts";
 import { isReserved } from "./control/reserved-topics.ts";
 import type * as controlCode from "./control-services.ts";

@@ -1,10 +1,10 @@
 /** Lets a ganglion send values in the name of its plexus. */
-import type { Ganglion, Junction } from "../ganglion/ganglion.ts";
-import type { LocalSender } from "../ganglion/local-sender.ts";
-import { Impulse } from "../impulse.ts";
-import type { Neuron } from "../neuron.ts";
-import { Receptor } from "../receptor.ts";
-import { joinWaits, type Wait } from "../waiting/wait.ts";
+import type { Ganglion, Junction } from "../core/ganglion.ts";
+import { Impulse } from "../core/impulse.ts";
+import type { LocalSender } from "../core/local-sender.ts";
+import type { Neuron } from "../core/neuron.ts";
+import { Receptor } from "../core/receptor.ts";
+import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import type { PlexusHost } from "./host.ts";
 import { checkKept } from "./kept/checks.ts";
 

@@ -4,10 +4,10 @@ import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import { NotedReceipt } from "../../test/support/noted-receipt.ts";
 import { Wiring } from "../../test/support/wiring.ts";
-import { ClosedError, UsageError } from "../errors.ts";
+import type { Incident } from "../core/incident.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import type { Incident } from "../incident.ts";
-import { Plexus } from "../plexus.ts";
+import { ClosedError, UsageError } from "../util/errors.ts";
+import { Plexus } from "./plexus.ts";
 
 const text = textNeuron();
 const ale = new TextEncoder().encode("ale");

@@ -1,9 +1,10 @@
 /** The options of a plexus, apart from its ganglia. */
-import { hasFunctions, wrongArgument } from "../checks/arguments.ts";
-import { checkOptions, type OptionTable } from "../checks/options.ts";
-import type { Ganglion } from "../ganglion/ganglion.ts";
+
+import type { Ganglion } from "../core/ganglion.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../ganglion/options.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
+import { hasFunctions, wrongArgument } from "../util/checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { type KeptOptions, keptOptionTable } from "./kept/options.ts";
 import type { Store } from "./kept/store.ts";
 import type { StamperOptions } from "./stamper.ts";

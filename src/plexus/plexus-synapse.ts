@@ -1,9 +1,9 @@
 /** The state of one topic in a plexus: a synapse that also knows which ganglia carry the topic. */
 
-import type { Impulse } from "../impulse.ts";
-import type { Neuron } from "../neuron.ts";
-import type { Counts } from "../stats.ts";
-import { Synapse, type SynapseOwner } from "../synapse.ts";
+import type { Impulse } from "../core/impulse.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Counts } from "../core/stats.ts";
+import { Synapse, type SynapseOwner } from "../core/synapse.ts";
 import type { ArrivalSample } from "./loops/arrival-sample.ts";
 import { LoopBreaker } from "./loops/loop-breaker.ts";
 import type { Segment } from "./loops/segment.ts";

@@ -1,6 +1,6 @@
 /** Counts the receivers that a plexus can reach, as far as its ganglia know them, for `ready`. */
 
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import type { AttachedGanglia } from "./attached-ganglia.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
 

@@ -5,10 +5,10 @@ import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, microtasks } from "../../test/support/notebook.ts";
 import { NotedReceipt } from "../../test/support/noted-receipt.ts";
 import { Wiring } from "../../test/support/wiring.ts";
-import { ClosedError } from "../errors.ts";
-import { duplicateWindowWidth } from "../impulse-id.ts";
-import { Plexus } from "../plexus.ts";
-import { makeLatch } from "../waiting/latch.ts";
+import { duplicateWindowWidth } from "../core/impulse-id.ts";
+import { ClosedError } from "../util/errors.ts";
+import { makeLatch } from "../util/waiting/latch.ts";
+import { Plexus } from "./plexus.ts";
 
 const text = textNeuron();
 const ale = new TextEncoder().encode("ale");

@@ -4,11 +4,11 @@ import type { MemoryOptions } from "../../test/support/memory-ganglion.ts";
 import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, makeLatch, microtasks, outcomeOf } from "../../test/support/notebook.ts";
 import { type Wire, Wiring } from "../../test/support/wiring.ts";
-import { CodecError, TransportError, UsageError } from "../errors.ts";
+import type { Impulse } from "../core/impulse.ts";
+import type { Incident } from "../core/incident.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import type { Impulse } from "../impulse.ts";
-import type { Incident } from "../incident.ts";
-import { Plexus } from "../plexus.ts";
+import { CodecError, TransportError, UsageError } from "../util/errors.ts";
+import { Plexus } from "./plexus.ts";
 
 // Every side has a codec of its own, so that each one's work can be counted.
 const text = textNeuron();

@@ -1,4 +1,4 @@
-import type { Wait } from "../waiting/wait.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 
 /** Waits until all promises have settled. Rejects with the first failure in array order, if any. */
 export async function settleAll(promises: readonly Wait[]): Promise<void> {

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { stringCodec } from "../codec/string.ts";
+import { Namespace } from "../core/namespace.ts";
+import { Neuron } from "../core/neuron.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import { Namespace } from "../namespace.ts";
-import { Neuron } from "../neuron.ts";
-import { Plexus } from "../plexus.ts";
+import { Plexus } from "./plexus.ts";
 
 test("a message that nobody gets brings the name of the topic that looks the same, once", async () => {
   const dev = new Namespace("dev");

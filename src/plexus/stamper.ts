@@ -2,8 +2,8 @@
  * Adds the trace context and a timestamp to outgoing messages, if the plexus's options ask for
  * them.
  */
-import type { Impulse } from "../impulse.ts";
-import { currentTrace, type TraceContext } from "../trace-context.ts";
+import type { Impulse } from "../core/impulse.ts";
+import { currentTrace, type TraceContext } from "../core/trace-context.ts";
 
 /** Each option adds some bytes and time to the messages of this plexus only. */
 export interface StamperOptions {

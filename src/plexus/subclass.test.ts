@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../codec/json.ts";
+import { Namespace } from "../core/namespace.ts";
+import { Neuron } from "../core/neuron.ts";
 import { CustomGanglion } from "../ganglion/custom.ts";
-import { Namespace } from "../namespace.ts";
-import { Neuron } from "../neuron.ts";
-import { Plexus } from "../plexus.ts";
+import { Plexus } from "./plexus.ts";
 
 /** What programs may well call members of their own. */
 const usual = ["connect", "talk", "named", "origin", "joints", "keep"];

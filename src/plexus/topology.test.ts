@@ -5,7 +5,7 @@ import { textNeuron } from "../../test/support/neurons.ts";
 import { incidentsOf, microtasks } from "../../test/support/notebook.ts";
 import { tries } from "../../test/support/tries.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import { Plexus } from "../plexus.ts";
+import { Plexus } from "./plexus.ts";
 
 /** A process: a plexus, and what may be in it. Each has a reactant, and transmits once. */
 interface Plan {

@@ -1,6 +1,6 @@
 /** A bounded wait for something that may never happen, such as a server coming back. */
 import { systemClock } from "../io/clock.ts";
-import { makeLatch } from "../waiting/latch.ts";
+import { makeLatch } from "../util/waiting/latch.ts";
 
 /** After this time, an unconfirmed subscription counts as being in effect. */
 export const inEffectMsMax = 2_000;

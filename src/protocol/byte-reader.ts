@@ -1,5 +1,5 @@
 /** Reads bytes, varints and text sequentially from a message. */
-import { PeerError } from "../errors.ts";
+import { PeerError } from "../util/errors.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
 /** A varint of 2^53-1 has this many bytes. */

@@ -1,5 +1,5 @@
 /** Validates that a limit or timeout in the options of a protocol is positive. */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 
 /** @throws {UsageError} if `value` is neither undefined nor above 0. */
 export function checkPositive(name: string, value: number | undefined): void {

@@ -1,5 +1,5 @@
 /** Decodes the bytes of a received topic into a string. */
-import { PeerError } from "../errors.ts";
+import { PeerError } from "../util/errors.ts";
 import type { Span } from "./span.ts";
 import { decodeUtf8 } from "./utf8.ts";
 

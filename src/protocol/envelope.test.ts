@@ -11,7 +11,7 @@ import {
   sha256Of,
   tolerantVectors,
 } from "../../test/support/envelope/vectors.ts";
-import { PeerError, UsageError } from "../errors.ts";
+import { PeerError, UsageError } from "../util/errors.ts";
 import { Chunk } from "./chunk.ts";
 import { decodeTopic } from "./decode-topic.ts";
 import { EnvelopeReader, EnvelopeTopic } from "./envelope.ts";

@@ -7,7 +7,7 @@
  * `hops @4 :UInt8` and `fields @5 :Data`, which pyplexo ignores. The fields are those of the
  * compact form, with their length prefix.
  */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import type { CapnpStruct } from "./capnp/reader.ts";
 import { wordCountOf } from "./capnp/words.ts";
 import { Chunk } from "./chunk.ts";

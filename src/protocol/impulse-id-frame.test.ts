@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ids, someId } from "../../test/support/envelope/ids.ts";
 import { bytesOf, hexOf } from "../../test/support/zmtp/recorder.ts";
-import { PeerError, UsageError } from "../errors.ts";
+import { PeerError, UsageError } from "../util/errors.ts";
 import {
   impulseIdByteCount,
   noImpulseId,

@@ -11,7 +11,7 @@
  *
  * Integers are unsigned, in network byte order.
  */
-import { PeerError } from "../errors.ts";
+import { PeerError } from "../util/errors.ts";
 import { checkId, type Label, sequenceOf } from "./message-id.ts";
 import type { Span } from "./span.ts";
 

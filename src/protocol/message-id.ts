@@ -1,7 +1,7 @@
 /**
  * The id of a message, called its label, in the form used internally and sent to other processes.
  */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 
 /**
  * The 64 bits of the origin are in two halves, because a bigint would cost an allocation per message.

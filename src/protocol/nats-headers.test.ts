@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ids, someId } from "../../test/support/envelope/ids.ts";
-import { PeerError, UsageError } from "../errors.ts";
+import { PeerError, UsageError } from "../util/errors.ts";
 import type { Label } from "./message-id.ts";
 import {
   idBlockByteCount,

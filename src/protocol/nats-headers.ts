@@ -16,7 +16,7 @@
  * read without creating a string. Source: NATS ADR-4, "NATS Message Headers": a version line, lines
  * of name, colon and value, and an empty line.
  */
-import { PeerError } from "../errors.ts";
+import { PeerError } from "../util/errors.ts";
 import { fnv1a } from "./hash.ts";
 import { impulseIdByteCount } from "./impulse-id-frame.ts";
 import { checkId, isId, type Label, sequenceOf } from "./message-id.ts";

@@ -1,10 +1,11 @@
 /** Restores the durable values of a plexus from a log, and writes their changes to it. */
-import { StoreError } from "../errors.ts";
+
+import type { Neuron } from "../core/neuron.ts";
 import { randomUint32 } from "../io/entropy.ts";
-import type { Neuron } from "../neuron.ts";
 import type { OpenStore, StoredMessage, StoreHost } from "../plexus/kept/store.ts";
 import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
-import { because } from "../text/failure-reason.ts";
+import { StoreError } from "../util/errors.ts";
+import { because } from "../util/text/failure-reason.ts";
 import { planMigration } from "./migration.ts";
 import type { LoggedValue, ValueLog } from "./value-log.ts";
 

@@ -1,10 +1,11 @@
 /** The file under `fileStore`: an append-only log with group commit and compaction. */
-import { StoreError } from "../errors.ts";
+
 import { type DirectoryLock, lockDirectory } from "../io/directory-lock.ts";
 import { DurableFile } from "../io/durable-file.ts";
 import { randomUint32 } from "../io/entropy.ts";
 import { nextImmediate } from "../io/immediate.ts";
 import { explainSystemError } from "../io/system-error.ts";
+import { StoreError } from "../util/errors.ts";
 import {
   type Change,
   commitMarkBytes,

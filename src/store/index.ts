@@ -2,9 +2,10 @@
  * `plexo/store`: keeps the values of `durable` neurons in a file, so that they survive a restart.
  * @module
  */
-import { wrongArgument } from "../checks/arguments.ts";
+
 import { absolutePathOf } from "../io/durable-file.ts";
 import type { Store } from "../plexus/kept/store.ts";
+import { wrongArgument } from "../util/checks/arguments.ts";
 import { DurableValues } from "./durable-values.ts";
 import { openFileLog } from "./file-log.ts";
 

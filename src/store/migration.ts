@@ -1,6 +1,6 @@
 /** Compares stored values with their neuron, whose schema and options may have changed since. */
-import { Impulse } from "../impulse.ts";
-import type { Neuron } from "../neuron.ts";
+import { Impulse } from "../core/impulse.ts";
+import type { Neuron } from "../core/neuron.ts";
 import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
 import type { LoggedValue } from "./value-log.ts";
 

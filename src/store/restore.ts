@@ -1,7 +1,8 @@
 /** Reads a store's file at start-up: creates it, cuts off a torn tail, or recovers it on request. */
-import { StoreError } from "../errors.ts";
+
 import type { DurableFile } from "../io/durable-file.ts";
 import { randomUint32 } from "../io/entropy.ts";
+import { StoreError } from "../util/errors.ts";
 import {
   encodeCommitMark,
   encodeFile,

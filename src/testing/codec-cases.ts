@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import type { Codec } from "../codec/codec.ts";
-import { CodecError } from "../errors.ts";
-import { checkTopicPart } from "../topic.ts";
+import { checkTopicPart } from "../core/topic.ts";
+import { CodecError } from "../util/errors.ts";
 import { Random } from "./random.ts";
 
 /** A codec to test, with its sample values and bytes. */

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { UsageError } from "../errors.ts";
 import type { Machine } from "../protocol/state-machine.ts";
+import { UsageError } from "../util/errors.ts";
 import type { LinkFaults } from "./sim/link.ts";
 import type { SimNode } from "./sim/sim-node.ts";
 import { SimNetwork } from "./sim-network.ts";

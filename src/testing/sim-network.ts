@@ -1,5 +1,5 @@
 /** A simulated network that tests protocols under reproducible faults in virtual time. */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../util/errors.ts";
 import { Random } from "./random.ts";
 import { EventQueue } from "./sim/event-queue.ts";
 import { checkFaults, Link, type LinkFaults, noFaults } from "./sim/link.ts";

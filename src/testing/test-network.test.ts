@@ -6,7 +6,7 @@ import {
   startThermostat,
   Temperature,
 } from "../../test/unit/testing-page/brewery.ts";
-import { ClosedError, CodecError } from "../errors.ts";
+import { ClosedError, CodecError } from "../util/errors.ts";
 import { TestNetwork } from "./test-network.ts";
 
 const warm = { tank: "A", celsius: 14 };

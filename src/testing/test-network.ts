@@ -1,12 +1,13 @@
 /** An in-process network for unit tests of programs that use plexo. It needs no test runner. */
-import { ClosedError } from "../errors.ts";
-import type { Impulse } from "../impulse.ts";
+
+import type { Impulse } from "../core/impulse.ts";
+import type { AskOptions, Question } from "../core/question.ts";
+import type { Patience } from "../core/queue.ts";
 import { afterMicrotasks, areTimersFake, nextTask } from "../io/fake-timers.ts";
+import { Plexus, type PlexusOptions } from "../plexus/plexus.ts";
 import type { PlexusSynapse } from "../plexus/plexus-synapse.ts";
-import { Plexus, type PlexusOptions } from "../plexus.ts";
-import type { AskOptions, Question } from "../question.ts";
-import type { Patience } from "../queue.ts";
-import type { Wait } from "../waiting/wait.ts";
+import { ClosedError } from "../util/errors.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 
 /**
  * Connects the programs of one test, without sockets. It works with real and with fake timers.

@@ -1,6 +1,6 @@
 /** Creates targets for codecs, which may refuse input only by a CodecError. */
 import type { Codec } from "../../src/codec/codec.ts";
-import { CodecError, PeerError } from "../../src/errors.ts";
+import { CodecError, PeerError } from "../../src/util/errors.ts";
 import { messageTarget } from "./message-target.ts";
 import type { FuzzTarget } from "./target.ts";
 

@@ -2,8 +2,8 @@
 // @module-tag long
 import process from "node:process";
 import { expect, test } from "vitest";
-import { PeerError } from "../../src/errors.ts";
 import { Random } from "../../src/testing/random.ts";
+import { PeerError } from "../../src/util/errors.ts";
 import { usedBytes } from "../support/memory.ts";
 import { Coverage } from "./coverage.ts";
 import { examine } from "./examine.ts";

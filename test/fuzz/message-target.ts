@@ -1,6 +1,6 @@
 /** Creates targets for decoders of complete messages. */
 import { inspect, isDeepStrictEqual } from "node:util";
-import { PeerError } from "../../src/errors.ts";
+import { PeerError } from "../../src/util/errors.ts";
 import { Finding, type FuzzTarget } from "./target.ts";
 
 export interface MessageDecoder<T> extends Omit<FuzzTarget, "check"> {

@@ -1,7 +1,8 @@
 /** Creates targets for decoders of streams, which may arrive in pieces of any size. */
-import { PeerError } from "../../src/errors.ts";
+
 import { fnv1a } from "../../src/protocol/hash.ts";
 import { Random } from "../../src/testing/random.ts";
+import { PeerError } from "../../src/util/errors.ts";
 import { Finding, type FuzzTarget, type Law } from "./target.ts";
 
 export interface StreamDecoder extends Omit<FuzzTarget, "check"> {

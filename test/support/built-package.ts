@@ -4,7 +4,6 @@ import { copyFileSync, cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { isBuildCurrent } from "../../scripts/build-state.js";
-import { tsc } from "../../scripts/compiler.js";
 
 export class BuiltPackage {
   readonly #directory: string;
@@ -21,8 +20,8 @@ export class BuiltPackage {
     if (isBuildCurrent()) {
       cpSync("dist", dist, { recursive: true });
     } else {
-      const options = ["-p", "src/tsconfig.build.json", "--outDir", dist, "--noCheck"];
-      execFileSync(process.execPath, [tsc, ...options]);
+      const program = `await (await import("./scripts/bundle.js")).bundle(process.argv[1])`;
+      execFileSync(process.execPath, ["--input-type=module", "--eval", program, dist]);
     }
     // Gives the directory the name of the package, because the command imports `plexo` by name.
     copyFileSync("package.json", join(this.#directory, "package.json"));

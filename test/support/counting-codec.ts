@@ -1,6 +1,6 @@
 /** CountingCodec: a codec for text that counts how often it encodes and decodes. */
 import type { Codec } from "../../src/codec/codec.ts";
-import { CodecError } from "../../src/errors.ts";
+import { CodecError } from "../../src/util/errors.ts";
 
 /** A value that the codec refuses to encode. */
 export const unfitText = "\u0000unfit";

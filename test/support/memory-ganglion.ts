@@ -3,16 +3,17 @@
  * exchange encoded frames, one at a time, and never during the sender's `transmit`. Like with a pair, a
  * reactant whose queue is full delays everything after it.
  */
-import { ClosedError, UsageError } from "../../src/errors.ts";
+
+import type { ArrivalMetadata, Impulse } from "../../src/core/impulse.ts";
+import type { Label } from "../../src/core/impulse-id.ts";
+import type { Neuron } from "../../src/core/neuron.ts";
+import { BoundedQueue, type Patience, type QueuePolicy } from "../../src/core/queue.ts";
+import type { Talk } from "../../src/core/talk.ts";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
-import type { Talk } from "../../src/ganglion/talk.ts";
 import { TransportGanglion, WireSynapse } from "../../src/ganglion/transport.ts";
-import type { ArrivalMetadata, Impulse } from "../../src/impulse.ts";
-import type { Label } from "../../src/impulse-id.ts";
 import { systemClock } from "../../src/io/clock.ts";
-import type { Neuron } from "../../src/neuron.ts";
-import { BoundedQueue, type Patience, type QueuePolicy } from "../../src/queue.ts";
-import type { Wait } from "../../src/waiting/wait.ts";
+import { ClosedError, UsageError } from "../../src/util/errors.ts";
+import type { Wait } from "../../src/util/waiting/wait.ts";
 
 type Habit = "loses" | "overtakes" | "spares";
 

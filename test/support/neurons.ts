@@ -1,6 +1,6 @@
 /** Neurons for tests of the core. */
-import { Namespace } from "../../src/namespace.ts";
-import { Neuron } from "../../src/neuron.ts";
+import { Namespace } from "../../src/core/namespace.ts";
+import { Neuron } from "../../src/core/neuron.ts";
 import { CountingCodec } from "./counting-codec.ts";
 
 export const namespace: Namespace = new Namespace("dev", "brewery");

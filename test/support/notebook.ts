@@ -2,10 +2,10 @@
  * Helpers for tests of the core: incidents, the outcome of promises, and gates that hold back
  * reactants.
  */
-import type { Ganglion } from "../../src/ganglion/ganglion.ts";
-import type { Incident } from "../../src/incident.ts";
+import type { Ganglion } from "../../src/core/ganglion.ts";
+import type { Incident } from "../../src/core/incident.ts";
 
-export { type Latch, makeLatch } from "../../src/waiting/latch.ts";
+export { type Latch, makeLatch } from "../../src/util/waiting/latch.ts";
 
 /**
  * Collects the incidents of a ganglion from now on. Without a listener they would become process

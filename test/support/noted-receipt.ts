@@ -1,5 +1,5 @@
 /** NotedReceipt: what a stream's message would tell its server, written down for tests. */
-import type { Receipt } from "../../src/delivery.ts";
+import type { Receipt } from "../../src/core/delivery.ts";
 
 export class NotedReceipt implements Receipt {
   isRecalled = false;

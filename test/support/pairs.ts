@@ -1,7 +1,7 @@
 /** Waits for incidents and messages of a ganglion, for tests of transports. */
-import type { Ganglion } from "../../src/ganglion/ganglion.ts";
-import type { Incident, IncidentKind } from "../../src/incident.ts";
-import type { Neuron } from "../../src/neuron.ts";
+import type { Ganglion } from "../../src/core/ganglion.ts";
+import type { Incident, IncidentKind } from "../../src/core/incident.ts";
+import type { Neuron } from "../../src/core/neuron.ts";
 
 export interface IncidentLog {
   /** Resolves with the incident number `count` of this kind. Default: the first one. */

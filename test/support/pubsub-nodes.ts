@@ -1,9 +1,9 @@
 /** PubSubNodes: opens the pub/sub nodes of a test, and closes them all at once. */
-import type { Ganglion } from "../../src/ganglion/ganglion.ts";
+import type { Ganglion } from "../../src/core/ganglion.ts";
+import type { Neuron } from "../../src/core/neuron.ts";
+import type { Subscription } from "../../src/core/subscription.ts";
 import { PubSubGanglion, type PubSubOptions } from "../../src/ganglion/pubsub.ts";
 import type { StreamAddress } from "../../src/io/address.ts";
-import type { Neuron } from "../../src/neuron.ts";
-import type { Subscription } from "../../src/subscription.ts";
 import { until } from "../../src/testing/until.ts";
 
 export const anyPort: StreamAddress = { host: "127.0.0.1", port: 0 };

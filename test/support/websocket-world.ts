@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
 import { WebSocketGanglion } from "../../src/ganglion/websocket.ts";
 import { WebSocketServerGanglion } from "../../src/ganglion/websocket-server.ts";
-import { Plexus } from "../../src/plexus.ts";
+import { Plexus } from "../../src/plexus/plexus.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
 import { turn, until } from "../../src/testing/until.ts";
 import { Relay } from "./relay.ts";

@@ -1,9 +1,9 @@
 /** Plexuses joined over TCP, by connections that a test can break as a crash would. */
 import { onTestFinished } from "vitest";
+import type { State } from "../../src/core/state.ts";
 import { PairGanglion } from "../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../src/ganglion/pubsub.ts";
-import { Plexus, type PlexusOptions } from "../../src/plexus.ts";
-import type { State } from "../../src/state.ts";
+import { Plexus, type PlexusOptions } from "../../src/plexus/plexus.ts";
 import { untilChanged } from "../../src/testing/ganglion/until-changed.ts";
 import { addressOf, anyPort } from "./pubsub-nodes.ts";
 import { Relay } from "./relay.ts";

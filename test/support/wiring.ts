@@ -1,6 +1,6 @@
 /** Wiring: connects a plexus to simulated other processes, and logs who has heard what. */
-import type { Neuron } from "../../src/neuron.ts";
-import type { Plexus } from "../../src/plexus.ts";
+import type { Neuron } from "../../src/core/neuron.ts";
+import type { Plexus } from "../../src/plexus/plexus.ts";
 import { type MemoryGanglion, type MemoryOptions, memoryPair } from "./memory-ganglion.ts";
 import { textNeuron } from "./neurons.ts";
 import { incidentsOf } from "./notebook.ts";

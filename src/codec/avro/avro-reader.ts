@@ -1,6 +1,6 @@
 /** Reads Avro's primitive values from a payload. Source: Avro 1.12, "Binary Encoding". */
 import { Buffer, isUtf8 } from "node:buffer";
-import { CodecError } from "../../errors.ts";
+import { CodecError } from "../../util/errors.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import { readFloat32, readFloat64 } from "./floats.ts";
 

@@ -1,7 +1,7 @@
 /** Writes Avro's primitive values into a payload. Source: Avro 1.12, "Binary Encoding". */
 import { Buffer } from "node:buffer";
-import { CodecError } from "../../errors.ts";
-import { describe } from "../../text/describe-value.ts";
+import { CodecError } from "../../util/errors.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import { isWellFormed } from "../data/well-formed.ts";
 import { writeFloat32, writeFloat64 } from "./floats.ts";

@@ -4,7 +4,7 @@
  * Source: Avro 1.12, "Schema Resolution". A mismatch that affects only some values, such as a
  * symbol missing from the reader's enum, is reported when such a value arrives.
  */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { readUtf8 } from "../utf8.ts";
 import { AvroReader } from "./avro-reader.ts";
 import { type AvroField, type AvroType, defaultBytesOf, isWrapped, kindOf } from "./library.ts";

@@ -1,6 +1,6 @@
 /** Builds the function that validates and encodes the values of an Avro type. */
-import { CodecError } from "../../errors.ts";
-import { describe } from "../../text/describe-value.ts";
+import { CodecError } from "../../util/errors.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import { fieldOf } from "../data/field-of.ts";
 import { fitsFloat32 } from "../data/float32.ts";
 import { inheritedDataOf } from "../data/inherited-data.ts";

@@ -3,7 +3,7 @@ import { type } from "arktype";
 import * as v from "valibot";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
-import { CodecError, UsageError } from "../../errors.ts";
+import { CodecError, UsageError } from "../../util/errors.ts";
 import { cborCodec } from "../cbor.ts";
 import { msgpackCodec } from "../msgpack.ts";
 

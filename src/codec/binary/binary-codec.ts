@@ -1,7 +1,7 @@
 /** The codec implementation that plexo/msgpack and plexo/cbor share. */
 
-import { checkChoice } from "../../checks/choice.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { checkChoice } from "../../util/checks/choice.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec } from "../codec.ts";
 import { depthMaxOf } from "../data/depth.ts";
 import { PlainDataCheck } from "../data/plain-data-check.ts";

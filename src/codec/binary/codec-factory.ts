@@ -1,6 +1,6 @@
 /** Creates the functions `msgpackCodec` and `cborCodec`, which work with and without a schema. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { checkOptions, type OptionTable } from "../../checks/options.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
 import type { Codec } from "../codec.ts";
 import {
   type AnyStepOptions,

@@ -1,7 +1,7 @@
 import { gzipSync } from "node:zlib";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { CodecError } from "../../errors.ts";
+import { CodecError } from "../../util/errors.ts";
 import { bytesCodec } from "../bytes.ts";
 import { compressedCodec as nodeCodec } from "../compressed.ts";
 import { compressedCodec } from "./compressed.ts";

@@ -1,5 +1,5 @@
 /** "plexo/compressed" for browsers. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Codec } from "../codec.ts";
 import {
   type CompressedOptions,

@@ -1,5 +1,5 @@
 /** "plexo/structured-clone" for browsers: it can be bundled, and says why it does not work. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 
 export * from "../shape.ts";
 

@@ -1,5 +1,5 @@
 /** The part of `capnpCodec` that is the same in Node and in browsers. */
-import { checkOptions } from "../../checks/options.ts";
+import { checkOptions } from "../../util/checks/options.ts";
 import type { Codec } from "../codec.ts";
 import { depthMaxOf } from "../data/depth.ts";
 import { inferLayout } from "./infer-layout.ts";

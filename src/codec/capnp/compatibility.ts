@@ -2,11 +2,11 @@
  * Checks whether a Cap'n Proto struct can read everything that another version of its schema
  * writes.
  */
-import { PlexoError } from "../../errors.ts";
-import type { Obstacle } from "../../schema.ts";
+import { PlexoError } from "../../util/errors.ts";
 import { pointerOf } from "../data/validation-error.ts";
 import { ValuePath } from "../data/value-path.ts";
 import { isSameData } from "../json-schema/deep-equal.ts";
+import type { Obstacle } from "../schema.ts";
 import { defaultOf } from "./field-default.ts";
 import type { ElementType, PointerType, StructLayout } from "./layout.ts";
 import { collide, type Leaf, leavesOf } from "./leaf-fields.ts";

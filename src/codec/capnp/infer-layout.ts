@@ -7,10 +7,10 @@
  * long after the message was accepted.
  */
 import type { List, Pointer, Struct, StructCtor } from "capnp-es";
-import { wrongArgument } from "../../checks/arguments.ts";
-import { UsageError } from "../../errors.ts";
 import { readCapnpRoot } from "../../protocol/capnp/reader.ts";
 import type { CapnpStructSize } from "../../protocol/capnp/writer.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { UsageError } from "../../util/errors.ts";
 import { findBit, findNumber, type NumberPosition } from "./find-offset.ts";
 import type { ElementType, Field, FieldType, PointerType, StructLayout } from "./layout.ts";
 import { capnp } from "./library.ts";

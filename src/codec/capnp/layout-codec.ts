@@ -1,7 +1,8 @@
 /** The Cap'n Proto codec for a known struct layout. It needs neither capnp-es nor a module of Node. */
-import { type CodecError, PlexoError, UsageError } from "../../errors.ts";
+
 import { looksPacked } from "../../protocol/capnp/detect-packed.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { type CodecError, PlexoError, UsageError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec } from "../codec.ts";
 import { validationError } from "../data/validation-error.ts";
 import { ValuePath } from "../data/value-path.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import * as structs from "../../../test/support/capnp/specimen.capnp.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { capnpCodec } from "../capnp.ts";
 
 const samples = [

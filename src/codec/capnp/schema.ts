@@ -1,6 +1,7 @@
 /** Prints the structs of a codec in Cap'n Proto's schema syntax. */
-import type { Obstacle, Schema } from "../../schema.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+
+import { reasonOf } from "../../util/text/failure-reason.ts";
+import type { Obstacle, Schema } from "../schema.ts";
 import { Comparison } from "./compatibility.ts";
 import { defaultOf } from "./field-default.ts";
 import type { ElementType, Field, FieldType, StructLayout } from "./layout.ts";

@@ -1,6 +1,7 @@
 /** Reads plain values from a message, by the layout of its root. */
-import { CodecError } from "../../errors.ts";
+
 import { type ByteRange, type CapnpStruct, readCapnpRoot } from "../../protocol/capnp/reader.ts";
+import { CodecError } from "../../util/errors.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import { stringCodec } from "../string.ts";
 import type { NumberPosition } from "./find-offset.ts";

@@ -1,8 +1,8 @@
 /** Writes plain values into a message, by the layout of its root. */
 
-import { CodecError } from "../../errors.ts";
 import { type CapnpStructWriter, CapnpWriter } from "../../protocol/capnp/writer.ts";
-import { describe } from "../../text/describe-value.ts";
+import { CodecError } from "../../util/errors.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import { fieldOf } from "../data/field-of.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import { stringCodec } from "../string.ts";

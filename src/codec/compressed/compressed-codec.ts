@@ -1,8 +1,8 @@
 /** The part of `compressedCodec` that is the same in Node and in browsers. */
-import { checkChoice } from "../../checks/choice.ts";
-import { checkOptions, type OptionTable } from "../../checks/options.ts";
-import { checkRange } from "../../checks/ranges.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { checkChoice } from "../../util/checks/choice.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { checkRange } from "../../util/checks/ranges.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { checkCodec } from "../check-codec.ts";
 import type { Codec } from "../codec.ts";
 import { validationError } from "../data/validation-error.ts";

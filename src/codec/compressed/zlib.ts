@@ -1,6 +1,6 @@
 /** The algorithms of Node. */
 import * as zlib from "node:zlib";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Compression, Method } from "./compressed-codec.ts";
 
 interface UnpackOptions {

@@ -1,5 +1,5 @@
 /** The option `depthMax`, which limits the nesting of arrays and objects. */
-import { checkRange } from "../../checks/ranges.ts";
+import { checkRange } from "../../util/checks/ranges.ts";
 
 export interface DepthOptions {
   /**

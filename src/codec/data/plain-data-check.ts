@@ -2,7 +2,7 @@
  * Finds the parts of a value that a format cannot represent, before a library silently changes
  * them.
  */
-import { reasonOf } from "../../text/failure-reason.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { inheritedDataOf } from "./inherited-data.ts";
 import { pointerOf, validationError } from "./validation-error.ts";
 

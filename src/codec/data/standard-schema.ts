@@ -1,7 +1,7 @@
 /** Validates with a Standard Schema (zod, valibot, arktype …). Validation must be synchronous. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { describe } from "../../text/describe-value.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { describe } from "../../util/text/describe-value.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { pointerOf, type ValidationFailure, validationError } from "./validation-error.ts";
 
 /** The schema's output, or the reason why it rejected the value. */

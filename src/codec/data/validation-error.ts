@@ -1,5 +1,5 @@
 /** The error that all codecs throw for an invalid value or payload. */
-import { CodecError } from "../../errors.ts";
+import { CodecError } from "../../util/errors.ts";
 
 /** Keys and validator messages can be as long as the payload, so errors truncate them. */
 const textUnitsMax = 200;

@@ -2,13 +2,13 @@
  * The validation and conversion steps that a schema adds to encoding and decoding, in any format.
  */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { checkChoice } from "../../checks/choice.ts";
-import { UsageError } from "../../errors.ts";
-import type { Schema as KnownSchema } from "../../schema.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { checkChoice } from "../../util/checks/choice.ts";
+import { UsageError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Validate } from "../codec.ts";
 import type { BinaryValues } from "../json-schema/conversion.ts";
 import { documentOf } from "../json-schema/document.ts";
+import type { Schema as KnownSchema } from "../schema.ts";
 import { validateWith } from "./standard-schema.ts";
 import { validationError } from "./validation-error.ts";
 

@@ -1,6 +1,6 @@
 /** Tracks the path within a value for error messages, and limits the nesting depth. */
-import { CodecError } from "../../errors.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { CodecError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { pointerOf, type ValidationFailure, validationError } from "./validation-error.ts";
 
 export class ValuePath {

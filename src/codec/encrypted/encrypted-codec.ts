@@ -1,7 +1,7 @@
 /** XChaCha20-Poly1305 with a random nonce for each message, which precedes the ciphertext. */
 import type * as chacha from "@noble/ciphers/chacha.js";
 import type * as utils from "@noble/ciphers/utils.js";
-import { CodecError, UsageError } from "../../errors.ts";
+import { CodecError, UsageError } from "../../util/errors.ts";
 import { checkCodec } from "../check-codec.ts";
 import type { Codec } from "../codec.ts";
 import type { EncryptionKey } from "./key.ts";

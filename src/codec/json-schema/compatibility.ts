@@ -1,7 +1,7 @@
 /** Checks whether a reader's JSON Schema accepts every value that a writer's schema allows. */
 
-import type { Obstacle } from "../../schema.ts";
 import { pointerOf } from "../data/validation-error.ts";
+import type { Obstacle } from "../schema.ts";
 import { isSameData } from "./deep-equal.ts";
 import { hints } from "./hints.ts";
 import { limitObstacles } from "./limits.ts";

@@ -1,6 +1,6 @@
 /** Wraps a JSON Schema document as the `Schema` of a codec. */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
-import type { Obstacle, Schema } from "../../schema.ts";
+import type { Obstacle, Schema } from "../schema.ts";
 import { Comparison } from "./compatibility.ts";
 import type { BinaryValues } from "./conversion.ts";
 import { addHint } from "./hints.ts";

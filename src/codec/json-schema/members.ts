@@ -1,5 +1,5 @@
 /** Reads the schemas of object properties and array elements from a JSON Schema. */
-import { reasonOf } from "../../text/failure-reason.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { type Keywords, type Part, partsByName, partsIn, UnsupportedSchema } from "./subschema.ts";
 
 /** The schemas of an array's positional elements, and the schema of all further ones. */

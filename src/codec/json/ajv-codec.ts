@@ -1,8 +1,8 @@
 /** The part of `jsonSchemaCodec` that is the same in Node and in browsers. */
-import { wrongArgument } from "../../checks/arguments.ts";
-import { checkOptions, type OptionTable } from "../../checks/options.ts";
-import { UsageError } from "../../errors.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { UsageError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec, Validate } from "../codec.ts";
 import { type ValidationFailure, validationError } from "../data/validation-error.ts";
 import { identity, validateOf } from "../data/validation-steps.ts";

@@ -1,7 +1,7 @@
 /** Compiles JSON Schemas with ajv, which is loaded for the first schema. */
 
-import { UsageError } from "../../errors.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { UsageError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 
 /** What plexo needs of an instance of `Ajv` or `Ajv2020`, version 8. */
 export interface AjvInstance {

@@ -1,5 +1,5 @@
 /** The common part of all codecs named `json`, however they validate. */
-import type { OptionTable } from "../../checks/options.ts";
+import type { OptionTable } from "../../util/checks/options.ts";
 import type { Codec } from "../codec.ts";
 import { type DepthOptions, depthMaxOf } from "../data/depth.ts";
 import type { CodecSteps, ValidateOptions } from "../data/validation-steps.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CodecError } from "../../errors.ts";
+import { CodecError } from "../../util/errors.ts";
 import { readJson } from "./reader.ts";
 
 const utf8 = new TextEncoder();

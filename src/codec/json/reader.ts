@@ -1,7 +1,7 @@
 /** Reads JSON, and refuses numbers that would silently change in a double. */
 
-import { CodecError } from "../../errors.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { CodecError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { validationError } from "../data/validation-error.ts";
 import { readUtf8 } from "../utf8.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CodecError } from "../../errors.ts";
+import { CodecError } from "../../util/errors.ts";
 import { JsonWriter } from "./writer.ts";
 
 const writer = new JsonWriter(512);

@@ -1,5 +1,5 @@
 /** Writes a value as JSON, and refuses values that `JSON.stringify` would silently change. */
-import { reasonOf } from "../../text/failure-reason.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { type DataFormat, PlainDataCheck } from "../data/plain-data-check.ts";
 import { validationError } from "../data/validation-error.ts";
 import { utf8Writer } from "../utf8.ts";

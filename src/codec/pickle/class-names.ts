@@ -1,5 +1,5 @@
 /** Collects the Python classes that a codec accepts from its shape. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { type ClassShape, type EnumShape, shapeOf } from "../shape/structure.ts";
 import type { Shape } from "../shape.ts";
 

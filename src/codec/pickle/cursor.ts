@@ -1,5 +1,5 @@
 /** Reads the arguments of a pickle's opcodes. Integers are little-endian. */
-import { CodecError } from "../../errors.ts";
+import { CodecError } from "../../util/errors.ts";
 import { readUtf8 } from "../utf8.ts";
 
 const newline = 0x0a;

@@ -1,5 +1,5 @@
 /** Limits how far a pickle may expand, because a few bytes can repeat a megabyte. */
-import { CodecError } from "../../errors.ts";
+import { CodecError } from "../../util/errors.ts";
 
 // A value costs one, and text or bytes cost one more for each 16 units. So a pickle without references
 // costs at most one per byte, and repeating short values is not penalised.

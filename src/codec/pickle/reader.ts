@@ -1,5 +1,5 @@
 /** Converts a parsed pickle into the value that a shape describes. */
-import { describe } from "../../text/describe-value.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import { emptyInstance, fillFields, setProperty } from "../shape/fields.ts";
 import { type ScalarName, scalarFault } from "../shape/scalar.ts";
 import { ShapePath } from "../shape/shape-path.ts";

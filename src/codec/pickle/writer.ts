@@ -3,7 +3,7 @@
  * opcodes, see `machine.ts`.
  */
 
-import { describe } from "../../text/describe-value.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import { isDate, isMap, isSet, isUint8Array } from "../shape/built-ins.ts";
 import { eachField, isPlainObject } from "../shape/fields.ts";
 import { type ScalarName, scalarFault } from "../shape/scalar.ts";

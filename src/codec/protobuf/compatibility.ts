@@ -1,6 +1,7 @@
 /** Checks whether a reader's Protobuf schema can read messages written with another version. */
-import type { Obstacle } from "../../schema.ts";
+
 import { pointerOf } from "../data/validation-error.ts";
+import type { Obstacle } from "../schema.ts";
 import type { Definition, Field } from "./proto-parser.ts";
 
 type Fields = ReadonlyMap<number, Field>;

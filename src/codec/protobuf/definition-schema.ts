@@ -1,6 +1,6 @@
 /** Wraps a Protobuf definition as the `Schema` of a codec. */
 import type { DescMessage } from "@bufbuild/protobuf";
-import type { Schema } from "../../schema.ts";
+import type { Schema } from "../schema.ts";
 import { Comparison } from "./compatibility.ts";
 import { descriptorSetOf } from "./descriptor-set.ts";
 import { readDefinition } from "./proto-parser.ts";

@@ -2,7 +2,7 @@ import { toJson } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { SpecimenSchema } from "../../../test/support/protobuf/specimen_pb.ts";
 import { everything } from "../../../test/support/protobuf/specimens.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { protobufCodec } from "../protobuf.ts";
 import { messageDescriptor } from "./descriptor-from-proto.ts";
 import { setProtobufLoader } from "./library.ts";

@@ -6,9 +6,9 @@ import type {
   FieldDescriptorProto_Type,
   FileDescriptorProto,
 } from "@bufbuild/protobuf/wkt";
-import { wrongArgument } from "../../checks/arguments.ts";
-import { UsageError } from "../../errors.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { UsageError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { protobuf } from "./library.ts";
 import { linkedMessage, wellKnownFiles } from "./linking.ts";
 

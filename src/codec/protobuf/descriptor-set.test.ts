@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { readingSchema, sharedImports } from "../../../test/support/protobuf/shared-imports.ts";
 import { SpecimenSchema } from "../../../test/support/protobuf/specimen_pb.ts";
 import { everything } from "../../../test/support/protobuf/specimens.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { messageSchema, protobufCodec } from "../protobuf.ts";
 
 test("the set stands alone, has imports first, and leaves out unused types", () => {

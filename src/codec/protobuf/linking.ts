@@ -1,9 +1,9 @@
 /** Links file descriptors, in any order, and finds a message type in them. */
 import type { DescFile, DescMessage } from "@bufbuild/protobuf";
 import type { DescriptorProto, FileDescriptorProto } from "@bufbuild/protobuf/wkt";
-import { wrongArgument } from "../../checks/arguments.ts";
-import { UsageError } from "../../errors.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { UsageError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import { protobuf } from "./library.ts";
 
 /** A message type as descriptors, such as the `schema` of a `protobufCodec`. */

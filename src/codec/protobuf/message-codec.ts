@@ -4,9 +4,9 @@
  */
 import type { DescMessage, Message, MessageShape } from "@bufbuild/protobuf";
 import type { GenMessage } from "@bufbuild/protobuf/codegenv2";
-import { wrongArgument } from "../../checks/arguments.ts";
-import { checkOptions, type OptionTable } from "../../checks/options.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec } from "../codec.ts";
 import { depthMaxOf } from "../data/depth.ts";
 import { validationError } from "../data/validation-error.ts";

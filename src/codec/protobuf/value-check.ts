@@ -1,7 +1,7 @@
 /** Rejects parts of a message that the library would silently change or omit. */
 import type { DescEnum, DescField, DescMessage, ScalarType } from "@bufbuild/protobuf";
-import { CodecError } from "../../errors.ts";
-import { describe } from "../../text/describe-value.ts";
+import { CodecError } from "../../util/errors.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import { isWellFormed } from "../data/well-formed.ts";
 import { protobuf } from "./library.ts";

@@ -1,6 +1,6 @@
 /** The scalar shapes, and the values that each accepts. */
 
-import { describe } from "../../text/describe-value.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import { isDay } from "../data/day.ts";
 import { isDate, isUint8Array } from "./built-ins.ts";
 

@@ -4,8 +4,9 @@
  * Types that JSON lacks are objects with the keyword `instanceOf`, which names their class. Validators
  * ignore it. In a comparison, both sides must have the same.
  */
-import type { Schema } from "../../schema.ts";
+
 import { jsonSchemaDocument } from "../json-schema/document.ts";
+import type { Schema } from "../schema.ts";
 import type { Shape } from "../shape.ts";
 import type { ScalarName } from "./scalar.ts";
 import { type ClassShape, type EnumShape, type ShapeStructure, shapeOf } from "./structure.ts";

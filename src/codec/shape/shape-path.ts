@@ -1,7 +1,7 @@
 /** Tracks the path within a shaped value for error messages, and limits the nesting depth. */
 
-import type { CodecError } from "../../errors.ts";
-import { describe } from "../../text/describe-value.ts";
+import type { CodecError } from "../../util/errors.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import { pointerOf, type ValidationFailure, validationError } from "../data/validation-error.ts";
 
 export class ShapePath {

@@ -3,7 +3,7 @@
  * URL, Headers, an Event, and class instances with only private fields.
  */
 import { types } from "node:util";
-import { describe } from "../../text/describe-value.ts";
+import { describe } from "../../util/text/describe-value.ts";
 import { inheritedDataOf } from "../data/inherited-data.ts";
 import { isObjectPrototype } from "../shape/fields.ts";
 import type { ShapePath } from "../shape/shape-path.ts";

@@ -7,7 +7,7 @@
  * Source: the tags that Node 20 to 26 write, all in version 15 of the format. Everything else is
  * refused. V8 itself checks the order of the tags.
  */
-import { CodecError } from "../../errors.ts";
+import { CodecError } from "../../util/errors.ts";
 import type { CauseFirst } from "./error-order.ts";
 
 const formatVersion = 15;

@@ -4,7 +4,14 @@
  * All other frames go to the control topic of the target peer.
  */
 
-import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
+import {
+  type CallCarrier,
+  type CarrierHost,
+  checkFrameLength,
+  type OutgoingFrame,
+  withCallMark,
+} from "../../core/call-carrier.ts";
+import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import { callKinds, isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
 import {
   type CallTarget,
@@ -15,14 +22,7 @@ import {
   signedHead,
 } from "../../protocol/requests/call-mark.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
-import type { Wait } from "../../waiting/wait.ts";
-import {
-  type CallCarrier,
-  type CarrierHost,
-  checkFrameLength,
-  type OutgoingFrame,
-  withCallMark,
-} from "../call-carrier.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { WireSynapse } from "../transport.ts";
 import type { Outbox } from "../wire/outbox.ts";
 import type { BrokeredControl, ControlMedium } from "./control-carrier.ts";

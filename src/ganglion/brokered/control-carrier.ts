@@ -4,15 +4,15 @@
  * control messages, but otherwise works.
  */
 
-import { PeerError, UsageError } from "../../errors.ts";
-import { Origin } from "../../impulse-id.ts";
+import type { CallCarrier } from "../../core/call-carrier.ts";
+import { Origin } from "../../core/impulse-id.ts";
+import type { ServerStore } from "../../core/server-store.ts";
+import type { Talk } from "../../core/talk.ts";
+import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { callKinds } from "../../protocol/requests/call-kinds.ts";
-import { isPattern, type TopicPattern } from "../../topic.ts";
-import type { Wait } from "../../waiting/wait.ts";
-import type { CallCarrier } from "../call-carrier.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { BroadcastFrames } from "../control/broadcast-frames.ts";
-import type { ServerStore } from "../server-store.ts";
-import type { Talk } from "../talk.ts";
 
 /** After sending this many bytes, the carrier waits for the server to catch up. */
 const aheadBytesMax = 1024 * 1024;

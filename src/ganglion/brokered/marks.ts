@@ -1,8 +1,8 @@
 /** Writes and reads a message's metadata as text fields: NATS headers, or MQTT user properties. */
-import type { ArrivalMetadata } from "../../impulse.ts";
-import { arrivedLabel, type Label } from "../../impulse-id.ts";
+import type { ArrivalMetadata } from "../../core/impulse.ts";
+import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
+import { traceContextOf } from "../../core/trace-context.ts";
 import { idFromText, idHeaderName } from "../../protocol/nats-headers.ts";
-import { traceContextOf } from "../../trace-context.ts";
 import {
   keyFrom,
   keyHeaderName,

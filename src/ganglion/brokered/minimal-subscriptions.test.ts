@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { matches, type TopicPattern } from "../../topic.ts";
+import { matches, type TopicPattern } from "../../core/topic.ts";
 import { covers, MinimalSubscriptions } from "./minimal-subscriptions.ts";
 
 const parts = fc.constantFrom("a", "b", "*");

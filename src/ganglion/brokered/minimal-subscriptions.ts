@@ -3,7 +3,7 @@
  * sends a message once per matching subscription, so a topic needs no subscription of its own while
  * a subscribed pattern matches it.
  */
-import { isPattern, matches, type TopicPattern } from "../../topic.ts";
+import { isPattern, matches, type TopicPattern } from "../../core/topic.ts";
 
 /** True if `pattern` matches every topic that `other` matches. */
 export function covers(pattern: TopicPattern, other: TopicPattern): boolean {

@@ -1,6 +1,6 @@
 /** Finds the optional headers of an outgoing message: trace context, send time and so on. */
-import type { Impulse } from "../../impulse.ts";
-import { currentTrace, type TraceContext } from "../../trace-context.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { currentTrace, type TraceContext } from "../../core/trace-context.ts";
 import type { Marks } from "./marks.ts";
 
 export class OutgoingTraces {

@@ -4,7 +4,7 @@
  *
  * A message without an id never counts as a duplicate: it may be a second, identical message.
  */
-import type { Label } from "../../impulse-id.ts";
+import type { Label } from "../../core/impulse-id.ts";
 
 /**
  * The number of remembered ids. The synapse still recognises copies of older messages, and counts

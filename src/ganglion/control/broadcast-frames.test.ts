@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { BroadcastFrames } from "./broadcast-frames.ts";
 
 const [ann, bob, eve] = ["fedcba9876543210", "0000000000000001", "ffffffff00000000"].map(

@@ -8,8 +8,9 @@
  * ...      the message
  * ```
  */
-import { PeerError } from "../../errors.ts";
-import { originOfText, textOfOrigin } from "../../impulse-id.ts";
+
+import { originOfText, textOfOrigin } from "../../core/impulse-id.ts";
+import { PeerError } from "../../util/errors.ts";
 
 const headByteCount = 16;
 

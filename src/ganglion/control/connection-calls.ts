@@ -1,14 +1,15 @@
 /** Carries call frames (requests and replies) for a transport that has one connection per peer. */
-import type { UsageError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
-import { isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
-import type { Wait } from "../../waiting/wait.ts";
+
 import {
   type CallCarrier,
   type CarrierHost,
   checkFrameLength,
   type OutgoingFrame,
-} from "../call-carrier.ts";
+} from "../../core/call-carrier.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
+import type { UsageError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { WireSynapse } from "../transport.ts";
 import type { Outbox } from "../wire/outbox.ts";
 import type { ControlLink } from "./connection-control.ts";

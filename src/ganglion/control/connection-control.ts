@@ -6,10 +6,10 @@
  * to `Junction.heard`, and calls `Junction.talkersChanged` when peers connect or disconnect.
  */
 
-import { UsageError } from "../../errors.ts";
-import type { Wait } from "../../waiting/wait.ts";
-import type { CallCarrier } from "../call-carrier.ts";
-import type { Talk } from "../talk.ts";
+import type { CallCarrier } from "../../core/call-carrier.ts";
+import type { Talk } from "../../core/talk.ts";
+import { UsageError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 
 /** One connection to a peer, as far as control messages need it. */
 export interface ControlLink {

@@ -3,18 +3,18 @@
  * reply is one ordinary envelope, with the frame's header in the call mark.
  */
 
-import type { Impulse } from "../../impulse.ts";
-import type { Label } from "../../impulse-id.ts";
-import { isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
-import { encodeCallMark, signedHead } from "../../protocol/requests/call-mark.ts";
-import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
-import type { Wait } from "../../waiting/wait.ts";
 import {
   type CallCarrier,
   type CarrierHost,
   type OutgoingFrame,
   withCallMark,
-} from "../call-carrier.ts";
+} from "../../core/call-carrier.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Label } from "../../core/impulse-id.ts";
+import { isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
+import { encodeCallMark, signedHead } from "../../protocol/requests/call-mark.ts";
+import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
 import type { Carrier, Outbox } from "../wire/outbox.ts";
 

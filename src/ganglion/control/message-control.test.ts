@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from "vitest";
 import { jsonCodec } from "../../codec/json.ts";
-import { Namespace } from "../../namespace.ts";
-import { Neuron } from "../../neuron.ts";
-import { Plexus } from "../../plexus.ts";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
+import { Plexus } from "../../plexus/plexus.ts";
 import { turn } from "../../testing/until.ts";
 import { CustomGanglion } from "../custom.ts";
 import { controlTopic } from "./message-control.ts";

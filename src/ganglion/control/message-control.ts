@@ -4,12 +4,12 @@
  * support for them sees only messages that have no subscriber.
  */
 
-import { Impulse } from "../../impulse.ts";
-import { Origin } from "../../impulse-id.ts";
-import type { DropReason } from "../../incident.ts";
-import type { SynapseOwner } from "../../synapse.ts";
-import type { Wait } from "../../waiting/wait.ts";
-import type { Talk } from "../talk.ts";
+import { Impulse } from "../../core/impulse.ts";
+import { Origin } from "../../core/impulse-id.ts";
+import type { DropReason } from "../../core/incident.ts";
+import type { SynapseOwner } from "../../core/synapse.ts";
+import type { Talk } from "../../core/talk.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { EnvelopeSynapse } from "../wire/envelope-synapse.ts";
 import { Outbox } from "../wire/outbox.ts";
 import { BroadcastFrames, type ReceivedControl } from "./broadcast-frames.ts";

@@ -1,9 +1,9 @@
 /** Loads the device adapters of a ganglion, and runs them while the ganglion is in a plexus. */
-import type { Impulse } from "../../impulse.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { routesAdapter } from "../../devices/routes/adapter.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttOptions } from "./options.ts";
-import { routesAdapter } from "./routes/adapter.ts";
 
 export class DeviceAdapters {
   /** True if the options ask for routes or discovery. */
@@ -43,7 +43,7 @@ export class DeviceAdapters {
 
   async load(): Promise<void> {
     if (this.#discover === false) return;
-    const { discoveryAdapter } = await import("./discovery/adapter.ts");
+    const { discoveryAdapter } = await import("../../devices/discovery/adapter.ts");
     const prefix = typeof this.#discover === "string" ? this.#discover : "homeassistant";
     const adapter = discoveryAdapter({ prefix });
     this.#adapters.push(adapter);

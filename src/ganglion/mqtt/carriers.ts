@@ -1,8 +1,9 @@
 /** Connects the shared carriers of control messages and call frames to an MQTT link. */
-import { PeerError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
+import { topicBytesMax } from "../../core/topic.ts";
 import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
-import { topicBytesMax } from "../../topic.ts";
+import { PeerError } from "../../util/errors.ts";
 import { BrokeredCalls, type BrokeredCallsParts } from "../brokered/call-carrier.ts";
 import type { ControlMedium } from "../brokered/control-carrier.ts";
 import type { Marks } from "../brokered/marks.ts";

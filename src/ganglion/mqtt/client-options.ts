@@ -1,12 +1,12 @@
 /** Checks the connection options, and converts them for MQTT.js. */
 import type { IClientOptions } from "mqtt";
-import { checkMilliseconds } from "../../checks/ranges.ts";
 import { loadOptional } from "../../codec/optional-package.ts";
-import { UsageError } from "../../errors.ts";
 import { formatAddress, portMax } from "../../io/address.ts";
 import { completeBackOff } from "../../io/back-off.ts";
 import { readCertificateFile, readCredentialsFile } from "../../io/credentials-file.ts";
 import { asBuffer } from "../../io/node-buffer.ts";
+import { checkMilliseconds } from "../../util/checks/ranges.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { MqttOptions } from "./options.ts";
 
 /** What the package `mqtt` exports. */

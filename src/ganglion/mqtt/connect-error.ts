@@ -1,7 +1,8 @@
 /** Builds the error for a failed MQTT connection. It names a remedy and contains no credentials. */
-import { PlexoError, TransportError } from "../../errors.ts";
+
 import { explainSystemError } from "../../io/system-error.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { PlexoError, TransportError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 
 /** The CONNACK codes of 3.1.1 and 5.0 for a wrong login, a missing permission and a ban. */
 const loginCodes: readonly unknown[] = [4, 5, 0x86, 0x87, 0x8a, 0x8c];

@@ -11,12 +11,12 @@ import type {
   MqttClient,
   Packet,
 } from "mqtt";
-import { TransportError } from "../../errors.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { coalesceWrites } from "../../io/coalesce-writes.ts";
 import { asBuffer } from "../../io/node-buffer.ts";
-import { CountWaiters } from "../../waiting/count-waiters.ts";
-import { makeLatch } from "../../waiting/latch.ts";
+import { TransportError } from "../../util/errors.ts";
+import { CountWaiters } from "../../util/waiting/count-waiters.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import { SendWindow } from "../brokered/send-window.ts";
 import type { MqttLibrary } from "./client-options.ts";
 import type { MqttMessage, Properties } from "./properties.ts";

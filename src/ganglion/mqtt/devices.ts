@@ -1,6 +1,6 @@
 /** The interfaces between the MQTT ganglion and the code that adapts devices' own topics. */
-import type { DropReason, Incident } from "../../incident.ts";
-import type { LocalSender } from "../local-sender.ts";
+import type { DropReason, Incident } from "../../core/incident.ts";
+import type { LocalSender } from "../../core/local-sender.ts";
 
 export interface BrokerMessage {
   readonly topic: string;

@@ -1,11 +1,11 @@
 /** Implements `Broker`, plain MQTT topics for device adapters, on a link. */
 
-import { TransportError } from "../../errors.ts";
-import { failureIncident, type Incident } from "../../incident.ts";
-import { BoundedQueue } from "../../queue.ts";
-import { Counters } from "../../stats.ts";
-import { callSafely } from "../../waiting/call-safely.ts";
-import { makeLatch } from "../../waiting/latch.ts";
+import { failureIncident, type Incident } from "../../core/incident.ts";
+import { BoundedQueue } from "../../core/queue.ts";
+import { Counters } from "../../core/stats.ts";
+import { TransportError } from "../../util/errors.ts";
+import { callSafely } from "../../util/waiting/call-safely.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Outcome } from "./connection.ts";
 import type { Broker, BrokerMessage, BrokerSubscription } from "./devices.ts";
 import type { MqttLink } from "./link.ts";

@@ -1,10 +1,11 @@
 /** The link to an MQTT broker: it connects, reconnects and renews the subscriptions. */
-import { ClosedError, type PlexoError, TransportError } from "../../errors.ts";
-import { Origin } from "../../impulse-id.ts";
-import { failureIncident, type Incident } from "../../incident.ts";
+
+import { Origin } from "../../core/impulse-id.ts";
+import { failureIncident, type Incident } from "../../core/incident.ts";
 import { BackOff } from "../../io/back-off.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
-import { because } from "../../text/failure-reason.ts";
+import { ClosedError, type PlexoError, TransportError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
 import { type LinkOptions, loadMqtt, type MqttLibrary } from "./client-options.ts";
 import { connectError, isVersionRefusal } from "./connect-error.ts";
 import { MqttConnection, packetBytesMaxOfMqtt } from "./connection.ts";

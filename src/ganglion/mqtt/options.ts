@@ -1,9 +1,10 @@
 /** The options of an MQTT ganglion. They have their own file because `mqtt.ts` loads socket modules. */
-import type { OptionTable } from "../../checks/options.ts";
-import { type QueueOptions, queueOptionTable } from "../../queue.ts";
-import type { TraceContext } from "../../trace-context.ts";
+
+import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
+import type { TraceContext } from "../../core/trace-context.ts";
+import type { Route } from "../../devices/routes/index.ts";
+import type { OptionTable } from "../../util/checks/options.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
-import type { Route } from "./routes/index.ts";
 
 /** Paths of PEM files, which are read for each connection. */
 export interface MqttTlsOptions {

@@ -1,5 +1,5 @@
 /** Writes and reads the MQTT 5 properties of a message. They have the names of the NATS headers. */
-import type { Label } from "../../impulse-id.ts";
+import type { Label } from "../../core/impulse-id.ts";
 import { utf8Length } from "../../io/node-buffer.ts";
 import { idHeaderName, idTextOf, topicHashHeaderName } from "../../protocol/nats-headers.ts";
 import { type Arrival, headersOf, type Marks, readArrival } from "../brokered/marks.ts";

@@ -1,7 +1,8 @@
 /** Subscribes to the wanted topics, and passes each of their messages to its synapse once. */
-import { PeerError, type PlexoError, type TransportError } from "../../errors.ts";
+
+import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { idHeaderName } from "../../protocol/nats-headers.ts";
-import { isPattern, type TopicPattern } from "../../topic.ts";
+import { PeerError, type PlexoError, type TransportError } from "../../util/errors.ts";
 import type { Arrival } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";

@@ -2,19 +2,20 @@
  * Implements `Requests`, request/reply with non-plexo clients, with the response topic and the
  * correlation data of MQTT 5 (section 4.10).
  */
-import { PeerError, UsageError } from "../../errors.ts";
-import type { Label } from "../../impulse-id.ts";
-import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
-import { callRoles } from "../../protocol/requests/call-mark.ts";
-import { encodeUtf8 } from "../../protocol/utf8.ts";
-import { headersOf, type Marks } from "../brokered/marks.ts";
+
+import type { Label } from "../../core/impulse-id.ts";
 import type {
   ReplyHandler,
   Request,
   RequestFailure,
   Requests,
   ServiceEndpoint,
-} from "../native-requests.ts";
+} from "../../core/native-requests.ts";
+import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
+import { callRoles } from "../../protocol/requests/call-mark.ts";
+import { encodeUtf8 } from "../../protocol/utf8.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
+import { headersOf, type Marks } from "../brokered/marks.ts";
 import type { MqttLink } from "./link.ts";
 import {
   arrivalOf,

@@ -1,6 +1,7 @@
 /** Publishes the messages of a ganglion's outbox, with their metadata as user properties. */
-import { TransportError, UsageError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
+import { TransportError, UsageError } from "../../util/errors.ts";
 import { type Marks, withoutKeptMarks } from "../brokered/marks.ts";
 import type { OutgoingTraces } from "../brokered/outgoing-traces.ts";
 import type { Carrier } from "../wire/outbox.ts";

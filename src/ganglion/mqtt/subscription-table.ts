@@ -5,11 +5,12 @@
  * A broker knows one subscription per filter, and may send a copy of a message for each matching
  * filter. The subscription identifier says which filter a copy is for.
  */
-import { TransportError } from "../../errors.ts";
+
 import { systemClock } from "../../io/clock.ts";
 import { utf8Length } from "../../io/node-buffer.ts";
-import { because } from "../../text/failure-reason.ts";
-import { makeLatch } from "../../waiting/latch.ts";
+import { TransportError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import type { MqttConnection } from "./connection.ts";
 import type { MqttMessage } from "./properties.ts";
 import { filterMatches, hasWildcard, isFilter } from "./topics.ts";

@@ -1,10 +1,11 @@
 /** The per-topic state of an MQTT ganglion: the topic name, the backlog, and the senders' last ids. */
-import { TransportError, type UsageError } from "../../errors.ts";
-import type { Label } from "../../impulse-id.ts";
-import type { Neuron } from "../../neuron.ts";
+
+import type { Label } from "../../core/impulse-id.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { SynapseOwner } from "../../core/synapse.ts";
 import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
-import type { SynapseOwner } from "../../synapse.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { TransportError, type UsageError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { Arrival } from "../brokered/marks.ts";
 import type { TopicRoute } from "../brokered/minimal-subscriptions.ts";
 import { WireSynapse } from "../transport.ts";

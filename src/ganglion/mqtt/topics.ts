@@ -1,7 +1,8 @@
 /** Translates topics and patterns to MQTT topic names and filters, and back. */
-import { UsageError } from "../../errors.ts";
+
+import type { TopicPattern } from "../../core/topic.ts";
 import { utf8Length } from "../../io/node-buffer.ts";
-import type { TopicPattern } from "../../topic.ts";
+import { UsageError } from "../../util/errors.ts";
 
 /** A broker may close the connection at these characters. Source: MQTT 5.0, 1.5.4. */
 const unsafe = /[\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]/u;

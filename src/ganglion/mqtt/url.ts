@@ -1,5 +1,5 @@
 /** Parses and opens `mqtt://` and `mqtts://` URLs. */
-import { checkOptions } from "../../checks/options.ts";
+import { checkOptions } from "../../util/checks/options.ts";
 import type { MqttGanglion } from "../mqtt.ts";
 import {
   checkParameters,

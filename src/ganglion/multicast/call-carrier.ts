@@ -2,18 +2,19 @@
  * Carries request/reply frames in the multicast group for plexus control messages, where other
  * nodes drop them unread. The type's own group gets a copy only if it has further subscribers.
  */
-import type { Impulse } from "../../impulse.ts";
-import { callRoles, encodeCallMark } from "../../protocol/requests/call-mark.ts";
-import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
-import type { Wait } from "../../waiting/wait.ts";
+
 import {
   type CallCarrier,
   type CarrierHost,
   checkFrameLength,
   type OutgoingFrame,
   withCallMark,
-} from "../call-carrier.ts";
-import type { Talk } from "../talk.ts";
+} from "../../core/call-carrier.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Talk } from "../../core/talk.ts";
+import { callRoles, encodeCallMark } from "../../protocol/requests/call-mark.ts";
+import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { ControlPlane } from "./control-plane.ts";
 import type { MulticastSynapse } from "./synapse.ts";
 

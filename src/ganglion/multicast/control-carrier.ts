@@ -3,18 +3,18 @@
  * its plexus uses control messages, and announces its membership in its heartbeats.
  */
 
-import type { EpgmChannel } from "../../epgm/channel.ts";
-import type { EpgmListener } from "../../epgm/listener.ts";
-import type { EpgmNode } from "../../epgm/node.ts";
-import { ClosedError, PeerError, TransportError } from "../../errors.ts";
+import type { Talk } from "../../core/talk.ts";
+import type { TopicPattern } from "../../core/topic.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { fingerprintOf } from "../../io/epgm-crypto.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
 import { controlGroupOffset } from "../../protocol/consensus/messages/channel.ts";
-import type { TopicPattern } from "../../topic.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { ClosedError, PeerError, TransportError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { BroadcastFrames, type ReceivedControl } from "../control/broadcast-frames.ts";
-import type { Talk } from "../talk.ts";
+import type { EpgmChannel } from "../epgm/channel.ts";
+import type { EpgmListener } from "../epgm/listener.ts";
+import type { EpgmNode } from "../epgm/node.ts";
 import { MulticastCallCarrier, type MulticastCallCarrierParts } from "./call-carrier.ts";
 import { closeNoticeGraceMs, peerNameOf } from "./control-plane.ts";
 import type { IncidentReporter } from "./incident-reporter.ts";

@@ -3,10 +3,7 @@
  * channels, and reports the results to the ganglion.
  */
 
-import type { EpgmChannel } from "../../epgm/channel.ts";
-import type { EpgmListener, RefusedReason } from "../../epgm/listener.ts";
-import type { EpgmNode } from "../../epgm/node.ts";
-import { ClosedError, PeerError, TransportError } from "../../errors.ts";
+import { matches } from "../../core/topic.ts";
 import { systemClock, wallClockNs } from "../../io/clock.ts";
 import { randomFraction, randomUint32 } from "../../io/entropy.ts";
 import { Driver } from "../../io/protocol-driver.ts";
@@ -30,7 +27,10 @@ import type {
 } from "../../protocol/consensus/output.ts";
 import type { Use } from "../../protocol/consensus/routes.ts";
 import { encodeUtf8 } from "../../protocol/utf8.ts";
-import { matches } from "../../topic.ts";
+import { ClosedError, PeerError, TransportError } from "../../util/errors.ts";
+import type { EpgmChannel } from "../epgm/channel.ts";
+import type { EpgmListener, RefusedReason } from "../epgm/listener.ts";
+import type { EpgmNode } from "../epgm/node.ts";
 import type { OwnTraffic } from "./loopback-check.ts";
 import { isSameBytes } from "./same-bytes.ts";
 

@@ -3,15 +3,15 @@
  * incoming ones to the reorder buffers.
  */
 
-import { checkCount } from "../../checks/ranges.ts";
-import { canBindToGroup, type EpgmChannel } from "../../epgm/channel.ts";
-import type { EpgmGap, EpgmListener, SourceId } from "../../epgm/listener.ts";
-import { ClosedError, PeerError, type TransportError, UsageError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { type CompleteQueueOptions, completeQueueOptions } from "../../core/queue.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
 import { impulseIdByteCount } from "../../protocol/impulse-id-frame.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
-import { type CompleteQueueOptions, completeQueueOptions } from "../../queue.ts";
+import { checkCount } from "../../util/checks/ranges.ts";
+import { ClosedError, PeerError, type TransportError, UsageError } from "../../util/errors.ts";
+import { canBindToGroup, type EpgmChannel } from "../epgm/channel.ts";
+import type { EpgmGap, EpgmListener, SourceId } from "../epgm/listener.ts";
 import type { ControlPlane } from "./control-plane.ts";
 import { compactMessageOf, framesOf } from "./frames.ts";
 import type { IncidentReporter } from "./incident-reporter.ts";

@@ -1,7 +1,7 @@
 /** Encodes a message for multicast: as one compact frame, or with one frame for each part. */
 
-import { fieldsOf } from "../../impulse/metadata-fields.ts";
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { fieldsOf } from "../../core/metadata-fields.ts";
 import { Chunk } from "../../protocol/chunk.ts";
 import { CompactTopic } from "../../protocol/compact/topic.ts";
 import { impulseIdByteCount, writeImpulseId } from "../../protocol/impulse-id-frame.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { TransportError } from "../../errors.ts";
-import type { Incident } from "../../incident.ts";
-import { Counters } from "../../stats.ts";
+import type { Incident } from "../../core/incident.ts";
+import { Counters } from "../../core/stats.ts";
+import { TransportError } from "../../util/errors.ts";
 import { IncidentRateLimiter } from "../incident-rate-limiter.ts";
 import { IncidentReporter } from "./incident-reporter.ts";
 

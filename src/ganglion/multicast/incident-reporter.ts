@@ -1,13 +1,13 @@
 /** Counts and reports the failures of a multicast node that no caller can catch. */
 
-import { canBindToGroup } from "../../epgm/channel.ts";
-import type { EpgmGap, RefusedReason } from "../../epgm/listener.ts";
-import { PeerError, TransportError } from "../../errors.ts";
-import { failureIncident } from "../../incident.ts";
+import { failureIncident } from "../../core/incident.ts";
+import type { Counters } from "../../core/stats.ts";
 import type { MulticastInterface } from "../../io/multicast-interface.ts";
 import type { IncidentOutput } from "../../protocol/consensus/output.ts";
-import type { Counters } from "../../stats.ts";
-import { because } from "../../text/failure-reason.ts";
+import { PeerError, TransportError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import { canBindToGroup } from "../epgm/channel.ts";
+import type { EpgmGap, RefusedReason } from "../epgm/listener.ts";
 import type { IncidentRateLimiter } from "../incident-rate-limiter.ts";
 import type { MulticastSynapse } from "./synapse.ts";
 

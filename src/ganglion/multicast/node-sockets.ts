@@ -1,7 +1,5 @@
 /** Owns the sockets of a multicast node, and reopens them when its network address changes. */
-import { EpgmNode, sampleGroups } from "../../epgm/node.ts";
-import type { EpgmOptions } from "../../epgm/options.ts";
-import { ClosedError, TransportError, UsageError } from "../../errors.ts";
+
 import { systemClock } from "../../io/clock.ts";
 import { InterfaceWatch } from "../../io/interface-watch.ts";
 import {
@@ -11,6 +9,9 @@ import {
   isSameInterface,
   type MulticastInterface,
 } from "../../io/multicast-interface.ts";
+import { ClosedError, TransportError, UsageError } from "../../util/errors.ts";
+import { EpgmNode, sampleGroups } from "../epgm/node.ts";
+import type { EpgmOptions } from "../epgm/options.ts";
 import type { MulticastOptions } from "./options.ts";
 
 /** What the sockets need from their ganglion. */

@@ -2,8 +2,9 @@
  * The options of a multicast node. They have their own file because `multicast.ts` loads socket
  * modules.
  */
-import type { OptionTable } from "../../checks/options.ts";
-import { type QueueOptions, queueOptionTable } from "../../queue.ts";
+
+import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
+import type { OptionTable } from "../../util/checks/options.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
 
 /** Options of a multicast node. All are optional. */

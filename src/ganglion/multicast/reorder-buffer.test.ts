@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { SourceId } from "../../epgm/listener.ts";
+import type { SourceId } from "../epgm/listener.ts";
 import { ReorderBuffer } from "./reorder-buffer.ts";
 
 // Two sources of one process, and one of another.

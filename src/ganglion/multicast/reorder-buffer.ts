@@ -2,8 +2,9 @@
  * Restores each sender's order for the messages of one type, even while the type moves to another
  * address. Queues the messages if a reactant is slow.
  */
-import type { SourceId } from "../../epgm/listener.ts";
+
 import { Handover } from "../../protocol/consensus/handover.ts";
+import type { SourceId } from "../epgm/listener.ts";
 import { Backlog, type BacklogOptions } from "../wire/backlog.ts";
 
 export interface ReorderBufferOptions<Message> extends BacklogOptions<Message> {

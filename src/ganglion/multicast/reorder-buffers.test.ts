@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { PeerError } from "../../errors.ts";
-import { Impulse } from "../../impulse.ts";
-import { DuplicateWindowPool } from "../../impulse-id.ts";
-import type { Incident } from "../../incident.ts";
+import { Impulse } from "../../core/impulse.ts";
+import { DuplicateWindowPool } from "../../core/impulse-id.ts";
+import type { Incident } from "../../core/incident.ts";
+import { completeQueueOptions } from "../../core/queue.ts";
 import { impulseIdByteCount, writeImpulseId } from "../../protocol/impulse-id-frame.ts";
-import { completeQueueOptions } from "../../queue.ts";
+import { PeerError } from "../../util/errors.ts";
 import { compactMessageOf } from "./frames.ts";
 import { ReorderBuffers } from "./reorder-buffers.ts";
 import { MulticastSynapse, type MulticastSynapseOwner } from "./synapse.ts";

@@ -1,17 +1,18 @@
 /** Decodes incoming messages into one reorder buffer per type, with one timer for all buffers. */
-import { canBindToGroup } from "../../epgm/channel.ts";
-import type { SourceId } from "../../epgm/listener.ts";
-import { PeerError } from "../../errors.ts";
-import { metadataOf } from "../../impulse/metadata-fields.ts";
-import type { ArrivalMetadata } from "../../impulse.ts";
-import { arrivedLabel, type Label } from "../../impulse-id.ts";
+
+import type { ArrivalMetadata } from "../../core/impulse.ts";
+import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
+import { metadataOf } from "../../core/metadata-fields.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { systemClock } from "../../io/clock.ts";
 import { StallAwareClock } from "../../io/stall-aware-clock.ts";
 import { CompactReader } from "../../protocol/compact/reader.ts";
 import { noImpulseId, readImpulseId } from "../../protocol/impulse-id-frame.ts";
 import { Span } from "../../protocol/span.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { PeerError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { canBindToGroup } from "../epgm/channel.ts";
+import type { SourceId } from "../epgm/listener.ts";
 import { ReorderBuffer } from "./reorder-buffer.ts";
 import { isSameBytes } from "./same-bytes.ts";
 import type { MulticastSynapse } from "./synapse.ts";

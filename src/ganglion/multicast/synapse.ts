@@ -5,15 +5,16 @@
  * Messages wait here, not in a channel, so that they can move to another address. The old channel
  * sends everything it has accepted before the new channel gets a message.
  */
-import type { EpgmChannel } from "../../epgm/channel.ts";
-import type { SourceId } from "../../epgm/listener.ts";
-import { ClosedError, TransportError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import { BoundedQueue, type CompleteQueueOptions, type Patience } from "../../core/queue.ts";
+import type { SynapseOwner } from "../../core/synapse.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
-import type { Neuron } from "../../neuron.ts";
-import { BoundedQueue, type CompleteQueueOptions, type Patience } from "../../queue.ts";
-import type { SynapseOwner } from "../../synapse.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { ClosedError, TransportError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import type { EpgmChannel } from "../epgm/channel.ts";
+import type { SourceId } from "../epgm/listener.ts";
 import { WireSynapse } from "../transport.ts";
 
 /** Time before another attempt to join a group. */

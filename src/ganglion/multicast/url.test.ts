@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { readMulticastUrl } from "./url.ts";
 
 describe("a multicast node's URL", () => {

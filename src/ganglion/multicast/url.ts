@@ -1,6 +1,7 @@
 /** Parses and opens `multicast://` URLs. */
-import { checkOptions } from "../../checks/options.ts";
+
 import { portMax } from "../../io/address.ts";
+import { checkOptions } from "../../util/checks/options.ts";
 import type { MulticastGanglion } from "../multicast.ts";
 import {
   checkParameters,

@@ -2,8 +2,8 @@
  * A message received from a NATS server. This file does not depend on the client library's types.
  */
 
-import type { ArrivalMetadata } from "../../impulse.ts";
-import type { Label } from "../../impulse-id.ts";
+import type { ArrivalMetadata } from "../../core/impulse.ts";
+import type { Label } from "../../core/impulse-id.ts";
 
 export interface NatsArrival {
   readonly bytes: Uint8Array;

@@ -1,7 +1,8 @@
 /** Publishes and receives the request frames of `BrokeredCalls` as NATS messages. */
-import { PeerError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
+import { PeerError } from "../../util/errors.ts";
 import { BrokeredCalls, type BrokeredCallsParts } from "../brokered/call-carrier.ts";
 import type { Marks } from "../brokered/marks.ts";
 import { controlMediumOf } from "./control-medium.ts";

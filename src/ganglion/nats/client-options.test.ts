@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { UsageError } from "../../errors.ts";
 import { timerMsMax } from "../../io/clock.ts";
+import { UsageError } from "../../util/errors.ts";
 import { linkOptionsOf } from "./client-options.ts";
 import { loadNats } from "./load-library.ts";
 import type { NatsOptions } from "./options.ts";

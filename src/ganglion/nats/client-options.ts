@@ -1,11 +1,11 @@
 /** Converts the options of a NATS ganglion into those of the NATS client library. */
 import type { ConnectionOptions } from "@nats-io/transport-node";
-import { wrongArgument } from "../../checks/arguments.ts";
-import { checkCount, checkMilliseconds } from "../../checks/ranges.ts";
-import { UsageError } from "../../errors.ts";
+import { checkTopic } from "../../core/topic.ts";
 import { completeBackOff } from "../../io/back-off.ts";
 import { timerMsMax } from "../../io/clock.ts";
-import { checkTopic } from "../../topic.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
+import { UsageError } from "../../util/errors.ts";
 import { authenticatorOf, checkCredentials } from "./credentials.ts";
 import type { NatsLinkOptions } from "./link.ts";
 import type { NatsLibrary } from "./load-library.ts";

@@ -1,8 +1,8 @@
 /** Builds the error for a failed NATS connection. It names a remedy and contains no credentials. */
 
-import { PlexoError, TransportError } from "../../errors.ts";
 import { explainSystemError } from "../../io/system-error.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { PlexoError, TransportError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { NatsLibrary } from "./load-library.ts";
 import { isAuthRejection } from "./server-errors.ts";
 

@@ -2,11 +2,11 @@
  * The data plane for core NATS: messages go to the current subscribers, and the server stores none.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
-import { PeerError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
-import type { DropReason } from "../../incident.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { DropReason } from "../../core/incident.ts";
+import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
-import { isPattern, type TopicPattern } from "../../topic.ts";
+import { PeerError } from "../../util/errors.ts";
 import { type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";

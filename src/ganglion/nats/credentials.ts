@@ -1,7 +1,7 @@
 /** Checks NATS credentials and builds the authenticator. No error message contains a secret. */
 import type { Authenticator } from "@nats-io/transport-node";
-import { UsageError } from "../../errors.ts";
 import { readCredentialsFile } from "../../io/credentials-file.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { NatsLibrary } from "./load-library.ts";
 import type { NatsCredentials } from "./options.ts";
 

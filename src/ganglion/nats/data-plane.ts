@@ -1,8 +1,8 @@
 /** The interface of a NATS data plane, which moves messages over core NATS or through a stream. */
 import type { NatsConnection } from "@nats-io/transport-node";
-import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
-import type { DropReason } from "../../incident.ts";
-import type { TopicPattern } from "../../topic.ts";
+import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
+import type { DropReason } from "../../core/incident.ts";
+import type { TopicPattern } from "../../core/topic.ts";
 import type { Marks } from "../brokered/marks.ts";
 import type { NatsSynapse } from "./synapse.ts";
 

@@ -1,8 +1,8 @@
 /** Writes and reads the headers of a NATS message: its id, trace context, send time and key. */
 import type { DeliveryInfo } from "@nats-io/jetstream";
 import type { Match, MsgHdrs, PublishOptions } from "@nats-io/transport-node";
-import type { Delivery } from "../../delivery.ts";
-import { arrivedLabel, type Label } from "../../impulse-id.ts";
+import type { Delivery } from "../../core/delivery.ts";
+import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
 import {
   type BoundId,
   bareIdBlockByteCount,

@@ -11,11 +11,11 @@ import type {
   Status,
   Subscription,
 } from "@nats-io/transport-node";
-import { ClosedError, TransportError } from "../../errors.ts";
-import type { Label } from "../../impulse-id.ts";
+import type { Label } from "../../core/impulse-id.ts";
 import { BackOff } from "../../io/back-off.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { SocketGuard } from "../../io/socket-guard.ts";
+import { ClosedError, TransportError } from "../../util/errors.ts";
 import { SendWindow } from "../brokered/send-window.ts";
 import { connectError } from "./connect-error.ts";
 import type { ReceivedMessage } from "./headers.ts";

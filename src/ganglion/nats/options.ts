@@ -1,9 +1,10 @@
 /**
  * The options of a NATS ganglion. They have their own file because `nats.ts` loads socket modules.
  */
-import type { OptionTable } from "../../checks/options.ts";
-import { type QueueOptions, queueOptionTable } from "../../queue.ts";
-import type { TraceContext } from "../../trace-context.ts";
+
+import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
+import type { TraceContext } from "../../core/trace-context.ts";
+import type { OptionTable } from "../../util/checks/options.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
 
 /** Paths of PEM files, which are read for each connection. */

@@ -1,14 +1,15 @@
 /** The inbox for replies from NATS services and other non-plexo clients. */
-import { UsageError } from "../../errors.ts";
-import { type Label, Origin } from "../../impulse-id.ts";
+
+import { type Label, Origin } from "../../core/impulse-id.ts";
+import type { ReplyHandler } from "../../core/native-requests.ts";
 import {
   errorCodeHeaderName,
   errorHeaderName,
   isPubAck,
   refusalHeaderName,
 } from "../../protocol/nats-services.ts";
+import { UsageError } from "../../util/errors.ts";
 import { type Marks } from "../brokered/marks.ts";
-import type { ReplyHandler } from "../native-requests.ts";
 import { HeaderWriter, headerIn, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import { inboxPrefixDefault } from "./subjects.ts";

@@ -1,7 +1,7 @@
 /**
  * Implements `Requests`, request/reply with non-plexo clients, with a NATS service and an inbox.
  */
-import type { Requests } from "../native-requests.ts";
+import type { Requests } from "../../core/native-requests.ts";
 import type { DataPlane } from "./data-plane.ts";
 import type { NatsLink } from "./link.ts";
 import type { ReplyInbox } from "./reply-inbox.ts";

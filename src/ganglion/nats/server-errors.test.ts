@@ -2,7 +2,7 @@ import { JetStreamApiError } from "@nats-io/jetstream";
 import { jserrors } from "@nats-io/jetstream/internal";
 import { errors } from "@nats-io/transport-node";
 import { expect, test } from "vitest";
-import { TransportError, UsageError } from "../../errors.ts";
+import { TransportError, UsageError } from "../../util/errors.ts";
 import { loadNats } from "./load-library.ts";
 import {
   classifyError,

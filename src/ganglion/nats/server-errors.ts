@@ -5,8 +5,8 @@
  * these errors. An error is transient if the same request may succeed without a change to this
  * program, the stream or the server's configuration. The status alone does not show that.
  */
-import { UsageError } from "../../errors.ts";
-import { reasonOf } from "../../text/failure-reason.ts";
+import { UsageError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { NatsLibrary } from "./load-library.ts";
 
 export interface ErrorClassification {

@@ -3,8 +3,8 @@
  * them; see `protocol/nats-services.ts`.
  */
 
-import { PeerError } from "../../errors.ts";
-import { Origin } from "../../impulse-id.ts";
+import { Origin } from "../../core/impulse-id.ts";
+import type { Request, ServiceEndpoint } from "../../core/native-requests.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
 import {
   describeService,
@@ -15,8 +15,8 @@ import {
   serviceVerbs,
 } from "../../protocol/nats-services.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
-import { version } from "../../version.ts";
-import type { Request, ServiceEndpoint } from "../native-requests.ts";
+import { PeerError } from "../../util/errors.ts";
+import { version } from "../../util/version.ts";
 import { arrivalOf, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import type { Subjects } from "./subjects.ts";

@@ -5,7 +5,7 @@
  * cost of a short message. Source: NATS client protocol, "HPUB": subject, header length, length of
  * headers and payload, CRLF; then headers, payload and CRLF.
  */
-import type { Label } from "../../impulse-id.ts";
+import type { Label } from "../../core/impulse-id.ts";
 import { SendBuffer } from "../../io/send-buffer.ts";
 import { idBlockByteCount, writeIdBlock } from "../../protocol/nats-headers.ts";
 

@@ -7,13 +7,13 @@
 
 import type { JetStreamManager, JsMsg } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
-import { evictOldest } from "../../collections/evict-oldest.ts";
-import { noRoomError } from "../../delivery.ts";
-import { ClosedError, PeerError, type PlexoError, TransportError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
-import { type Label, Origin } from "../../impulse-id.ts";
+import { noRoomError } from "../../core/delivery.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { type Label, Origin } from "../../core/impulse-id.ts";
+import { matches, type TopicPattern } from "../../core/topic.ts";
 import { BackOff } from "../../io/back-off.ts";
-import { matches, type TopicPattern } from "../../topic.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { ClosedError, PeerError, type PlexoError, TransportError } from "../../util/errors.ts";
 import { type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import type { DataPlane, DataPlaneOwner } from "./data-plane.ts";

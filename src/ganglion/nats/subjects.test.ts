@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { Subjects } from "./subjects.ts";
 
 describe("the subject that a stream takes for a topic", () => {

@@ -1,6 +1,7 @@
 /** Translates topics and patterns to NATS subjects, and back. */
-import { UsageError } from "../../errors.ts";
-import { checkTopic, type TopicPattern } from "../../topic.ts";
+
+import { checkTopic, type TopicPattern } from "../../core/topic.ts";
+import { UsageError } from "../../util/errors.ts";
 
 /** The default prefix of reply subjects, as in all NATS clients. */
 export const inboxPrefixDefault = "_INBOX";

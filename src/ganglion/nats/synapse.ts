@@ -1,11 +1,11 @@
 /** The per-topic state of a NATS ganglion: the subject and the backlog of received messages. */
 
-import { ClosedError } from "../../errors.ts";
-import type { DropReason } from "../../incident.ts";
-import type { Neuron } from "../../neuron.ts";
+import type { DropReason } from "../../core/incident.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { SynapseOwner } from "../../core/synapse.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
-import type { SynapseOwner } from "../../synapse.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { ClosedError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { TopicRoute } from "../brokered/minimal-subscriptions.ts";
 import { WireSynapse } from "../transport.ts";
 import { Backlog } from "../wire/backlog.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { natsUrls, readNatsUrl } from "./url.ts";
 
 describe("the URL of a NATS ganglion", () => {

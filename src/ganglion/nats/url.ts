@@ -1,5 +1,5 @@
 /** Parses and opens `nats://` URLs. */
-import { checkOptions } from "../../checks/options.ts";
+import { checkOptions } from "../../util/checks/options.ts";
 import type { NatsGanglion } from "../nats.ts";
 import {
   checkParameters,

@@ -2,7 +2,7 @@
 
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
-import { makeLatch } from "../../waiting/latch.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 
 /** How long a program may take to add its first reactant after the first message has arrived. */
 const waitMsMax = 1_000;

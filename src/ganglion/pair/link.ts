@@ -1,8 +1,8 @@
 /**
  * A pair's connection to its peer. Writes and reads messages in the compact form or as envelopes.
  */
-import { PeerError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
 import type { Connection } from "../../io/connection.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
 import { CompactReader } from "../../protocol/compact/reader.ts";
@@ -10,7 +10,8 @@ import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { EnvelopeReader } from "../../protocol/envelope.ts";
 import type { Span } from "../../protocol/span.ts";
 import { frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { PeerError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { CompactSender } from "../wire/compact-sender.ts";
 import { idleBodyBytesMax, WireLink, type WireLinkOwner } from "../wire/link.ts";
 import type { Carrier } from "../wire/outbox.ts";

@@ -1,8 +1,8 @@
 /** The options of a pair. They have their own file because `pair.ts` loads sockets. */
 
-import type { OptionTable } from "../../checks/options.ts";
+import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
 import type { StreamAddress } from "../../io/address.ts";
-import { type QueueOptions, queueOptionTable } from "../../queue.ts";
+import type { OptionTable } from "../../util/checks/options.ts";
 import { type StreamOptions, streamAddressTable, streamOptionTable } from "../wire/options.ts";
 
 /** Options of a pair, without its address. */

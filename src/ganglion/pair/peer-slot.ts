@@ -18,7 +18,7 @@
  *   READY has arrived, so a slow handshake cannot block the slot.
  */
 
-import { pairTakenReason } from "../../incident.ts";
+import { pairTakenReason } from "../../core/incident.ts";
 import { type Clock, systemClock } from "../../io/clock.ts";
 import { DeferredAlarm } from "../../io/deferred-alarm.ts";
 import type { PairLink } from "./link.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { UsageError } from "../../errors.ts";
 import { formatUrl } from "../../io/address.ts";
+import { UsageError } from "../../util/errors.ts";
 import { readPairUrl } from "./url.ts";
 
 describe("a pair's URL", () => {

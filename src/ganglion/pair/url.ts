@@ -1,6 +1,7 @@
 /** Parses and opens `pair://` and `pair+ipc://` URLs. */
-import { checkOptions } from "../../checks/options.ts";
+
 import { allHosts, type StreamAddress } from "../../io/address.ts";
+import { checkOptions } from "../../util/checks/options.ts";
 import type { PairGanglion, PairLimits } from "../pair.ts";
 import {
   checkParameters,

@@ -1,7 +1,8 @@
 /** The options of a pub/sub node. They have their own file because `pubsub.ts` loads sockets. */
-import type { OptionTable } from "../../checks/options.ts";
+
+import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
 import type { StreamAddress } from "../../io/address.ts";
-import { type QueueOptions, queueOptionTable } from "../../queue.ts";
+import type { OptionTable } from "../../util/checks/options.ts";
 import { type StreamOptions, streamAddressTable, streamOptionTable } from "../wire/options.ts";
 
 /** Options of a pub/sub node. */

@@ -1,6 +1,6 @@
 /** A subscriber's connection to one publisher. */
-import { PeerError } from "../../errors.ts";
-import type { Label } from "../../impulse-id.ts";
+
+import type { Label } from "../../core/impulse-id.ts";
 import type { Connection } from "../../io/connection.ts";
 import type { SendBuffer } from "../../io/send-buffer.ts";
 import { CompactReader } from "../../protocol/compact/reader.ts";
@@ -12,7 +12,8 @@ import {
   TopicMessageReader,
   type TopicMessageSink,
 } from "../../protocol/zmtp/topic-message-reader.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { PeerError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { idleBodyBytesMax, WireLink, type WireLinkOwner } from "../wire/link.ts";
 import { NumberedSynapses } from "../wire/numbered-synapses.ts";
 import type { PubSubSynapse } from "./synapse.ts";

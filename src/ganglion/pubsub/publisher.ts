@@ -1,8 +1,8 @@
 /** The publishing side of a pub/sub ganglion: listens for subscribers and sends them messages. */
 
-import { isSameList } from "../../collections/same-list.ts";
-import { ClosedError, PeerError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { CompleteQueueOptions, Patience } from "../../core/queue.ts";
+import { isTopic } from "../../core/topic.ts";
 import type { PeerAddress, StreamAddress } from "../../io/address.ts";
 import type { CloseReason, Connection } from "../../io/connection.ts";
 import { type Listener, type ListenerOptions, listen } from "../../io/listener.ts";
@@ -12,9 +12,9 @@ import {
   SubscriptionIndex,
   type SubscriptionLimits,
 } from "../../protocol/zmtp/subscription-index.ts";
-import type { CompleteQueueOptions, Patience } from "../../queue.ts";
-import { isTopic } from "../../topic.ts";
-import { joinWaits, type Wait } from "../../waiting/wait.ts";
+import { isSameList } from "../../util/collections/same-list.ts";
+import { ClosedError, PeerError } from "../../util/errors.ts";
+import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { withIdleTimeout } from "../wire/idle-timeout.ts";
 import type { WireLink } from "../wire/link.ts";
 import { Outbox } from "../wire/outbox.ts";

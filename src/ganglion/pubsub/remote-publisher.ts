@@ -1,12 +1,12 @@
 /** One publisher that a pub/sub ganglion subscribes to, across reconnects. */
 
-import { PeerError } from "../../errors.ts";
 import type { PeerAddress, StreamAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection } from "../../io/connection.ts";
 import { Connector, type ConnectorOptions } from "../../io/connector.ts";
-import { makeLatch } from "../../waiting/latch.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { PeerError } from "../../util/errors.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { WireLink } from "../wire/link.ts";
 import { RepeatedFailureFilter } from "../wire/repeated-failure-filter.ts";
 import { UndeliveredFrames } from "../wire/undelivered-frames.ts";

@@ -3,13 +3,13 @@
  * them.
  */
 
-import { checkOptions } from "../../checks/options.ts";
-import { UsageError } from "../../errors.ts";
+import type { TopicPattern } from "../../core/topic.ts";
 import { formatAddress, type StreamAddress } from "../../io/address.ts";
 import { checkAddress, checkRemoteAddress } from "../../io/check-address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { ConnectorOptions } from "../../io/connector.ts";
-import type { TopicPattern } from "../../topic.ts";
+import { checkOptions } from "../../util/checks/options.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { WireLink } from "../wire/link.ts";
 import { streamAddressTable } from "../wire/options.ts";
 import { RemotePublisher, type RemotePublisherOwner } from "./remote-publisher.ts";

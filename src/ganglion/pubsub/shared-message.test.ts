@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { someId } from "../../../test/support/envelope/ids.ts";
 import { bytesOf, hexOf } from "../../../test/support/zmtp/recorder.ts";
-import { Impulse } from "../../impulse.ts";
-import { DuplicateWindowPool } from "../../impulse-id.ts";
+import { Impulse } from "../../core/impulse.ts";
+import { DuplicateWindowPool } from "../../core/impulse-id.ts";
 import { CompactTopic } from "../../protocol/compact/topic.ts";
 import { SharedMessage } from "./shared-message.ts";
 import { PubSubSynapse } from "./synapse.ts";

@@ -1,8 +1,8 @@
 /** Frames a message once, so that it can be copied to several subscribers. */
 
-import { fieldsOf } from "../../impulse/metadata-fields.ts";
-import type { Impulse } from "../../impulse.ts";
-import type { Label } from "../../impulse-id.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Label } from "../../core/impulse-id.ts";
+import { fieldsOf } from "../../core/metadata-fields.ts";
 import { Chunk, noChunk } from "../../protocol/chunk.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";

@@ -1,5 +1,5 @@
 /** A publisher's connection to one subscriber. */
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import type { Connection } from "../../io/connection.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { matches } from "../../topic.ts";
+import { matches } from "../../core/topic.ts";
 import { prefixOf } from "./subscription-prefix.ts";
 
 test.each([

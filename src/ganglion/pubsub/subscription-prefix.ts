@@ -1,5 +1,5 @@
 /** Converts a topic or pattern to the prefix that a ZeroMQ subscription needs. */
-import { isPattern, type TopicPattern } from "../../topic.ts";
+import { isPattern, type TopicPattern } from "../../core/topic.ts";
 
 /**
  * The longest prefix that all topics matching `target` share. Publishers filter only by prefix; the

@@ -1,6 +1,7 @@
 /** Parses and opens `pubsub://` and `pubsub+ipc://` URLs. */
-import { checkOptions } from "../../checks/options.ts";
+
 import { allHosts, type StreamAddress } from "../../io/address.ts";
+import { checkOptions } from "../../util/checks/options.ts";
 import type { PubSubGanglion, PubSubOptions } from "../pubsub.ts";
 import {
   checkParameters,

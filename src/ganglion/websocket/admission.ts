@@ -1,6 +1,5 @@
 /** Takes a new connection from the upgrade to its session: reads the hello, and authorizes it. */
-import { evictOldest } from "../../collections/evict-oldest.ts";
-import { PeerError } from "../../errors.ts";
+
 import { formatAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { FrameSocket, FrameSocketEvents } from "../../io/websocket.ts";
@@ -12,7 +11,9 @@ import {
   helloShape,
   readJson,
 } from "../../protocol/websocket/handshake.ts";
-import { because } from "../../text/failure-reason.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { PeerError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
 import { type ClientSession, closeSoon } from "./client-session.ts";
 import { Grant } from "./permissions.ts";
 import type { WebSocketServerOptions } from "./server-options.ts";

@@ -1,15 +1,16 @@
 /** Carries the control messages and call frames for one client of a server, through its guard. */
-import { TransportError } from "../../errors.ts";
+
+import type { CarrierHost } from "../../core/call-carrier.ts";
+import type { ClientTalk } from "../../core/talk.ts";
+import type { TopicPattern } from "../../core/topic.ts";
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
-import type { TopicPattern } from "../../topic.ts";
-import type { Wait } from "../../waiting/wait.ts";
-import type { CarrierHost } from "../call-carrier.ts";
+import { TransportError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import {
   type CallLink,
   ConnectionCalls,
   type ConnectionCallsOwner,
 } from "../control/connection-calls.ts";
-import type { ClientTalk } from "../talk.ts";
 import type { WireSynapse } from "../transport.ts";
 import type { ControlGuard } from "./control-guard.ts";
 import type { SessionLink } from "./link.ts";

@@ -1,7 +1,8 @@
 /** Carries a client's control messages, and tells the server which topics the client keeps. */
-import type { UsageError } from "../../errors.ts";
-import type { TopicPattern } from "../../topic.ts";
-import type { CallCarrier } from "../call-carrier.ts";
+
+import type { CallCarrier } from "../../core/call-carrier.ts";
+import type { TopicPattern } from "../../core/topic.ts";
+import type { UsageError } from "../../util/errors.ts";
 import { ConnectionControl } from "../control/connection-control.ts";
 import type { SessionLink } from "./link.ts";
 

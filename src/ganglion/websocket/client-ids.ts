@@ -4,9 +4,9 @@
  * the server, no other client can produce it, and it never passes from one user to another.
  */
 import { inspect } from "node:util";
-import { PeerError } from "../../errors.ts";
-import { type Label, originOfText, textOfOrigin } from "../../impulse-id.ts";
+import { type Label, originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import { shortHash } from "../../io/websocket-listener.ts";
+import { PeerError } from "../../util/errors.ts";
 
 /** A page has one id for each of its plexuses, and one for its ganglion. */
 const idsMax = 16;

@@ -1,6 +1,8 @@
 /** One client as the server sees it, from its first hello until it leaves or stays away too long. */
-import { PeerError, TransportError } from "../../errors.ts";
-import { Origin } from "../../impulse-id.ts";
+
+import type { CarrierHost } from "../../core/call-carrier.ts";
+import { Origin } from "../../core/impulse-id.ts";
+import { checkPattern, type TopicPattern, TopicSet } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { FrameSocket } from "../../io/websocket.ts";
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
@@ -14,11 +16,10 @@ import {
   type Welcome,
 } from "../../protocol/websocket/handshake.ts";
 import type { SessionMessage } from "../../protocol/websocket/session.ts";
-import { because } from "../../text/failure-reason.ts";
-import { checkPattern, type TopicPattern, TopicSet } from "../../topic.ts";
-import { unlessAborted } from "../../waiting/abort.ts";
-import type { Wait } from "../../waiting/wait.ts";
-import type { CarrierHost } from "../call-carrier.ts";
+import { PeerError, TransportError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import { unlessAborted } from "../../util/waiting/abort.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { ConnectionCallsOwner } from "../control/connection-calls.ts";
 import type { WireSynapse } from "../transport.ts";
 import { ClientCarrier } from "./client-carrier.ts";

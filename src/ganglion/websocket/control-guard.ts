@@ -2,7 +2,8 @@
  * Applies a client's permissions to control messages and call frames, in both directions, and
  * translates the ids of an untrusted client.
  */
-import { PeerError } from "../../errors.ts";
+
+import { isTopic } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import { ByteReader } from "../../protocol/byte-reader.ts";
 import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
@@ -23,7 +24,7 @@ import { leaseMs } from "../../protocol/kept/peer-table.ts";
 import { sessionMemoryMs } from "../../protocol/requests/call-frame.ts";
 import { callKinds, isCallFrame } from "../../protocol/requests/call-kinds.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
-import { isTopic } from "../../topic.ts";
+import { PeerError } from "../../util/errors.ts";
 import type { ClientIds } from "./client-ids.ts";
 import type { Grant } from "./permissions.ts";
 

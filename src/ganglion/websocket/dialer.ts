@@ -1,5 +1,5 @@
 /** Keeps a client connected: opens sockets, sends the hello, detects silence, and retries. */
-import { PeerError, PlexoError, TransportError } from "../../errors.ts";
+
 import { BackOff } from "../../io/back-off.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { runDueTimers } from "../../io/due-timers.ts";
@@ -18,8 +18,9 @@ import {
   type Welcome,
   welcomeShape,
 } from "../../protocol/websocket/handshake.ts";
-import { because } from "../../text/failure-reason.ts";
-import { onOneLine } from "../../text/one-line.ts";
+import { PeerError, PlexoError, TransportError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import { onOneLine } from "../../util/text/one-line.ts";
 import type { WebSocketOptions } from "./options.ts";
 
 export interface DialerOwner {

@@ -1,7 +1,9 @@
 /** A session with one peer, with its send queue and its current socket. Both ends use it. */
-import { ClosedError, PeerError, TransportError, UsageError } from "../../errors.ts";
-import { fieldsOf } from "../../impulse/metadata-fields.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
+import { fieldsOf } from "../../core/metadata-fields.ts";
+import type { QueueOptions } from "../../core/queue.ts";
+import { countBy } from "../../core/stats.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import type { FrameSocket } from "../../io/websocket.ts";
 import {
@@ -11,11 +13,10 @@ import {
   type SessionMessage,
   windowBytes,
 } from "../../protocol/websocket/session.ts";
-import type { QueueOptions } from "../../queue.ts";
-import { countBy } from "../../stats.ts";
-import { CountWaiters } from "../../waiting/count-waiters.ts";
-import { type Latch, makeLatch } from "../../waiting/latch.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { ClosedError, PeerError, TransportError, UsageError } from "../../util/errors.ts";
+import { CountWaiters } from "../../util/waiting/count-waiters.ts";
+import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { CallLink } from "../control/connection-calls.ts";
 import type { ControlLink } from "../control/connection-control.ts";
 import type { WireSynapse } from "../transport.ts";

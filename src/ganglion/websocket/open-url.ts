@@ -1,6 +1,7 @@
 /** Opens a WebSocket client or server by its URL. */
-import { UsageError } from "../../errors.ts";
+
 import { checkSockets } from "../../io/check-sockets.ts";
+import { UsageError } from "../../util/errors.ts";
 import {
   checkParameters,
   connectable,

@@ -1,9 +1,10 @@
 /** The options and the status of a WebSocket client. */
-import { checkOptions, type OptionTable } from "../../checks/options.ts";
-import { type PlexoError, UsageError } from "../../errors.ts";
+
+import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
 import type { BackOffOptions } from "../../io/back-off.ts";
 import { type NodeSocketOptions, pageLocation } from "../../io/websocket.ts";
-import { type QueueOptions, queueOptionTable } from "../../queue.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { type PlexoError, UsageError } from "../../util/errors.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
 
 /** Options of a `WebSocketGanglion`. */

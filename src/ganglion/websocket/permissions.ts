@@ -1,9 +1,9 @@
 /** What a WebSocket client may do. */
 import { isDeepStrictEqual } from "node:util";
-import { checkOptions, type OptionTable } from "../../checks/options.ts";
-import { type Neuron, topicOf } from "../../neuron.ts";
-import { Question } from "../../question.ts";
-import { checkPattern, type TopicPattern, TopicSet } from "../../topic.ts";
+import { type Neuron, topicOf } from "../../core/neuron.ts";
+import { Question } from "../../core/question.ts";
+import { checkPattern, type TopicPattern, TopicSet } from "../../core/topic.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
 
 /** What `authorize` returns. Anything that it does not list is forbidden. */
 export interface Permissions<User = unknown> {

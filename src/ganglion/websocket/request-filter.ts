@@ -2,8 +2,9 @@
  * Checks where an upgrade request comes from. Loopback alone protects nothing: any website can open
  * a WebSocket to it, and can point a name of its own at it (DNS rebinding).
  */
-import { wrongArgument } from "../../checks/arguments.ts";
+
 import type { UpgradeRequest } from "../../io/websocket-listener.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
 
 export interface RequestFilterOptions {
   readonly origins?: readonly string[] | undefined;

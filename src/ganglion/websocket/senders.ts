@@ -1,5 +1,5 @@
 /** Maps the ids in messages to the users of the clients that sent them. */
-import { evictOldest } from "../../collections/evict-oldest.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 
 /** A request or a kept value may outlive its client's session. */
 const retiredMax = 10_000;

@@ -1,12 +1,13 @@
 /** The options of a WebSocket server, and what it knows about a client. */
-import { wrongArgument } from "../../checks/arguments.ts";
-import { checkOptions, type OptionTable } from "../../checks/options.ts";
-import { checkCount, checkMilliseconds, checkRange } from "../../checks/ranges.ts";
-import { UsageError } from "../../errors.ts";
+
+import { completeQueueOptions, type QueueOptions, queueOptionTable } from "../../core/queue.ts";
 import type { TcpAddress } from "../../io/address.ts";
 import { checkAddress } from "../../io/check-address.ts";
 import type { HttpServer, ServerTls, UpgradeRequest } from "../../io/websocket-listener.ts";
-import { completeQueueOptions, type QueueOptions, queueOptionTable } from "../../queue.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { checkCount, checkMilliseconds, checkRange } from "../../util/checks/ranges.ts";
+import { UsageError } from "../../util/errors.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
 import type { Permissions } from "./permissions.ts";
 import { isLoopback } from "./request-filter.ts";

@@ -1,9 +1,10 @@
 /** The sessions of a WebSocket server: finds or creates the one for a hello, and ticks them all. */
+
+import type { ClientTalk, Talk } from "../../core/talk.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import { shortHash } from "../../io/websocket-listener.ts";
 import type { Hello } from "../../protocol/websocket/handshake.ts";
-import type { ClientTalk, Talk } from "../talk.ts";
 import { ClientSession, type SessionOwner, tickMs } from "./client-session.ts";
 import type { Grant } from "./permissions.ts";
 

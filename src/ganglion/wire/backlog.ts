@@ -2,8 +2,8 @@
  * Buffers the incoming messages of one topic while a reactant's queue is full. For transports that
  * have no backpressure.
  */
-import { BoundedQueue } from "../../queue.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { BoundedQueue } from "../../core/queue.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 
 const limitDefault = 1_000;
 

@@ -1,7 +1,7 @@
 /** Sends messages in the compact form on one connection. */
 
-import { fieldsOf } from "../../impulse/metadata-fields.ts";
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { fieldsOf } from "../../core/metadata-fields.ts";
 import { byReferenceBytesMin, type SendBuffer } from "../../io/send-buffer.ts";
 import { AnnouncedTopics } from "../../protocol/compact/announced-topics.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";

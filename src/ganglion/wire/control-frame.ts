@@ -2,7 +2,7 @@
 import type { SendBuffer } from "../../io/send-buffer.ts";
 import { talkCommandHead, talkCommandHeadByteCount } from "../../protocol/zmtp/command.ts";
 import { frameFlags, frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 
 /**
  * @param payload Follows `head` in the same frame.

@@ -1,5 +1,5 @@
 /** Uses PING and PONG to let callers wait until the peer has read everything sent so far. */
-import { CountWaiters } from "../../waiting/count-waiters.ts";
+import { CountWaiters } from "../../util/waiting/count-waiters.ts";
 
 /**
  * A peer answers PINGs in order (RFC 37, "Connection Heartbeating"). So a caller waits until the

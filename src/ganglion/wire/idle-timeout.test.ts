@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { outcomeOf } from "../../../test/support/notebook.ts";
-import { TransportError } from "../../errors.ts";
 import { until } from "../../testing/until.ts";
+import { TransportError } from "../../util/errors.ts";
 import { type WatchedLink, withIdleTimeout } from "./idle-timeout.ts";
 
 const never = new Promise<void>(() => {});

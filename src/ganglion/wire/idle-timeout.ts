@@ -1,6 +1,7 @@
 /** Limits how long a caller waits for an idle peer. */
-import { TransportError } from "../../errors.ts";
+
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { TransportError } from "../../util/errors.ts";
 
 /** What `withIdleTimeout` reads to see whether a link is alive. */
 export interface WatchedLink {

@@ -1,5 +1,5 @@
 /** The errors for the limits of a `WireLink`. */
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 
 /** A payload exceeds the size limit that the peer at `remote` has announced. */
 export function tooLargeError(

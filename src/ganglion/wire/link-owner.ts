@@ -1,7 +1,8 @@
 /** The events that a link reports to its ganglion. */
-import type { PeerError } from "../../errors.ts";
+
 import type { CloseReason } from "../../io/connection.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { PeerError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { ClosedLink, UndeliveredFrames } from "./undelivered-frames.ts";
 
 /** @typeParam Link The class of the links. */

@@ -1,5 +1,5 @@
 /** One ZMTP connection to a peer, and the state of the messages sent and received on it. */
-import { PeerError, type UsageError } from "../../errors.ts";
+
 import type { StreamAddress } from "../../io/address.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection, ConnectionSink } from "../../io/connection.ts";
@@ -11,8 +11,9 @@ import { Span } from "../../protocol/span.ts";
 import { talkCommandHeadByteCount } from "../../protocol/zmtp/command.ts";
 import type { Peer } from "../../protocol/zmtp/handshake.ts";
 import type { Watching } from "../../protocol/zmtp/metadata.ts";
-import { makeLatch } from "../../waiting/latch.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { PeerError, type UsageError } from "../../util/errors.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { CallLink } from "../control/connection-calls.ts";
 import type { ControlLink } from "../control/connection-control.ts";
 import type { WireSynapse } from "../transport.ts";

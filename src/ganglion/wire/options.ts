@@ -1,6 +1,6 @@
 /** The options of every ganglion over stream sockets. This file loads no socket code. */
-import type { OptionTable } from "../../checks/options.ts";
-import type { Curve } from "../../curve/option.ts";
+import type { OptionTable } from "../../util/checks/options.ts";
+import type { Curve } from "../curve/option.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
 
 /** Options of every ganglion over TCP or Unix-domain sockets. */

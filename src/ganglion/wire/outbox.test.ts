@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { outcomeOf } from "../../../test/support/notebook.ts";
-import { ClosedError, TransportError, UsageError } from "../../errors.ts";
-import { Impulse } from "../../impulse.ts";
-import { DuplicateWindowPool } from "../../impulse-id.ts";
-import type { Incident } from "../../incident.ts";
-import type { QueueOptions } from "../../queue.ts";
+import { Impulse } from "../../core/impulse.ts";
+import { DuplicateWindowPool } from "../../core/impulse-id.ts";
+import type { Incident } from "../../core/incident.ts";
+import type { QueueOptions } from "../../core/queue.ts";
+import { ClosedError, TransportError, UsageError } from "../../util/errors.ts";
 import { WireSynapse } from "../transport.ts";
 import { Outbox } from "./outbox.ts";
 

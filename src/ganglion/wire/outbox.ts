@@ -1,17 +1,17 @@
 /** The bounded send queue for one peer, used while the peer is absent or slow. */
 
-import type { UsageError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
-import { byReferenceBytesMin } from "../../io/send-buffer.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import {
   BoundedQueue,
   completeQueueOptions,
   type Patience,
   type QueueOptions,
-} from "../../queue.ts";
-import { countBy } from "../../stats.ts";
-import { type Latch, makeLatch } from "../../waiting/latch.ts";
-import type { Wait } from "../../waiting/wait.ts";
+} from "../../core/queue.ts";
+import { countBy } from "../../core/stats.ts";
+import { byReferenceBytesMin } from "../../io/send-buffer.ts";
+import type { UsageError } from "../../util/errors.ts";
+import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { WireSynapse } from "../transport.ts";
 
 /** Sends messages to the peer. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { PeerError, TransportError } from "../../errors.ts";
+import { PeerError, TransportError } from "../../util/errors.ts";
 import { RepeatedFailureFilter } from "./repeated-failure-filter.ts";
 
 const refused = (retryMs: number): TransportError =>

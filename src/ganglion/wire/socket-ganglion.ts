@@ -1,12 +1,11 @@
 /** The base class of pair and pub/sub: connection options, loss counting and incoming messages. */
 
-import { checkCount, checkMilliseconds } from "../../checks/ranges.ts";
-import { checkCurve } from "../../curve/option.ts";
-import { PeerError } from "../../errors.ts";
-import { metadataOf } from "../../impulse/metadata-fields.ts";
-import type { ArrivalMetadata } from "../../impulse.ts";
-import { arrivedLabel, type Label, Origin } from "../../impulse-id.ts";
-import { type DropReason, failureIncident, type Incident } from "../../incident.ts";
+import type { ArrivalMetadata } from "../../core/impulse.ts";
+import { arrivedLabel, type Label, Origin } from "../../core/impulse-id.ts";
+import { type DropReason, failureIncident, type Incident } from "../../core/incident.ts";
+import { metadataOf } from "../../core/metadata-fields.ts";
+import type { Talk } from "../../core/talk.ts";
+import { isTopic, topicBytesMax } from "../../core/topic.ts";
 import type { PeerAddress } from "../../io/address.ts";
 import { completeBackOff } from "../../io/back-off.ts";
 import type { CloseReason } from "../../io/connection.ts";
@@ -18,13 +17,14 @@ import { decodeTopic } from "../../protocol/decode-topic.ts";
 import type { Span } from "../../protocol/span.ts";
 import type { PlexoIdentity } from "../../protocol/zmtp/metadata.ts";
 import type { SocketType } from "../../protocol/zmtp/socket-type.ts";
-import { because } from "../../text/failure-reason.ts";
-import { isTopic, topicBytesMax } from "../../topic.ts";
-import { version } from "../../version.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
+import { PeerError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import { version } from "../../util/version.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { ConnectionCalls, type ConnectionCallsOwner } from "../control/connection-calls.ts";
 import { ConnectionControl, type ConnectionControlOwner } from "../control/connection-control.ts";
-import type { Talk } from "../talk.ts";
+import { checkCurve } from "../curve/option.ts";
 import { TopicIndex } from "../topic-index.ts";
 import { TransportGanglion, type WireSynapse } from "../transport.ts";
 import { formatInstanceId } from "./instance-id.ts";

@@ -2,9 +2,10 @@
  * Buffers frames that were read before their peer disconnected, but not delivered because a
  * reactant was slow. They are delivered as room frees up, before any frame from the next peer.
  */
+
+import { countBy } from "../../core/stats.ts";
 import type { Span } from "../../protocol/span.ts";
-import { countBy } from "../../stats.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { Backlog } from "./backlog.ts";
 
 /** A link that has closed, or is about to. */

@@ -1,8 +1,8 @@
 /** What the call router needs from its plexus. */
-import type { Ganglion, Junction } from "../../ganglion/ganglion.ts";
-import type { Origin } from "../../impulse-id.ts";
-import type { Incident } from "../../incident.ts";
-import type { Patience } from "../../queue.ts";
+import type { Ganglion, Junction } from "../../core/ganglion.ts";
+import type { Origin } from "../../core/impulse-id.ts";
+import type { Incident } from "../../core/incident.ts";
+import type { Patience } from "../../core/queue.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 

@@ -3,12 +3,11 @@
  * forwards each frame along the route by which it received the addressee's offers.
  */
 
-import { evictOldest } from "../../collections/evict-oldest.ts";
-import { PeerError } from "../../errors.ts";
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import { metadataOf } from "../../impulse/metadata-fields.ts";
-import { type ArrivalMetadata, Impulse } from "../../impulse.ts";
-import { hopsMax, originOfText } from "../../impulse-id.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
+import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
+import { hopsMax, originOfText } from "../../core/impulse-id.ts";
+import { metadataOf } from "../../core/metadata-fields.ts";
+import { isTopic } from "../../core/topic.ts";
 import type { Route } from "../../protocol/kept/channel.ts";
 import type { CallAddress, CallFrame, Reply, Request } from "../../protocol/requests/call-frame.ts";
 import { reverse } from "../../protocol/requests/call-frame.ts";
@@ -17,9 +16,10 @@ import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { type FrameMessage, FrameReader } from "../../protocol/requests/frame-reader.ts";
 import { FrameWriter } from "../../protocol/requests/frame-writer.ts";
-import { because } from "../../text/failure-reason.ts";
-import { isTopic } from "../../topic.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { PeerError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { ClientChannel, type ControlChannel } from "../control/channel.ts";
 import { defer } from "../defer.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";

@@ -1,19 +1,16 @@
 /**
  * Sends call frames to one directly connected peer, and queues them while the transport is full.
  */
-import { TransportError, UsageError } from "../../errors.ts";
-import {
-  type CallCarrier,
-  checkFrameLength,
-  type OutgoingFrame,
-} from "../../ganglion/call-carrier.ts";
-import type { Talk } from "../../ganglion/talk.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import { type CallCarrier, checkFrameLength, type OutgoingFrame } from "../../core/call-carrier.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Talk } from "../../core/talk.ts";
 import { encodeFields } from "../../protocol/compact/fields.ts";
 import type { CallFrame } from "../../protocol/requests/call-frame.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import type { FrameWriter, MessageHead } from "../../protocol/requests/frame-writer.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import { TransportError, UsageError } from "../../util/errors.ts";
 import type { ControlChannel } from "../control/channel.ts";
 
 /** Where the frames of a session go: to a peer, or back into this plexus. */

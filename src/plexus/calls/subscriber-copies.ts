@@ -2,8 +2,8 @@
  * Publishes a copy of each request and reply as an ordinary message, for subscribers such as
  * loggers.
  */
-import type { Impulse } from "../../impulse.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { ControlChannel } from "../control/channel.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { CallHost } from "./call-host.ts";

@@ -1,8 +1,8 @@
 /** A ganglion, or the link to the parent plexus, as a channel for control messages. */
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import type { ClientTalk, Talk } from "../../ganglion/talk.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
+import type { ClientTalk, Talk } from "../../core/talk.ts";
 import type { Channel } from "../../protocol/kept/channel.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { isReserved } from "./reserved-topics.ts";
 
 export class ControlChannel implements Channel {

@@ -2,12 +2,13 @@
  * Loads the code for control messages on demand, so that a program that never needs it does not pay
  * for it. Control messages that arrive earlier wait until it is loaded.
  */
-import { ClosedError } from "../../errors.ts";
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import type { Talk } from "../../ganglion/talk.ts";
-import { failureIncident } from "../../incident.ts";
+
+import type { Ganglion } from "../../core/ganglion.ts";
+import { failureIncident } from "../../core/incident.ts";
+import type { Talk } from "../../core/talk.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import { ClosedError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusHost } from "../host.ts";
 import type { sendCloseNotices } from "./close-notice.ts";
 import { NestedControl } from "./nested-control.ts";

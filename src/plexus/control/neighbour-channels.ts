@@ -3,9 +3,9 @@
  * relays network descriptions between its connections, which it does not do for messages: the
  * subscribers of one publisher, for example, receive nothing from each other.
  */
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import type { Talk } from "../../ganglion/talk.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
+import type { Talk } from "../../core/talk.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { ClientChannel, ControlChannel } from "./channel.ts";
 
 const noPeers: ReadonlySet<string> = new Set();

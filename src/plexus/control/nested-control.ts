@@ -1,6 +1,6 @@
 /** Carries control messages between a nested plexus and its parent. */
 
-import type { Talk } from "../../ganglion/talk.ts";
+import type { Talk } from "../../core/talk.ts";
 import { defer } from "../defer.ts";
 
 export class NestedControl implements Talk {

@@ -2,7 +2,7 @@
  * The stand-in for a ganglion that carries no control messages: it may have peers, but cannot query
  * them.
  */
-import type { Talk } from "../../ganglion/talk.ts";
+import type { Talk } from "../../core/talk.ts";
 
 export const nullControl: Talk = {
   name: "mute",

@@ -2,9 +2,9 @@
  * Routes the control messages of a plexus between its ganglia, the protocol in `protocol/kept/` and
  * the features built on it: kept values, request/reply and the network description.
  */
-import { PeerError } from "../../errors.ts";
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import type { Talk } from "../../ganglion/talk.ts";
+
+import type { Ganglion } from "../../core/ganglion.ts";
+import type { Talk } from "../../core/talk.ts";
 import { systemClock } from "../../io/clock.ts";
 import { StallAwareClock } from "../../io/stall-aware-clock.ts";
 import type { Route } from "../../protocol/kept/channel.ts";
@@ -18,7 +18,8 @@ import type {
 import type { KeptOutput, ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts";
-import { because } from "../../text/failure-reason.ts";
+import { PeerError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 import { ClientChannel, ControlChannel } from "./channel.ts";

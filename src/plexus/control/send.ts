@@ -2,7 +2,7 @@
 
 import { encodeKeptMessage } from "../../protocol/kept/control-codec.ts";
 import type { KeptMessage } from "../../protocol/kept/control-messages.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { ControlChannel } from "./channel.ts";
 import { reservedTopicOf } from "./reserved-topics.ts";
 import { onlyPermitted } from "./snapshot-filter.ts";

@@ -1,7 +1,8 @@
 /** Checks the arguments of the calls for kept values. */
-import { hasFunctions, wrongArgument } from "../../checks/arguments.ts";
-import { UsageError } from "../../errors.ts";
-import { checkNeuron, type Neuron } from "../../neuron.ts";
+
+import { checkNeuron, type Neuron } from "../../core/neuron.ts";
+import { hasFunctions, wrongArgument } from "../../util/checks/arguments.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Store } from "./store.ts";
 
 export function differentKeepError({ name: topic }: Neuron): UsageError {

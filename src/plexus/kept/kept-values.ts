@@ -1,19 +1,19 @@
 /** Subscribes to kept topics, and maintains a replica of each from snapshots and live messages. */
 
-import { ClosedError } from "../../errors.ts";
-import { metadataOf } from "../../impulse/metadata-fields.ts";
-import { Impulse } from "../../impulse.ts";
-import { type Label, originOfText, textOfOrigin } from "../../impulse-id.ts";
-import { type FailureIncident, failureIncident } from "../../incident.ts";
+import { Impulse } from "../../core/impulse.ts";
+import { type Label, originOfText, textOfOrigin } from "../../core/impulse-id.ts";
+import { type FailureIncident, failureIncident } from "../../core/incident.ts";
+import { metadataOf } from "../../core/metadata-fields.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import { Receptor } from "../../core/receptor.ts";
+import type { StateSource } from "../../core/state.ts";
+import type { Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { Neuron } from "../../neuron.ts";
 import { decodeFields, type MessageFields } from "../../protocol/compact/fields.ts";
 import type { KeptValue, PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
-import { Receptor } from "../../receptor.ts";
-import type { StateSource } from "../../state.ts";
-import type { Subscription } from "../../subscription.ts";
+import { ClosedError } from "../../util/errors.ts";
 import { isReserved } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";

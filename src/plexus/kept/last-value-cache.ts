@@ -3,13 +3,13 @@
  * that a plexus transmits, and passes each change on to the stores.
  */
 
-import { UsageError } from "../../errors.ts";
-import type { ServerStore } from "../../ganglion/server-store.ts";
-import { fieldsOf, metadataOf } from "../../impulse/metadata-fields.ts";
-import { type ArrivalMetadata, Impulse } from "../../impulse.ts";
-import { failureIncident } from "../../incident.ts";
+import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
+import { failureIncident } from "../../core/incident.ts";
+import { fieldsOf, metadataOf } from "../../core/metadata-fields.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { ServerStore } from "../../core/server-store.ts";
+import type { SourceEntry } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { Neuron } from "../../neuron.ts";
 import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
 import {
   CacheBudget,
@@ -18,8 +18,8 @@ import {
   type KeptLimits,
   TopicCache,
 } from "../../protocol/kept/topic-cache.ts";
-import type { SourceEntry } from "../../state.ts";
-import { joinWaits, type Wait } from "../../waiting/wait.ts";
+import { UsageError } from "../../util/errors.ts";
+import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { defer } from "../defer.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { incidentsOf } from "../../../test/support/pairs.ts";
 import { jsonCodec } from "../../codec/json.ts";
-import { UsageError } from "../../errors.ts";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
 import { InprocGanglion } from "../../ganglion/inproc.ts";
-import { Namespace } from "../../namespace.ts";
-import { Neuron } from "../../neuron.ts";
-import { Plexus } from "../../plexus.ts";
-import { makeLatch } from "../../waiting/latch.ts";
+import { UsageError } from "../../util/errors.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
+import { Plexus } from "../plexus.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });

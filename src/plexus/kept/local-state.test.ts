@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { openPlexus } from "../../../test/support/joined.ts";
 import { jsonCodec } from "../../codec/json.ts";
-import { Namespace } from "../../namespace.ts";
-import { Neuron } from "../../neuron.ts";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });

@@ -6,7 +6,7 @@
  */
 import { captureContext } from "../../io/async-context.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
-import { callSafely } from "../../waiting/call-safely.ts";
+import { callSafely } from "../../util/waiting/call-safely.ts";
 
 export class Observers {
   /** The number of changes so far. */

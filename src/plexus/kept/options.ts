@@ -1,7 +1,8 @@
 /** The size limits of a plexus's last-value cache. */
-import type { OptionTable } from "../../checks/options.ts";
-import { checkCount } from "../../checks/ranges.ts";
+
 import type { KeptLimits } from "../../protocol/kept/topic-cache.ts";
+import type { OptionTable } from "../../util/checks/options.ts";
+import { checkCount } from "../../util/checks/ranges.ts";
 
 /**
  * Limits for the kept values (retained messages) that a plexus sends. Beyond them, `transmit`

@@ -1,8 +1,9 @@
 /** Prevents a reactant from getting a kept value twice, or an older value after a newer one. */
-import { evictOldest } from "../../collections/evict-oldest.ts";
-import type { Impulse } from "../../impulse.ts";
-import { textOfOrigin } from "../../impulse-id.ts";
-import type { Neuron } from "../../neuron.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
+import { textOfOrigin } from "../../core/impulse-id.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 
 /** Beyond this many pairs of sender and key, the least recently updated are evicted. */
 const rememberedMax = 100_000;

@@ -2,9 +2,10 @@
  * Stands in for the source of a state while its code is loading. Until then it has only the values
  * that its own plexus keeps.
  */
+
+import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
+import { Registration, type Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
-import { Registration, type Subscription } from "../../subscription.ts";
 
 /** The values of a topic that a plexus itself keeps. */
 export type OwnValues<T> = Pick<StateSource<T>, "keys" | "keyCount" | "current" | "nameOf">;

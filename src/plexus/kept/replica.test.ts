@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../codec/json.ts";
-import { Impulse } from "../../impulse.ts";
-import { originOfText } from "../../impulse-id.ts";
-import { Namespace } from "../../namespace.ts";
-import { Neuron } from "../../neuron.ts";
+import { Impulse } from "../../core/impulse.ts";
+import { originOfText } from "../../core/impulse-id.ts";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
 import { Replica } from "./replica.ts";
 
 test("a value that becomes stale while nothing else happens is told", async () => {

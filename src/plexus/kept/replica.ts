@@ -3,18 +3,18 @@
  * it.
  */
 
-import { UsageError } from "../../errors.ts";
-import { Impulse } from "../../impulse.ts";
-import { originOfText, textOfOrigin } from "../../impulse-id.ts";
+import { Impulse } from "../../core/impulse.ts";
+import { originOfText, textOfOrigin } from "../../core/impulse-id.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { DeliveryRecorder } from "../../core/receptor.ts";
+import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
+import { Registration, type Subscription } from "../../core/subscription.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
-import type { Neuron } from "../../neuron.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import { type SenderStaleReason, SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
-import type { DeliveryRecorder } from "../../receptor.ts";
-import type { SourceEntry, StateReadiness, StateSource } from "../../state.ts";
-import { Registration, type Subscription } from "../../subscription.ts";
-import { callSafely } from "../../waiting/call-safely.ts";
+import { UsageError } from "../../util/errors.ts";
+import { callSafely } from "../../util/waiting/call-safely.ts";
 import { defer } from "../defer.ts";
 import { Expiry } from "./expiry.ts";
 import { Observers } from "./observers.ts";

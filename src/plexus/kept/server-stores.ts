@@ -1,5 +1,5 @@
 /** Finds the servers that store the kept values of a plexus, also through nested plexuses. */
-import type { ServerStore } from "../../ganglion/server-store.ts";
+import type { ServerStore } from "../../core/server-store.ts";
 import type { PlexusHost } from "../host.ts";
 
 export function serverStoresOf(host: PlexusHost, topic: string): ServerStore[] {

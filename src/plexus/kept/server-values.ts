@@ -3,15 +3,15 @@
  * value for its key, because its own sender may be gone.
  */
 
-import { UsageError } from "../../errors.ts";
-import type { ServerStore, StoreWatch } from "../../ganglion/server-store.ts";
-import type { Talk } from "../../ganglion/talk.ts";
-import type { Impulse } from "../../impulse.ts";
-import { textOfOrigin } from "../../impulse-id.ts";
-import type { Neuron } from "../../neuron.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { textOfOrigin } from "../../core/impulse-id.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { ServerStore, StoreWatch } from "../../core/server-store.ts";
+import type { SourceEntry } from "../../core/state.ts";
+import type { Talk } from "../../core/talk.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
-import type { SourceEntry } from "../../state.ts";
+import { UsageError } from "../../util/errors.ts";
 
 export interface ServerValue extends SourceEntry<unknown> {
   readonly impulse: Impulse;

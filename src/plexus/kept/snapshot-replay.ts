@@ -3,10 +3,10 @@
  * therefore take no room in its queue, and a slow reactant loses none.
  */
 
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { DeliveryRecorder, Receptor } from "../../core/receptor.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
-import type { Neuron } from "../../neuron.ts";
-import type { DeliveryRecorder, Receptor } from "../../receptor.ts";
 import { senderKeyOf } from "./out-of-order-filter.ts";
 
 export interface PendingValue {

@@ -1,5 +1,5 @@
 /** The interface between a plexus and the local store of its durable values. */
-import type { Neuron } from "../../neuron.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import type { KeptValue } from "../../protocol/kept/control-messages.ts";
 
 /** Where a plexus stores its durable values; see `fileStore` in `plexo/store`. */

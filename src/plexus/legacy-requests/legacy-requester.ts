@@ -1,5 +1,5 @@
 /** Sends requests with the plexo 0.2 protocol; see `protocol/requests/legacy/`. */
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Note } from "../../protocol/requests/legacy/note-codec.ts";
 import { LegacyReplyMatcher } from "../../protocol/requests/legacy/reply-matcher.ts";

@@ -2,7 +2,7 @@
  * Handles requests that arrive as ordinary messages, as in the plexo 0.2 protocol. Such a message
  * is a request for this plexus if a note says so, or if its sender does not use `ask`.
  */
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Failure, Refusal } from "../../protocol/requests/call-frame.ts";
 import { isPlainRequest } from "../../protocol/requests/call-mark.ts";

@@ -3,7 +3,7 @@
  * opt-in (`echoGuardMs`), because a sensor that repeats a value looks like an echo. Each copy sent
  * earns one credit, and each equal arrival spends one.
  */
-import { evictOldest } from "../../collections/evict-oldest.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 
 // Batch eviction leaves at least 4,096. The oldest go first, and their echoes then pass as
 // messages.

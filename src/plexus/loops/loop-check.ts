@@ -3,8 +3,8 @@
  * revealed.
  */
 
-import type { Impulse } from "../../impulse.ts";
-import type { Incident } from "../../incident.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Incident } from "../../core/incident.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { Finding } from "./loop-breaker.ts";

@@ -2,8 +2,8 @@
  * The entry point of loop protection between networks whose peers assign no message ids. There, a
  * copy cannot be told from a repeated message, so loops can only be damped.
  */
-import type { Impulse } from "../../impulse.ts";
-import type { Incident } from "../../incident.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Incident } from "../../core/incident.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { LoopCheck } from "./loop-check.ts";
 import type { Segment } from "./segment.ts";

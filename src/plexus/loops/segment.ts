@@ -3,8 +3,8 @@
  * the same `segment` label.
  */
 
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import type { Impulse } from "../../impulse.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import { systemClock } from "../../io/clock.ts";
 import { fnv1a } from "../../protocol/hash.ts";
 import { EchoGuard } from "./echo-guard.ts";

@@ -3,9 +3,10 @@
  * counters that exist anyway, so that no message has to read the clock. The timer runs even without
  * an observer, because users start `plexo why` after the failure.
  */
+
+import type { Receptor } from "../../core/receptor.ts";
+import type { RequestStats } from "../../core/stats.ts";
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
-import type { Receptor } from "../../receptor.ts";
-import type { RequestStats } from "../../stats.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 
 const sampleMsMin = 500;

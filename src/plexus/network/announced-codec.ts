@@ -1,5 +1,5 @@
 /** Finds the codec whose schema is announced for a topic that several neurons may share. */
-import type { Neuron } from "../../neuron.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 
 type Codec = Neuron["codec"];

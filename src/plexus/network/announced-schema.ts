@@ -1,6 +1,7 @@
 /** Converts the schema of a codec into the form in which a plexus announces it. */
-import type { Neuron } from "../../neuron.ts";
-import type { Schema } from "../../schema.ts";
+
+import type { Schema } from "../../codec/schema.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import type { SchemaText } from "./description.ts";
 
 /** A longer text is not sent. */

@@ -2,9 +2,10 @@
  * The wire format in which a plexus describes itself and its types to observers, with its
  * validation.
  */
-import { CodecError } from "../../errors.ts";
-import { Namespace } from "../../namespace.ts";
-import { Neuron } from "../../neuron.ts";
+
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
+import { CodecError } from "../../util/errors.ts";
 import { isObject, readObject } from "../control/json-object.ts";
 import type { Trouble } from "./trouble-log.ts";
 

@@ -1,6 +1,6 @@
 /** Describes how a plexus keeps the values of a type, without revealing any key. */
-import { Impulse } from "../../impulse.ts";
-import type { Neuron } from "../../neuron.ts";
+import { Impulse } from "../../core/impulse.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import type { TopicCache } from "../../protocol/kept/topic-cache.ts";
 import type { KeptDescription } from "./description.ts";
 

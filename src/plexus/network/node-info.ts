@@ -1,6 +1,6 @@
 /** Collects the data with which a plexus describes itself: its process, transports and types. */
 import type { TopicCache } from "../../protocol/kept/topic-cache.ts";
-import { version } from "../../version.ts";
+import { version } from "../../util/version.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { programName } from "../program-name.ts";

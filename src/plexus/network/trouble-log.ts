@@ -2,11 +2,12 @@
  * A bounded log of the recent incidents of a plexus, from which `why` finds out why nothing
  * arrives.
  */
-import { evictOldest } from "../../collections/evict-oldest.ts";
-import { type DropReason, dropIncident, type Incident } from "../../incident.ts";
-import type { Counts } from "../../stats.ts";
-import { onOneLine } from "../../text/one-line.ts";
-import { isTopic } from "../../topic.ts";
+
+import { type DropReason, dropIncident, type Incident } from "../../core/incident.ts";
+import type { Counts } from "../../core/stats.ts";
+import { isTopic } from "../../core/topic.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { onOneLine } from "../../util/text/one-line.ts";
 import { redactName, redactUrls } from "./redact-credentials.ts";
 
 /** A group of equal incidents. */

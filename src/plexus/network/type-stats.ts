@@ -1,5 +1,5 @@
 /** Computes the rate and busy time of one type, and decides when its description is sent again. */
-import type { Neuron } from "../../neuron.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import type { TypeActivity } from "./activity-sampler.ts";
 import { describeActivity } from "./describe-activity.ts";
 import type { KeptDescription, TypeDescription } from "./description.ts";

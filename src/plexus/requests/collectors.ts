@@ -1,6 +1,7 @@
 /** Passes the replies to a request to its caller: the last one for `ask`, all for `askAll`. */
-import { AnswerError, NoAnswerError } from "../../errors.ts";
-import type { Answer } from "../../question.ts";
+
+import type { Answer } from "../../core/question.ts";
+import { AnswerError, NoAnswerError } from "../../util/errors.ts";
 
 export interface Collector {
   /** True if it takes the replies of all responders. */

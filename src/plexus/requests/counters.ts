@@ -1,5 +1,5 @@
 /** The counters behind `RequestStats`, for one request type. */
-import type { Histogram, RequestStats } from "../../stats.ts";
+import type { Histogram, RequestStats } from "../../core/stats.ts";
 
 const boundsMs = [0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000];
 

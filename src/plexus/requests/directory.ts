@@ -3,10 +3,10 @@
  * responders.
  */
 
+import type { StateSource } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
-import type { StateSource } from "../../state.ts";
 import type { ControlRouter } from "../control/router.ts";
 import { defer } from "../defer.ts";
 import type { KeptValues } from "../kept/kept-values.ts";

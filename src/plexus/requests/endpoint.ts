@@ -1,15 +1,16 @@
 /** One request type that this plexus handles, with its queue and its handler. */
-import type { EndpointStats, Request, ServiceEndpoint } from "../../ganglion/native-requests.ts";
-import { Impulse } from "../../impulse.ts";
-import { textOfOrigin } from "../../impulse-id.ts";
+
+import { Impulse } from "../../core/impulse.ts";
+import { textOfOrigin } from "../../core/impulse-id.ts";
+import type { EndpointStats, Request, ServiceEndpoint } from "../../core/native-requests.ts";
+import type { Answerer, Question } from "../../core/question.ts";
 import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import type { Failure } from "../../protocol/requests/call-frame.ts";
 import { timeoutIn } from "../../protocol/requests/call-mark.ts";
 import { type Call, type CallLimits, CallQueue } from "../../protocol/requests/call-queue.ts";
-import type { Answerer, Question } from "../../question.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { RequestCounters } from "./counters.ts";
 import { type HandlerParts, HandlerRun } from "./handler.ts";

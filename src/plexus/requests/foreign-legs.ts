@@ -2,9 +2,10 @@
  * Receives the replies of programs that do not use `answer`: by a `match` function, or by a NATS
  * inbox.
  */
-import type { ReplyHandler, RequestFailure } from "../../ganglion/native-requests.ts";
-import { Impulse } from "../../impulse.ts";
-import { textOfOrigin } from "../../impulse-id.ts";
+
+import { Impulse } from "../../core/impulse.ts";
+import { textOfOrigin } from "../../core/impulse-id.ts";
+import type { ReplyHandler, RequestFailure } from "../../core/native-requests.ts";
 import type { Leg, PendingRequest } from "./pending-request.ts";
 import { handlerError, noReplyError } from "./request-errors.ts";
 

@@ -1,15 +1,16 @@
 /** Runs the function given to `answer` for one call, and sends its replies or its error. */
-import { AnswerError, CodecError } from "../../errors.ts";
-import type { ArrivalMetadata, Impulse } from "../../impulse.ts";
+
+import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
+import type { Answerer, Question, QuestionCall } from "../../core/question.ts";
+import type { TraceContext } from "../../core/trace-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import type { Failure } from "../../protocol/requests/call-frame.ts";
 import type { AbortReason, Call } from "../../protocol/requests/call-queue.ts";
 import { SessionCall } from "../../protocol/requests/session-call.ts";
-import type { Answerer, Question, QuestionCall } from "../../question.ts";
-import { because, reasonOf } from "../../text/failure-reason.ts";
-import type { TraceContext } from "../../trace-context.ts";
-import { isThenable } from "../../waiting/thenable.ts";
+import { AnswerError, CodecError } from "../../util/errors.ts";
+import { because, reasonOf } from "../../util/text/failure-reason.ts";
+import { isThenable } from "../../util/waiting/thenable.ts";
 import { replyMetadata } from "../calls/call-router.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { ReturnChannel } from "./return-channel.ts";

@@ -1,11 +1,12 @@
 /** The operations on a plexus that requesters and responders share. */
-import type { Requests } from "../../ganglion/native-requests.ts";
-import { type ArrivalMetadata, Impulse } from "../../impulse.ts";
+
+import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
+import type { Requests } from "../../core/native-requests.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { Receptor } from "../../core/receptor.ts";
+import type { Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { Neuron } from "../../neuron.ts";
-import type { Receptor } from "../../receptor.ts";
-import type { Subscription } from "../../subscription.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";

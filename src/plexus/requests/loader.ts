@@ -2,11 +2,7 @@
  * The part of request/reply that is always loaded: it checks the arguments of `ask`, `askAll` and
  * `answer`, and loads the `RequestService` with the first call.
  */
-import { checkFunction } from "../../checks/arguments.ts";
-import { checkOptions } from "../../checks/options.ts";
-import { checkCount, checkMilliseconds } from "../../checks/ranges.ts";
-import { UsageError } from "../../errors.ts";
-import { systemClock } from "../../io/clock.ts";
+
 import {
   type Answer,
   type Answerer,
@@ -17,9 +13,14 @@ import {
   checkQuestion,
   checkSubject,
   type Question,
-} from "../../question.ts";
-import { Registration, type Subscription } from "../../subscription.ts";
-import type { Wait } from "../../waiting/wait.ts";
+} from "../../core/question.ts";
+import { Registration, type Subscription } from "../../core/subscription.ts";
+import { systemClock } from "../../io/clock.ts";
+import { checkFunction } from "../../util/checks/arguments.ts";
+import { checkOptions } from "../../util/checks/options.ts";
+import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
+import { UsageError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { ControlServices } from "../control-services.ts";
 import type { PlexusHost } from "../host.ts";
 import type { RequestService } from "./request-service.ts";

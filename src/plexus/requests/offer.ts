@@ -2,10 +2,11 @@
  * The offer by which a plexus announces a request type that it handles. Only control messages carry
  * it.
  */
-import { CodecError } from "../../errors.ts";
-import { Namespace } from "../../namespace.ts";
-import { Neuron } from "../../neuron.ts";
+
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
+import { CodecError } from "../../util/errors.ts";
 
 /** The member names are those on the wire. */
 export interface Offer {

@@ -2,12 +2,13 @@
  * One call of `ask` or `askAll`, from its start to its end. It has a leg for each source of
  * replies: a responder, a `match` function, or a NATS inbox.
  */
-import { AnswerError, NoAnswerError } from "../../errors.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
+import type { AskOptions, Question } from "../../core/question.ts";
+import type { RequestStats } from "../../core/stats.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { AskOptions, Question } from "../../question.ts";
-import type { RequestStats } from "../../stats.ts";
-import { onAbort } from "../../waiting/abort.ts";
+import { AnswerError, NoAnswerError } from "../../util/errors.ts";
+import { onAbort } from "../../util/waiting/abort.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { Collector } from "./collectors.ts";
 import type { RequestCounters } from "./counters.ts";

@@ -1,8 +1,9 @@
 /** The errors with which a request ends at its requester. */
-import { AnswerError, NoAnswerError, type NoAnswerReason, UsageError } from "../../errors.ts";
+
+import type { Question } from "../../core/question.ts";
 import type { Failure } from "../../protocol/requests/call-frame.ts";
-import type { Question } from "../../question.ts";
-import { because } from "../../text/failure-reason.ts";
+import { AnswerError, NoAnswerError, type NoAnswerReason, UsageError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
 import type { Loss } from "./directory.ts";
 
 /** Why one responder gives no reply. */

@@ -2,12 +2,12 @@
  * Connects the requester and the responder of a plexus. The first call of `ask` or `answer` loads
  * it, so that other programs do not pay for this code.
  */
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { Answer, AskOptions, Question } from "../../core/question.ts";
+import type { RequestStats } from "../../core/stats.ts";
 import { type CallFrame, isRequesterFrame } from "../../protocol/requests/call-frame.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { decodeNote, encodeNote, type Note } from "../../protocol/requests/legacy/note-codec.ts";
-import type { Answer, AskOptions, Question } from "../../question.ts";
-import type { RequestStats } from "../../stats.ts";
 import type { CallEndpoint } from "../calls/call-router.ts";
 import type { Hop } from "../calls/next-hop.ts";
 import type { ControlServices } from "../control-services.ts";

@@ -1,14 +1,14 @@
 /** The open requests of a plexus, with their timeouts and their sessions. */
 
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import type { AskOptions, Question } from "../../core/question.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { type ResponderFrame, tickMs } from "../../protocol/requests/call-frame.ts";
 import { IdTable } from "../../protocol/requests/id-table.ts";
 import type { Note } from "../../protocol/requests/legacy/note-codec.ts";
 import type { RequesterSession } from "../../protocol/requests/requester-session.ts";
-import type { AskOptions, Question } from "../../question.ts";
-import { type Latch, makeLatch } from "../../waiting/latch.ts";
+import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
 import { requestMetadata } from "../calls/call-router.ts";
 import { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
 import type { Collector } from "./collectors.ts";

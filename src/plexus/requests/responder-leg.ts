@@ -1,5 +1,5 @@
 /** The part of a request that one responder handles, in a session or with notes (plexo 0.2). */
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { costOf, type Failure, tickMs } from "../../protocol/requests/call-frame.ts";

@@ -1,6 +1,6 @@
 /** One responder of one request type, as a requester sees it, with its sessions. */
 
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { RequesterFrame } from "../../protocol/requests/call-frame.ts";
 import {

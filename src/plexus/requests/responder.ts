@@ -1,17 +1,17 @@
 /** Passes incoming requests, including those of this plexus, to the endpoints that handle them. */
 
-import type { Impulse } from "../../impulse.ts";
-import { textOfOrigin } from "../../impulse-id.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { textOfOrigin } from "../../core/impulse-id.ts";
+import type { Answerer, Question } from "../../core/question.ts";
+import { Receptor } from "../../core/receptor.ts";
+import type { Subscription } from "../../core/subscription.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { type RequesterFrame, tickMs } from "../../protocol/requests/call-frame.ts";
 import { callRoles, isPlainRequest } from "../../protocol/requests/call-mark.ts";
 import type { CallLimits } from "../../protocol/requests/call-queue.ts";
 import type { Note } from "../../protocol/requests/legacy/note-codec.ts";
 import { ResponderSessions } from "../../protocol/requests/responder-sessions.ts";
-import type { Answerer, Question } from "../../question.ts";
-import { Receptor } from "../../receptor.ts";
-import type { Subscription } from "../../subscription.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { Hop } from "../calls/next-hop.ts";
 import { LegacyResponder } from "../legacy-requests/legacy-responder.ts";
 import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";

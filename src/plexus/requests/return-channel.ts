@@ -1,5 +1,5 @@
 /** Sends the frames of a responder back along the route of the requester's last frame. */
-import type { Impulse } from "../../impulse.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import type { CallChannel, ResponderFrame } from "../../protocol/requests/call-frame.ts";
 import type { Hop } from "../calls/next-hop.ts";
 

@@ -1,7 +1,8 @@
 /** Chooses the responders for one request type, and waits while responders may still appear. */
-import { NoAnswerError } from "../../errors.ts";
+
+import type { Question } from "../../core/question.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { Question } from "../../question.ts";
+import { NoAnswerError } from "../../util/errors.ts";
 import type { RequestHost } from "./host.ts";
 import type { PendingRequest } from "./pending-request.ts";
 import { noResponderError, otherReplyTypeError } from "./request-errors.ts";

@@ -1,9 +1,10 @@
 /** Calls without a session. Their replies are ordinary messages, and have no flow control. */
-import type { Request } from "../../ganglion/native-requests.ts";
-import type { Impulse } from "../../impulse.ts";
+
+import type { Impulse } from "../../core/impulse.ts";
+import type { Request } from "../../core/native-requests.ts";
 import type { Failure, Refusal } from "../../protocol/requests/call-frame.ts";
 import { Call } from "../../protocol/requests/call-queue.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 
 /** Sends a reply to all subscribers of its type. */
 export type Publish = (reply: Impulse) => Wait;

@@ -1,7 +1,7 @@
 /** Binds a topic at every ganglion with native request/reply, including ganglia attached later. */
 
-import type { Requests } from "../../ganglion/native-requests.ts";
-import type { Wait } from "../../waiting/wait.ts";
+import type { Requests } from "../../core/native-requests.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 
 /** Undoes a binding. It may return a promise that resolves when that is in effect. */
 type Unbind = () => unknown;

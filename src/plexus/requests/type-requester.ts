@@ -1,13 +1,14 @@
 /** Sends the requests of one type, and retries them where that is safe. */
-import { NoAnswerError, UsageError } from "../../errors.ts";
-import { withCallMark } from "../../ganglion/call-carrier.ts";
-import type { Requests } from "../../ganglion/native-requests.ts";
-import type { Impulse } from "../../impulse.ts";
-import { textOfOrigin } from "../../impulse-id.ts";
+
+import { withCallMark } from "../../core/call-carrier.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { textOfOrigin } from "../../core/impulse-id.ts";
+import type { Requests } from "../../core/native-requests.ts";
+import type { Question } from "../../core/question.ts";
+import { Receptor } from "../../core/receptor.ts";
 import { systemClock } from "../../io/clock.ts";
 import { callRoles, encodeOpenMark } from "../../protocol/requests/call-mark.ts";
-import type { Question } from "../../question.ts";
-import { Receptor } from "../../receptor.ts";
+import { NoAnswerError, UsageError } from "../../util/errors.ts";
 import type { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";

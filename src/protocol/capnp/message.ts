@@ -3,7 +3,7 @@
  *
  * Source: Cap'n Proto, "Encoding Spec" (capnproto.org/encoding.html).
  */
-import { type ErrorDetails, PeerError } from "../../errors.ts";
+import { type ErrorDetails, PeerError } from "../../util/errors.ts";
 import { uint32At, wordCountOf } from "./words.ts";
 
 export interface CapnpMessage {

@@ -5,7 +5,7 @@ import {
   malformedVectors,
   tolerantVectors,
 } from "../../../test/support/envelope/vectors.ts";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { readCapnpRoot } from "./reader.ts";
 
 /** A message of one segment made of these words, given as hex of their bytes. */

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hexOf, plexoMessageVectors } from "../../../test/support/envelope/vectors.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import { type CapnpList, readCapnpRoot } from "./reader.ts";
 import { CapnpWriter } from "./writer.ts";

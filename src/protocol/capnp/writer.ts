@@ -4,7 +4,7 @@
  *
  * Source: Cap'n Proto, "Encoding Spec" (capnproto.org/encoding.html).
  */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { wordCountOf } from "./words.ts";
 
 /** The size of a struct: the words of its data section, and the number of pointers after it. */

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ids } from "../../../test/support/envelope/ids.ts";
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 import { Chunk } from "../chunk.ts";
 import { decodeTopic } from "../decode-topic.ts";
 import type { Label } from "../message-id.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesOf } from "../../../test/support/envelope/vectors.ts";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { decodeFields, encodeFields } from "./fields.ts";
 
 test("what is encoded is decoded alike", () => {

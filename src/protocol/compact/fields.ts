@@ -1,5 +1,5 @@
 /** Encodes and decodes the optional fields of a message, in the compact form and in envelopes. */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { ByteReader, textOf } from "../byte-reader.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import { asciiBytes, asciiText } from "../zmtp/ascii.ts";

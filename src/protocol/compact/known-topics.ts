@@ -2,7 +2,7 @@
  * The receiver's table of the topics that a peer has numbered, each with its home (default) origin.
  * It uses a few flat arrays, because a peer may number thousands of topics.
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { Chunk, noChunk } from "../chunk.ts";
 import type { Span } from "../span.ts";
 import { numberedNameBytesMax, topicNumberMax } from "./form.ts";

@@ -1,5 +1,5 @@
 /** Reads the messages of one connection in the compact form. */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import type { Label } from "../message-id.ts";
 import { Span } from "../span.ts";
 import { decodeFields, type MessageFields } from "./fields.ts";

@@ -1,5 +1,5 @@
 /** Numbers a sender's topics, and writes the messages of each topic in the compact form. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Chunk } from "../chunk.ts";
 import { checkId, type Label } from "../message-id.ts";
 import { compactFlags, numberedNameBytesMax, topicNumberMax } from "./form.ts";

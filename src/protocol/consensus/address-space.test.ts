@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { bytesOf, hexOf } from "../../../test/support/envelope/vectors.ts";
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 import { AddressSpace, reservedCount } from "./address-space.ts";
 
 const usual = new AddressSpace("239.255.0.0/16");

@@ -3,7 +3,7 @@
  * agreement represents an address as its offset from the network's first address, for IPv4 and IPv6
  * alike. In a network with more than 2^32 addresses, it uses only the lowest 2^32.
  */
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 import { formatIp, isMulticastIp, parseIp } from "../ip.ts";
 
 /** The first addresses are reserved for control channels, as in pyplexo 1.0.0. */

@@ -1,5 +1,5 @@
 /** The options of the address agreement, with their defaults and ranges. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { AddressSpace } from "./address-space.ts";
 
 export interface AgreementOptions {

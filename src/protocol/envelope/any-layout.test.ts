@@ -6,7 +6,7 @@ import {
   layoutPlans,
 } from "../../../test/support/envelope/random-layout.ts";
 import { tries } from "../../../test/support/tries.ts";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { Span } from "../span.ts";
 import { readAnyLayout } from "./any-layout.ts";
 import { noFields } from "./fields.ts";

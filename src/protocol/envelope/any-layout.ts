@@ -1,7 +1,7 @@
 /**
  * The slow path for envelopes without the usual layout: reads any layout that Cap'n Proto allows.
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { type CapnpStruct, readCapnpRoot } from "../capnp/reader.ts";
 import { Chunk } from "../chunk.ts";
 import type { Span } from "../span.ts";

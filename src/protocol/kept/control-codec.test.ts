@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { decodeKeptMessage, encodeKeptMessage } from "./control-codec.ts";
 
 const golden = JSON.parse(readFileSync("test/golden/kept-messages.json", "utf8"));

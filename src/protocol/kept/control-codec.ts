@@ -13,7 +13,7 @@
  *
  * Readers skip unknown kinds, and any bytes after the fields that they know.
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import type {

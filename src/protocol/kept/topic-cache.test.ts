@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { CacheBudget, TopicCache } from "./topic-cache.ts";
 
 const valueOf = (sequence, byteCount = 1) => ({

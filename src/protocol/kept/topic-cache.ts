@@ -1,5 +1,5 @@
 /** The sender's last-value cache for one topic: the last message of each key. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { KeptValue, ReceivedValue, Snapshot, StaleMark } from "./control-messages.ts";
 
 /** The limits on what one plexus keeps, across all topics. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import {
   callRoles,
   encodeCallMark,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { encodeFields } from "../compact/fields.ts";
 import { joinBytes } from "../zmtp/join-bytes.ts";
 import { refusals } from "./call-frame.ts";

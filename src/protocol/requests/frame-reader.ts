@@ -1,5 +1,5 @@
 /** Decodes call frames. `frame-writer.ts` documents the layout. */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { type MessageFields, readFields } from "../compact/fields.ts";
 import { idOf } from "../kept/control-codec.ts";

@@ -1,5 +1,5 @@
 /** The JSON messages of a WebSocket session: hello, welcome and notices. Also the close codes. */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 
 export const subprotocol = "plexo.v1";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { tries } from "../../../test/support/tries.ts";
-import { PeerError } from "../../errors.ts";
 import { Random } from "../../testing/random.ts";
+import { PeerError } from "../../util/errors.ts";
 import { Session, type SessionMessage, windowBytes } from "./session.ts";
 
 const payloadBytesMax = 200_000;

@@ -6,7 +6,7 @@
  * belongs to one connection: the protocols for state and requests recover from losses themselves,
  * and must not see a late copy.
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import type { Label } from "../message-id.ts";

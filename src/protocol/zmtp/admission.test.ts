@@ -11,7 +11,7 @@ import {
   slices,
   textHex,
 } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError, TransportError } from "../../errors.ts";
+import { PeerError, TransportError } from "../../util/errors.ts";
 import { encodeGreeting } from "./greeting.ts";
 import { Session, type SessionOptions } from "./session.ts";
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { bytesOf, golden, hexOf, textHex } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 import {
   encodeCommand,
   encodeError,

@@ -5,7 +5,7 @@
  * Heartbeating" (PING, PONG).
  */
 
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 import { readUint16, writeUint16 } from "../big-endian.ts";
 import type { Span } from "../span.ts";
 import { asciiBytes, asciiText, isVisible } from "./ascii.ts";

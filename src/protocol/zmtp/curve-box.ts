@@ -7,7 +7,7 @@
  *
  * Source: RFC 26 (CurveZMQ), "Cryptographic Notation"; D. J. Bernstein, "Extending the Salsa20 nonce".
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { asciiBytes } from "./ascii.ts";
 import type { CurveCrypto } from "./curve-crypto.ts";
 import { joinBytes } from "./join-bytes.ts";

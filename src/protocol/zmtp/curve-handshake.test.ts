@@ -19,7 +19,7 @@ import {
   slices,
   textHex,
 } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { encodeCommand } from "./command.ts";
 import { LongNonceBox, sharedKey } from "./curve-box.ts";
 import { CurveClient } from "./curve-client.ts";

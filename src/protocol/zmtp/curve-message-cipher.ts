@@ -5,7 +5,7 @@
  * Source: RFC 26 (CurveZMQ), "MESSAGE". Two details follow libzmq 4.3.4: the flag for commands, and
  * sending MESSAGE as a message frame instead of a command.
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { Chunk } from "../chunk.ts";
 import type { Span } from "../span.ts";
 import { asciiBytes } from "./ascii.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { bytesOf, hexOf } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { NonceChecker, NonceCounter } from "./curve-nonce.ts";
 
 test("RFC 26, Connection Nonces: this end counts from 1 on", () => {

@@ -4,7 +4,7 @@
  *
  * Source: RFC 26 (CurveZMQ), "Connection Nonces".
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { readUint32, writeUint32 } from "../big-endian.ts";
 
 export const shortNonceByteCount = 8;

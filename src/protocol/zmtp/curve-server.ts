@@ -4,7 +4,7 @@
  *
  * Source: RFC 26 (CurveZMQ), "HELLO", "WELCOME", "INITIATE", "READY", "ERROR".
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { asciiBytes } from "./ascii.ts";
 import { encodeCommand } from "./command.ts";
 import { CurveBox, constantTimeEqual, LongNonceBox, sharedKey } from "./curve-box.ts";

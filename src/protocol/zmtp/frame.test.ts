@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hexOf } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import {
   FrameRules,
   frameFlags,

@@ -5,7 +5,7 @@
  *
  * Source: RFC 37 (ZMTP 3.1), "Framing".
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { readUint32, writeUint32 } from "../big-endian.ts";
 
 export const frameFlags = {

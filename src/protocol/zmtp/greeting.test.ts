@@ -7,7 +7,7 @@ import {
   slices,
   textHex,
 } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { encodeGreeting, GreetingReader } from "./greeting.ts";
 
 function read(hex: string, cut = 64): GreetingReader {

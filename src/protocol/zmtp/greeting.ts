@@ -3,7 +3,7 @@
  *
  * Source: RFC 37 (ZMTP 3.1), "Formal Grammar" and "Version Negotiation".
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { asciiBytes, asciiText } from "./ascii.ts";
 
 export const greetingByteCount = 64;

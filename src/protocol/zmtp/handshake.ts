@@ -1,5 +1,5 @@
 /** The ZMTP handshake: the exchange of greetings, followed by the security mechanism's commands. */
-import { type PeerError, TransportError } from "../../errors.ts";
+import { type PeerError, TransportError } from "../../util/errors.ts";
 import {
   encodeGreeting,
   GreetingReader,

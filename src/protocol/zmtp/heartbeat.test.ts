@@ -8,7 +8,7 @@ import {
   readyOfOurs,
   textHex,
 } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError, TransportError, UsageError } from "../../errors.ts";
+import { PeerError, TransportError, UsageError } from "../../util/errors.ts";
 import { Session, type SessionOptions } from "./session.ts";
 
 const ping = "04070450494e470000";

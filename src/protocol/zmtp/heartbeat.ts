@@ -4,7 +4,7 @@
  * Source: RFC 37 (ZMTP 3.1), "Connection Heartbeating". As in libzmq 4.3.4, the timeout starts at
  * the first unanswered PING. Any received byte cancels it, even part of a frame.
  */
-import { PeerError, TransportError, UsageError } from "../../errors.ts";
+import { PeerError, TransportError, UsageError } from "../../util/errors.ts";
 import { encodePing, encodePong, parsePing, parsePong, pingTtlMsMax } from "./command.ts";
 
 export interface HeartbeatOptions {

@@ -4,7 +4,7 @@
  *
  * Source: RFC 37 (ZMTP 3.1), "Authentication and Confidentiality".
  */
-import type { PeerError } from "../../errors.ts";
+import type { PeerError } from "../../util/errors.ts";
 import type { Span } from "../span.ts";
 import type { Metadata } from "./metadata.ts";
 import type { SocketType } from "./socket-type.ts";

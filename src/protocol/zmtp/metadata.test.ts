@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { bytesOf, hexOf, textHex } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 import {
   checkPlexoIdentity,
   encodeMetadata,

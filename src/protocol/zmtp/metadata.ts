@@ -3,7 +3,7 @@
  *
  * Source: RFC 37 (ZMTP 3.1), "The NULL Security Mechanism" (the encoding) and "Connection Metadata".
  */
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 import { readUint32, writeUint32 } from "../big-endian.ts";
 import { asciiBytes, asciiText } from "./ascii.ts";
 import { joinBytes } from "./join-bytes.ts";

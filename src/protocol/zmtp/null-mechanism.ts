@@ -1,5 +1,5 @@
 /** The NULL security mechanism: no authentication and no encryption. */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { encodeCommand } from "./command.ts";
 import type { HandshakeFrame, LocalProperties, Mechanism } from "./mechanism.ts";
 import { type Metadata, parseMetadata } from "./metadata.ts";

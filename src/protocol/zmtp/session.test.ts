@@ -14,7 +14,7 @@ import {
   slices,
   textHex,
 } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError, TransportError, UsageError } from "../../errors.ts";
+import { PeerError, TransportError, UsageError } from "../../util/errors.ts";
 import { encodeCommand, encodePing } from "./command.ts";
 import { encodeGreeting } from "./greeting.ts";
 import { encodeMetadata } from "./metadata.ts";

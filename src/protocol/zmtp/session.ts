@@ -1,5 +1,5 @@
 /** The ZMTP 3.1 or 3.0 protocol on one connection, from greeting to close, without any I/O. */
-import { PeerError, TransportError } from "../../errors.ts";
+import { PeerError, TransportError } from "../../util/errors.ts";
 import { checkPositive } from "../check-positive.ts";
 import { callsVersion, compactHeadBytesMax } from "../compact/form.ts";
 import { mayOvertake } from "../requests/control-priority.ts";

@@ -1,5 +1,5 @@
 /** Checks which socket types may connect. Source: RFC 37, "The Socket-Type Property". */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 
 /** The socket types that plexo implements. */
 export type SocketType = "PAIR" | "PUB" | "SUB";

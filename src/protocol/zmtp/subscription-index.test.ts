@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import { usedBytes } from "../../../test/support/memory.ts";
-import { PeerError, UsageError } from "../../errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 import { SubscriptionIndex } from "./subscription-index.ts";
 
 function bytes(text: string): Uint8Array {

@@ -1,5 +1,5 @@
 /** A publisher's index of subscriptions, which finds the subscribers of a topic. */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { checkPositive } from "../check-positive.ts";
 import { asciiBytes } from "./ascii.ts";
 import { type PrefixNode, PrefixTree } from "./prefix-tree.ts";

@@ -8,7 +8,7 @@ import {
   slices,
   textHex,
 } from "../../../test/support/zmtp/recorder.ts";
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { Chunk } from "../chunk.ts";
 import { impulseIdByteCount, writeImpulseId } from "../impulse-id-frame.ts";
 import type { Label } from "../message-id.ts";

@@ -1,7 +1,7 @@
 /**
  * Assembles a publisher's frames into messages: topic, payload and, from plexo publishers, an id.
  */
-import { PeerError } from "../../errors.ts";
+import { PeerError } from "../../util/errors.ts";
 import { type ImpulseIdFields, noImpulseId, readImpulseId } from "../impulse-id-frame.ts";
 import type { Label } from "../message-id.ts";
 import { Span } from "../span.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { someId } from "../../../test/support/envelope/ids.ts";
 import { bytesOf, captured, golden, hexOf, textHex } from "../../../test/support/zmtp/recorder.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import { Chunk } from "../chunk.ts";
 import type { Label } from "../message-id.ts";
 import {

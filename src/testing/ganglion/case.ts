@@ -1,6 +1,6 @@
 /** The type of the cases in the ganglion suite, and of the transports they test. */
 
-import type { Ganglion } from "../../ganglion/ganglion.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
 import type { GanglionOptions } from "../../ganglion/options.ts";
 
 /** The guarantees and features of a ganglion (transport). They alone decide which cases apply. */

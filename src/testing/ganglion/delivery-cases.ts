@@ -1,10 +1,10 @@
 /** Cases for delivery: messages arrive once, in order, complete and unchanged. */
 import assert from "node:assert/strict";
-import { Axon } from "../../axon.ts";
 import { jsonCodec } from "../../codec/json.ts";
-import type { ImpulseId } from "../../impulse-id.ts";
-import { Namespace } from "../../namespace.ts";
-import { Neuron } from "../../neuron.ts";
+import { Axon } from "../../core/axon.ts";
+import type { ImpulseId } from "../../core/impulse-id.ts";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
 import { until } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import {

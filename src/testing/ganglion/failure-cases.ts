@@ -1,6 +1,6 @@
 /** Cases for failures, which must be isolated, counted and reported. */
 import assert from "node:assert/strict";
-import { CodecError, UsageError } from "../../errors.ts";
+import { CodecError, UsageError } from "../../util/errors.ts";
 import { turn } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import {

@@ -4,12 +4,12 @@ import { bytesCodec } from "../../codec/bytes.ts";
 import type { Codec } from "../../codec/codec.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { stringCodec } from "../../codec/string.ts";
-import type { Ganglion } from "../../ganglion/ganglion.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
+import type { DropReason, Incident } from "../../core/incident.ts";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
+import type { Stats } from "../../core/stats.ts";
 import type { GanglionOptions } from "../../ganglion/options.ts";
-import type { DropReason, Incident } from "../../incident.ts";
-import { Namespace } from "../../namespace.ts";
-import { Neuron } from "../../neuron.ts";
-import type { Stats } from "../../stats.ts";
 import type { GanglionWorld } from "./case.ts";
 
 export const namespace: Namespace = new Namespace("dev", "plexo", "suite");

@@ -1,10 +1,10 @@
 /** Cases for kept values (like retained messages), between plexuses that the ganglion connects. */
 import assert from "node:assert/strict";
 import { stringCodec } from "../../codec/string.ts";
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import { Neuron } from "../../neuron.ts";
-import { Plexus } from "../../plexus.ts";
-import type { State } from "../../state.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
+import { Neuron } from "../../core/neuron.ts";
+import type { State } from "../../core/state.ts";
+import { Plexus } from "../../plexus/plexus.ts";
 import type { GanglionCase } from "./case.ts";
 import { countNeuron, namespace } from "./fixtures.ts";
 import { untilChanged } from "./until-changed.ts";

@@ -1,8 +1,8 @@
 /** Cases for the lifecycle: opening, closing, crashing, and releasing all resources. */
 import assert from "node:assert/strict";
-import { Axon } from "../../axon.ts";
-import { ClosedError } from "../../errors.ts";
-import { makeLatch } from "../../waiting/latch.ts";
+import { Axon } from "../../core/axon.ts";
+import { ClosedError } from "../../util/errors.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import { turn, until } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import {

@@ -2,7 +2,7 @@
  * Cases for the metadata that a plexus adds to its messages: the trace context and the send time.
  */
 import assert from "node:assert/strict";
-import { Plexus } from "../../plexus.ts";
+import { Plexus } from "../../plexus/plexus.ts";
 import type { GanglionCase, GanglionWorld } from "./case.ts";
 import { countNeuron, sendCounts, twoPeers } from "./fixtures.ts";
 

@@ -1,7 +1,7 @@
 /** A test world whose peers are plexuses, each wrapping a ganglion of another world. */
-import type { Ganglion } from "../../ganglion/ganglion.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
 import type { GanglionOptions } from "../../ganglion/options.ts";
-import { Plexus } from "../../plexus.ts";
+import { Plexus } from "../../plexus/plexus.ts";
 import { turn } from "../until.ts";
 import type { Capabilities, GanglionWorld } from "./case.ts";
 

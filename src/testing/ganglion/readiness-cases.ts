@@ -1,6 +1,6 @@
 /** Cases for `ready`, which guarantees that a message sent now will arrive. */
 import assert from "node:assert/strict";
-import { ClosedError, UsageError } from "../../errors.ts";
+import { ClosedError, UsageError } from "../../util/errors.ts";
 import { turn } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import { countNeuron, incidentsOf, twoPeers } from "./fixtures.ts";

@@ -1,11 +1,11 @@
 /** Cases for request/reply between plexuses that the ganglion connects. */
 import assert from "node:assert/strict";
 import { stringCodec } from "../../codec/string.ts";
-import { AnswerError, NoAnswerError } from "../../errors.ts";
+import { Neuron } from "../../core/neuron.ts";
+import { Question } from "../../core/question.ts";
 import { systemClock } from "../../io/clock.ts";
-import { Neuron } from "../../neuron.ts";
-import { Question } from "../../question.ts";
-import { makeLatch } from "../../waiting/latch.ts";
+import { AnswerError, NoAnswerError } from "../../util/errors.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import { turn, until } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
 import { namespace } from "./fixtures.ts";

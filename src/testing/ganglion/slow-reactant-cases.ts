@@ -1,10 +1,10 @@
 /** Cases for a slow reactant: its queue, the policy of a full queue, and back pressure. */
 import assert from "node:assert/strict";
-import { TransportError } from "../../errors.ts";
-import type { Ganglion, TransmitOptions } from "../../ganglion/ganglion.ts";
-import type { Incident } from "../../incident.ts";
-import type { QueueOptions } from "../../queue.ts";
-import { type Latch, makeLatch } from "../../waiting/latch.ts";
+import type { Ganglion, TransmitOptions } from "../../core/ganglion.ts";
+import type { Incident } from "../../core/incident.ts";
+import type { QueueOptions } from "../../core/queue.ts";
+import { TransportError } from "../../util/errors.ts";
+import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
 import { turn, until } from "../until.ts";
 import type { GanglionCase, GanglionWorld } from "./case.ts";
 import {

@@ -1,9 +1,9 @@
 /** Cases for subscriptions: their lifetime, raw reactants, patterns and filters. */
 import assert from "node:assert/strict";
-import { UsageError } from "../../errors.ts";
-import type { Ganglion } from "../../ganglion/ganglion.ts";
-import { Neuron } from "../../neuron.ts";
-import type { Subscription } from "../../subscription.ts";
+import type { Ganglion } from "../../core/ganglion.ts";
+import { Neuron } from "../../core/neuron.ts";
+import type { Subscription } from "../../core/subscription.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { GanglionCase } from "./case.ts";
 import {
   assertArrived,

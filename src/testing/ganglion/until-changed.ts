@@ -1,5 +1,5 @@
 /** Waits until a `State` or a `Network` meets a condition. */
-import type { Subscription } from "../../subscription.ts";
+import type { Subscription } from "../../core/subscription.ts";
 
 interface Changing {
   on(event: "change", listener: () => unknown): Subscription;

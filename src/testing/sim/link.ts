@@ -1,5 +1,5 @@
 /** The one-way connection from one simulated node to another, with its faults. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Random } from "../random.ts";
 
 /** What a link does to messages. A share is from 0, for none, to 1, for all. */

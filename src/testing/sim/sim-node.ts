@@ -1,6 +1,7 @@
 /** A node of the simulated network: runs one state machine, with its own clock. */
-import { UsageError } from "../../errors.ts";
+
 import type { Machine } from "../../protocol/state-machine.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Link } from "./link.ts";
 
 /** What a node needs of its network. */

@@ -1,5 +1,4 @@
 import { inspect, isDeepStrictEqual } from "node:util";
-import { PeerError } from "../../../src/errors.ts";
 import type { MessageFields } from "../../../src/protocol/compact/fields.ts";
 import { decodeTopic } from "../../../src/protocol/decode-topic.ts";
 import { readAnyLayout } from "../../../src/protocol/envelope/any-layout.ts";
@@ -8,6 +7,7 @@ import { readUsualLayout } from "../../../src/protocol/envelope/usual-layout.ts"
 import { EnvelopeReader } from "../../../src/protocol/envelope.ts";
 import type { Label } from "../../../src/protocol/message-id.ts";
 import { Span } from "../../../src/protocol/span.ts";
+import { PeerError } from "../../../src/util/errors.ts";
 import { encodeEnvelope } from "../../support/envelope/encode-envelope.ts";
 import {
   type ReferenceEnvelope,

@@ -1,4 +1,3 @@
-import { PeerError } from "../../../src/errors.ts";
 import { writeChecksum } from "../../../src/protocol/epgm/checksum.ts";
 import { headerBytes, type PgmPacket } from "../../../src/protocol/epgm/packet.ts";
 import { readPacket } from "../../../src/protocol/epgm/packet-reader.ts";
@@ -9,6 +8,7 @@ import {
   writeSpm,
   writeSpmr,
 } from "../../../src/protocol/epgm/packet-writer.ts";
+import { PeerError } from "../../../src/util/errors.ts";
 import { messageTarget } from "../message-target.ts";
 import { type FuzzTarget, hexTokens } from "../target.ts";
 

@@ -1,6 +1,6 @@
-import { PeerError } from "../../../src/errors.ts";
 import { StreamReader } from "../../../src/protocol/epgm/stream-reader.ts";
 import { StreamWriter } from "../../../src/protocol/epgm/stream-writer.ts";
+import { PeerError } from "../../../src/util/errors.ts";
 import { streamTarget } from "../stream-target.ts";
 import { Finding, type FuzzTarget, hexTokens } from "../target.ts";
 

@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import { structuredCloneCodec } from "../../../src/codec/structured-clone.ts";
-import { CodecError } from "../../../src/errors.ts";
+import { CodecError } from "../../../src/util/errors.ts";
 import { codecTarget } from "../codec-target.ts";
 import { asciiTokens, type FuzzTarget, hexTokens } from "../target.ts";
 

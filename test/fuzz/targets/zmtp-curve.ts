@@ -1,8 +1,8 @@
-import { PeerError } from "../../../src/errors.ts";
 import { CurveClient } from "../../../src/protocol/zmtp/curve-client.ts";
 import type { CurveCrypto } from "../../../src/protocol/zmtp/curve-crypto.ts";
 import { CurveServer } from "../../../src/protocol/zmtp/curve-server.ts";
 import { encodeGreeting } from "../../../src/protocol/zmtp/greeting.ts";
+import { PeerError } from "../../../src/util/errors.ts";
 import { asciiTokens, type FuzzTarget } from "../target.ts";
 import { sessionOf } from "./zmtp-session.ts";
 

@@ -1,7 +1,7 @@
 /** The first release of this package reads envelopes with optional fields, which it does not know. */
 import { afterAll, expect, test } from "vitest";
 import { Pair } from "zeromq";
-import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
+import type { Ganglion } from "../../../src/core/ganglion.ts";
 import { bytesOf, fieldsVectors } from "../../support/envelope/vectors.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { SendPacer } from "../../../src/epgm/send-pacer.ts";
+import { SendPacer } from "../../../src/ganglion/epgm/send-pacer.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openOnLoopback, someGroup } from "../../support/multicast.ts";
 

@@ -1,10 +1,10 @@
 /** What a call leaves behind when its signal ends the wait. */
 // @module-tag long
 import { expect, test } from "vitest";
+import type { Ganglion } from "../../../src/core/ganglion.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
-import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
-import { Plexus } from "../../../src/plexus.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
 import { usedBytes } from "../../support/memory.ts";
 import { textNeuron } from "../../support/neurons.ts";
 

@@ -6,14 +6,19 @@ import os, { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { EpgmNode } from "../../../src/epgm/node.ts";
-import { ClosedError, ConsensusError, TransportError, UsageError } from "../../../src/errors.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { EpgmNode } from "../../../src/ganglion/epgm/node.ts";
 import { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Plexus } from "../../../src/plexus.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
 import { until } from "../../../src/testing/until.ts";
+import {
+  ClosedError,
+  ConsensusError,
+  TransportError,
+  UsageError,
+} from "../../../src/util/errors.ts";
 import { incidentsAt, MulticastNodes } from "../../support/multicast-nodes.ts";
 import { microtasks } from "../../support/notebook.ts";
 import { has, loopbackName, needs } from "../../support/platform.ts";

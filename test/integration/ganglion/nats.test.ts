@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from "vitest";
-import { TransportError, UsageError } from "../../../src/errors.ts";
 import { NatsGanglion, type NatsOptions } from "../../../src/ganglion/nats.ts";
+import { TransportError, UsageError } from "../../../src/util/errors.ts";
 import { incidentsOf } from "../../support/notebook.ts";
 import { Relay } from "../../support/relay.ts";
 

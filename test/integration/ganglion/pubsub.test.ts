@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { bytesCodec } from "../../../src/codec/bytes.ts";
 import { stringCodec } from "../../../src/codec/string.ts";
-import { ClosedError, TransportError, UsageError } from "../../../src/errors.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import {
   PubSubGanglion,
   type PubSubOptions,
   type TcpAddress,
 } from "../../../src/ganglion/pubsub.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Plexus } from "../../../src/plexus.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
 import { turn, until } from "../../../src/testing/until.ts";
+import { ClosedError, TransportError, UsageError } from "../../../src/util/errors.ts";
 import { incidentsOf as allIncidentsOf, outcomeOf } from "../../support/notebook.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 import { needs } from "../../support/platform.ts";

@@ -1,7 +1,7 @@
 /** Whether a sender that waits for a place in a queue keeps the process alive. */
 import { expect, test } from "vitest";
+import type { Ganglion } from "../../../src/core/ganglion.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
-import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
 import { MulticastNodes } from "../../support/multicast-nodes.ts";
 import { textNeuron } from "../../support/neurons.ts";

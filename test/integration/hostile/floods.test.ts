@@ -2,8 +2,8 @@
 // @module-tag long
 // @module-tag node
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { DropReason, Incident } from "../../../src/core/incident.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
-import type { DropReason, Incident } from "../../../src/incident.ts";
 import { until } from "../../../src/testing/until.ts";
 import { usedBytes } from "../../support/memory.ts";
 import { countOf, first, type IncidentLog, incidentsOf } from "../../support/pairs.ts";

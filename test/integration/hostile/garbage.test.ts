@@ -1,9 +1,9 @@
 /** Peers that send invalid data: another protocol, another version of ZMTP, or broken frames. */
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { PeerError } from "../../../src/errors.ts";
 import { PairGanglion, type StreamAddress } from "../../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PeerError } from "../../../src/util/errors.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 import { tries } from "../../support/tries.ts";
 import type { WirePeer } from "../../support/zmtp/endpoints.ts";

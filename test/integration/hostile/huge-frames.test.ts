@@ -1,8 +1,8 @@
 /** Peers that announce frames above the limit, or do not send all bytes that they have announced. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { PeerError } from "../../../src/errors.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
 import { turn } from "../../../src/testing/until.ts";
+import { PeerError } from "../../../src/util/errors.ts";
 import { first, incidentsOf } from "../../support/pairs.ts";
 import type { WirePeer } from "../../support/zmtp/endpoints.ts";
 import { bytesOf, greeting31 } from "../../support/zmtp/recorder.ts";

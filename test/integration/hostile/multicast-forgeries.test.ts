@@ -3,18 +3,18 @@
 // @module-tag node
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import type { EpgmChannel } from "../../../src/epgm/channel.ts";
-import { EpgmNode } from "../../../src/epgm/node.ts";
-import { UsageError } from "../../../src/errors.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import type { EpgmChannel } from "../../../src/ganglion/epgm/channel.ts";
+import { EpgmNode } from "../../../src/ganglion/epgm/node.ts";
 import type { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
 import { AddressSpace } from "../../../src/protocol/consensus/address-space.ts";
 import { agreementChannels, channelOf } from "../../../src/protocol/consensus/messages/channel.ts";
 import type { ControlMessage } from "../../../src/protocol/consensus/messages/message.ts";
 import { ControlMessageCodec } from "../../../src/protocol/consensus/messages/message-codec.ts";
 import { Random } from "../../../src/testing/random.ts";
 import { until } from "../../../src/testing/until.ts";
+import { UsageError } from "../../../src/util/errors.ts";
 import { forgedMessage } from "../../simulation/agreement/forger.ts";
 import { assignment, ballot, preparation, record } from "../../support/consensus-messages.ts";
 import { MulticastNodes } from "../../support/multicast-nodes.ts";

@@ -4,12 +4,12 @@
 import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
 import { stringCodec } from "../../../src/codec/string.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import type { QueueOptions } from "../../../src/core/queue.ts";
 import { PairGanglion, type StreamOptions } from "../../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
 import type { StreamAddress } from "../../../src/io/address.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import type { QueueOptions } from "../../../src/queue.ts";
 import { turn, until } from "../../../src/testing/until.ts";
 import { type IncidentLog, incidentsOf } from "../../support/pairs.ts";
 import { needs } from "../../support/platform.ts";

@@ -3,12 +3,12 @@
 // @module-tag node
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { bytesCodec } from "../../../src/codec/bytes.ts";
-import { TransportError } from "../../../src/errors.ts";
+import type { Incident } from "../../../src/core/incident.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
-import type { Incident } from "../../../src/incident.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
 import { turn, until } from "../../../src/testing/until.ts";
+import { TransportError } from "../../../src/util/errors.ts";
 import { usedBytes } from "../../support/memory.ts";
 import { countOf, incidentsOf } from "../../support/pairs.ts";
 import type { WirePeer } from "../../support/zmtp/endpoints.ts";

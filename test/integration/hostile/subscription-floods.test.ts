@@ -6,8 +6,8 @@
 // @module-tag node
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { stringCodec } from "../../../src/codec/string.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { until } from "../../../src/testing/until.ts";
 import { usedBytes } from "../../support/memory.ts";
 import type { WirePeer } from "../../support/zmtp/endpoints.ts";

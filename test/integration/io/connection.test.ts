@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { PeerError, TransportError } from "../../../src/errors.ts";
 import type { ConnectionOptions } from "../../../src/io/connection.ts";
 import { type Listener, listen } from "../../../src/io/listener.ts";
 import { until } from "../../../src/testing/until.ts";
+import { PeerError, TransportError } from "../../../src/util/errors.ts";
 import { allNeed } from "../../support/platform.ts";
 import { uncaughtExceptions } from "../../support/uncaught.ts";
 import { Accepted, Owner, WirePeer } from "../../support/zmtp/endpoints.ts";

@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { UsageError } from "../../../src/errors.ts";
 import type { IpcAddress } from "../../../src/io/address.ts";
 import { Connector } from "../../../src/io/connector.ts";
+import { UsageError } from "../../../src/util/errors.ts";
 import { allNeed, needs } from "../../support/platform.ts";
 import { SocketFolder } from "../../support/socket-folder.ts";
 import { type Accepted, Owner } from "../../support/zmtp/endpoints.ts";

@@ -1,9 +1,9 @@
 import { lstatSync, writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { TransportError, UsageError } from "../../../src/errors.ts";
 import { formatAddress, type IpcAddress } from "../../../src/io/address.ts";
 import { listen } from "../../../src/io/listener.ts";
+import { TransportError, UsageError } from "../../../src/util/errors.ts";
 import { allNeed } from "../../support/platform.ts";
 import { SocketFolder } from "../../support/socket-folder.ts";
 import { Owner } from "../../support/zmtp/endpoints.ts";

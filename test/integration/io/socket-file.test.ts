@@ -16,7 +16,6 @@ import {
 import { connect, createServer, type Server } from "node:net";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { TransportError, UsageError } from "../../../src/errors.ts";
 import { pathBytesMax } from "../../../src/io/check-address.ts";
 import {
   checkSocketMode,
@@ -24,6 +23,7 @@ import {
   type SocketFileOptions,
 } from "../../../src/io/socket-file.ts";
 import { until } from "../../../src/testing/until.ts";
+import { TransportError, UsageError } from "../../../src/util/errors.ts";
 import { makeLatch } from "../../support/notebook.ts";
 import { allNeed } from "../../support/platform.ts";
 import { SocketFolder } from "../../support/socket-folder.ts";

@@ -1,13 +1,13 @@
 /** What plexuses say about kept values may be wrong, or concern what does not pass here. */
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
 import { decodeKeptMessage, encodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
-import { Question } from "../../../src/question.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 

@@ -1,9 +1,9 @@
 /** Kept values between this version and plexo 0.2, which knows no marks, ages, keys or names. */
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
 import { anyPort } from "../../support/pubsub-nodes.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { quietPlexus, untilStatus } from "../../support/wired.ts";

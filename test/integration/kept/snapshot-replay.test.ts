@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 
 const home = new Namespace("dev.home");

@@ -1,10 +1,10 @@
 import { expect, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { UsageError } from "../../../src/errors.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { nextImmediate } from "../../../src/io/immediate.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Network } from "../../../src/network/index.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { Network } from "../../../src/tools/network/index.ts";
+import { UsageError } from "../../../src/util/errors.ts";
 import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 
 const home = new Namespace("dev.home");

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { legacyCodeOf } from "../../../src/network/legacy-codes.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { legacyCodeOf } from "../../../src/tools/network/legacy-codes.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 
 const Note = new Neuron("Note", new Namespace("dev"), jsonCodec());

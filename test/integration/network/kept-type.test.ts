@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import { encryptedCodec } from "../../../src/codec/encrypted.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Network } from "../../../src/network/index.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
+import { Network } from "../../../src/tools/network/index.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 
 const brewery = new Namespace("dev.brewery");

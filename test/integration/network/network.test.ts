@@ -2,11 +2,11 @@ import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { encryptedCodec } from "../../../src/codec/encrypted.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Network } from "../../../src/network/index.ts";
-import { Neuron } from "../../../src/neuron.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
+import { Network } from "../../../src/tools/network/index.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openPlexus as openLoudPlexus, openPair } from "../../support/joined.ts";
 

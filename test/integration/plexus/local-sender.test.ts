@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { InprocGanglion } from "../../../src/ganglion/inproc.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
 import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 
 const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), {

@@ -1,12 +1,12 @@
 import { afterEach, expect, test } from "vitest";
 import { stringCodec } from "../../../src/codec/string.ts";
-import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
+import type { Ganglion } from "../../../src/core/ganglion.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
 import type { TcpAddress } from "../../../src/io/address.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Plexus, type PlexusOptions } from "../../../src/plexus.ts";
+import { Plexus, type PlexusOptions } from "../../../src/plexus/plexus.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 
 const Ale = new Neuron("Ale", new Namespace("dev.plexo.test"), stringCodec);

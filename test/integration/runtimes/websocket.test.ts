@@ -7,7 +7,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { WebSocketGanglion } from "../../../src/ganglion/websocket.ts";
-import type { Plexus } from "../../../src/plexus.ts";
+import type { Plexus } from "../../../src/plexus/plexus.ts";
 import { BuiltPackage } from "../../support/built-package.ts";
 import { freePort } from "../../support/free-port.ts";
 import { quietPlexus } from "../../support/wired.ts";

@@ -1,6 +1,6 @@
 /** A reactant, a network or a message that fails does not affect the others. */
 import { describe, expect, test } from "vitest";
-import { TransportError, UsageError } from "../../../src/errors.ts";
+import { TransportError, UsageError } from "../../../src/util/errors.ts";
 import { unfitBytes } from "../../support/counting-codec.ts";
 import { textNeuron } from "../../support/neurons.ts";
 import { type LinkKind, Scene } from "../../support/scenes/scene.ts";

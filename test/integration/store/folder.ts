@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { StoreError } from "../../../src/errors.ts";
 import { openFileLog } from "../../../src/store/file-log.ts";
 import type { LoggedValue, ValueLog } from "../../../src/store/value-log.ts";
+import { StoreError } from "../../../src/util/errors.ts";
 
 export const topic = "dev.brewery.SetPoint.json";
 

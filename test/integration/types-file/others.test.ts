@@ -4,8 +4,8 @@ import fc from "fast-check";
 import { SyntaxKind, tokenToString } from "typescript";
 import { expect, test } from "vitest";
 import { messageSchema } from "../../../src/codec/protobuf.ts";
-import { typesFile } from "../../../src/schemas/types-file/types-file.ts";
-import { isTopic } from "../../../src/topic.ts";
+import { isTopic } from "../../../src/core/topic.ts";
+import { typesFile } from "../../../src/tools/schemas/types-file/types-file.ts";
 import { tries } from "../../support/tries.ts";
 import { writeTypes } from "./written-file.ts";
 

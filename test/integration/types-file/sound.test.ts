@@ -3,7 +3,7 @@ import { Ajv2020 } from "ajv/dist/2020.js";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { jsonSchemaCodec } from "../../../src/codec/json-schema.ts";
-import { CodecError } from "../../../src/errors.ts";
+import { CodecError } from "../../../src/util/errors.ts";
 import { expectCases } from "./cases.ts";
 
 const name = fc.constantFrom("a", "b", "x-c");

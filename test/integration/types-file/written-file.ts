@@ -5,8 +5,8 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { tsc } from "../../../scripts/compiler.js";
 import { messageSchema } from "../../../src/codec/protobuf.ts";
-import type { Neuron } from "../../../src/neuron.ts";
-import { type KnownType, typesFile } from "../../../src/schemas/types-file/types-file.ts";
+import type { Neuron } from "../../../src/core/neuron.ts";
+import { type KnownType, typesFile } from "../../../src/tools/schemas/types-file/types-file.ts";
 
 /** Stricter than the compiler is by default, as projects may be. */
 const project = {

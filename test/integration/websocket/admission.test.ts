@@ -6,7 +6,7 @@ import { WebSocket } from "ws";
 import { WebSocketGanglion } from "../../../src/ganglion/websocket.ts";
 import { WebSocketServerGanglion } from "../../../src/ganglion/websocket-server.ts";
 import { subprotocol } from "../../../src/protocol/websocket/handshake.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { rawClient } from "./raw-client.ts";
 import { collect, countTo, Note, origin, type Page, Reading, serve, until, visit } from "./site.ts";
 

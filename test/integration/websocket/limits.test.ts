@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { originOfText } from "../../../src/impulse-id.ts";
-import { Network } from "../../../src/network/index.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { originOfText } from "../../../src/core/impulse-id.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
 import { FrameWriter } from "../../../src/protocol/requests/frame-writer.ts";
-import { Question } from "../../../src/question.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { Network } from "../../../src/tools/network/index.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { namespace } from "../../support/neurons.ts";
 import { rawClient } from "./raw-client.ts";
 import { collect, countTo, Double, Note, Reading, Secret, serve, until, visit } from "./site.ts";

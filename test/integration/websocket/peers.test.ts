@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
-import { Network } from "../../../src/network/index.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { Network } from "../../../src/tools/network/index.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 import { collect, countTo, Double, Level, Note, Reading, serve, until, visit } from "./site.ts";
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
+import { originOfText } from "../../../src/core/impulse-id.ts";
+import { Question } from "../../../src/core/question.ts";
 import type { Permissions } from "../../../src/ganglion/websocket-server.ts";
-import { originOfText } from "../../../src/impulse-id.ts";
-import { Network } from "../../../src/network/index.ts";
 import { encodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { networkTopic } from "../../../src/protocol/kept/network-topic.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
 import { FrameWriter } from "../../../src/protocol/requests/frame-writer.ts";
-import { Question } from "../../../src/question.ts";
+import { Network } from "../../../src/tools/network/index.ts";
 import { rawClient } from "./raw-client.ts";
 import {
   collect,

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { onTestFinished } from "vitest";
 import { WebSocket } from "ws";
-import { Origin } from "../../../src/impulse-id.ts";
+import { Origin } from "../../../src/core/impulse-id.ts";
 import {
   type Hello,
   subprotocol,

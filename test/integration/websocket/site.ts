@@ -1,15 +1,15 @@
 /** A WebSocket server in a plexus, and clients that connect through a relay which tests can cut. */
 import { onTestFinished, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import type { Incident } from "../../../src/core/incident.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
 import { WebSocketGanglion, type WebSocketOptions } from "../../../src/ganglion/websocket.ts";
 import {
   WebSocketServerGanglion,
   type WebSocketServerOptions,
 } from "../../../src/ganglion/websocket-server.ts";
-import type { Incident } from "../../../src/incident.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import type { Plexus } from "../../../src/plexus.ts";
-import { Question } from "../../../src/question.ts";
+import type { Plexus } from "../../../src/plexus/plexus.ts";
 import { namespace } from "../../support/neurons.ts";
 import { Relay } from "../../support/relay.ts";
 import { quietPlexus } from "../../support/wired.ts";

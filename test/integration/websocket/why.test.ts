@@ -1,7 +1,7 @@
 /** `plexo why` knows that a WebSocket server relays between its clients. */
 import { describe, expect, onTestFinished, test } from "vitest";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
-import type { Plexus } from "../../../src/plexus.ts";
+import type { Plexus } from "../../../src/plexus/plexus.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { quietPlexus } from "../../support/wired.ts";
 import { collect, Double, origin, Reading, type Server, serve, until, visit } from "./site.ts";

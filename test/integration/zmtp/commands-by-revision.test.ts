@@ -4,10 +4,10 @@
  */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { stringCodec } from "../../../src/codec/string.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
 import { frameFlags } from "../../../src/protocol/zmtp/frame.ts";
 import { until } from "../../../src/testing/until.ts";
 import { WirePeer } from "../../support/zmtp/endpoints.ts";

@@ -5,15 +5,15 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Pair, Publisher, Reply, Subscriber } from "zeromq";
 import { stringCodec } from "../../../src/codec/string.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import {
   type Curve,
   type CurveOptions,
   curve,
   generateCurveKeys,
-} from "../../../src/curve/index.ts";
+} from "../../../src/ganglion/curve/index.ts";
 import { PairGanglion, type PairLimits, type StreamAddress } from "../../../src/ganglion/pair.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
 import { until } from "../../../src/testing/until.ts";
 import { first, incidentsOf } from "../../support/pairs.ts";
 import { addressOf, PubSubNodes } from "../../support/pubsub-nodes.ts";

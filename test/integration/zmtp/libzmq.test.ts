@@ -4,10 +4,10 @@
  */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { curveKeyPair, Pair, Publisher } from "zeromq";
-import { PeerError } from "../../../src/errors.ts";
 import type { StreamAddress } from "../../../src/io/address.ts";
 import type { ConnectorOptions } from "../../../src/io/connector.ts";
 import type { Listener } from "../../../src/io/listener.ts";
+import { PeerError } from "../../../src/util/errors.ts";
 import { clientBy, libzmqCurve, serverBy } from "../../support/zmtp/curve.ts";
 import type { Accepted } from "../../support/zmtp/endpoints.ts";
 import { bound, connect, Ends, places } from "../../support/zmtp/ends.ts";

@@ -9,7 +9,7 @@ import {
   binaryClasses,
   numberClasses,
   stateClassesOf,
-} from "../../../src/home-assistant/device-classes.ts";
+} from "../../../src/devices/home-assistant/device-classes.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { run } from "../../support/set-up/process.ts";
 import { binaries, HomeAssistant, stop } from "./home-assistant.ts";

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { countNeuron, numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { turn } from "../../../src/testing/until.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { join, manage, streamName as name } from "../../services/nats/brewery.ts";
 import { type Client, startServer } from "../../services/nats/server.ts";
 import { NatsCluster } from "../../support/nats-cluster.ts";

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { StoreError } from "../../../src/errors.ts";
 import { until } from "../../../src/testing/until.ts";
+import { StoreError } from "../../../src/util/errors.ts";
 import { NatsCluster } from "../../support/nats-cluster.ts";
 import { Relay } from "../../support/relay.ts";
 import { manage } from "./brewery.ts";

@@ -1,8 +1,8 @@
 /** The key-value bucket beside a stream: its format, and what a watch delivers. */
 import { describe, expect, test } from "vitest";
-import { StoreError } from "../../../src/errors.ts";
-import { Impulse } from "../../../src/impulse.ts";
-import { Origin } from "../../../src/impulse-id.ts";
+import { Impulse } from "../../../src/core/impulse.ts";
+import { Origin } from "../../../src/core/impulse-id.ts";
+import { StoreError } from "../../../src/util/errors.ts";
 import { freePort } from "../../support/free-port.ts";
 import { manage, streamName } from "./brewery.ts";
 import { bucketName, officialBucket, StoreClient, topic } from "./bucket.ts";

@@ -1,9 +1,9 @@
 /** What happens to messages when a server is slow, full, gone or shutting down. */
 import process from "node:process";
 import { expect, test } from "vitest";
-import { ClosedError, UsageError } from "../../../src/errors.ts";
 import { countNeuron, numbers, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { turn, until } from "../../../src/testing/until.ts";
+import { ClosedError, UsageError } from "../../../src/util/errors.ts";
 import { begin, connect, startServer } from "./server.ts";
 
 const { name: topic } = countNeuron;

@@ -1,8 +1,8 @@
 /** The key and the expiry of a kept value in NATS headers. */
 import { connect as connectBare, headers } from "@nats-io/transport-node";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { Impulse } from "../../../src/impulse.ts";
-import { Origin } from "../../../src/impulse-id.ts";
+import { Impulse } from "../../../src/core/impulse.ts";
+import { Origin } from "../../../src/core/impulse-id.ts";
 import { textNeuron } from "../../support/neurons.ts";
 import { connect, startServer } from "./server.ts";
 

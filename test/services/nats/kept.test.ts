@@ -2,10 +2,10 @@
 import { connect as connectBare } from "@nats-io/transport-node";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { systemClock } from "../../../src/io/clock.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Plexus } from "../../../src/plexus.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
 import { until } from "../../../src/testing/until.ts";
 import { openPair } from "../../support/joined.ts";
 import { begin, connect, startServer } from "./server.ts";

@@ -1,9 +1,9 @@
 /** The trace and the time of sending of messages that cross a NATS server. */
 import { connect as connectBare, headers } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
+import type { Ganglion } from "../../../src/core/ganglion.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
-import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
-import { Plexus, type PlexusOptions } from "../../../src/plexus.ts";
+import { Plexus, type PlexusOptions } from "../../../src/plexus/plexus.ts";
 import { until } from "../../../src/testing/until.ts";
 import { textNeuron } from "../../support/neurons.ts";
 import { connect, startServer } from "./server.ts";

@@ -6,7 +6,7 @@ import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Directory } from "../../../src/plexus/requests/directory.ts";
 import { until } from "../../../src/testing/until.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import {
   Charge,
   collect,

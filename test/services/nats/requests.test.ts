@@ -3,11 +3,11 @@ import { Svcm } from "@nats-io/services";
 import { connect as connectBare } from "@nats-io/transport-node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { AnswerError } from "../../../src/errors.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Plexus } from "../../../src/plexus.ts";
-import { Question } from "../../../src/question.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
+import { AnswerError } from "../../../src/util/errors.ts";
 import { connect, startServer } from "./server.ts";
 
 const brewery = new Namespace("dev.brewery");

@@ -2,11 +2,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { nkeys } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
-import { TransportError } from "../../../src/errors.ts";
 import type { NatsOptions } from "../../../src/ganglion/nats.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { countNeuron } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
+import { TransportError } from "../../../src/util/errors.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
 import { makeAccounts } from "./accounts.ts";
 import { type Certificates, makeCertificates } from "./certificates.ts";

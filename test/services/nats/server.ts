@@ -1,7 +1,7 @@
 /** Starts nats-servers and ganglia, which end with their test. */
 import { inject, onTestFinished } from "vitest";
+import type { Incident } from "../../../src/core/incident.ts";
 import { NatsGanglion, type NatsOptions } from "../../../src/ganglion/nats.ts";
-import type { Incident } from "../../../src/incident.ts";
 import { NatsServer, type NatsServerOptions } from "../../support/nats-server.ts";
 
 export async function startServer(options?: NatsServerOptions): Promise<NatsServer> {

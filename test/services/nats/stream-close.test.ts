@@ -1,11 +1,11 @@
 /** What becomes of a stream's messages when a program of a service closes: the next one gets them. */
 import { expect, test } from "vitest";
-import { ClosedError } from "../../../src/errors.ts";
-import type { Impulse } from "../../../src/impulse.ts";
-import type { Reactant } from "../../../src/reactant.ts";
+import type { Impulse } from "../../../src/core/impulse.ts";
+import type { Reactant } from "../../../src/core/reactant.ts";
 import { countNeuron, numbers, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { ClosedError } from "../../../src/util/errors.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { join, manage, streamName } from "./brewery.ts";
 import { type Client, startServer } from "./server.ts";
 

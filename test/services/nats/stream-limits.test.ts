@@ -1,9 +1,9 @@
 /** Messages that are too long for their stream, or that it does not keep. */
 import { expect, test } from "vitest";
-import { UsageError } from "../../../src/errors.ts";
 import type { NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { blobNeuron, countNeuron, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
+import { UsageError } from "../../../src/util/errors.ts";
 import { join, manage, streamName as name } from "./brewery.ts";
 import { type Client, connect, startServer } from "./server.ts";
 

@@ -1,7 +1,7 @@
 /** What becomes of a stream, and of who takes from it, when the server has lost it or was away. */
 import { appendFileSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import type { Incident } from "../../../src/incident.ts";
+import type { Incident } from "../../../src/core/incident.ts";
 import { countNeuron, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
 import { Relay } from "../../support/relay.ts";

@@ -2,13 +2,13 @@
 import process from "node:process";
 import { connect as connectBare } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
-import { UsageError } from "../../../src/errors.ts";
+import type { Impulse } from "../../../src/core/impulse.ts";
 import type { NatsStreamOptions } from "../../../src/ganglion/nats.ts";
-import type { Impulse } from "../../../src/impulse.ts";
-import { Plexus } from "../../../src/plexus.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
 import { countNeuron, numbers, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { UsageError } from "../../../src/util/errors.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
 import { countsOf, join, manage, streamName as name } from "./brewery.ts";
 import { begin, startServer } from "./server.ts";

@@ -1,7 +1,7 @@
 /** Topics as subjects: which clients get a message, and what the server is asked for. */
 import { connect as connectBare, headers } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
-import { Plexus } from "../../../src/plexus.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
 import { idTextOf } from "../../../src/protocol/nats-headers.ts";
 import { countNeuron } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";

@@ -2,14 +2,15 @@
  * Scene: plexuses connected by real sockets, as if each were in its own process, and a log of the
  * messages they hear.
  */
+
+import type { Incident } from "../../../src/core/incident.ts";
+import type { Neuron } from "../../../src/core/neuron.ts";
+import type { QueueOptions } from "../../../src/core/queue.ts";
 import type { GanglionOptions } from "../../../src/ganglion/options.ts";
 import { PairGanglion, type PairLimits } from "../../../src/ganglion/pair.ts";
 import { PubSubGanglion, type PubSubOptions } from "../../../src/ganglion/pubsub.ts";
-import type { Incident } from "../../../src/incident.ts";
 import type { StreamAddress } from "../../../src/io/address.ts";
-import type { Neuron } from "../../../src/neuron.ts";
-import { Plexus } from "../../../src/plexus.ts";
-import type { QueueOptions } from "../../../src/queue.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
 import { turn } from "../../../src/testing/until.ts";
 import type { CountingCodec } from "../counting-codec.ts";
 import { textNeuron } from "../neurons.ts";

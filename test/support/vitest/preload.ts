@@ -3,6 +3,6 @@
  * busy machine can take longer than a request waits for its reply.
  */
 /* oxlint-disable import/no-unassigned-import */
-import "../../../src/ganglion/mqtt/discovery/adapter.ts";
+import "../../../src/devices/discovery/adapter.ts";
 import "../../../src/plexus/control-services.ts";
 import "../../../src/plexus/requests/request-service.ts";

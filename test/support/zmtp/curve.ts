@@ -2,7 +2,6 @@
 
 import { poly1305 } from "@noble/ciphers/_poly1305.js";
 import { hsalsa, salsa20 } from "@noble/ciphers/salsa.js";
-import { PeerError } from "../../../src/errors.ts";
 import { curveCryptoOf } from "../../../src/io/curve-crypto.ts";
 import { CurveClient } from "../../../src/protocol/zmtp/curve-client.ts";
 import type { CurveCrypto } from "../../../src/protocol/zmtp/curve-crypto.ts";
@@ -11,6 +10,7 @@ import { FrameSealer } from "../../../src/protocol/zmtp/frame-sealer.ts";
 import type { MechanismFactory } from "../../../src/protocol/zmtp/mechanism.ts";
 import { Session, type SessionOptions } from "../../../src/protocol/zmtp/session.ts";
 import { encodeZ85 } from "../../../src/protocol/zmtp/z85.ts";
+import { PeerError } from "../../../src/util/errors.ts";
 import { hexOf, Recorder } from "./recorder.ts";
 
 export const realCrypto: CurveCrypto = curveCryptoOf({ hsalsa, salsa20, poly1305 });

@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { cborCodec } from "../../../src/codec/cbor.ts";
 import { msgpackCodec } from "../../../src/codec/msgpack.ts";
-import { CodecError } from "../../../src/errors.ts";
+import { CodecError } from "../../../src/util/errors.ts";
 import { anything, asKept } from "../../support/conformance/strange-values.ts";
 
 describe.each([

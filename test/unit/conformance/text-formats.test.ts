@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { stringCodec } from "../../../src/codec/string.ts";
-import { CodecError } from "../../../src/errors.ts";
+import { CodecError } from "../../../src/util/errors.ts";
 import { anything, asKept } from "../../support/conformance/strange-values.ts";
 import {
   isAccepted,

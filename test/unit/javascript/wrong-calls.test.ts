@@ -124,8 +124,11 @@ describe("objects of another copy of plexo:", async () => {
   // Imported under a different address, the same files become different modules with different classes.
   const load = async (path: string): Promise<unknown> => await import(`${path}?copy`);
   const other = {
-    ...((await load("../../../src/neuron.ts")) as Pick<typeof import("plexo"), "Neuron">),
-    ...((await load("../../../src/namespace.ts")) as Pick<typeof import("plexo"), "Namespace">),
+    ...((await load("../../../src/core/neuron.ts")) as Pick<typeof import("plexo"), "Neuron">),
+    ...((await load("../../../src/core/namespace.ts")) as Pick<
+      typeof import("plexo"),
+      "Namespace"
+    >),
   };
   const foreign = new other.Neuron("Note", namespace, stringCodec);
   const from = "comes from another copy of plexo; use one copy only (npm ls plexo lists them)";

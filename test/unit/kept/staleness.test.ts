@@ -2,8 +2,8 @@
 import { describe, expect, test, vi } from "vitest";
 import { bytesCodec } from "../../../src/codec/bytes.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
 import { openPair } from "../../support/joined.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";

@@ -5,7 +5,7 @@ import { jsonCodec } from "plexo/json";
 import { Monitor } from "plexo/monitor";
 import { expect, test, vi } from "vitest";
 import { z } from "zod";
-import { Impulse } from "../../../src/impulse.ts";
+import { Impulse } from "../../../src/core/impulse.ts";
 import {
   Count,
   Door,

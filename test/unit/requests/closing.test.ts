@@ -3,7 +3,7 @@ import { Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { describe, expect, test } from "vitest";
 import { until } from "../../../src/testing/until.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import {
   Bus,
   collect,

@@ -1,12 +1,12 @@
 /** Questions when something goes wrong on the way, or when several want different things. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { AnswerError, UsageError } from "../../../src/errors.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { nextImmediate } from "../../../src/io/immediate.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Question } from "../../../src/question.ts";
+import { AnswerError, UsageError } from "../../../src/util/errors.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 import { Relay } from "../../support/relay.ts";

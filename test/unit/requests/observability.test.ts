@@ -5,7 +5,7 @@ import { openMetrics } from "plexo/metrics";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { until } from "../../../src/testing/until.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import {
   Charge,
   discover,

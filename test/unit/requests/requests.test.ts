@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { AnswerError, ClosedError, NoAnswerError } from "../../../src/errors.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Question } from "../../../src/question.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { AnswerError, ClosedError, NoAnswerError } from "../../../src/util/errors.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 import { outcomeOf } from "../../support/notebook.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";

@@ -6,7 +6,7 @@ import { jsonCodec } from "plexo/json";
 import { describe, expect, test } from "vitest";
 import { encryptedCodec } from "../../../src/codec/encrypted.ts";
 import { until } from "../../../src/testing/until.ts";
-import { makeLatch } from "../../../src/waiting/latch.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import {
   Bus,
   Charge,

@@ -9,8 +9,8 @@ import {
   PodpingWriteError,
 } from "../../../examples/podping/podping.capnp.ts";
 import { type CapnpValue, capnpCodec } from "../../../src/codec/capnp.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import type { Colour, Specimen, Tree } from "../../support/capnp/specimen.capnp.ts";
 
 describe("capnpCodec", () => {

@@ -16,8 +16,8 @@ import { msgpackCodec } from "../../../src/codec/msgpack.ts";
 import { protobufCodec } from "../../../src/codec/protobuf.ts";
 import { type Composite, dataClass } from "../../../src/codec/shape.ts";
 import { stringCodec } from "../../../src/codec/string.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
 import { type Specimen, SpecimenSchema } from "../../support/protobuf/specimen_pb.ts";
 
 interface Reading {

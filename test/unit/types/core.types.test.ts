@@ -4,18 +4,18 @@
  */
 import { describe, expectTypeOf, test } from "vitest";
 import * as z from "zod";
-import { Axon } from "../../../src/axon.ts";
 import { bytesCodec } from "../../../src/codec/bytes.ts";
 import type { Codec } from "../../../src/codec/codec.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { stringCodec } from "../../../src/codec/string.ts";
-import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
-import type { Impulse } from "../../../src/impulse.ts";
-import type { DropReason, Incident } from "../../../src/incident.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Plexus } from "../../../src/plexus.ts";
-import type { Subscription } from "../../../src/subscription.ts";
+import { Axon } from "../../../src/core/axon.ts";
+import type { Ganglion } from "../../../src/core/ganglion.ts";
+import type { Impulse } from "../../../src/core/impulse.ts";
+import type { DropReason, Incident } from "../../../src/core/incident.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import type { Subscription } from "../../../src/core/subscription.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
 
 interface Reading {
   readonly tank: string;

@@ -1,8 +1,8 @@
 /** The types of `announce`. Only `tsc` checks this file, because vitest removes the types. */
 import { expectTypeOf, test } from "vitest";
-import { type Announcement, announce } from "../../../src/home-assistant/index.ts";
-import type { Neuron } from "../../../src/neuron.ts";
-import type { Plexus } from "../../../src/plexus.ts";
+import type { Neuron } from "../../../src/core/neuron.ts";
+import { type Announcement, announce } from "../../../src/devices/home-assistant/index.ts";
+import type { Plexus } from "../../../src/plexus/plexus.ts";
 
 interface TankValue {
   readonly tank: string;

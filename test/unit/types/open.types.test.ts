@@ -2,7 +2,7 @@
  * The types that `openGanglion` returns. Only `tsc` checks this file, because vitest removes the types.
  */
 import { describe, expectTypeOf, test } from "vitest";
-import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
+import type { Ganglion } from "../../../src/core/ganglion.ts";
 import type { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
 import type { NatsGanglion } from "../../../src/ganglion/nats.ts";
 import { type OpenOptions, openGanglion } from "../../../src/ganglion/open.ts";

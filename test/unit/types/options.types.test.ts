@@ -3,7 +3,7 @@
  * types.
  */
 import { describe, expectTypeOf, test } from "vitest";
-import { checkOptions, type OptionTable } from "../../../src/checks/options.ts";
+import { checkOptions, type OptionTable } from "../../../src/util/checks/options.ts";
 
 interface Brew {
   readonly name?: string | undefined;

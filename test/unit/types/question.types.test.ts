@@ -1,12 +1,12 @@
 /** What the compiler accepts of questions and answers, and what it refuses. */
 import { expectTypeOf, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import type { AnswerError } from "../../../src/errors.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import { Plexus } from "../../../src/plexus.ts";
-import { Question } from "../../../src/question.ts";
-import type { TraceContext } from "../../../src/trace-context.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
+import type { TraceContext } from "../../../src/core/trace-context.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
+import type { AnswerError } from "../../../src/util/errors.ts";
 
 const brewery = new Namespace("dev.brewery");
 const Stock = new Neuron("Stock", brewery, jsonCodec<{ tank: string }>());

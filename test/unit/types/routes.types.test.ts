@@ -2,14 +2,9 @@
 import { expectTypeOf, test } from "vitest";
 import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import {
-  type Captures,
-  type Route,
-  routeIn,
-  routeOut,
-} from "../../../src/ganglion/mqtt/routes/index.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { type Captures, type Route, routeIn, routeOut } from "../../../src/devices/routes/index.ts";
 
 const brewery = new Namespace("dev.brewery");
 const reading = z.object({ tank: z.string(), celsius: z.number(), note: z.string().optional() });

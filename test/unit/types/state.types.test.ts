@@ -3,11 +3,11 @@ import { describe, expectTypeOf, test } from "vitest";
 import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { stringCodec } from "../../../src/codec/string.ts";
-import { Namespace } from "../../../src/namespace.ts";
-import { Neuron } from "../../../src/neuron.ts";
-import type { Plexus } from "../../../src/plexus.ts";
-import type { State, StateChange, StateEntry, StateReadiness } from "../../../src/state.ts";
-import type { Subscription } from "../../../src/subscription.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import type { State, StateChange, StateEntry, StateReadiness } from "../../../src/core/state.ts";
+import type { Subscription } from "../../../src/core/subscription.ts";
+import type { Plexus } from "../../../src/plexus/plexus.ts";
 
 interface Reading {
   readonly tank: string;

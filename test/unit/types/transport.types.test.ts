@@ -3,6 +3,9 @@
  * removes the types.
  */
 import { describe, expectTypeOf, test } from "vitest";
+import type { Ganglion } from "../../../src/core/ganglion.ts";
+import type { Neuron } from "../../../src/core/neuron.ts";
+import type { Talk } from "../../../src/core/talk.ts";
 import type { CallLink } from "../../../src/ganglion/control/connection-calls.ts";
 import { ConnectionCalls } from "../../../src/ganglion/control/connection-calls.ts";
 import {
@@ -10,10 +13,7 @@ import {
   type ControlLink,
 } from "../../../src/ganglion/control/connection-control.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
-import type { Ganglion } from "../../../src/ganglion/ganglion.ts";
-import type { Talk } from "../../../src/ganglion/talk.ts";
 import { TransportGanglion, WireSynapse } from "../../../src/ganglion/transport.ts";
-import type { Neuron } from "../../../src/neuron.ts";
 
 /** Implements every abstract member except `plexusTalk`. */
 abstract class DataOnly extends TransportGanglion {

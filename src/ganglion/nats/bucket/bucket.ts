@@ -5,11 +5,11 @@
  * Stores". plexo never changes an existing bucket's settings.
  */
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
-import { StoreError } from "../../../errors.ts";
-import { Origin } from "../../../impulse-id.ts";
+import { Origin } from "../../../core/impulse-id.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { bucketNameOf, entryPrefixOf } from "../../../protocol/nats-bucket.ts";
-import { because } from "../../../text/failure-reason.ts";
+import { StoreError } from "../../../util/errors.ts";
+import { because } from "../../../util/text/failure-reason.ts";
 import { covers } from "../../brokered/minimal-subscriptions.ts";
 import type { NatsLink } from "../link.ts";
 import {

@@ -1,6 +1,6 @@
 /** An entry of a bucket, which is a value or a delete marker. */
 import type { MsgHdrs } from "@nats-io/transport-node";
-import { Impulse } from "../../../impulse.ts";
+import { Impulse } from "../../../core/impulse.ts";
 import { topicHashOf } from "../../../protocol/nats-headers.ts";
 import { arrivalOf, deliveryOf, headerIn, messageIdOf, type ReceivedMessage } from "../headers.ts";
 

@@ -5,9 +5,10 @@
  * always keeps the marker of the empty key, which hides the last message in the stream. A purge
  * record takes the place of the other markers.
  */
-import { StoreError } from "../../../errors.ts";
+
 import { systemClock } from "../../../io/clock.ts";
 import { tokenOf } from "../../../protocol/nats-bucket.ts";
+import { StoreError } from "../../../util/errors.ts";
 import { isServerError, wrongLastSequence } from "../server-errors.ts";
 import { type Bucket, isRefusal, type OpenBucket } from "./bucket.ts";
 import { isMarker } from "./entry.ts";

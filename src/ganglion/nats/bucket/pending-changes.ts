@@ -3,7 +3,7 @@
  * sent, and stays the same until the server replies. The second waits, and later changes replace
  * its content. So the changes to an entry take effect in order, whatever is lost or repeated.
  */
-import { CountWaiters } from "../../../waiting/count-waiters.ts";
+import { CountWaiters } from "../../../util/waiting/count-waiters.ts";
 
 export interface Change<Content> {
   readonly entryName: string;

@@ -6,10 +6,10 @@
  * vanished meanwhile. The client library's ordered consumer would resume silently.
  */
 import type { Msg } from "@nats-io/transport-node";
-import { TransportError } from "../../../errors.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { encodeUtf8 } from "../../../protocol/utf8.ts";
+import { TransportError } from "../../../util/errors.ts";
 import type { NatsSubscription } from "../link.ts";
 import type { Bucket, OpenBucket } from "./bucket.ts";
 import type { StoredMessage } from "./entry.ts";

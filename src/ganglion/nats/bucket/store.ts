@@ -2,10 +2,10 @@
  * Stores the last value of each key in a key-value bucket beside the stream. It sends nothing to
  * the server until a kept type needs it.
  */
-import type { Impulse } from "../../../impulse.ts";
-import type { Label } from "../../../impulse-id.ts";
+import type { Impulse } from "../../../core/impulse.ts";
+import type { Label } from "../../../core/impulse-id.ts";
+import type { ServerStore, StoreWatch, StoreWatcher } from "../../../core/server-store.ts";
 import type { Marks } from "../../brokered/marks.ts";
-import type { ServerStore, StoreWatch, StoreWatcher } from "../../server-store.ts";
 import { Bucket, type BucketParts } from "./bucket.ts";
 import { type StoredMessage, storedAtMsOf } from "./entry.ts";
 import { type MarkerRetention, MarkerSweeper, markerRetention } from "./marker-sweeper.ts";

@@ -3,8 +3,8 @@
  * type without keys whose sender does not write to the bucket: an earlier version of plexo, `plexo
  * send`, a non-plexo client, or a user without permission.
  */
-import type { Impulse } from "../../../impulse.ts";
-import type { Label } from "../../../impulse-id.ts";
+import type { Impulse } from "../../../core/impulse.ts";
+import type { Label } from "../../../core/impulse-id.ts";
 
 export interface StoredValue {
   readonly impulse: Impulse;

@@ -4,13 +4,14 @@
  * After a reconnect or any other interruption, the watch reads the whole topic again and passes on
  * the differences. So it also notices a deletion whose marker is gone, and a recreated bucket.
  */
-import { PeerError, StoreError } from "../../../errors.ts";
-import type { Impulse } from "../../../impulse.ts";
+
+import type { Impulse } from "../../../core/impulse.ts";
+import type { StoreWatch, StoreWatcher } from "../../../core/server-store.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { textOfToken } from "../../../protocol/nats-bucket.ts";
-import type { StoreWatch, StoreWatcher } from "../../server-store.ts";
+import { PeerError, StoreError } from "../../../util/errors.ts";
 import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
 import { impulseOf, isMarker, type StoredMessage } from "./entry.ts";
 import { PurgeRecord, purgeRecordToken } from "./purge-record.ts";

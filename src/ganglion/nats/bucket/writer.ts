@@ -4,13 +4,14 @@
  * Every change has a message id. If a copy from a broken connection arrives after a later change,
  * the bucket drops it as a duplicate.
  */
-import { ClosedError, StoreError } from "../../../errors.ts";
-import type { Label } from "../../../impulse-id.ts";
+
+import type { Label } from "../../../core/impulse-id.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { entryNameLengthMax, tokenOf } from "../../../protocol/nats-bucket.ts";
 import { topicHashOf } from "../../../protocol/nats-headers.ts";
+import { ClosedError, StoreError } from "../../../util/errors.ts";
 import { type Marks } from "../../brokered/marks.ts";
 import { HeaderWriter, publishOptionsOf, type ReceivedMessage } from "../headers.ts";
 import { parsePublishAck } from "../stream/publish-ack.ts";

@@ -3,10 +3,10 @@
  * after repairing the stream if necessary.
  */
 
-import { TransportError } from "../../../errors.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
+import { TransportError } from "../../../util/errors.ts";
 import type { NatsLink } from "../link.ts";
 import { classifyError, explain } from "../server-errors.ts";
 import type { OrderedQueue } from "./ordered-queue.ts";

@@ -2,8 +2,9 @@
  * Builds consumer names. A name is valid in subjects and as a file name, and ends in a digest that
  * makes it unique.
  */
+
+import type { TopicPattern } from "../../../core/topic.ts";
 import { fnv1a } from "../../../protocol/hash.ts";
-import type { TopicPattern } from "../../../topic.ts";
 
 const readableLengthMax = 64;
 const utf8 = new TextEncoder();

@@ -12,10 +12,10 @@ import type {
   JetStreamManager,
   JsMsg,
 } from "@nats-io/jetstream";
-import { UsageError } from "../../../errors.ts";
+import type { TopicPattern } from "../../../core/topic.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
-import type { TopicPattern } from "../../../topic.ts";
+import { UsageError } from "../../../util/errors.ts";
 import { drain, unrefConsumerTimer } from "../library-internals.ts";
 import { consumerNotFound, isServerError } from "../server-errors.ts";
 import { ConsumerPosition } from "./consumer-position.ts";

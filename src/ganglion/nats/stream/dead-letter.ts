@@ -10,7 +10,7 @@ import {
   topicHashOf,
   topicHashTextOf,
 } from "../../../protocol/nats-headers.ts";
-import { onOneLine } from "../../../text/one-line.ts";
+import { onOneLine } from "../../../util/text/one-line.ts";
 import { sentAtHeaderName } from "../../brokered/sent-at-header.ts";
 import { headerIn, isCopied, traceStateIn } from "../headers.ts";
 

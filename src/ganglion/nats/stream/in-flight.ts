@@ -6,11 +6,11 @@
  * with the cause.
  */
 import type { JsMsg } from "@nats-io/jetstream";
-import { evictOldest } from "../../../collections/evict-oldest.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock, wallClockNs } from "../../../io/clock.ts";
-import { reasonOf } from "../../../text/failure-reason.ts";
-import { makeLatch } from "../../../waiting/latch.ts";
+import { evictOldest } from "../../../util/collections/evict-oldest.ts";
+import { reasonOf } from "../../../util/text/failure-reason.ts";
+import { makeLatch } from "../../../util/waiting/latch.ts";
 import type { Subjects } from "../subjects.ts";
 import { deadLetterHeaders } from "./dead-letter.ts";
 import type { CompleteStreamOptions } from "./options.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { UsageError } from "../../../errors.ts";
+import { UsageError } from "../../../util/errors.ts";
 import { completeStreamOptions } from "./options.ts";
 
 describe("where a consumer begins", () => {

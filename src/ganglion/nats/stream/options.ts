@@ -1,9 +1,9 @@
 /** Validates the stream options and fills in their defaults. */
 import type { ConsumerConfig } from "@nats-io/jetstream";
-import { checkChoice } from "../../../checks/choice.ts";
-import { checkCount, checkMilliseconds } from "../../../checks/ranges.ts";
-import { UsageError } from "../../../errors.ts";
-import { checkTopicPart } from "../../../topic.ts";
+import { checkTopicPart } from "../../../core/topic.ts";
+import { checkChoice } from "../../../util/checks/choice.ts";
+import { checkCount, checkMilliseconds } from "../../../util/checks/ranges.ts";
+import { UsageError } from "../../../util/errors.ts";
 import type { NatsStreamOptions } from "../options.ts";
 
 /** Where a new consumer begins, in the server's terms. */

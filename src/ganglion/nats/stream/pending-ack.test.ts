@@ -1,6 +1,6 @@
 import type { JsMsg } from "@nats-io/jetstream";
 import { expect, test } from "vitest";
-import { ClosedError } from "../../../errors.ts";
+import { ClosedError } from "../../../util/errors.ts";
 import { type Outcome, PendingAck } from "./pending-ack.ts";
 
 function make(): { readonly acknowledgement: PendingAck; readonly verdicts: Outcome[] } {

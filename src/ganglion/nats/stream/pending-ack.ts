@@ -1,8 +1,8 @@
 /** Collects the reactants' results for one stream message, which decide between ack and NAK. */
 import type { JsMsg } from "@nats-io/jetstream";
-import type { Receipt } from "../../../delivery.ts";
-import { ClosedError } from "../../../errors.ts";
-import { type Latch, makeLatch } from "../../../waiting/latch.ts";
+import type { Receipt } from "../../../core/delivery.ts";
+import { ClosedError } from "../../../util/errors.ts";
+import { type Latch, makeLatch } from "../../../util/waiting/latch.ts";
 
 /**
  * The outcome: processed by all reactants, failed, or returned because this program is stopping.

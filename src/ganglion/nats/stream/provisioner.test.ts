@@ -1,7 +1,7 @@
 import type { JetStreamManager, StreamInfo } from "@nats-io/jetstream";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TransportError } from "../../../errors.ts";
 import { numbers } from "../../../testing/ganglion/fixtures.ts";
+import { TransportError } from "../../../util/errors.ts";
 import { Subjects } from "../subjects.ts";
 import { completeStreamOptions } from "./options.ts";
 import { StreamProvisioner } from "./provisioner.ts";

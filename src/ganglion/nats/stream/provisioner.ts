@@ -7,9 +7,9 @@
  */
 
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
-import { TransportError, UsageError } from "../../../errors.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
+import { TransportError, UsageError } from "../../../util/errors.ts";
 import { covers } from "../../brokered/minimal-subscriptions.ts";
 import { classifyError, explain, isServerError, streamNotFound } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";

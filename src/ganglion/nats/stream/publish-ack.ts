@@ -1,5 +1,5 @@
 /** Parses a stream's reply to a published message: a publish ack or an error. */
-import { PeerError } from "../../../errors.ts";
+import { PeerError } from "../../../util/errors.ts";
 import type { ReceivedMessage } from "../headers.ts";
 import { classifyReply, isLimitReached } from "../server-errors.ts";
 import { isReplyFrom, type StreamIdentity } from "./validation.ts";

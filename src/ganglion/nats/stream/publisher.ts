@@ -5,11 +5,12 @@
  * message: after a reconnect, when an ack is late, or after a temporary refusal. Each topic's
  * `OrderedQueue` decides which messages may be sent, to preserve their order.
  */
-import { ClosedError, TransportError } from "../../../errors.ts";
+
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
-import { because } from "../../../text/failure-reason.ts";
-import { CountWaiters } from "../../../waiting/count-waiters.ts";
+import { ClosedError, TransportError } from "../../../util/errors.ts";
+import { because } from "../../../util/text/failure-reason.ts";
+import { CountWaiters } from "../../../util/waiting/count-waiters.ts";
 import { publishOptionsOf, type ReceivedMessage } from "../headers.ts";
 import type { NatsLink } from "../link.ts";
 import { BlockedQueues } from "./blocked-queues.ts";

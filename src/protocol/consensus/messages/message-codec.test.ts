@@ -9,7 +9,7 @@ import {
 } from "../../../../test/support/consensus/control-vectors.ts";
 import { hexOf, malformedVectors } from "../../../../test/support/envelope/vectors.ts";
 import { tries } from "../../../../test/support/tries.ts";
-import { PeerError, UsageError } from "../../../errors.ts";
+import { PeerError, UsageError } from "../../../util/errors.ts";
 import { readCapnpRoot } from "../../capnp/reader.ts";
 import { type CapnpStructWriter, CapnpWriter } from "../../capnp/writer.ts";
 import { encodeUtf8 } from "../../utf8.ts";

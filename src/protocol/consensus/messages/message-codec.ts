@@ -4,7 +4,7 @@
  *
  * Source: `docs/protocols/plexo-control.capnp`, which names the structs of pyplexo 1.0.0.
  */
-import { PeerError, UsageError } from "../../../errors.ts";
+import { PeerError, UsageError } from "../../../util/errors.ts";
 import { type CapnpStruct, readCapnpRoot } from "../../capnp/reader.ts";
 import type { CapnpWriter } from "../../capnp/writer.ts";
 import type { AddressSpace } from "../address-space.ts";

@@ -1,5 +1,5 @@
 /** Reads and writes what the agreement's messages share: type names, addresses and struct sizes. */
-import { PeerError } from "../../../errors.ts";
+import { PeerError } from "../../../util/errors.ts";
 import type { ByteRange, CapnpStruct } from "../../capnp/reader.ts";
 import { type CapnpStructWriter, CapnpWriter } from "../../capnp/writer.ts";
 import { decodeTopic } from "../../decode-topic.ts";

@@ -1,5 +1,5 @@
 /** Validates the messages of the address agreement, both incoming and outgoing. */
-import { type ErrorDetails, PeerError } from "../../../errors.ts";
+import { type ErrorDetails, PeerError } from "../../../util/errors.ts";
 import { type Ballot, proposalIdMax } from "../ballot.ts";
 import { epochMax } from "../record.ts";
 import { bucketCount as bucketTotal } from "../record-table.ts";

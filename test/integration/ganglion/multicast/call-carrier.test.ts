@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../../src/codec/json.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
+import { Question } from "../../../../src/core/question.ts";
 import { ControlPlane } from "../../../../src/ganglion/multicast/control-plane.ts";
 import { openGanglion } from "../../../../src/ganglion/open.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
-import { Question } from "../../../../src/question.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { openPair, openPlexus } from "../../../support/joined.ts";
 

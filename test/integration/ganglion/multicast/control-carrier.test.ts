@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../../src/codec/json.ts";
-import { EpgmNode } from "../../../../src/epgm/node.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
+import { EpgmNode } from "../../../../src/ganglion/epgm/node.ts";
 import { NodeSockets } from "../../../../src/ganglion/multicast/node-sockets.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Network } from "../../../../src/network/index.ts";
-import { Neuron } from "../../../../src/neuron.ts";
-import { Plexus } from "../../../../src/plexus.ts";
+import { Plexus } from "../../../../src/plexus/plexus.ts";
 import { until } from "../../../../src/testing/until.ts";
+import { Network } from "../../../../src/tools/network/index.ts";
 import { incidentsAt, MulticastNodes } from "../../../support/multicast-nodes.ts";
 import { needs } from "../../../support/platform.ts";
 

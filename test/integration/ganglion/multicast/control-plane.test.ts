@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { EpgmChannel } from "../../../../src/epgm/channel.ts";
-import { EpgmNode } from "../../../../src/epgm/node.ts";
+import { EpgmChannel } from "../../../../src/ganglion/epgm/channel.ts";
+import { EpgmNode } from "../../../../src/ganglion/epgm/node.ts";
 import { ControlPlane } from "../../../../src/ganglion/multicast/control-plane.ts";
 import { AddressSpace } from "../../../../src/protocol/consensus/address-space.ts";
 import { legacyHeartbeat } from "../../../../src/protocol/consensus/legacy/legacy-interop.ts";

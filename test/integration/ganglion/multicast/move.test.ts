@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../../src/codec/json.ts";
-import { openEpgm } from "../../../../src/epgm/index.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
+import { openEpgm } from "../../../../src/ganglion/epgm/index.ts";
 import { AddressSpace } from "../../../../src/protocol/consensus/address-space.ts";
 import { channelOf } from "../../../../src/protocol/consensus/messages/channel.ts";
 import type { ControlMessage } from "../../../../src/protocol/consensus/messages/message.ts";

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
-import type { EpgmNode } from "../../../../src/epgm/node.ts";
-import { ClosedError, TransportError, UsageError } from "../../../../src/errors.ts";
+import type { EpgmNode } from "../../../../src/ganglion/epgm/node.ts";
 import { NodeSockets } from "../../../../src/ganglion/multicast/node-sockets.ts";
+import { ClosedError, TransportError, UsageError } from "../../../../src/util/errors.ts";
 import { freePort } from "../../../support/free-port.ts";
 
 /** An uplink whose address changes. @returns Whether all is joined anew, and the node there was before. */

@@ -1,8 +1,8 @@
 import process from "node:process";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../../src/codec/json.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
 import { agreementChannels } from "../../../../src/protocol/consensus/messages/channel.ts";
 import { until } from "../../../../src/testing/until.ts";
 import { openPlexus } from "../../../support/joined.ts";

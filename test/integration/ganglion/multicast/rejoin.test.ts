@@ -1,11 +1,11 @@
 import { expect, test, vi } from "vitest";
 import { jsonCodec } from "../../../../src/codec/json.ts";
-import { TransportError } from "../../../../src/errors.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
 import { ControlPlane } from "../../../../src/ganglion/multicast/control-plane.ts";
 import { NodeSockets } from "../../../../src/ganglion/multicast/node-sockets.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
 import { until } from "../../../../src/testing/until.ts";
+import { TransportError } from "../../../../src/util/errors.ts";
 import { incidentsAt, MulticastNodes } from "../../../support/multicast-nodes.ts";
 
 const Count = new Neuron("Count", new Namespace("dev.plexo.test"), jsonCodec<number>());

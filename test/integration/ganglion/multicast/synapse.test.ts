@@ -1,18 +1,18 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { EpgmChannel } from "../../../../src/epgm/channel.ts";
-import { EpgmNode } from "../../../../src/epgm/node.ts";
-import type { EpgmOptions } from "../../../../src/epgm/options.ts";
-import { ClosedError, TransportError } from "../../../../src/errors.ts";
+import { Impulse } from "../../../../src/core/impulse.ts";
+import { DuplicateWindowPool } from "../../../../src/core/impulse-id.ts";
+import type { Incident } from "../../../../src/core/incident.ts";
+import { completeQueueOptions } from "../../../../src/core/queue.ts";
+import type { EpgmChannel } from "../../../../src/ganglion/epgm/channel.ts";
+import { EpgmNode } from "../../../../src/ganglion/epgm/node.ts";
+import type { EpgmOptions } from "../../../../src/ganglion/epgm/options.ts";
 import {
   MulticastSynapse,
   type MulticastSynapseOwner,
   type SynapseDataPlane,
 } from "../../../../src/ganglion/multicast/synapse.ts";
-import { Impulse } from "../../../../src/impulse.ts";
-import { DuplicateWindowPool } from "../../../../src/impulse-id.ts";
-import type { Incident } from "../../../../src/incident.ts";
-import { completeQueueOptions } from "../../../../src/queue.ts";
 import { until } from "../../../../src/testing/until.ts";
+import { ClosedError, TransportError } from "../../../../src/util/errors.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { needs } from "../../../support/platform.ts";
 

@@ -1,11 +1,11 @@
 /** What arrives at a pair whose program has done nothing with it yet. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
 import { PairGanglion } from "../../../../src/ganglion/pair.ts";
 import { systemClock } from "../../../../src/io/clock.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
-import { Plexus } from "../../../../src/plexus.ts";
+import { Plexus } from "../../../../src/plexus/plexus.ts";
 import { until } from "../../../../src/testing/until.ts";
 import { WirePeer } from "../../../support/zmtp/endpoints.ts";
 import { greeting31, readyPair } from "../../../support/zmtp/recorder.ts";

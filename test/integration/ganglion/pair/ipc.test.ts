@@ -2,14 +2,14 @@
 import { lstatSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
-import { TransportError, UsageError } from "../../../../src/errors.ts";
+import type { Incident } from "../../../../src/core/incident.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
 import { openGanglion } from "../../../../src/ganglion/open.ts";
 import { PairGanglion, type PairOptions } from "../../../../src/ganglion/pair.ts";
-import type { Incident } from "../../../../src/incident.ts";
 import type { IpcAddress } from "../../../../src/io/address.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
 import { until } from "../../../../src/testing/until.ts";
+import { TransportError, UsageError } from "../../../../src/util/errors.ts";
 import { incidentsOf } from "../../../support/notebook.ts";
 import { allNeed } from "../../../support/platform.ts";
 import { SocketFolder } from "../../../support/socket-folder.ts";

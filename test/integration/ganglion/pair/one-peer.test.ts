@@ -1,11 +1,11 @@
 /** A pair has one peer: what the pairs at both ends see of it. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
-import { TransportError } from "../../../../src/errors.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
 import { PairGanglion, type PairOptions } from "../../../../src/ganglion/pair.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
 import { turn, until } from "../../../../src/testing/until.ts";
+import { TransportError } from "../../../../src/util/errors.ts";
 import { makeLatch, outcomeOf } from "../../../support/notebook.ts";
 import { first, type IncidentLog, incidentsOf } from "../../../support/pairs.ts";
 import { WirePeer } from "../../../support/zmtp/endpoints.ts";

@@ -9,7 +9,7 @@ import { TopicNumbering } from "../../../../src/protocol/compact/topic.ts";
 import { encodeCommand } from "../../../../src/protocol/zmtp/command.ts";
 import { encodeMetadata } from "../../../../src/protocol/zmtp/metadata.ts";
 import { until } from "../../../../src/testing/until.ts";
-import type { Wait } from "../../../../src/waiting/wait.ts";
+import type { Wait } from "../../../../src/util/waiting/wait.ts";
 import { WirePeer } from "../../../support/zmtp/endpoints.ts";
 import { Mailbox } from "../../../support/zmtp/mailbox.ts";
 import { ManualClock } from "../../../support/zmtp/manual-clock.ts";

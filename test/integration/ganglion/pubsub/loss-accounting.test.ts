@@ -2,11 +2,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
+import { sumOf } from "../../../../src/core/stats.ts";
+import type { Subscription } from "../../../../src/core/subscription.ts";
 import type { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
-import { sumOf } from "../../../../src/stats.ts";
-import type { Subscription } from "../../../../src/subscription.ts";
 import { turn } from "../../../../src/testing/until.ts";
 import { addressOf, PubSubNodes } from "../../../support/pubsub-nodes.ts";
 import { tries } from "../../../support/tries.ts";

@@ -1,16 +1,16 @@
 /** What a node does for its subscribers: seen by subscribers that are bare ends of a connection. */
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
+import { DuplicateWindowPool } from "../../../../src/core/impulse-id.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
+import { topicBytesMax } from "../../../../src/core/topic.ts";
 import { Publisher } from "../../../../src/ganglion/pubsub/publisher.ts";
 import { PubSubSynapse } from "../../../../src/ganglion/pubsub/synapse.ts";
 import { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
-import { DuplicateWindowPool } from "../../../../src/impulse-id.ts";
 import { byReferenceBytesMin } from "../../../../src/io/send-buffer.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
 import { SubscriptionIndex } from "../../../../src/protocol/zmtp/subscription-index.ts";
 import { turn, until } from "../../../../src/testing/until.ts";
-import { topicBytesMax } from "../../../../src/topic.ts";
 import { BareSubscriber, plexo } from "../../../support/bare-subscriber.ts";
 import { makeLatch, outcomeOf } from "../../../support/notebook.ts";
 import { incidentsOf } from "../../../support/pairs.ts";

@@ -1,17 +1,17 @@
 /** What a node asks its publishers for, and takes from them: seen by a publisher that writes down. */
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
-import type { Ganglion } from "../../../../src/ganglion/ganglion.ts";
+import type { Ganglion } from "../../../../src/core/ganglion.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
+import { topicBytesMax } from "../../../../src/core/topic.ts";
 import { PairGanglion } from "../../../../src/ganglion/pair.ts";
 import { PubSubGanglion, type PubSubOptions } from "../../../../src/ganglion/pubsub.ts";
 import type { StreamAddress } from "../../../../src/io/address.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
-import { Plexus } from "../../../../src/plexus.ts";
+import { Plexus } from "../../../../src/plexus/plexus.ts";
 import { encodeCommand } from "../../../../src/protocol/zmtp/command.ts";
 import { encodeMetadata } from "../../../../src/protocol/zmtp/metadata.ts";
 import { until } from "../../../../src/testing/until.ts";
-import { topicBytesMax } from "../../../../src/topic.ts";
 import { makeLatch, outcomeOf } from "../../../support/notebook.ts";
 import { incidentsOf } from "../../../support/pairs.ts";
 import { anyPort, PubSubNodes } from "../../../support/pubsub-nodes.ts";

@@ -1,10 +1,10 @@
 /** A subscriber that does not read, and one that does. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { bytesCodec } from "../../../../src/codec/bytes.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
+import type { QueuePolicy } from "../../../../src/core/queue.ts";
 import type { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
-import type { QueuePolicy } from "../../../../src/queue.ts";
 import { turn, until } from "../../../../src/testing/until.ts";
 import { BareSubscriber, plexo } from "../../../support/bare-subscriber.ts";
 import { outcomeOf } from "../../../support/notebook.ts";

@@ -1,10 +1,10 @@
 /** A peer that takes only shorter messages than this end sends says so, and loses nothing else. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { bytesCodec } from "../../../../src/codec/bytes.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
 import { PairGanglion } from "../../../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
 import { until } from "../../../../src/testing/until.ts";
 import { type IncidentLog, incidentsOf } from "../../../support/pairs.ts";
 

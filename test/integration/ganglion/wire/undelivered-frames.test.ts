@@ -1,14 +1,14 @@
 /** Peers that end while a slow reactant keeps this end from taking all that they have sent. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
+import { Namespace } from "../../../../src/core/namespace.ts";
+import { Neuron } from "../../../../src/core/neuron.ts";
 import { PairGanglion, type TcpAddress } from "../../../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
 import { UndeliveredFrames } from "../../../../src/ganglion/wire/undelivered-frames.ts";
-import { Namespace } from "../../../../src/namespace.ts";
-import { Neuron } from "../../../../src/neuron.ts";
 import { Span } from "../../../../src/protocol/span.ts";
 import { turn, until } from "../../../../src/testing/until.ts";
-import type { Wait } from "../../../../src/waiting/wait.ts";
+import type { Wait } from "../../../../src/util/waiting/wait.ts";
 import { makeLatch } from "../../../support/notebook.ts";
 import { incidentsOf } from "../../../support/pairs.ts";
 import { WireListener } from "../../../support/zmtp/endpoints.ts";

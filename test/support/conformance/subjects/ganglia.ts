@@ -2,10 +2,10 @@
  * The ganglia that pass the suite, by transport. Each group has a test file of its own, so that
  * they are tested in parallel.
  */
-import type { Ganglion } from "../../../../src/ganglion/ganglion.ts";
+import type { Ganglion } from "../../../../src/core/ganglion.ts";
 import { InprocGanglion } from "../../../../src/ganglion/inproc.ts";
 import type { GanglionOptions } from "../../../../src/ganglion/options.ts";
-import { Plexus } from "../../../../src/plexus.ts";
+import { Plexus } from "../../../../src/plexus/plexus.ts";
 import type { Capabilities, GanglionWorld } from "../../../../src/testing/ganglion-cases.ts";
 import { turn } from "../../../../src/testing/until.ts";
 import { BroadcastWorld } from "../../broadcast-world.ts";

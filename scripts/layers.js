@@ -1,0 +1,137 @@
+/**
+ * Which part of src may import which: the table behind the lint rule `plexo/layers`. ARCHITECTURE.md draws it.
+ * All paths are relative to src. One that ends with "/" stands for all files in that folder.
+ */
+
+/** From top to bottom. A part imports itself and the rows below it. The longest path decides a file's part. */
+const layers = [
+  ["index.ts"],
+  ["testing/"],
+  ["tools/cli/"],
+  ["tools/record/"],
+  ["tools/monitor/"],
+  ["tools/network/", "tools/schemas/", "tools/metrics.ts"],
+  ["devices/"],
+  ["store/"],
+  ["plexus/"],
+  ["ganglion/"],
+  ["ganglion/curve/", "ganglion/epgm/"],
+  ["core/"],
+  ["codec/", "io/"],
+  ["protocol/"],
+  ["util/"],
+];
+
+/** The imports that point upwards. ARCHITECTURE.md explains each. */
+const upwards = [
+  { from: ["ganglion/pair/warm-up.ts"], to: ["plexus/plexus.ts"] },
+  {
+    from: [
+      "ganglion/mqtt.ts",
+      "ganglion/mqtt/adapters.ts",
+      "ganglion/mqtt/command-topics.ts",
+      "ganglion/mqtt/options.ts",
+    ],
+    to: ["devices/routes/", "devices/discovery/"],
+  },
+];
+
+const plexusItself = ["plexus/plexus.ts", "plexus/base.ts", "plexus/options.ts"];
+const requests = ["plexus/requests/", "plexus/legacy-requests/"];
+
+/**
+ * Imports that the layers would allow, but that are forbidden. A path that begins with "!" is an exception.
+ * @type {readonly { from: string[], to: string[], because: string }[]}
+ */
+const forbidden = [
+  {
+    from: ["tools/cli/"],
+    to: [
+      "",
+      "!tools/cli/",
+      "!codec/json-schema/",
+      "!core/incident-text.ts",
+      "!ganglion/open.ts",
+      "!ganglion/openable.ts",
+      "!util/",
+    ],
+    because: 'The command imports "plexo" and the other public entry points, as any program does.',
+  },
+  {
+    from: ["devices/routes/", "devices/discovery/"],
+    to: ["plexus/", "core/axon.ts"],
+    because: "A device adapter reaches its plexus through LocalSender.",
+  },
+  {
+    from: ["plexus/", ...plexusItself.map((path) => `!${path}`)],
+    to: ["ganglion/"],
+    because: "The parts of a plexus know the ganglion interface in core/, but no transport.",
+  },
+  {
+    from: ["plexus/control/", "plexus/kept/", "plexus/network/"],
+    to: [...requests, ...plexusItself, "plexus/control-services.ts"],
+    because: "Features register a handler with the ControlRouter.",
+  },
+  {
+    from: ["plexus/control/", "plexus/network/"],
+    to: ["plexus/kept/"],
+    because: "Features build on control/, not on each other.",
+  },
+  {
+    from: ["plexus/control/", "plexus/kept/", ...requests],
+    to: ["plexus/network/"],
+    because: "Features build on control/, not on each other.",
+  },
+  {
+    from: requests,
+    to: plexusItself,
+    because: "Request/reply reaches its plexus through PlexusHost.",
+  },
+  {
+    from: ["plexus/", "core/"],
+    to: ["connection", "connector", "datagram-socket", "endpoint", "listener"].map(
+      (name) => `io/${name}.ts`,
+    ),
+    because: "Only transports open sockets.",
+  },
+  {
+    from: ["plexus/", "ganglion/", "core/", "!ganglion/pair/warm-up.ts"],
+    to: ["codec/", "!codec/codec.ts", "!codec/schema.ts", "!codec/optional-package.ts"],
+    because: "Routing and transports know the Codec interface, but no format.",
+  },
+];
+
+/**
+ * Returns why one file must not import another, or undefined if it may.
+ * @param {string} from
+ * @param {string} to
+ */
+export function objectionTo(from, to) {
+  const rule = forbidden.find((each) => isIn(each.from, from) && isIn(each.to, to));
+  if (rule !== undefined) return rule.because;
+  const [importer, imported] = [partOf(from), partOf(to)];
+  if (importer === undefined || imported === undefined)
+    return `${importer === undefined ? from : to} is in no layer of scripts/layers.js.`;
+  if (importer.path === imported.path || importer.row < imported.row) return undefined;
+  if (upwards.some((each) => isIn(each.from, from) && isIn(each.to, to))) return undefined;
+  return `${importer.path} is not above ${imported.path} in scripts/layers.js.`;
+}
+
+/** @param {string} file */
+function partOf(file) {
+  return layers
+    .flatMap((paths, row) => paths.map((path) => ({ path, row })))
+    .filter(({ path }) => file.startsWith(path))
+    .toSorted((one, other) => other.path.length - one.path.length)[0];
+}
+
+/**
+ * @param {readonly string[]} paths
+ * @param {string} file
+ */
+function isIn(paths, file) {
+  return (
+    paths.some((path) => file.startsWith(path)) &&
+    !paths.some((path) => path.startsWith("!") && file.startsWith(path.slice(1)))
+  );
+}

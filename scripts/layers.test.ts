@@ -1,0 +1,25 @@
+import { expect, test } from "vitest";
+import { objectionTo } from "./layers.js";
+
+test.each([
+  ["plexus/routes.ts", "core/neuron.ts"],
+  ["ganglion/pair.ts", "ganglion/curve/option.ts"],
+  ["codec/json.ts", "codec/data/validation-steps.ts"],
+  ["ganglion/pair/warm-up.ts", "plexus/plexus.ts"],
+  ["tools/cli/main.ts", "util/text/one-line.ts"],
+])("%s may import %s", (from, to) => {
+  expect(objectionTo(from, to)).toBeUndefined();
+});
+
+test.each([
+  ["core/neuron.ts", "plexus/routes.ts", "core/ is not above plexus/"],
+  ["ganglion/curve/option.ts", "ganglion/pair.ts", "ganglion/curve/ is not above ganglion/"],
+  ["codec/json.ts", "io/clock.ts", "codec/ is not above io/"],
+  ["ganglion/pair/link.ts", "plexus/plexus.ts", "ganglion/ is not above plexus/"],
+  ["plexus/routes.ts", "ganglion/nats.ts", "no transport"],
+  ["core/queue.ts", "io/listener.ts", "sockets"],
+  ["tools/cli/main.ts", "core/neuron.ts", "public entry points"],
+  ["misc/things.ts", "util/errors.ts", "misc/things.ts is in no layer"],
+])("%s must not import %s", (from, to, reason) => {
+  expect(objectionTo(from, to)).toContain(reason);
+});

@@ -1,0 +1,200 @@
+/** Axon: a typed handle for publishing and subscribing to one neuron in one ganglion. */
+
+import { checkOptions, type OptionTable } from "../util/checks/options.ts";
+import { ClosedError } from "../util/errors.ts";
+import {
+  type AdaptOptions,
+  checkGanglion,
+  type Ganglion,
+  type ReadyOptions,
+  type TransmitOptions,
+} from "./ganglion.ts";
+import { checkNeuron, type Neuron } from "./neuron.ts";
+import { type QueueOptions, queueOptionTable } from "./queue.ts";
+import type { RawReactant, Reactant, ReactOptions } from "./reactant.ts";
+import { untaken } from "./receptor.ts";
+import type { Subscription } from "./subscription.ts";
+
+/** Options of `values()`. */
+export interface ValuesOptions {
+  /** Ends the iteration. */
+  readonly signal?: AbortSignal | undefined;
+  /** Buffers values until the loop reads them. Default: 1000 messages, policy `block`. */
+  readonly queue?: QueueOptions | undefined;
+}
+
+const valuesOptionTable: OptionTable<ValuesOptions> = {
+  signal: "an AbortSignal",
+  queue: queueOptionTable,
+};
+
+/** Options of `once()`. */
+export interface OnceOptions {
+  /** Cancels the wait. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const onceOptionTable: OptionTable<OnceOptions> = { signal: "an AbortSignal" };
+
+/** An async iterator over incoming values. */
+export interface AxonValues<T> extends AsyncIterableIterator<T> {
+  /** Resolves once the subscription is in effect; see `Subscription.ready`. */
+  readonly ready: Promise<void>;
+}
+
+/**
+ * A typed handle for one topic: a neuron bound to a ganglion, so that calls need neither as an
+ * argument. Iterate over it to receive values.
+ *
+ * ```ts
+ * for await (const { celsius } of plexus.axon(Temperature)) console.log(celsius);
+ * ```
+ */
+export class Axon<T> implements AsyncIterable<T> {
+  readonly neuron: Neuron<T>;
+  readonly ganglion: Ganglion;
+
+  /** @throws {UsageError} if the arguments are not a neuron and a ganglion. */
+  constructor(neuron: Neuron<T>, ganglion: Ganglion) {
+    checkNeuron(neuron, "Axon");
+    checkGanglion(ganglion, "Axon");
+    this.neuron = neuron;
+    this.ganglion = ganglion;
+  }
+
+  /** Subscribes: calls the handler `reactant` with every value that arrives from now on. */
+  react(reactant: Reactant<T>, options?: ReactOptions): Subscription {
+    return this.ganglion.react(this.neuron, reactant, options);
+  }
+
+  /** Subscribes without decoding: calls `reactant` with the payload of every message. */
+  reactRaw(reactant: RawReactant, options?: ReactOptions): Subscription {
+    return this.ganglion.reactRaw(this.neuron, reactant, options);
+  }
+
+  /**
+   * Publishes a value to all subscribers. The promise resolves when the message is queued, and need
+   * not be awaited; see `Ganglion.transmit`.
+   */
+  transmit(value: T, options?: TransmitOptions): Promise<void> {
+    return this.ganglion.transmit(this.neuron, value, options);
+  }
+
+  /** Publishes a payload that is already encoded. Do not modify the bytes afterwards. */
+  transmitRaw(bytes: Uint8Array, options?: TransmitOptions): Promise<void> {
+    return this.ganglion.transmitRaw(this.neuron, bytes, options);
+  }
+
+  /** Registers the neuron, so that a plexus forwards its messages between networks. */
+  adapt(options?: AdaptOptions): Promise<void> {
+    return this.ganglion.adapt(this.neuron, options);
+  }
+
+  /** Resolves when a message sent now would reach a subscriber; see `Ganglion.ready`. */
+  ready(options?: ReadyOptions): Promise<void> {
+    return this.ganglion.ready(this.neuron, options);
+  }
+
+  /**
+   * Iterates over every value that arrives from now on. The iteration ends on `break`, when the
+   * signal aborts, or when the ganglion closes.
+   */
+  values(options: ValuesOptions = {}): AxonValues<T> {
+    checkOptions("values", options, valuesOptionTable);
+    return new Values(this, options);
+  }
+
+  /**
+   * Resolves with the next value that arrives. Use `values()` for several, because a value that
+   * arrives between two calls of `once` is missed.
+   * @throws {ClosedError} (rejects) if the ganglion closes first.
+   */
+  async once(options: OnceOptions = {}): Promise<T> {
+    checkOptions("once", options, onceOptionTable);
+    const { signal } = options;
+    signal?.throwIfAborted();
+    return await new Promise((resolve, reject) => {
+      const subscription = this.react((value) => {
+        resolve(value);
+        subscription.unsubscribe();
+      }, options);
+      void subscription.ended.then(() => {
+        // Has no effect if a value has already resolved the promise.
+        reject(signal?.aborted ? signal.reason : this.#closedError());
+      });
+    });
+  }
+
+  #closedError(): ClosedError {
+    const { ganglion, neuron } = this;
+    return new ClosedError(
+      `${ganglion.name} was closed before a message of ${neuron.name} arrived`,
+      {
+        details: { ganglion: ganglion.name, topic: neuron.name },
+      },
+    );
+  }
+
+  [Symbol.asyncIterator](): AsyncIterator<T> {
+    return this.values();
+  }
+}
+
+/** The iterator of `values()`. Its reactant stays busy until the consumer takes the value. */
+class Values<T> implements AxonValues<T> {
+  readonly #subscription: Subscription;
+  // At most one value is held here; further ones are in the reactant's queue.
+  #held: { readonly value: T; settle(result?: typeof untaken): void } | undefined;
+  // Pending `next()` calls, in order; empty while a value is held.
+  readonly #pendingReads: ((result: IteratorResult<T>) => void)[] = [];
+  #ended = false;
+
+  constructor(axon: Axon<T>, options: ValuesOptions) {
+    this.#subscription = axon.react((value) => this.#take(value), options);
+    void this.#subscription.ended.then(() => this.#end());
+  }
+
+  get ready(): Promise<void> {
+    return this.#subscription.ready;
+  }
+
+  next(): Promise<IteratorResult<T>> {
+    const held = this.#held;
+    if (held !== undefined) {
+      this.#held = undefined;
+      held.settle();
+      return Promise.resolve({ done: false, value: held.value });
+    }
+    if (this.#ended) return Promise.resolve({ done: true, value: undefined });
+    return new Promise((resolve) => {
+      this.#pendingReads.push(resolve);
+    });
+  }
+
+  return(): Promise<IteratorResult<T>> {
+    this.#subscription.unsubscribe();
+    this.#held?.settle(untaken);
+    this.#held = undefined;
+    return Promise.resolve({ done: true, value: undefined });
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  #take(value: T): void | Promise<unknown> {
+    const read = this.#pendingReads.shift();
+    if (read !== undefined) {
+      read({ done: false, value });
+      return undefined;
+    }
+    return new Promise((resolve) => {
+      this.#held = { value, settle: resolve };
+    });
+  }
+
+  #end(): void {
+    this.#ended = true;
+    for (const read of this.#pendingReads.splice(0)) read({ done: true, value: undefined });
+  }
+}

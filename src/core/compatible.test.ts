@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { jsonCodec } from "../codec/json.ts";
+import { compatible } from "./compatible.ts";
+import { Namespace } from "./namespace.ts";
+import { Neuron } from "./neuron.ts";
+
+const brewery = new Namespace("dev.brewery");
+const first = z.object({ tank: z.string(), celsius: z.number() });
+const First = new Neuron("Temperature", brewery, jsonCodec(first));
+
+test("a new optional property is compatible in both directions", () => {
+  const more = first.extend({ sensor: z.string().optional() });
+  const More = new Neuron("Temperature", brewery, jsonCodec(more));
+  expect(compatible(First, More)).toEqual({ backward: true, forward: true, obstacles: [] });
+});
+
+test("with a new required property, new readers cannot read old messages", () => {
+  const more = first.extend({ sensor: z.string() });
+  const More = new Neuron("Temperature", brewery, jsonCodec(more));
+  expect(compatible(First, More)).toEqual({
+    backward: false,
+    forward: true,
+    obstacles: [
+      {
+        direction: "backward",
+        path: "/sensor",
+        reason: "the reader requires it, and the writer may leave it out",
+      },
+    ],
+  });
+});
+
+test("neurons with different names are never compatible", () => {
+  const Other = new Neuron("Celsius", brewery, jsonCodec(first));
+  const { backward, forward, obstacles } = compatible(First, Other);
+  expect({ backward, forward }).toEqual({ backward: false, forward: false });
+  expect(obstacles[0]?.reason).toMatch(/^dev\.brewery\.Temperature\.json and .* are two addresses/);
+});
+
+test("without a schema, the result is uncertain", () => {
+  const Untold = new Neuron("Temperature", brewery, jsonCodec<{ tank: string }>());
+  const { backward, obstacles } = compatible(First, Untold);
+  expect(backward).toBe(false);
+  expect(obstacles).toMatchObject([{ isDoubt: true }, { isDoubt: true }]);
+});

@@ -1,0 +1,25 @@
+/** The interface through which a ganglion acts as a part of the program, such as for MQTT devices. */
+
+import type { Wait } from "../util/waiting/wait.ts";
+import type { Neuron } from "./neuron.ts";
+import type { Subscription } from "./subscription.ts";
+
+/** @internal The plexus is the sender of these values. They are not routed back to the ganglion. */
+export interface LocalSender {
+  /** @throws {CodecError | UsageError | ClosedError} as `transmit` rejects. */
+  transmit<T>(neuron: Neuron<T>, value: T): Wait;
+  /**
+   * Keeps a value that a broker has replayed. It reaches states, as `isStored`, and handlers with
+   * `kept` while it is fresh. It is no message. Call it again to make a stale value fresh.
+   * @throws as `transmit` does.
+   */
+  keepStored<T>(neuron: Neuron<T>, value: T, isStale: boolean): void;
+  withdraw(neuron: Neuron, key?: string): boolean;
+  markStale(neuron: Neuron, key?: string): boolean;
+  /** Subscribes to the messages of this program and of all its transports. */
+  react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown): Subscription;
+  /** Returns a promise while a reactant of `react` is running or has queued messages. */
+  idle(): Wait;
+  /** Whether `react` was called for this topic, unless its values are kept or the plexus only watches. */
+  takes(topic: string): boolean;
+}

@@ -1,0 +1,36 @@
+/**
+ * Converts the metadata of an impulse (trace, timestamp, call mark, key) to and from optional wire
+ * fields.
+ */
+
+import { encodeFields, type MessageFields } from "../protocol/compact/fields.ts";
+import type { ArrivalMetadata, Impulse } from "./impulse.ts";
+import { traceContextOf } from "./trace-context.ts";
+
+/** The largest timestamp that a Date can hold. */
+const dateMsMax = 8.64e15;
+
+/** Returns undefined if there is no metadata, as for most messages. */
+export function fieldsOf(impulse: Impulse): Uint8Array | undefined {
+  const { trace, sentAtMs, call, key, staleAfterMs } = impulse;
+  if ((trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined) return undefined;
+  return encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs });
+}
+
+export function metadataOf({
+  traceparent,
+  tracestate,
+  sentAtMs,
+  call,
+  key,
+  staleAfterMs,
+}: MessageFields): ArrivalMetadata {
+  const isDate = sentAtMs !== undefined && sentAtMs <= dateMsMax;
+  return {
+    trace: traceContextOf(traceparent, tracestate),
+    sentAtMs: isDate ? sentAtMs : undefined,
+    call,
+    key,
+    staleAfterMs,
+  };
+}

@@ -1,0 +1,37 @@
+/** The interface to a server that stores the last value of each key, such as a NATS bucket. */
+import type { Impulse } from "./impulse.ts";
+
+/** @internal Receives what a server has stored for one topic, in the order in which it was stored. */
+export interface StoreWatcher {
+  /** @param impulse Has the id and the metadata of the original message, and owns its bytes. */
+  stored(key: string, impulse: Impulse, storedAt: Date): void;
+  /** @param isWithdrawal False if the server has lost its data. */
+  deleted(key: string, isWithdrawal: boolean): void;
+}
+
+/** @internal */
+export interface StoreWatch {
+  /**
+   * Resolves when the values that existed at the start have been passed to the watcher, or with
+   * false when the server does not deliver them in time. They may then arrive later. Never rejects.
+   */
+  readonly ready: Promise<boolean>;
+  close(): void;
+}
+
+/**
+ * @internal The changes to one key take effect in the order of the calls. The ganglion's `flush`
+ * and `close` wait for them. A failure is reported as an incident, and rejects the promise, which
+ * the caller need not handle.
+ */
+export interface ServerStore {
+  /**
+   * Resolves when the server has stored this message, or a later change to the same key.
+   * @param impulse Encoded, and with its id. Its bytes may change after the call returns.
+   */
+  put(topic: string, key: string, impulse: Impulse): Promise<void>;
+  /** Resolves when the server has stored the deletion, or a later change to the same key. */
+  delete(topic: string, key: string): Promise<void>;
+  /** Reports the stored values of a topic and then each change, also across reconnects. */
+  watch(topic: string, watcher: StoreWatcher): StoreWatch;
+}

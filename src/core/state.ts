@@ -1,0 +1,388 @@
+/** State: a live table of the kept (retained) values of a neuron. */
+
+import type { MessageFields } from "../protocol/compact/fields.ts";
+import { checkFunction, wrongArgument } from "../util/checks/arguments.ts";
+import { UsageError } from "../util/errors.ts";
+import { stoppable } from "../util/waiting/stoppable-generator.ts";
+import type { Neuron } from "./neuron.ts";
+import { type ReadableStore, subscribeTo } from "./readable-store.ts";
+import type { Subscription } from "./subscription.ts";
+
+/** Why a value is stale. */
+export type StaleReason =
+  /** Its sender has closed. */
+  | "closed"
+  /** The only connection towards its sender has closed, for example because the sender crashed. */
+  | "connection-lost"
+  /** Its sender has sent no heartbeat for several seconds. */
+  | "silent"
+  /** Its key has not been updated within `staleAfterMs`. */
+  | "expired"
+  /** Its sender has called `markStale`. */
+  | "marked"
+  /** It comes from a NATS server, and its sender has not been seen. */
+  | "restored";
+
+/** Why a value is stale, and since when. */
+export interface Staleness {
+  readonly reason: StaleReason;
+  /** By the local clock. For `restored`, the time at which the server stored the value. */
+  readonly since: Date;
+}
+
+/** A kept value of one sender. */
+export interface StateEntry<T> {
+  readonly key: string;
+  readonly value: T;
+  /** True if the value may be out of date; `stale` says why. */
+  readonly isStale: boolean;
+  /** Present if the value is stale. */
+  readonly stale?: Staleness | undefined;
+  /** When the value was sent, by its sender's clock. Present if it is durable, or has a timestamp. */
+  readonly sentAt?: Date | undefined;
+  /**
+   * The `name` of the sending plexus, or else its program's file name and process id. Known from the
+   * sender's first snapshot or heartbeat, and still present after the sender has gone.
+   */
+  readonly senderName?: string | undefined;
+  /**
+   * The id of the sending plexus (`impulse.id.origin` in hexadecimal). Undefined if the message had
+   * no id, as with non-plexo clients.
+   */
+  readonly sender: string | undefined;
+  /**
+   * True if the value comes from a NATS server and its sender has not been seen, so the sender may
+   * be gone. Such a value is stale. Also true for a device's retained message from an MQTT broker,
+   * which is stale until the device is known to be online.
+   */
+  readonly isStored: boolean;
+}
+
+/** A change to one key: its new `entry`, or its withdrawal. */
+export type StateChange<T> =
+  | (StateEntry<T> & { readonly isWithdrawn: false })
+  | {
+      readonly key: string;
+      readonly value: undefined;
+      readonly isStale: false;
+      readonly stale?: undefined;
+      readonly sentAt?: undefined;
+      readonly senderName?: undefined;
+      readonly sender: undefined;
+      readonly isStored: false;
+      /** No sender keeps a value for this key any more. */
+      readonly isWithdrawn: true;
+    };
+
+/** What `State.ready` resolves with. */
+export interface StateReadiness {
+  /**
+   * False if values may be missing, because a transport cannot list its peers (as with NATS), or
+   * because some plexuses did not reply.
+   */
+  readonly isComplete: boolean;
+  /** How many plexuses did not reply within two seconds. */
+  readonly missingCount: number;
+}
+
+/** The contents of a `State` at one moment. It never changes. */
+export interface StateSnapshot<T> {
+  /** The `entry` of each key, sorted by key. An unchanged entry is the same object as before. */
+  readonly entries: readonly StateEntry<T>[];
+  /** As `State.get`. */
+  readonly get: (key?: string) => T | undefined;
+  /** As `State.entry`. */
+  readonly entry: (key?: string) => StateEntry<T> | undefined;
+  /** True once `State.ready` has resolved. Until then, values may be missing. */
+  readonly isReady: boolean;
+  /** What `State.ready` has resolved with. */
+  readonly readiness: StateReadiness | undefined;
+}
+
+/** @internal The part of a neuron that a state needs. */
+export type KeyedNeuron = Pick<Neuron, "name" | "hasKeys">;
+
+/** @internal An entry as a plexus stores it. */
+export interface SourceEntry<T>
+  extends Pick<StateEntry<T>, "key" | "value" | "isStale" | "sender"> {
+  readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
+  readonly details?: Pick<MessageFields, "sentAtMs" | "isStored"> | undefined;
+}
+
+/** @internal The interface through which a state reads from its plexus. */
+export interface StateSource<T> {
+  readonly ready: Promise<StateReadiness>;
+  /** True while the code is loading. `watch` then reports the existing keys once it is loaded. */
+  readonly isPending?: boolean;
+  /** What `ready` has resolved with. */
+  readonly readiness: StateReadiness | undefined;
+  /** Increases with every change, at once. Undefined if changes are not counted. */
+  readonly version: number | undefined;
+  readonly keys: Iterable<string>;
+  readonly keyCount: number;
+  current(key: string): SourceEntry<T> | undefined;
+  all(key: string): readonly SourceEntry<T>[];
+  nameOf(sender: string | undefined): string | undefined;
+  /**
+   * Calls `changed` with each key whose values change.
+   * @param includesExisting Whether to report the existing keys first.
+   */
+  watch(changed: (key: string) => unknown, includesExisting?: boolean): Subscription;
+  /**
+   * Calls `changed` at the end of each event-loop tick in which `version` has increased.
+   * @returns A function that unsubscribes.
+   */
+  observe(changed: () => unknown): () => void;
+  /** Increases `version`, because something that an observer derives from the source has changed. */
+  touch(): void;
+  close(): void;
+}
+
+/**
+ * A live last-value cache for a neuron with `keep`. It holds the last value of each key from all
+ * senders, including values sent before it was created, and stays up to date until you close it.
+ * Values of its own plexus need no `ready`: after `await transmit`, the state has the value and has
+ * reported the change.
+ *
+ * ```ts
+ * const doors = plexus.state(Door);
+ * await doors.ready;
+ * doors.get("front");
+ * doors.on("change", ({ key, value, isStale }) => show(key, value, isStale));
+ * ```
+ *
+ * It is also a store for UI frameworks: `useSyncExternalStore(doors.subscribe, doors.getSnapshot)`.
+ */
+export class State<T>
+  implements AsyncIterable<StateChange<T>>, ReadableStore<StateSnapshot<T>>, Disposable
+{
+  readonly #neuron: KeyedNeuron;
+  readonly #source: StateSource<T>;
+  /** What `entry` has returned, and the staleness from which it was made. */
+  readonly #copies = new WeakMap<SourceEntry<T>, [StateEntry<T>, SourceEntry<T>["stale"]]>();
+  #snapshot: StateSnapshot<T> | undefined;
+  #snapshotVersion: number | undefined;
+
+  /** @internal Made by `Plexus.state`. */
+  constructor(neuron: KeyedNeuron, source: StateSource<T>) {
+    this.#neuron = neuron;
+    this.#source = source;
+  }
+
+  /**
+   * Resolves when the snapshots of all senders have arrived, even if there are no values. Rejects
+   * only if the plexus or this state is closed first.
+   */
+  get ready(): Promise<StateReadiness> {
+    return this.#source.ready;
+  }
+
+  /** @internal */
+  get source(): StateSource<T> {
+    return this.#source;
+  }
+
+  /** The current contents. It returns the same object until an entry or the readiness changes. */
+  readonly getSnapshot = (): StateSnapshot<T> => {
+    const { version, readiness } = this.#source;
+    const last = this.#snapshot;
+    if (last && version !== undefined && version === this.#snapshotVersion) return last;
+    this.#snapshotVersion = version;
+    const entries = [...this.#source.keys].sort().flatMap((key) => this.#entryOf(key) ?? []);
+    const isSame =
+      last?.entries.length === entries.length &&
+      entries.every((entry, index) => entry === last.entries[index]);
+    if (isSame && last.readiness === readiness) return last;
+    this.#snapshot = snapshotOf(this.#neuron, isSame ? last.entries : entries, readiness);
+    return this.#snapshot;
+  };
+
+  /**
+   * Calls `listener` with the current snapshot at once, and with a new one at the end of each
+   * event-loop tick in which the state has changed.
+   * @returns A function that unsubscribes. It does not close the state.
+   */
+  readonly subscribe = (listener: (snapshot: StateSnapshot<T>) => void): (() => void) =>
+    subscribeTo(this.#source, this.getSnapshot, listener);
+
+  /** The number of keys. */
+  get size(): number {
+    return this.#source.keyCount;
+  }
+
+  keys(): IterableIterator<string> {
+    return [...this.#source.keys].values();
+  }
+
+  /**
+   * Returns the newest value of a key, preferring fresh ones.
+   * @param key Omit it for a neuron with `keep: true`, which has a single value.
+   * @throws {UsageError} if the key is missing, or given for a neuron without keys.
+   */
+  get(key?: string): T | undefined {
+    return this.#source.current(checkedKey("get", this.#neuron, key))?.value;
+  }
+
+  /**
+   * Like `get`, but also returns the sender and whether and why the value is stale. It returns the
+   * same object until one of these changes.
+   */
+  entry(key?: string): StateEntry<T> | undefined {
+    return this.#entryOf(checkedKey("entry", this.#neuron, key));
+  }
+
+  #entryOf(key: string): StateEntry<T> | undefined {
+    const entry = this.#source.current(key);
+    if (entry === undefined) return undefined;
+    const [known, stale] = this.#copies.get(entry) ?? [];
+    const senderName = this.#source.nameOf(entry.sender);
+    if (known && stale === entry.stale && known.senderName === senderName) return known;
+    const copy = this.#copyOf(entry);
+    this.#copies.set(entry, [copy, entry.stale]);
+    return copy;
+  }
+
+  /** The values of a key from all senders, newest last. */
+  all(key?: string): readonly StateEntry<T>[] {
+    return this.#source
+      .all(checkedKey("all", this.#neuron, key))
+      .map((entry) => this.#copyOf(entry));
+  }
+
+  /** Iterates over the `entry` of each key. */
+  *entries(): IterableIterator<StateEntry<T>> {
+    for (const key of this.keys()) {
+      const entry = this.entry(key);
+      if (entry !== undefined) yield entry;
+    }
+  }
+
+  /**
+   * Calls `listener` whenever a value appears, disappears, becomes stale or becomes fresh again. If
+   * a key has several senders, the change may affect only what `all` returns.
+   */
+  on(event: "change", listener: (change: StateChange<T>) => unknown): Subscription {
+    // The type allows no other event, but the caller may not be type-checked.
+    if ((event as string) !== "change") {
+      throw wrongArgument("the event given to on", event, '"change"');
+    }
+    checkFunction('the listener given to on("change")', listener);
+    return this.#source.watch((key) => listener(this.#changeOf(key)));
+  }
+
+  /**
+   * Yields all existing values, then each change. A slow consumer gets only the latest change of
+   * each key.
+   */
+  [Symbol.asyncIterator](): AsyncIterator<StateChange<T>> {
+    return stoppable((stop) => this.#changes(stop));
+  }
+
+  async *#changes(stop: AbortSignal): AsyncGenerator<StateChange<T>, void, undefined> {
+    const changed = new Set(this.#source.isPending ? [] : this.#source.keys);
+    let wake = (): void => {};
+    const subscription = this.#source.watch((key) => {
+      // A key that changes again moves to the end.
+      changed.delete(key);
+      changed.add(key);
+      wake();
+    });
+    stop.addEventListener("abort", () => subscription.unsubscribe());
+    let isOver = stop.aborted;
+    void subscription.ended.then(() => {
+      isOver = true;
+      wake();
+    });
+    try {
+      for (;;) {
+        for (const key of changed) {
+          changed.delete(key);
+          yield this.#changeOf(key);
+        }
+        if (isOver) return;
+        // Nothing can change between the loop and this line.
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+      }
+    } finally {
+      subscription.unsubscribe();
+    }
+  }
+
+  /** Unsubscribes. The current values stay readable, but no longer change. */
+  close(): void {
+    this.#source.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  #changeOf(key: string): StateChange<T> {
+    const entry = this.#source.current(key);
+    if (entry !== undefined) return { ...this.#copyOf(entry), isWithdrawn: false };
+    const nothing = {
+      value: undefined,
+      isStale: false,
+      sender: undefined,
+      isStored: false,
+    } as const;
+    return { key, ...nothing, isWithdrawn: true };
+  }
+
+  /** Returns a copy, because the stored entry is modified when it becomes stale. */
+  #copyOf({ key, value, isStale, sender, stale, details }: SourceEntry<T>): StateEntry<T> {
+    const senderName = this.#source.nameOf(sender);
+    const sentAtMs = details?.sentAtMs;
+    return {
+      key,
+      value,
+      isStale,
+      sender,
+      isStored: stale?.reason === "restored" || details?.isStored === true,
+      ...(stale && { stale: { reason: stale.reason, since: new Date(stale.sinceMs) } }),
+      ...(sentAtMs !== undefined && { sentAt: new Date(sentAtMs) }),
+      ...(senderName !== undefined && { senderName }),
+    };
+  }
+}
+
+function snapshotOf<T>(
+  neuron: KeyedNeuron,
+  entries: readonly StateEntry<T>[],
+  readiness: StateReadiness | undefined,
+): StateSnapshot<T> {
+  let byKey: Map<string, StateEntry<T>> | undefined;
+  const find = (call: string, key: string | undefined): StateEntry<T> | undefined => {
+    byKey ??= new Map(entries.map((entry) => [entry.key, entry]));
+    return byKey.get(checkedKey(call, neuron, key));
+  };
+  return Object.freeze({
+    entries: Object.freeze(entries),
+    get: (key?: string) => find("get", key)?.value,
+    entry: (key?: string) => find("entry", key),
+    isReady: readiness !== undefined,
+    readiness,
+  });
+}
+
+/**
+ * @internal Validates a key argument, and returns the key under which the value is kept.
+ * @throws {UsageError} if the key is missing for a neuron with keys, given for one without, or not
+ *   a string (such as the number that `keep` converted to one).
+ */
+export function checkedKey(
+  call: string,
+  { name: topic, hasKeys }: KeyedNeuron,
+  key: string | undefined,
+): string {
+  if (key !== undefined && typeof key !== "string") {
+    throw wrongArgument(`the key given to ${call}`, key, "a string");
+  }
+  if (hasKeys === (key !== undefined) || key === "") return key ?? "";
+  const text = hasKeys
+    ? `${call} needs a key: ${topic} has one value per key; pass the string that keep returns`
+    : `${call} was given the key ${JSON.stringify(key)}, but ${topic} has one value and no keys; leave it out`;
+  throw new UsageError(text, { details: { topic, key } });
+}

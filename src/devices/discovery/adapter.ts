@@ -1,0 +1,73 @@
+/** Reads Home Assistant's MQTT discovery, and presents the devices as kept values and commands. */
+
+import type { Neuron } from "../../core/neuron.ts";
+import type { BrokerMessage, DeviceAdapter } from "../../ganglion/mqtt/devices.ts";
+import { ClosedError } from "../../util/errors.ts";
+import { type AnyCommand, execute } from "./commands.ts";
+import { configBytesMax } from "./limits.ts";
+import { Registry } from "./registry.ts";
+import { textOfMessage } from "./topics.ts";
+import { Press, SetFlag, SetNumber, SetText } from "./types.ts";
+
+export interface DiscoveryOptions {
+  /** The first levels of the discovery topics. Default: `homeassistant`. */
+  readonly prefix?: string | undefined;
+}
+
+/** The adapter is ready when the plexus has the entities whose configs the broker has retained. */
+export function discoveryAdapter({
+  prefix = "homeassistant",
+}: DiscoveryOptions = {}): DeviceAdapter {
+  return (host) => {
+    const { broker, sender } = host;
+    const registry = new Registry(host, prefix);
+    const receive = (message: BrokerMessage): void => {
+      const text = textOfMessage(host, message, configBytesMax);
+      const path = message.topic.slice(prefix.length + 1, -"/config".length);
+      if (text !== undefined) registry.configure(path, text);
+    };
+    const configs = ["+/+", "+/+/+"].map((levels) =>
+      broker.subscribe(`${prefix}/${levels}/config`, receive),
+    );
+    const ready = Promise.all(configs.map((each) => each.ready))
+      .then(() => registry.topics.replayed())
+      .then(() => registry.settled());
+
+    // An early command waits for the retained configs, but not for a broker that is gone.
+    let stopWaiting = (): void => {};
+    let starting: Promise<void> | undefined = new Promise<void>((resolve) => {
+      stopWaiting = () => {
+        starting = undefined;
+        resolve();
+      };
+    });
+    void ready.then(stopWaiting);
+    const stopWatching = broker.onConnection((isConnected) => {
+      registry.connectionChanged(isConnected);
+      if (!isConnected) stopWaiting();
+    });
+    let isClosed = false;
+    const commands = [Press, SetFlag, SetNumber, SetText].map((neuron: Neuron<AnyCommand>) =>
+      sender.react(neuron, (command) => {
+        const run = (): void => {
+          if (isClosed) host.dropped("closed", new ClosedError("discovery had not started yet"));
+          // Not awaited, so that commands of different types keep their order.
+          else void execute(registry, neuron, command);
+        };
+        return starting !== undefined && broker.isConnected ? starting.then(run) : run();
+      }),
+    );
+
+    return {
+      ready,
+      close: () => {
+        isClosed = true;
+        stopWatching();
+        for (const each of commands) each.unsubscribe();
+        for (const each of configs) each.close();
+        registry.close();
+        stopWaiting();
+      },
+    };
+  };
+}

@@ -1,0 +1,293 @@
+/** Follows the value and the availability of one entity, and keeps them in the plexus. */
+
+import type { DropReason } from "../../core/incident.ts";
+import type { DeviceHost } from "../../ganglion/mqtt/devices.ts";
+import { Alarm } from "../../io/alarm.ts";
+import { systemClock } from "../../io/clock.ts";
+import { ClosedError, CodecError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import { Availability } from "./availability.ts";
+import type { Definition, DeviceInfo, Source } from "./definition.ts";
+import type { Value } from "./platforms.ts";
+import { notDefined } from "./template/operations.ts";
+import type { Payload, Topics } from "./topics.ts";
+import { Entity } from "./types.ts";
+
+export interface EntityHost {
+  readonly host: DeviceHost;
+  readonly topics: Topics;
+  /** Set at the first `ClosedError`, which spares the other entities theirs. */
+  isPlexusClosed: boolean;
+  deviceOf(definition: Definition): DeviceInfo;
+  /** Asks for a call of `refresh`. */
+  changed(entity: TrackedEntity): void;
+}
+
+export class TrackedEntity {
+  readonly #owner: EntityHost;
+  #definition: Definition;
+  #unlisten: readonly (() => void)[] = [];
+  /** As last known. */
+  #availability = new Availability(0, "all");
+  /** From the messages of the current connection alone. */
+  #currentAvailability = this.#availability;
+  #value: Value = null;
+  /** The payload that gave the value, and what it said. `off_delay` does not change it. */
+  #source: (Pick<Payload, "isReplay" | "arrival"> & { readonly value: Value }) | undefined;
+  /** True if an earlier value was replayed. The device may have returned to it during an outage. */
+  #isInDoubt = false;
+  /** True if a live message has given the value, on the current connection. */
+  #isLive = false;
+  /** True if the config has arrived on the current connection. */
+  #isAnnounced = true;
+  #alarm: Alarm | undefined;
+  /** What the plexus has. */
+  #kept: { isOutdated: boolean; isStale: boolean } | undefined;
+  readonly #reported = new Set<DropReason>();
+
+  constructor(owner: EntityHost, definition: Definition) {
+    this.#owner = owner;
+    this.#definition = definition;
+    this.#listen();
+  }
+
+  get definition(): Definition {
+    return this.#definition;
+  }
+
+  /** Whether Home Assistant would send it a command. */
+  get isAvailable(): boolean {
+    return this.#owner.host.broker.isConnected && this.#availability.isAvailable;
+  }
+
+  get #isFresh(): boolean {
+    if (!this.isAvailable || this.#expiresMs <= systemClock.nowMs()) return false;
+    if (this.#isLive) return true;
+    if (this.#isInDoubt) return false;
+    // A replayed value may be of any age, unless its device is known to be online.
+    const hasTopics = this.#definition.availability.length > 0;
+    return (
+      this.#isAnnounced &&
+      (hasTopics ? this.#currentAvailability.isAvailable : this.#value === null)
+    );
+  }
+
+  get #expiresMs(): number {
+    const { expireAfterMs } = this.#definition;
+    if (expireAfterMs === 0) return Number.POSITIVE_INFINITY;
+    return (this.#source?.arrival.arrivalMs ?? Number.NEGATIVE_INFINITY) + expireAfterMs;
+  }
+
+  get #turnsOffMs(): number {
+    const { offDelayMs } = this.#definition;
+    if (offDelayMs === 0 || this.#value !== true) return Number.POSITIVE_INFINITY;
+    return (this.#source?.arrival.arrivalMs ?? 0) + offDelayMs;
+  }
+
+  /** Applies a changed config. The value stays if it has the same type, topic and unit. */
+  redefine(definition: Definition): void {
+    const old = this.#definition;
+    if (old.neuron !== definition.neuron) this.withdraw();
+    if (meaningOf(old) !== meaningOf(definition)) {
+      this.#value = null;
+      this.#source = undefined;
+      this.#isInDoubt = false;
+      this.#isLive = false;
+    }
+    this.#definition = definition;
+    this.#isAnnounced = true;
+    this.#reported.clear();
+    this.#listen();
+    this.#setAlarm();
+    this.outdate();
+  }
+
+  /** The same config has arrived again. */
+  confirm(): void {
+    this.#isAnnounced = true;
+    this.#owner.changed(this);
+  }
+
+  /** The description or the value has changed, without a message for handlers. */
+  outdate(): void {
+    if (this.#kept) this.#kept.isOutdated = true;
+    this.#owner.changed(this);
+  }
+
+  connectionLost(): void {
+    const { availability, availabilityMode } = this.#definition;
+    this.#currentAvailability = new Availability(availability.length, availabilityMode);
+    this.#isLive = false;
+    this.#isAnnounced = false;
+    if (this.#kept) this.refresh();
+  }
+
+  /** Takes the value of a command, for an entity that does not report its state. */
+  assume(value: Value): void {
+    this.#value = value;
+    this.#isLive = true;
+    this.#transmit();
+  }
+
+  /** Updates the plexus, if it does not have the current value and staleness. */
+  refresh(): void {
+    const isStale = !this.#isFresh;
+    const kept = this.#kept;
+    if (kept?.isOutdated === false && kept.isStale === isStale) return;
+    const { sender } = this.#owner.host;
+    const { neuron, description } = this.#definition;
+    this.#keep(isStale, () => {
+      if (isStale && kept?.isOutdated === false) sender.markStale(neuron, description.entity);
+      else sender.keepStored(neuron, this.#message(), isStale);
+    });
+  }
+
+  withdraw(): void {
+    const { neuron, description } = this.#definition;
+    if (this.#kept)
+      this.#keep(false, () => this.#owner.host.sender.withdraw(neuron, description.entity));
+    this.#kept = undefined;
+  }
+
+  close(): void {
+    this.#alarm?.set(undefined);
+    for (const unlisten of this.#unlisten) unlisten();
+  }
+
+  #listen(): void {
+    const { topics } = this.#owner;
+    const { availability, availabilityMode, state } = this.#definition;
+    const old = this.#unlisten;
+    this.#availability = new Availability(availability.length, availabilityMode);
+    this.#currentAvailability = new Availability(availability.length, availabilityMode);
+    const added = availability.map((source, index) =>
+      topics.listen(source.topic, (payload) => {
+        const isOnline = this.#read(source, payload);
+        if (isOnline === undefined) return;
+        this.#availability.set(index, isOnline);
+        this.#currentAvailability.set(index, isOnline);
+        this.#owner.changed(this);
+      }),
+    );
+    if (state)
+      added.push(
+        topics.listen(state.topic, (payload, isNews) => this.#receive(state, payload, isNews)),
+      );
+    this.#unlisten = added;
+    // Afterwards, so that a topic of both configs stays subscribed.
+    for (const unlisten of old) unlisten();
+  }
+
+  #receive(state: Source<Value>, payload: Payload, isNews: boolean): void {
+    // An empty message deletes a retained one. Otherwise the platform decides what it means.
+    const isDeleted = payload.value === "" && this.#source?.isReplay === true;
+    const value = isDeleted ? null : this.#read(state, payload);
+    if (value === undefined) return;
+    const { isReplay, arrival } = payload;
+    const old = this.#source;
+    if (!isNews && old !== undefined) {
+      const isSame = value === old.value;
+      const isKnown = arrival.serial === old.arrival.serial;
+      // A known message is read again only if a changed config gives it another meaning.
+      if (arrival.serial < old.arrival.serial || (isKnown && isSame)) {
+        if (isKnown || arrival.isSuperseded) this.#isInDoubt = !isSame && !this.#isLive;
+        this.#owner.changed(this);
+        return;
+      }
+    }
+    this.#isInDoubt = false;
+    this.#value = value;
+    this.#source = { isReplay, arrival, value };
+    this.#isLive = !isReplay || (this.#isLive && arrival.serial === old?.arrival.serial);
+    this.#setAlarm();
+    if (isNews) this.#transmit();
+    else this.outdate();
+  }
+
+  #read<T>(source: Source<T>, payload: Payload): T | undefined {
+    try {
+      return source.read(payload);
+    } catch (cause) {
+      const isIgnored = cause === notDefined || payload.value === "";
+      if (!isIgnored) this.#drop("undecodable", `cannot read a message of ${source.topic}`, cause);
+      return undefined;
+    }
+  }
+
+  #transmit(): void {
+    if (!this.#isFresh) {
+      this.outdate();
+      return;
+    }
+    this.#keep(false, () => {
+      // Devices cannot be slowed down. The plexus limits how many senders wait.
+      const wait = this.#owner.host.sender.transmit(this.#definition.neuron, this.#message());
+      wait?.catch((cause: unknown) => this.#drop("queue-full", "was not delivered", cause));
+    });
+  }
+
+  #keep(isStale: boolean, change: () => unknown): void {
+    if (this.#owner.isPlexusClosed) return;
+    const previous = this.#kept;
+    // Set first, because a handler may cause the next change.
+    this.#kept = { isOutdated: false, isStale };
+    try {
+      change();
+    } catch (cause) {
+      this.#kept = previous && { ...previous, isOutdated: true };
+      this.#owner.isPlexusClosed = cause instanceof ClosedError;
+      this.#drop("unsendable", "cannot be kept", cause);
+    }
+  }
+
+  #message(): object {
+    const { neuron, description } = this.#definition;
+    const device = this.#owner.deviceOf(this.#definition);
+    const name = [device.device, description.name].filter(Boolean).join(" ") || description.entity;
+    const value = neuron === Entity ? undefined : this.#value;
+    // The spread keeps this order of fields, so that the value is easy to find in a terminal.
+    const first: object = { entity: description.entity, name, value };
+    return { ...first, ...description, ...device, name };
+  }
+
+  #setAlarm(): void {
+    const expiresMs =
+      this.#expiresMs > systemClock.nowMs() ? this.#expiresMs : Number.POSITIVE_INFINITY;
+    const deadlineMs = Math.min(expiresMs, this.#turnsOffMs);
+    if (this.#alarm === undefined && Number.isFinite(deadlineMs)) {
+      this.#alarm = new Alarm(systemClock, () => this.#wake());
+      this.#alarm.unref();
+    }
+    this.#alarm?.set(deadlineMs);
+  }
+
+  #wake(): void {
+    if (this.#turnsOffMs <= systemClock.nowMs()) {
+      this.#value = false;
+      if (this.#isLive) this.#transmit();
+      else this.outdate();
+    }
+    this.#setAlarm();
+    this.#owner.changed(this);
+  }
+
+  /** Counts every loss, and reports the first of each kind. */
+  #drop(reason: DropReason, what: string, cause: unknown): void {
+    if (cause instanceof ClosedError) return;
+    const { host } = this.#owner;
+    if (this.#reported.has(reason)) {
+      host.dropped(reason);
+      return;
+    }
+    this.#reported.add(reason);
+    const { entity } = this.#definition.description;
+    host.dropped(
+      reason,
+      new CodecError(because(`${entity} ${what}`, cause), { details: { entity } }),
+    );
+  }
+}
+
+function meaningOf({ neuron, state, description }: Definition): string {
+  return JSON.stringify([neuron.name, state?.topic, "unit" in description && description.unit]);
+}

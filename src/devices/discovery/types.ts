@@ -1,0 +1,176 @@
+/** The fixed types in which `mqtt://broker?discover` presents devices, and their commands. */
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
+import { flatCodec } from "./flat-codec.ts";
+
+/** One function of a device, as Home Assistant's MQTT discovery describes it. */
+export interface Entity {
+  /** The key, from the discovery topic: `sensor/koji/bed_temperature`, `device/steamer:lid`. */
+  readonly entity: string;
+  /** The device's name, then the entity's, as Home Assistant shows them. */
+  readonly name: string;
+  /** Home Assistant's platform: `sensor`, `switch`, `button` and so on. */
+  readonly platform: string;
+  /** What it measures or controls: `temperature`, `door`. */
+  readonly deviceClass?: string | undefined;
+  /** The type name of the command that it accepts, such as `SetFlag`. Absent if it is read-only. */
+  readonly command?: string | undefined;
+  /** The device's name. */
+  readonly device?: string | undefined;
+  /** The same for all entities of one device. */
+  readonly deviceId?: string | undefined;
+  readonly manufacturer?: string | undefined;
+  readonly model?: string | undefined;
+  /** Present if one of its templates cannot be read. */
+  readonly problem?: string | undefined;
+}
+
+/** A numeric sensor, or a number that can be set. */
+export interface Reading extends Entity {
+  /** Null if it is unknown. */
+  readonly value: number | null;
+  /** As the device gives it. Nothing is converted. */
+  readonly unit?: string | undefined;
+  readonly min?: number | undefined;
+  readonly max?: number | undefined;
+  readonly step?: number | undefined;
+}
+
+/** Something that is on or off: a binary sensor, a switch, a light or a fan. */
+export interface Flag extends Entity {
+  /** Null if it is unknown. */
+  readonly value: boolean | null;
+}
+
+/** A sensor that is not numeric, a select, a text, or the state of a lock, cover or thermostat. */
+export interface Text extends Entity {
+  /** Null if it is unknown. */
+  readonly value: string | null;
+  /** The possible values, if the device lists them. */
+  readonly options?: readonly string[] | undefined;
+}
+
+/** Presses a button. */
+export interface Press {
+  /** The key of the entity. */
+  readonly entity: string;
+}
+
+/** Turns a switch, light or fan on or off. */
+export interface SetFlag extends Press {
+  readonly value: boolean;
+}
+
+/** Sets a number, within its `min` and `max`. */
+export interface SetNumber extends Press {
+  readonly value: number;
+}
+
+/** Chooses one of the `options` of a select, or sets a text. */
+export interface SetText extends Press {
+  readonly value: string;
+}
+
+/** Reports a command that was not sent to its device. */
+export interface CommandRefused {
+  readonly entity: string;
+  /** The type name of the command. */
+  readonly command: string;
+  /** `unknown-entity`, `unsupported`, `invalid-value`, `unavailable` or `not-sent`. */
+  readonly reason: string;
+  readonly message: string;
+}
+
+const devices = new Namespace("plexo.devices");
+const byEntity = { keep: ({ entity }: Entity): string => entity };
+const entityFields = {
+  entity: "string",
+  name: "string",
+  platform: "string",
+  deviceClass: "string?",
+  command: "string?",
+  device: "string?",
+  deviceId: "string?",
+  manufacturer: "string?",
+  model: "string?",
+  problem: "string?",
+} as const;
+
+/** Kept: the entities that have no value, such as buttons. */
+export const Entity: Neuron<Entity> = new Neuron(
+  "Entity",
+  devices,
+  flatCodec<Entity>(entityFields),
+  byEntity,
+);
+
+/** Kept: the numeric entities. */
+export const Reading: Neuron<Reading> = new Neuron(
+  "Reading",
+  devices,
+  flatCodec<Reading>({
+    ...entityFields,
+    value: "number or null",
+    unit: "string?",
+    min: "number?",
+    max: "number?",
+    step: "number?",
+  }),
+  byEntity,
+);
+
+/** Kept: the entities that are on or off. */
+export const Flag: Neuron<Flag> = new Neuron(
+  "Flag",
+  devices,
+  flatCodec<Flag>({ ...entityFields, value: "boolean or null" }),
+  byEntity,
+);
+
+/** Kept: the entities whose value is text. */
+export const Text: Neuron<Text> = new Neuron(
+  "Text",
+  devices,
+  flatCodec<Text>({ ...entityFields, value: "string or null", options: "strings?" }),
+  byEntity,
+);
+
+/** The command for buttons. */
+export const Press: Neuron<Press> = new Neuron(
+  "Press",
+  devices,
+  flatCodec<Press>({ entity: "string" }),
+);
+
+/** The command for switches, lights and fans. */
+export const SetFlag: Neuron<SetFlag> = new Neuron(
+  "SetFlag",
+  devices,
+  flatCodec<SetFlag>({ entity: "string", value: "boolean" }),
+);
+
+/** The command for numbers. */
+export const SetNumber: Neuron<SetNumber> = new Neuron(
+  "SetNumber",
+  devices,
+  flatCodec<SetNumber>({ entity: "string", value: "number" }),
+);
+
+/** The command for selects and texts. */
+export const SetText: Neuron<SetText> = new Neuron(
+  "SetText",
+  devices,
+  flatCodec<SetText>({ entity: "string", value: "string" }),
+);
+
+/** Sent for each command that was refused. */
+export const CommandRefused: Neuron<CommandRefused> = new Neuron(
+  "CommandRefused",
+  devices,
+  flatCodec<CommandRefused>({
+    entity: "string",
+    command: "string",
+    reason: "string",
+    message: "string",
+  }),
+);

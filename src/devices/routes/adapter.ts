@@ -1,0 +1,171 @@
+/** Runs routes on a broker connection. */
+
+import type { Subscription } from "../../core/subscription.ts";
+import type {
+  BrokerMessage,
+  BrokerSubscription,
+  DeviceAdapter,
+  DeviceHost,
+  RunningAdapter,
+} from "../../ganglion/mqtt/devices.ts";
+import { Replays } from "../../ganglion/mqtt/replays.ts";
+import { type Clock, systemClock } from "../../io/clock.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { Losses } from "./losses.ts";
+import { type Payload, parsePayload } from "./payload.ts";
+import { checkRoutes, type Route } from "./route.ts";
+import { IncomingRoute } from "./route-in.ts";
+import { OutgoingRoute } from "./route-out.ts";
+import { RouteReader } from "./route-reader.ts";
+import { RoutedKeys } from "./routed-keys.ts";
+import { type TopicTemplate, topicLengthMax } from "./topic-template.ts";
+
+/** With this many unacknowledged commands, further ones wait in their handler's queue. */
+const publishingMax = 100;
+
+/** A topic of one route: that of its values, or that of its presence. */
+interface Target {
+  readonly reader: RouteReader;
+  readonly template: TopicTemplate;
+  readonly isPresence: boolean;
+}
+
+/** @throws {UsageError} unless `routes` is an array of routes. */
+export function routesAdapter(routes: readonly Route[], clock: Clock = systemClock): DeviceAdapter {
+  checkRoutes(routes);
+  const distinct = [...new Set(routes)];
+  return (host) => new RunningRoutes(distinct, host, clock);
+}
+
+class RunningRoutes implements RunningAdapter {
+  readonly ready: Promise<void>;
+  readonly #host: DeviceHost;
+  readonly #losses: Losses;
+  readonly #keys: RoutedKeys;
+  readonly #readers: readonly RouteReader[];
+  readonly #presences: readonly Target[];
+  readonly #subscriptions: readonly BrokerSubscription[];
+  readonly #reactions: readonly Subscription[];
+  readonly #stopWatching: () => void;
+  /** The topic of the message that is being routed. */
+  #arrivingTopic: string | undefined;
+  #publishingCount = 0;
+
+  constructor(routes: readonly Route[], host: DeviceHost, clock: Clock) {
+    const { broker, sender } = host;
+    const losses = new Losses(host, clock);
+    const keys = new RoutedKeys(sender, clock, () => losses.count("topic-limit"));
+    this.#host = host;
+    this.#losses = losses;
+    this.#keys = keys;
+
+    const incoming = routes.filter((route) => route instanceof IncomingRoute);
+    const replays = new Replays(clock);
+    this.#readers = incoming.map((route, index) => {
+      const { topic, online } = route.presence ?? {};
+      const same = incoming.findIndex(
+        ({ presence }) => presence?.topic === topic && presence?.online === online,
+      );
+      return new RouteReader(route, index, same, { sender, clock, keys, losses, replays });
+    });
+    this.#presences = this.#readers.flatMap((reader) => {
+      const template = reader.route.presence?.template;
+      return template === undefined ? [] : [{ reader, template, isPresence: true }];
+    });
+    const values = this.#readers.map((reader) => {
+      return { reader, template: reader.route.template, isPresence: false };
+    });
+    // Presence comes first, so that the retained value of an online device is never stale.
+    const targets = [...this.#presences, ...values];
+    const filters = new Set(targets.map(({ template }) => template.filter));
+
+    this.#stopWatching = broker.onConnection((isConnected) => {
+      if (isConnected) return;
+      for (const reader of this.#readers) reader.flush();
+      keys.invalidateAll();
+      replays.connectionLost();
+    });
+    this.#reactions = routes
+      .filter((route) => route instanceof OutgoingRoute)
+      .map((route) => sender.react(route.neuron, (value) => this.#publish(route, value)));
+    this.#subscriptions = [...filters].map((filter) => {
+      const own = targets.filter(({ template }) => template.filter === filter);
+      return broker.subscribe(filter, (message) => this.#receive(own, message));
+    });
+    this.ready = Promise.all(this.#subscriptions.map(({ ready }) => ready)).then(() => {});
+  }
+
+  close(): void {
+    this.#stopWatching();
+    for (const subscription of this.#subscriptions) subscription.close();
+    for (const reaction of this.#reactions) reaction.unsubscribe();
+    for (const reader of this.#readers) reader.close();
+    this.#keys.invalidateAll();
+  }
+
+  #receive(targets: readonly Target[], message: BrokerMessage): void {
+    const { topic } = message;
+    if (topic.length > topicLengthMax) {
+      this.#losses.count("malformed");
+      return;
+    }
+    let payload: Payload | undefined;
+    let isTaken = false;
+    for (const { reader, template, isPresence } of targets) {
+      const captures = template.match(topic);
+      if (captures === undefined) continue;
+      // `zigbee2mqtt/{...name}` also matches the presence topic `zigbee2mqtt/{...name}/availability`.
+      if (!isPresence && reader.route.presence?.template.match(topic) !== undefined) continue;
+      try {
+        payload ??= parsePayload(message.payload);
+      } catch (cause) {
+        this.#losses.dropped("malformed", reader.route, topic, cause);
+        return;
+      }
+      this.#arrivingTopic = topic;
+      try {
+        if (isPresence) reader.receivePresence(topic, payload);
+        else if (reader.receive(message, captures, payload)) isTaken = true;
+      } catch (cause) {
+        this.#losses.dropped("unsendable", reader.route, topic, cause);
+        isTaken = true;
+      }
+      this.#arrivingTopic = undefined;
+    }
+    if (isTaken || this.#presences.some(({ template }) => template.match(topic))) return;
+    this.#losses.count("unclaimed");
+  }
+
+  #publish(route: OutgoingRoute, value: unknown): Wait {
+    let message: ReturnType<OutgoingRoute["messageOf"]>;
+    try {
+      message = route.messageOf(value);
+    } catch (cause) {
+      this.#losses.dropped("unsendable", route, route.template.text, cause);
+      return undefined;
+    }
+    if (message === undefined || this.#isEcho(route, message.topic)) return undefined;
+    const published = this.#send(route, message.topic, message.payload);
+    return this.#publishingCount < publishingMax ? undefined : published;
+  }
+
+  /** A neuron that is routed both ways on one topic must not return a message to that topic. */
+  #isEcho({ neuron }: OutgoingRoute, topic: string): boolean {
+    return (
+      topic === this.#arrivingTopic &&
+      this.#readers.some(
+        ({ route }) => route.neuron.name === neuron.name && route.template.match(topic),
+      )
+    );
+  }
+
+  async #send(route: OutgoingRoute, topic: string, payload: Uint8Array): Promise<void> {
+    this.#publishingCount++;
+    try {
+      await this.#host.broker.publish(topic, payload);
+    } catch (cause) {
+      this.#losses.dropped("unsendable", route, topic, cause);
+    }
+    this.#publishingCount--;
+  }
+}

@@ -1,0 +1,162 @@
+/** Routes for devices with the Tasmota firmware. */
+
+import { Namespace } from "../../../core/namespace.ts";
+import type { Neuron } from "../../../core/neuron.ts";
+import { wrongArgument } from "../../../util/checks/arguments.ts";
+import { checkOptions } from "../../../util/checks/options.ts";
+import { isRecord } from "../payload.ts";
+import type { Route } from "../route.ts";
+import { routeIn } from "../route-in.ts";
+import { routeOut } from "../route-out.ts";
+import {
+  type RelayCommand,
+  type RelayState,
+  readingNeuron,
+  relayCommandNeuron,
+  relayNeuron,
+  type SensorReading,
+} from "./neurons.ts";
+import { numbersIn, unitOf } from "./numbers.ts";
+
+const tasmota = new Namespace("plexo.devices.tasmota");
+
+/** Each number that a Tasmota device measures, with keys like `tank-a/DS18B20/Temperature`. */
+export const TasmotaReading: Neuron<SensorReading> = readingNeuron(tasmota);
+/** Each relay of a Tasmota device, with keys like `chiller/1`. */
+export const TasmotaRelay: Neuron<RelayState> = relayNeuron(tasmota);
+/** Switches a relay of a Tasmota device. */
+export const SetTasmotaRelay: Neuron<RelayCommand> = relayCommandNeuron(tasmota);
+
+/** Options of `tasmotaRoutes`. */
+export interface TasmotaOptions {
+  /** The devices' setting `FullTopic`. Default: `%prefix%/%topic%/`. */
+  readonly fullTopic?: string | undefined;
+  /** A reading becomes stale after this long. Choose more than `TelePeriod`. Default: never. */
+  readonly staleAfterMs?: number | undefined;
+  /** See `routeIn`. */
+  readonly keysMax?: number | undefined;
+}
+
+const units: readonly (readonly [RegExp, string])[] = [
+  [/^(?:Humidity|Moisture|BatteryPercentage)$/, "%"],
+  [/^Illuminance$/, "lx"],
+  [/^(?:CarbonDioxide|eCO2)$/, "ppm"],
+  [/^PM[\d.]+$/, "µg/m³"],
+  [/^Voltage$/, "V"],
+  [/^Current$/, "A"],
+  [/^Power$/, "W"],
+  [/^ApparentPower$/, "VA"],
+  [/^ReactivePower$/, "var"],
+  [/^Frequency$/, "Hz"],
+];
+
+const switchStates: ReadonlyMap<unknown, boolean> = new Map<unknown, boolean>([
+  ["ON", true],
+  ["OFF", false],
+  [1, true],
+  [0, false],
+]);
+
+/**
+ * Routes for all Tasmota devices on a broker: `TasmotaReading`, `TasmotaRelay` and
+ * `SetTasmotaRelay`.
+ * @throws {UsageError} if an option is invalid.
+ */
+export function tasmotaRoutes(options: TasmotaOptions = {}): Route[] {
+  checkOptions("tasmotaRoutes", options, {
+    fullTopic: "a string",
+    staleAfterMs: "a number",
+    keysMax: "a number",
+  });
+  const { fullTopic = "%prefix%/%topic%/", staleAfterMs, keysMax } = options;
+  if (!fullTopic.includes("%prefix%") || !fullTopic.includes("%topic%")) {
+    const what = "the option fullTopic of tasmotaRoutes";
+    throw wrongArgument(what, fullTopic, "a topic with %prefix% and %topic%");
+  }
+  const base = fullTopic.replace("%topic%", "{device}").replace(/\/$/, "");
+  // "as": the other levels of `fullTopic` have no captures.
+  const topic = <Last extends string>(prefix: string, last: Last): `{device}/${Last}` =>
+    `${base.replace("%prefix%", prefix)}/${last}` as `{device}/${Last}`;
+  const presence = { topic: topic("tele", "LWT"), online: "Online" };
+
+  return [
+    ...["tele", "stat"].flatMap((prefix) => [
+      routeIn(topic(prefix, "{kind}"), TasmotaReading, {
+        readAll: (payload, { device, kind }) => {
+          if (kind === "SENSOR") return readingsOf(device, payload);
+          return isRecord(payload) ? readingsOf(device, payload["StatusSNS"]) : undefined;
+        },
+        presence,
+        staleAfterMs,
+        keysMax,
+      }),
+      routeIn(topic(prefix, "{kind}"), TasmotaRelay, {
+        readAll: (payload, { device, kind }) => {
+          if (!isRecord(payload)) return relaysOf(device, { [kind]: payload });
+          return relaysOf(device, isRecord(payload["StatusSTS"]) ? payload["StatusSTS"] : payload);
+        },
+        presence,
+        keysMax,
+      }),
+    ]),
+    routeOut(SetTasmotaRelay, topic("cmnd", "POWER"), {
+      write: (command) => (command.channel === undefined ? commandOf(command) : undefined),
+    }),
+    routeOut(SetTasmotaRelay, topic("cmnd", "POWER{channel}"), {
+      write: (command) => (command.channel === undefined ? undefined : commandOf(command)),
+    }),
+  ];
+}
+
+function commandOf({ isOn }: RelayCommand): string {
+  return isOn ? "ON" : "OFF";
+}
+
+/** A device with one relay writes `POWER`, and one with several `POWER1`, `POWER2` and so on. */
+function relaysOf(device: string, fields: Readonly<Record<string, unknown>>): RelayState[] {
+  return Object.entries(fields).flatMap(([name, state]) => {
+    const digits = /^POWER(\d{0,2})$/.exec(name)?.[1];
+    const isOn = switchStates.get(state);
+    if (digits === undefined || isOn === undefined) return [];
+    return [{ device, channel: Number(digits || 1), isOn }];
+  });
+}
+
+function readingsOf(device: string, payload: unknown): SensorReading[] {
+  if (!isRecord(payload)) return [];
+  const { TempUnit: degrees, PressureUnit: pressure, ZbReceived: zigbee, ...own } = payload;
+  // A Zigbee bridge has one more level, and does not convert units.
+  const bridged = Object.entries(isRecord(zigbee) ? zigbee : {});
+  const temperature = degrees === "C" || degrees === "F" ? `°${degrees}` : undefined;
+  return [
+    ...Object.entries(own).flatMap(([sensor, fields]) =>
+      readingsOfSensor({ device, sensor }, fields, [
+        [/^(?:Temperature\d*|DewPoint)$/, temperature],
+        [/^(?:Sea)?Pressure$/, typeof pressure === "string" ? pressure : undefined],
+        [/^(?:Total|Today|Yesterday)$/, sensor === "ENERGY" ? "kWh" : undefined],
+        ...units,
+      ]),
+    ),
+    ...bridged.flatMap(([sensor, fields]) =>
+      readingsOfSensor({ device, sensor }, fields, [
+        [/^Temperature$/, "°C"],
+        [/^(?:Humidity|BatteryPercentage)$/, "%"],
+      ]),
+    ),
+  ];
+}
+
+function readingsOfSensor(
+  place: Pick<SensorReading, "device" | "sensor">,
+  fields: unknown,
+  knownUnits: Parameters<typeof unitOf>[1],
+): SensorReading[] {
+  // A switch input is a bare `"Switch1": "ON"`.
+  const isOn = switchStates.get(fields);
+  return numbersIn(isOn ?? fields).map(([path, value]) => ({
+    ...place,
+    quantity: path.join(".") || "State",
+    value,
+    ...unitOf(path[0] ?? "", knownUnits),
+  }));
+}

@@ -1,0 +1,167 @@
+/** Runs one incoming route: turns the messages of its topics into values. */
+
+import type { LocalSender } from "../../core/local-sender.ts";
+import type { BrokerMessage } from "../../ganglion/mqtt/devices.ts";
+import type { Replays } from "../../ganglion/mqtt/replays.ts";
+import type { Clock } from "../../io/clock.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { Bursts } from "./bursts.ts";
+import type { Losses } from "./losses.ts";
+import { isRecord, type Payload, synchronous } from "./payload.ts";
+import type { IncomingRoute } from "./route-in.ts";
+import type { Order, RoutedKeys } from "./routed-keys.ts";
+import type { Captures } from "./topic-template.ts";
+
+/** What all routes of one ganglion share. */
+export interface RouteContext {
+  readonly sender: LocalSender;
+  readonly clock: Clock;
+  readonly keys: RoutedKeys;
+  readonly losses: Losses;
+  readonly replays: Replays;
+}
+
+/** Where a payload came from. */
+interface Origin extends Order {
+  /** For a burst, the gathered capture is `+`. */
+  readonly topic: string;
+  readonly source: string;
+  readonly device: string | undefined;
+  readonly captures: Captures;
+}
+
+export class RouteReader {
+  readonly route: IncomingRoute;
+  readonly #index: number;
+  readonly #presenceIndex: number;
+  readonly #context: RouteContext;
+  readonly #bursts: Bursts<Origin>;
+
+  /** @param presenceIndex The same for all routes with equal `presence`. */
+  constructor(route: IncomingRoute, index: number, presenceIndex: number, context: RouteContext) {
+    this.route = route;
+    this.#index = index;
+    this.#presenceIndex = presenceIndex;
+    this.#context = context;
+    this.#bursts = new Bursts(context.clock, route.quietMs, (origin, parts) => {
+      if (!this.#read(origin, parts, "")) context.losses.count("unclaimed");
+    });
+  }
+
+  /** Returns false if the route skips the message. Counts any other loss itself. */
+  receive(message: BrokerMessage, captures: Captures, payload: Payload): boolean {
+    const { topic, isReplay } = message;
+    const { gather, neuron } = this.route;
+    // A retained event or command is history, and must not happen again.
+    if (isReplay && !neuron.isKept) return false;
+    const { keys, losses, replays } = this.#context;
+    const serial = neuron.isKept ? replays.arrivalOf(String(this.#index), message).serial : 0;
+    const origin = this.#originOf(topic, captures, { isReplay, serial });
+    if (payload.kind === "empty") {
+      const wasOpen = this.#bursts.discard(origin.source) > 0;
+      return keys.withdrawSource(origin.source) || wasOpen;
+    }
+    if (gather !== undefined) {
+      const { value, text } = payload.kind === "value" ? payload : { value: undefined, text: "" };
+      if (!this.#bursts.add(origin, captures[gather] ?? "", value, topic.length + text.length)) {
+        losses.dropped("queue-full", this.route, topic, "too many messages are being gathered");
+      }
+      return true;
+    }
+    if (payload.kind === "value") return this.#read(origin, payload.value, payload.text);
+    keys.invalidateSource(origin.source, origin);
+    return false;
+  }
+
+  receivePresence(topic: string, payload: Payload): void {
+    const device = this.#deviceOf(topic);
+    if (this.#isOnline(topic, payload)) {
+      this.#context.keys.setOnline(device);
+      return;
+    }
+    // The last burst would otherwise end later, and make the key fresh again.
+    this.#bursts.flush((origin) => origin.device === device);
+    this.#context.keys.setOffline(device);
+  }
+
+  /** Ends all open bursts now. */
+  flush(): void {
+    this.#bursts.flush(() => true);
+  }
+
+  close(): void {
+    for (let left = this.#bursts.discard(); left > 0; left--) this.#context.losses.count("closed");
+  }
+
+  #isOnline(topic: string, payload: Payload): boolean {
+    if (payload.kind !== "value") return false;
+    const online = this.route.presence?.online;
+    if (typeof online !== "function") return payload.value === online || payload.text === online;
+    try {
+      return synchronous("presence.online", online(payload.value));
+    } catch (cause) {
+      this.#context.losses.dropped("undecodable", this.route, topic, cause);
+      return false;
+    }
+  }
+
+  #deviceOf(presenceTopic: string): string {
+    return `${this.#presenceIndex} ${presenceTopic}`;
+  }
+
+  #originOf(given: string, all: Captures, order: Order): Origin {
+    const { gather, template, presence } = this.route;
+    const topic = gather === undefined ? given : template.format({ ...all, [gather]: "+" });
+    const captures = Object.fromEntries(Object.entries(all).filter(([name]) => name !== gather));
+    const device = presence && this.#deviceOf(presence.template.format(captures));
+    return { topic, source: `${this.#index} ${topic}`, device, captures, ...order };
+  }
+
+  /** Returns false if the route skips the payload. Never throws. */
+  #read(origin: Origin, payload: unknown, text: string): boolean {
+    let values: readonly unknown[];
+    try {
+      values = this.route.valuesOf(payload, origin.captures, text);
+    } catch (cause) {
+      this.#context.losses.dropped("undecodable", this.route, origin.topic, cause);
+      return true;
+    }
+    // The fraction orders the values of one message, which may give a key twice.
+    const accepted = values.filter((value, index) =>
+      this.#accept({ ...origin, serial: origin.serial + index / values.length }, value),
+    );
+    return accepted.length > 0;
+  }
+
+  #accept(origin: Origin, given: unknown): boolean {
+    const { route } = this;
+    const { neuron } = route;
+    const { keys, losses, sender } = this.#context;
+    let reason: "undecodable" | "unsendable" = "undecodable";
+    let isValid = false;
+    try {
+      if (isRecord(given) && Object.values(given).some((field) => Number.isNaN(field))) {
+        if (neuron.isKept) keys.invalidateKey(neuron, neuron.keyOf(given), origin);
+        return false;
+      }
+      // A message that stays in the process is never encoded, and so would not be validated.
+      const bytes = neuron.codec.encode(given);
+      const value = neuron.codec.decode(bytes);
+      isValid = true;
+      const staleAfterMs = route.staleAfterMsOf(value);
+      reason = "unsendable";
+      const routed = { ...origin, neuron, value, byteCount: bytes.length, staleAfterMs };
+      const wait: Wait | false = neuron.isKept
+        ? keys.set(routed, route.keysMax)
+        : sender.transmit(neuron, value);
+      if (wait === false) {
+        const why = `the routes hold too many values; keysMax is ${route.keysMax}`;
+        losses.dropped("topic-limit", route, origin.topic, why);
+      } else wait?.catch((cause: unknown) => losses.transmitFailed(route, origin.topic, cause));
+    } catch (cause) {
+      if (!isValid && route.isFilteredByCodec) return false;
+      losses.dropped(reason, route, origin.topic, cause);
+    }
+    return true;
+  }
+}

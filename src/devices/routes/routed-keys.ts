@@ -1,0 +1,255 @@
+/** Tracks the kept values that routes have produced, and makes single keys stale or fresh. */
+
+import type { LocalSender } from "../../core/local-sender.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { Clock, ClockTimer } from "../../io/clock.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+
+/** Places a message among the others. A replay that is known has the serial of its first arrival. */
+export interface Order {
+  readonly isReplay: boolean;
+  readonly serial: number;
+}
+
+/** A kept value, and where it came from. */
+export interface RoutedValue extends Order {
+  readonly neuron: Neuron;
+  readonly value: unknown;
+  readonly byteCount: number;
+  /** Identifies the route and the MQTT topic. */
+  readonly source: string;
+  /** Identifies the presence topic, if the route has one. */
+  readonly device: string | undefined;
+  readonly staleAfterMs: number | undefined;
+}
+
+interface Entry extends Pick<RoutedValue, "neuron" | "value" | "source" | "device"> {
+  readonly id: string;
+  readonly key: string;
+  readonly byteCount: number;
+  /** Of the latest message about the key. */
+  serial: number;
+  /** From then on, only a new message makes the key fresh. */
+  expiresMs: number;
+  /** True if the current connection has replayed the value. It is fresh while its device is online. */
+  isReplayed: boolean;
+  /** True if a live message on the current connection has set the value. */
+  isLive: boolean;
+  timer: ClockTimer | undefined;
+}
+
+/** Half of what a plexus keeps by default, so that devices leave room for the program's values. */
+const bytesMax = 8 * 1024 * 1024;
+const devicesMax = 10_000;
+
+/** The table is shared by all routes, because several topics may report the same key. */
+export class RoutedKeys {
+  readonly #sender: LocalSender;
+  readonly #clock: Clock;
+  readonly #evicted: () => void;
+  readonly #entries = new Map<string, Entry>();
+  readonly #bySource = new Index();
+  readonly #byDevice = new Index();
+  /** Longest stale first. */
+  readonly #stale = new Set<Entry>();
+  readonly #online = new Set<string>();
+  #byteCount = 0;
+
+  /** @param evicted Called when a stale key or a device's presence makes room for a new one. */
+  constructor(sender: LocalSender, clock: Clock, evicted: () => void) {
+    this.#sender = sender;
+    this.#clock = clock;
+    this.#evicted = evicted;
+  }
+
+  /**
+   * Transmits a live value, or stores a replayed one. Returns false if there is no room.
+   * @throws as the sender does.
+   */
+  set(routed: RoutedValue, keysMax: number): Wait | false {
+    const { neuron, value, source, device, isReplay, serial, staleAfterMs } = routed;
+    const key = neuron.keyOf(value);
+    const id = idOf(neuron, key);
+    const old = this.#entries.get(id);
+    if (old !== undefined && !isNewer(routed, old)) {
+      if (!old.isLive && serial === old.serial && source === old.source) {
+        old.isReplayed = true;
+        this.#revive(old);
+      }
+      // Another topic's replay, which has lost to a live value, must lose after a reconnect too.
+      old.serial = Math.max(old.serial, serial);
+      return undefined;
+    }
+    const byteCount = routed.byteCount + key.length;
+    if (!this.#makeRoom(old, byteCount, keysMax)) return false;
+
+    const isFresh = !isReplay || (device !== undefined && this.#online.has(device));
+    let wait: Wait;
+    if (isReplay) this.#sender.keepStored(neuron, value, !isFresh);
+    else wait = this.#sender.transmit(neuron, value);
+
+    if (old !== undefined) this.#forget(old);
+    const entry: Entry = {
+      id,
+      neuron,
+      key,
+      source,
+      device,
+      value,
+      byteCount,
+      serial,
+      expiresMs: this.#clock.nowMs() + (staleAfterMs ?? Number.POSITIVE_INFINITY),
+      isReplayed: isReplay,
+      isLive: !isReplay,
+      timer: undefined,
+    };
+    this.#entries.set(id, entry);
+    this.#bySource.add(source, entry);
+    this.#byDevice.add(device, entry);
+    this.#byteCount += byteCount;
+    if (isFresh) this.#startTimer(entry);
+    else this.#stale.add(entry);
+    return wait;
+  }
+
+  /** The sensor behind one key has no reading. */
+  invalidateKey(neuron: Neuron, key: string, order: Order): void {
+    const entry = this.#entries.get(idOf(neuron, key));
+    if (entry !== undefined) this.#invalidate(entry, order);
+  }
+
+  /** The sensor behind a topic has no reading. */
+  invalidateSource(source: string, order: Order): void {
+    for (const entry of this.#bySource.get(source)) this.#invalidate(entry, order);
+  }
+
+  /** The connection has ended. Any message may be missed now, including a last will. */
+  invalidateAll(): void {
+    this.#online.clear();
+    for (const entry of [...this.#entries.values()]) {
+      entry.isLive = false;
+      entry.isReplayed = false;
+      this.#markStale(entry);
+    }
+  }
+
+  /** Withdraws the values of a topic. Returns false if it has none. */
+  withdrawSource(source: string): boolean {
+    const entries = this.#bySource.get(source);
+    for (const entry of entries) this.#withdraw(entry);
+    return entries.length > 0;
+  }
+
+  /** A live value from before an outage stays stale: the device may have a newer one by now. */
+  setOnline(device: string): void {
+    this.#online.delete(device);
+    this.#online.add(device);
+    for (const oldest of this.#online) {
+      if (this.#online.size <= devicesMax) break;
+      this.#online.delete(oldest);
+      this.#evicted();
+    }
+    for (const entry of this.#byDevice.get(device)) this.#revive(entry);
+  }
+
+  setOffline(device: string): void {
+    this.#online.delete(device);
+    for (const entry of this.#byDevice.get(device)) this.#markStale(entry);
+  }
+
+  #makeRoom(old: Entry | undefined, byteCount: number, keysMax: number): boolean {
+    const roomBytes = Math.max(bytesMax, keysMax * 1_024) + (old?.byteCount ?? 0) - byteCount;
+    const fits = (): boolean =>
+      this.#byteCount <= roomBytes && (old !== undefined || this.#entries.size < keysMax);
+    for (const entry of this.#stale) {
+      if (fits()) break;
+      if (entry === old) continue;
+      this.#withdraw(entry);
+      this.#evicted();
+    }
+    return fits();
+  }
+
+  /** Makes a replayed value of an online device fresh, for the time that it has left. */
+  #revive(entry: Entry): void {
+    if (!entry.isReplayed || !this.#stale.has(entry)) return;
+    if (entry.device === undefined || !this.#online.has(entry.device)) return;
+    if (entry.expiresMs <= this.#clock.nowMs()) return;
+    this.#sender.keepStored(entry.neuron, entry.value, false);
+    this.#stale.delete(entry);
+    this.#startTimer(entry);
+  }
+
+  #startTimer(entry: Entry): void {
+    if (entry.expiresMs === Number.POSITIVE_INFINITY) return;
+    const leftMs = Math.max(0, entry.expiresMs - this.#clock.nowMs());
+    entry.timer = this.#clock.startTimer(leftMs, () => this.#expire(entry));
+    entry.timer.unref();
+  }
+
+  #invalidate(entry: Entry, order: Order): void {
+    if (!isNewer(order, entry)) return;
+    entry.serial = order.serial;
+    this.#expire(entry);
+  }
+
+  /** Makes the key stale until its next message, whatever its device's presence says. */
+  #expire(entry: Entry): void {
+    entry.expiresMs = Number.NEGATIVE_INFINITY;
+    this.#markStale(entry);
+  }
+
+  #markStale(entry: Entry): void {
+    if (this.#stale.has(entry)) return;
+    entry.timer?.cancel();
+    this.#stale.add(entry);
+    try {
+      this.#sender.markStale(entry.neuron, entry.key);
+    } catch {
+      // The plexus has closed, which makes all its values stale.
+    }
+  }
+
+  #withdraw(entry: Entry): void {
+    this.#forget(entry);
+    this.#sender.withdraw(entry.neuron, entry.key);
+  }
+
+  #forget(entry: Entry): void {
+    entry.timer?.cancel();
+    this.#entries.delete(entry.id);
+    this.#bySource.delete(entry.source, entry);
+    this.#byDevice.delete(entry.device, entry);
+    this.#stale.delete(entry);
+    this.#byteCount -= entry.byteCount;
+  }
+}
+
+/** Each new subscription replays again, and a retained message may be older than a live one. */
+function isNewer({ isReplay, serial }: Order, entry: Entry): boolean {
+  return !isReplay || (!entry.isLive && serial > entry.serial);
+}
+
+function idOf(neuron: Neuron, key: string): string {
+  return `${neuron.name} ${key}`;
+}
+
+/** Groups entries by a name. */
+class Index {
+  readonly #groups = new Map<string, Set<Entry>>();
+
+  get(name: string): readonly Entry[] {
+    return [...(this.#groups.get(name) ?? [])];
+  }
+
+  add(name: string | undefined, entry: Entry): void {
+    if (name === undefined) return;
+    this.#groups.set(name, (this.#groups.get(name) ?? new Set<Entry>()).add(entry));
+  }
+
+  delete(name: string | undefined, entry: Entry): void {
+    if (name === undefined) return;
+    const group = this.#groups.get(name);
+    if (group?.delete(entry) && group.size === 0) this.#groups.delete(name);
+  }
+}

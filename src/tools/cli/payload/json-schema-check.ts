@@ -1,0 +1,287 @@
+/**
+ * Finds the places where a value violates a JSON Schema, of drafts 04 to 2020-12.
+ *
+ * This is not a complete validator. It only has to suspect a mismatch and name the field, because
+ * the subscriber confirms each refusal. So it ignores `format`, `unevaluated…` and references to
+ * other documents, treats `oneOf` as `anyOf`, and needs no optional package.
+ */
+import { createContext, Script } from "node:vm";
+import { isSameData } from "../../../codec/json-schema/deep-equal.ts";
+import { hints } from "../../../codec/json-schema/hints.ts";
+import {
+  type Keywords,
+  lookUp,
+  type Part,
+  partsByName,
+  partsIn,
+} from "../../../codec/json-schema/subschema.ts";
+
+export interface Misfit {
+  /** The place in the value, as a JSON pointer. */
+  readonly pointer: string;
+  /** The rule, without the value: `must be a number`. */
+  readonly reason: string;
+  /** True if the schema says that its program may accept the value all the same. */
+  readonly isDoubt?: true;
+}
+
+/** Schemas come from other programs, and unions in unions can take exponential time. */
+const stepsMax = 1_000_000;
+/** A pattern can take exponential time too, within a single step. */
+const checkMsMax = 1_000;
+/**
+ * Setting the time limit starts a thread, which takes longer than sending a message. So patterns are
+ * checked in the first messages, and then at a limited rate.
+ */
+const limitedFirstCount = 100;
+const limitedPerSecond = 20;
+
+type Limit = readonly [
+  keyword: string,
+  holds: (size: number, limit: number) => boolean,
+  words: string,
+];
+
+const numberLimits: readonly Limit[] = [
+  ["minimum", (value, limit) => value >= limit, "at least"],
+  ["maximum", (value, limit) => value <= limit, "at most"],
+  ["exclusiveMinimum", (value, limit) => value > limit, "greater than"],
+  ["exclusiveMaximum", (value, limit) => value < limit, "less than"],
+  // A quotient of doubles is rarely whole: 19.99 / 0.01 is 1998.9999999999998.
+  [
+    "multipleOf",
+    (value, step) => Math.abs(value / step - Math.round(value / step)) < 1e-6,
+    "a multiple of",
+  ],
+];
+
+const combining = ["$ref", "allOf", "anyOf", "oneOf", "if", "not"];
+
+export class JsonCheck {
+  readonly #root: Part;
+  /** Runs a function with a time limit. That has a cost, so only schemas with patterns get one. */
+  readonly #limited: ((run: () => Misfit[]) => Misfit[]) | undefined;
+  #stepCount = 0;
+  #endsMs = 0;
+  #hasTimeLimit = false;
+  readonly #startMs = performance.now();
+  #limitedCount = 0;
+
+  /** @throws {SyntaxError} if `text` is not JSON. */
+  constructor(text: string) {
+    // "as": anything else is read as a schema without rules.
+    this.#root = (JSON.parse(text) ?? true) as Part;
+    if (!JSON.stringify(this.#root).includes('"pattern')) return;
+    const [script, context] = [new Script("run()"), createContext()];
+    this.#limited = (run) =>
+      script.runInContext(Object.assign(context, { run }), { timeout: checkMsMax }) as Misfit[];
+  }
+
+  /** @throws {Error} if the schema is malformed, or takes too long. */
+  misfitsOf(value: unknown): readonly Misfit[] {
+    this.#stepCount = 0;
+    this.#endsMs = performance.now() + checkMsMax;
+    const run = (): Misfit[] => this.#check(this.#root, value, "");
+    this.#hasTimeLimit = this.#limited !== undefined && this.#tryAcquireTimeLimit();
+    return this.#hasTimeLimit ? (this.#limited?.(run) ?? []) : run();
+  }
+
+  #tryAcquireTimeLimit(): boolean {
+    const seconds = (performance.now() - this.#startMs) / 1_000;
+    if (this.#limitedCount + 1 > limitedFirstCount + limitedPerSecond * seconds) return false;
+    this.#limitedCount += 1;
+    return true;
+  }
+
+  #check(part: Part | undefined, value: unknown, pointer: string): Misfit[] {
+    const misfits = this.#checkRules(part, value, pointer);
+    if (misfits.length === 0 || !isLenient(part)) return misfits;
+    return misfits.map((each) => ({ ...each, isDoubt: true }));
+  }
+
+  #checkRules(part: Part | undefined, value: unknown, pointer: string): Misfit[] {
+    this.#stepCount += 1;
+    const isLate = this.#stepCount % 256 === 0 && performance.now() > this.#endsMs;
+    if (isLate || this.#stepCount > stepsMax) throw new Error("it is too complex");
+    if (part === false) return [{ pointer, reason: "is not allowed" }];
+    if (typeof part !== "object" || (value === null && part["nullable"] === true)) return [];
+    const reason =
+      classViolation(part, value) ??
+      typeViolation(part, value) ??
+      constantViolation(part, value) ??
+      limitViolation(part, value);
+    if (reason !== undefined) return [{ pointer, reason }];
+    const { pattern } = part;
+    if (
+      this.#hasTimeLimit &&
+      typeof pattern === "string" &&
+      typeof value === "string" &&
+      !matches(value, pattern)
+    ) {
+      const { format } = part;
+      const rule = typeof format === "string" ? `have the format ${format}` : `match ${pattern}`;
+      return [{ pointer, reason: `must ${rule}` }];
+    }
+    const inside = this.#inside(part, value, pointer);
+    const isCombined = combining.some((keyword) => keyword in part);
+    return isCombined ? inside.concat(this.#combined(part, value, pointer)) : inside;
+  }
+
+  #combined(part: Keywords, value: unknown, pointer: string): Misfit[] {
+    const check = (each: unknown): Misfit[] =>
+      this.#check(each as Part | undefined, value, pointer);
+    const { $ref: reference, if: condition, not: excluded } = part;
+    const misfits = (partsIn(part, "allOf") ?? []).flatMap(check);
+    const more: Misfit[][] = [];
+    if (typeof reference === "string") more.push(check(lookUp(this.#root, reference)));
+    if (condition !== undefined)
+      more.push(check(part[check(condition).length === 0 ? "then" : "else"]));
+    if (excluded !== undefined && check(excluded).length === 0) {
+      more.push([{ pointer, reason: "has a value that the schema excludes" }]);
+    }
+    for (const keyword of ["anyOf", "oneOf"]) {
+      more.push(closestOf(partsIn(part, keyword) ?? [], check, pointer));
+    }
+    return misfits.concat(...more);
+  }
+
+  #inside(part: Keywords, value: unknown, pointer: string): Misfit[] {
+    if (typeof value !== "object" || value === null) return [];
+    if (!Array.isArray(value)) return this.#members(part, value as Keywords, pointer);
+    const tuple = partsIn(part, "items");
+    const first = tuple ?? partsIn(part, "prefixItems") ?? [];
+    const rest = part[tuple === undefined ? "items" : "additionalItems"] as Part | undefined;
+    return value.flatMap((each, index) =>
+      this.#check(first[index] ?? rest, each, `${pointer}/${index}`),
+    );
+  }
+
+  #members(part: Keywords, value: Keywords, pointer: string): Misfit[] {
+    const { required, properties, patternProperties, propertyNames: names } = part;
+    const misfits: Misfit[] = [];
+    for (const key of Array.isArray(required) ? required.map(String) : []) {
+      if (!Object.hasOwn(value, key))
+        misfits.push({ pointer: child(pointer, key), reason: "is required" });
+    }
+    // "as": `#check` ignores what is not a schema.
+    const named = (properties ?? {}) as Readonly<Record<string, Part>>;
+    const patterned =
+      patternProperties === undefined ? [] : [...partsByName(part, "patternProperties")];
+    for (const key of Object.keys(value)) {
+      const parts = patterned
+        .map(([pattern, each]) =>
+          !this.#hasTimeLimit ? true : matches(key, pattern) ? each : undefined,
+        )
+        .filter((each) => each !== undefined);
+      if (Object.hasOwn(named, key)) parts.push(named[key] ?? true);
+      if (parts.length === 0) parts.push((part["additionalProperties"] ?? true) as Part);
+      if (names !== undefined && this.#check(names as Part, key, "").length > 0) parts.push(false);
+      for (const each of parts) {
+        for (const misfit of this.#check(each, value[key], child(pointer, key)))
+          misfits.push(misfit);
+      }
+    }
+    return misfits;
+  }
+}
+
+function isLenient(part: Part | undefined): boolean {
+  const comment = typeof part === "object" ? part["$comment"] : undefined;
+  if (typeof comment !== "string") return false;
+  return comment.includes(hints.lenient) || comment.includes(hints.ownLimits);
+}
+
+function child(pointer: string, key: string): string {
+  return `${pointer}/${/[~/]/.test(key) ? key.replaceAll("~", "~0").replaceAll("/", "~1") : key}`;
+}
+
+/** Returns no misfit if a branch fits, otherwise those of the branch that was probably intended. */
+function closestOf(
+  branches: readonly Part[],
+  check: (part: Part) => Misfit[],
+  pointer: string,
+): Misfit[] {
+  const results: Misfit[][] = [];
+  for (const branch of branches) {
+    const misfits = check(branch);
+    if (misfits.length === 0) return [];
+    results.push(misfits);
+  }
+  const inner = results.filter(([first]) => first?.pointer !== pointer);
+  if (inner.length === 0 && results.length > 0) {
+    const reasons = new Set(results.map(([first]) => first?.reason));
+    const isDoubt = results.some((misfits) => misfits.every((each) => each.isDoubt));
+    return [{ pointer, reason: [...reasons].join(", or "), ...(isDoubt && { isDoubt }) }];
+  }
+  // A wrong constant is usually the tag of another branch.
+  const distanceOf = (misfits: readonly Misfit[]): number =>
+    misfits.length + (misfits.some(({ reason }) => reason.startsWith('must be "')) ? 1_000 : 0);
+  return inner.toSorted((one, other) => distanceOf(one) - distanceOf(other))[0] ?? [];
+}
+
+/** MessagePack and CBOR carry these, but `send` reads JSON, which has neither. */
+function classViolation({ instanceOf }: Keywords, value: unknown): string | undefined {
+  if (instanceOf === "Date" && !(value instanceof Date)) return "must be a Date, which JSON lacks";
+  if (instanceOf !== "Uint8Array" || value instanceof Uint8Array) return undefined;
+  return "must be bytes, which JSON lacks";
+}
+
+function typeViolation({ type }: Keywords, value: unknown): string | undefined {
+  if (type === undefined || (type === typeof value && type !== "object")) return undefined;
+  const types = [type].flat().map(String);
+  const actual = value === null ? "null" : Array.isArray(value) ? "array" : typeof value;
+  if (types.includes(actual) || (Number.isInteger(value) && types.includes("integer")))
+    return undefined;
+  return `must be of type ${types.join(" or ")}`;
+}
+
+function constantViolation(part: Keywords, value: unknown): string | undefined {
+  const allowed = Object.hasOwn(part, "const") ? [part["const"]] : partsIn(part, "enum");
+  const isAllowed = allowed?.some((each) => each === value || isSameData(each, value)) ?? true;
+  return isAllowed
+    ? undefined
+    : `must be ${allowed?.map((each) => JSON.stringify(each)).join(" or ")}`;
+}
+
+function limitViolation(part: Keywords, value: unknown): string | undefined {
+  if (typeof value === "number") {
+    for (const [keyword, holds, words] of numberLimits) {
+      const limit = part[keyword];
+      if (typeof limit === "number" && !holds(value, limit)) return `must be ${words} ${limit}`;
+    }
+    return undefined;
+  }
+  if (typeof value === "string") {
+    return countViolation(part, "Length", () => Array.from(value).length, "characters");
+  }
+  if (typeof value !== "object" || value === null) return undefined;
+  if (!Array.isArray(value)) {
+    return countViolation(part, "Properties", () => Object.keys(value).length, "members");
+  }
+  if (part["uniqueItems"] === true) {
+    const distinct = new Set(value.map((each) => JSON.stringify(each)));
+    if (distinct.size < value.length) return "must not have equal items";
+  }
+  return countViolation(part, "Items", () => value.length, "items");
+}
+
+function countViolation(
+  part: Keywords,
+  name: string,
+  count: () => number,
+  unit: string,
+): string | undefined {
+  const [least, most] = [part[`min${name}`], part[`max${name}`]];
+  if (typeof least === "number" && count() < least) return `must have at least ${least} ${unit}`;
+  if (typeof most === "number" && count() > most) return `must have at most ${most} ${unit}`;
+  return undefined;
+}
+
+function matches(text: string, pattern: string): boolean {
+  try {
+    return new RegExp(pattern, "u").test(text);
+  } catch {
+    // zod writes patterns as they are, and some are valid only without the flag.
+    return new RegExp(pattern).test(text);
+  }
+}

@@ -1,0 +1,46 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { systemClock } from "../../io/clock.ts";
+import { EventQueue } from "./event-queue.ts";
+import type { MessageEvent, MonitorEvent } from "./events.ts";
+
+function messageOf(payload: Uint8Array): MessageEvent {
+  const unknown = { sender: undefined, sequence: undefined, key: undefined, sentAtMs: undefined };
+  return { kind: "message", timeMs: 0, topic: "a.B.bytes", payload, role: "message", ...unknown };
+}
+
+test("a full queue drops messages and reports them, and queued payloads are copies", async () => {
+  const events: MonitorEvent[] = [];
+  const queue = new EventQueue(
+    async (event) => events.push(event),
+    () => {},
+  );
+  const buffer = new Uint8Array(1);
+  for (let count = 0; count < 200_011; count++) queue.push(messageOf(buffer.fill(count % 256)));
+  expect(queue.wait).toBeDefined();
+  await queue.idle();
+  expect(queue.wait).toBeUndefined();
+  expect(events).toHaveLength(200_002);
+  expect(events[5]).toMatchObject({ payload: Uint8Array.of(5) });
+  expect(events.at(-1)).toMatchObject({ kind: "loss", count: 10, reason: "queue-full" });
+});
+
+test("time keeps running after the wall clock was set back, and then follows it again", () => {
+  let [elapsedMs, startMs] = [0, 1_800_000_000_000];
+  const spies = [
+    vi.spyOn(systemClock, "nowMs").mockImplementation(() => elapsedMs),
+    vi.spyOn(Date, "now").mockImplementation(() => startMs + elapsedMs),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+  const queue = new EventQueue(
+    () => {},
+    () => {},
+  );
+  const beforeMs = queue.nowMs();
+  startMs -= 60_000;
+  queue.calibrate();
+  elapsedMs = 1000;
+  expect(queue.nowMs() - beforeMs).toBe(990);
+  expect(queue.fromWallMs(Date.now() - 100)).toBe(queue.nowMs() - 100);
+  elapsedMs = 7_000_000;
+  expect(queue.nowMs()).toBe(Date.now());
+});

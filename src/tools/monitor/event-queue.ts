@@ -1,0 +1,164 @@
+/** Passes events to the consumer one at a time, and queues them while it is busy. */
+import { systemClock } from "../../io/clock.ts";
+import { isThenable } from "../../util/waiting/thenable.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import type { MonitorEvent } from "./events.ts";
+
+interface Length {
+  readonly count: number;
+  readonly bytes: number;
+}
+
+/** From here on, the transports are asked to wait. */
+const waitAt = { count: 1_000, bytes: 4 * 2 ** 20 } as const;
+/** From here on, messages are dropped. It leaves room for the largest snapshot of a topic. */
+const dropAt = { count: 200_000, bytes: 128 * 2 ** 20 } as const;
+/** Other events are rare and explain the messages, so they have more room. */
+const eventsMax = 2 * dropAt.count;
+/** `Date.now` has no fractions, so a smaller difference from it is no drift. */
+const driftMsMax = 2;
+/** After the wall clock was set back, time runs at this speed until that has caught up. */
+const slowSpeed = 0.99;
+
+export class EventQueue {
+  readonly #consume: (event: MonitorEvent) => unknown;
+  readonly #failed: (cause: unknown) => void;
+  readonly #longAt: Length;
+  #events: (MonitorEvent | undefined)[] = [];
+  #head = 0;
+  #byteCount = 0;
+  #isBusy = false;
+  /** The dropped events by topic. Their `loss` events follow when there is room. */
+  readonly #dropped = new Map<string | undefined, number>();
+  #idle: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined;
+  #offsetMs = Date.now() - systemClock.nowMs();
+  #lastMs = 0;
+  /** When `#lastMs` was read, by the monotonic clock. */
+  #readMs = 0;
+
+  /** @param longAt From which length `wait` is a promise. */
+  constructor(
+    consume: (event: MonitorEvent) => unknown,
+    failed: (cause: unknown) => void,
+    longAt: Length = waitAt,
+  ) {
+    this.#longAt = longAt;
+    this.#consume = consume;
+    this.#failed = failed;
+  }
+
+  /** The time for an event. It keeps increasing if the wall clock is set back. */
+  nowMs(): number {
+    const readMs = systemClock.nowMs();
+    const slowMs = this.#lastMs + slowSpeed * Math.max(0, readMs - this.#readMs);
+    this.#readMs = readMs;
+    this.#lastMs = Math.max(this.#offsetMs + readMs, slowMs);
+    return this.#lastMs;
+  }
+
+  /** Converts a recent time of the wall clock, which is behind after it was set back. */
+  fromWallMs(wallMs: number): number {
+    const leadMs = this.nowMs() - this.#readMs - this.#offsetMs;
+    return leadMs > driftMsMax ? Math.min(wallMs + leadMs, this.#lastMs) : wallMs;
+  }
+
+  /** Follows the wall clock, which may be set, and keeps running while the machine sleeps. */
+  calibrate(): void {
+    const offsetMs = Date.now() - systemClock.nowMs();
+    if (Math.abs(offsetMs - this.#offsetMs) > driftMsMax) this.#offsetMs = offsetMs;
+  }
+
+  push(event: MonitorEvent): void {
+    if (this.#isBusy) this.#enqueue(event);
+    else {
+      this.#isBusy = true;
+      if (this.#call(event)) this.#drain();
+    }
+  }
+
+  /** A promise while the queue is so long that senders should wait. */
+  get wait(): Wait {
+    const isLong = this.#count >= this.#longAt.count || this.#byteCount >= this.#longAt.bytes;
+    return isLong ? this.idle() : undefined;
+  }
+
+  /** Resolves when the consumer has finished all events. */
+  idle(): Promise<void> {
+    if (!this.#isBusy) return Promise.resolve();
+    if (this.#idle === undefined) {
+      let resolve = (): void => {};
+      const promise = new Promise<void>((given) => (resolve = given));
+      this.#idle = { promise, resolve };
+    }
+    return this.#idle.promise;
+  }
+
+  get #count(): number {
+    return this.#events.length - this.#head;
+  }
+
+  #enqueue(event: MonitorEvent): void {
+    if (event.kind !== "message") {
+      if (this.#count < eventsMax) this.#events.push(event);
+      else this.#drop(undefined, event.kind === "loss" ? event.count : 1);
+    } else if (this.#count >= dropAt.count || this.#byteCount >= dropAt.bytes) {
+      this.#drop(event.topic, 1);
+    } else {
+      this.#byteCount += event.payload.length;
+      // A copy, because the transport reuses its buffer.
+      this.#events.push({ ...event, payload: new Uint8Array(event.payload) });
+    }
+  }
+
+  #drop(topic: string | undefined, count: number): void {
+    const key = this.#dropped.has(topic) || this.#dropped.size < waitAt.count ? topic : undefined;
+    this.#dropped.set(key, (this.#dropped.get(key) ?? 0) + count);
+  }
+
+  /** @returns False if the consumer is still busy. The queue then continues when it has finished. */
+  #call(event: MonitorEvent): boolean {
+    try {
+      const outcome = this.#consume(event);
+      if (outcome === undefined || !isThenable(outcome)) return true;
+      Promise.resolve(outcome).then(
+        () => this.#drain(),
+        (cause: unknown) => {
+          this.#failed(cause);
+          this.#drain();
+        },
+      );
+      return false;
+    } catch (cause) {
+      this.#failed(cause);
+      return true;
+    }
+  }
+
+  #drain(): void {
+    for (let event = this.#shift(); event !== undefined; event = this.#shift()) {
+      if (!this.#call(event)) return;
+    }
+    this.#isBusy = false;
+    this.#idle?.resolve();
+    this.#idle = undefined;
+  }
+
+  #shift(): MonitorEvent | undefined {
+    if (this.#dropped.size > 0 && this.#count < dropAt.count / 2) {
+      for (const [topic, count] of this.#dropped) {
+        const timeMs = this.nowMs();
+        this.#events.push({ kind: "loss", timeMs, topic, count, reason: "queue-full" });
+      }
+      this.#dropped.clear();
+    }
+    if (this.#count === 0) return undefined;
+    const event = this.#events[this.#head];
+    this.#events[this.#head++] = undefined;
+    if (event?.kind === "message") this.#byteCount -= event.payload.length;
+    if (this.#head >= waitAt.count && this.#head >= this.#count) {
+      this.#events = this.#events.slice(this.#head);
+      this.#head = 0;
+    }
+    return event;
+  }
+}

@@ -1,0 +1,75 @@
+/** What a `Monitor` reports. Recordings store the same events. */
+
+import type { StaleReason } from "../../core/state.ts";
+import type { KeptDescription, SchemaText } from "../../plexus/network/description.ts";
+
+export type MonitorEvent = MessageEvent | StatusEvent | TypeEvent | ProgramEvent | LossEvent;
+
+interface Timed {
+  /** When it was observed, in milliseconds since 1970, with fractions. It never decreases. */
+  readonly timeMs: number;
+}
+
+/** A message, still encoded. */
+export interface MessageEvent extends Timed {
+  readonly kind: "message";
+  readonly topic: string;
+  /** May be a view into a larger buffer. Copy it if you keep it. */
+  readonly payload: Uint8Array;
+  /** The id of the sending plexus; undefined for a non-plexo client. */
+  readonly sender: string | undefined;
+  readonly sequence: number | undefined;
+  /** The key of a kept value; undefined if the type has no keys, or is encrypted. */
+  readonly key: string | undefined;
+  /** By the sender's clock, if the sender provides it. */
+  readonly sentAtMs: number | undefined;
+  /** `snapshot`: a kept value that was sent earlier, before the monitor could receive it. */
+  readonly role: "message" | "snapshot" | "request" | "reply";
+}
+
+/** One sender's kept value has become stale or fresh again, or was withdrawn. A new value is fresh. */
+export interface StatusEvent extends Timed {
+  readonly kind: "status";
+  readonly topic: string;
+  readonly key: string | undefined;
+  readonly sender: string | undefined;
+  readonly status: "fresh" | "withdrawn" | StaleReason;
+  /** When the value became stale. It can be earlier than `timeMs`. */
+  readonly sinceMs: number | undefined;
+}
+
+/** How one sender describes a type. It may follow the sender's first messages, and may be repeated. */
+export interface TypeEvent extends Timed {
+  readonly kind: "type";
+  readonly topic: string;
+  /** Undefined if only subscribers describe the type, as for the messages of a non-plexo client. */
+  readonly sender: string | undefined;
+  readonly schema: SchemaText | undefined;
+  readonly kept: KeptDescription | undefined;
+  /** The reply topic, if a program handles requests of this type. */
+  readonly answerTopic: string | undefined;
+}
+
+/** A program has appeared or gone. */
+export interface ProgramEvent extends Timed {
+  readonly kind: "program";
+  /** As in `sender`. */
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+  /**
+   * `running`: it was there when the monitor started. `silent`: it was killed, paused or cut off.
+   * A silent program that returns has `joined` again.
+   */
+  readonly status: "running" | "joined" | "closed" | "silent";
+}
+
+/** Messages did not reach the monitor, or its consumer. */
+export interface LossEvent extends Timed {
+  readonly kind: "loss";
+  /** Undefined if the topic is unknown. */
+  readonly topic: string | undefined;
+  readonly count: number;
+  /** A `DropReason`, or `gap` for numbers that are missing among a sender's ids. */
+  readonly reason: string;
+}

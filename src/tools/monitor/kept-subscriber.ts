@@ -1,0 +1,41 @@
+/**
+ * The plexus in which a monitor subscribes to kept values. It is nested in the monitored plexus.
+ * A plexus has one replica and one `keep` for each topic, so states of undecoded values would
+ * conflict there with the neurons of the program.
+ */
+import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
+import type { Label } from "../../core/impulse-id.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import { Plexus } from "../../plexus/plexus.ts";
+import type { Heartbeat, Snapshot } from "../../protocol/kept/control-messages.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+
+/** The value of a message that was reported when it arrived. Replicas need not hold its payload. */
+export const reportedValue: Uint8Array = new Uint8Array(0);
+
+export class KeptSubscriber extends Plexus {
+  /** @param controlReceived Called with each heartbeat, and each part of a snapshot. */
+  constructor(controlReceived: (message: Heartbeat | Snapshot) => void) {
+    super({ name: "monitor", visibility: "hidden" });
+    void this.internals.control.whenLoaded(({ router }) => {
+      router.register({
+        messageReceived: (message) => {
+          if (message.kind === "beat" || message.kind === "told") controlReceived(message);
+        },
+      });
+    });
+  }
+
+  /** Messages come through `record` instead, after they have been reported. */
+  override transduce(): Wait {
+    return undefined;
+  }
+
+  /** Passes a message to the state of its topic. */
+  record(neuron: Neuron<Uint8Array>, label: Label | undefined, metadata: ArrivalMetadata): void {
+    const impulse = Impulse.ofBytes(neuron, reportedValue, undefined, label, metadata);
+    impulse.claim();
+    // A replica takes each message at once.
+    void super.transduce(impulse);
+  }
+}

@@ -1,0 +1,116 @@
+/** Reports lost messages: those that the plexus has counted, and gaps in the senders' numbers. */
+import type { DropReason } from "../../core/incident.ts";
+import type { Counts } from "../../core/stats.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import { decodeFields } from "../../protocol/compact/fields.ts";
+import type { Heartbeat, KeptValue, Snapshot } from "../../protocol/kept/control-messages.ts";
+import type { EventQueue } from "./event-queue.ts";
+import type { Sequence } from "./sequence.ts";
+import type { TopicRecord, TopicTable } from "./topic-table.ts";
+
+/** The other reasons concern messages that the monitor has got, or that were not meant for it. */
+const lossReasons: readonly DropReason[] = [
+  "lost",
+  "malformed",
+  "queue-full",
+  "timed-out",
+  "topic-limit",
+];
+
+export class Losses {
+  readonly #plexus: Plexus;
+  readonly #topics: TopicTable;
+  readonly #queue: EventQueue;
+  readonly #withGaps = new Map<Sequence, TopicRecord>();
+  /** The counters at the last check, by reason, and by reason and topic. */
+  #counted = new Map<string, number>();
+  /** As `TopicRecord.reportedCount`, for losses of unknown topics. */
+  #reportedCount = 0;
+
+  constructor(plexus: Plexus, topics: TopicTable, queue: EventQueue) {
+    this.#plexus = plexus;
+    this.#topics = topics;
+    this.#queue = queue;
+    this.#readCounters(() => {});
+  }
+
+  gapOpened(record: TopicRecord, sequence: Sequence): void {
+    this.#withGaps.set(sequence, record);
+  }
+
+  /** Learns which of a sender's numbers belong to no message. */
+  controlReceived(message: Heartbeat | Snapshot): void {
+    const { topic, from, latest } = message;
+    const sequence = this.#topics.sequenceOfSender(topic, from);
+    sequence.isKept = true;
+    // The sender knows of the subscription now, so it reports all later changes.
+    sequence.changesKnownAfter ??= latest;
+    if (message.kind === "beat") {
+      if ((message.withdrawn ?? message.marked) !== undefined) sequence.skip(latest, latest);
+    } else if (message.after >= sequence.changesKnownAfter && message.values.some(isReplayed)) {
+      sequence.skip(message.after + 1, message.upTo);
+    }
+  }
+
+  /**
+   * @param beforeMs Gaps that opened later may still be filled.
+   * @param isLast No message will fill them, so they count too, unless a withdrawal may explain them.
+   */
+  check(beforeMs: number, isLast = false): void {
+    this.#readCounters((topic, reason, count) => {
+      if (topic === undefined) this.#reportedCount += count;
+      else if (this.#topics.isMonitored(topic)) this.#topics.obtain(topic).reportedCount += count;
+      else return;
+      this.#report(topic, reason, count);
+    });
+    for (const [sequence, record] of this.#withGaps) {
+      const missingCount = sequence.takeMissing(isLast && !sequence.isKept ? Infinity : beforeMs);
+      if (!sequence.hasOpenGaps) this.#withGaps.delete(sequence);
+      if (record.hasCalls) continue;
+      // A transport that counts a loss leaves a gap too.
+      const ofTopic = Math.min(missingCount, record.reportedCount);
+      const ofAny = Math.min(missingCount - ofTopic, this.#reportedCount);
+      record.reportedCount -= ofTopic;
+      this.#reportedCount -= ofAny;
+      const count = missingCount - ofTopic - ofAny;
+      if (count > 0) this.#report(record.topic, "gap", count);
+    }
+  }
+
+  #report(topic: string | undefined, reason: string, count: number): void {
+    this.#queue.push({ kind: "loss", timeMs: this.#queue.nowMs(), topic, count, reason });
+  }
+
+  #readCounters(grown: (topic: string | undefined, reason: string, count: number) => void): void {
+    const stats = this.#plexus.stats();
+    const before = this.#counted;
+    this.#counted = new Map();
+    const growthOf = (key: string, { dropped }: Counts, reason: DropReason): number => {
+      const count = dropped[reason];
+      if (count === undefined) return 0;
+      this.#counted.set(key, count);
+      // The counters of an evicted topic start again.
+      return Math.max(0, count - (before.get(key) ?? 0));
+    };
+    for (const reason of lossReasons) {
+      if (stats.dropped[reason] === undefined) continue;
+      let restCount = growthOf(reason, stats, reason);
+      for (const [topic, counts] of Object.entries(stats.topics)) {
+        const count = growthOf(`${reason} ${topic}`, counts, reason);
+        restCount -= count;
+        if (count > 0) grown(topic, reason, count);
+      }
+      if (restCount > 0) grown(undefined, reason, restCount);
+    }
+  }
+}
+
+/** A gateway keeps the values that a broker replays without sending messages. */
+function isReplayed({ fields }: KeptValue): boolean {
+  try {
+    return fields.length > 0 && decodeFields(fields).isStored === true;
+  } catch {
+    // The replica reports malformed fields.
+    return false;
+  }
+}

@@ -1,0 +1,402 @@
+/** Reports everything that happens on a network as one stream of events. */
+
+import type { Impulse } from "../../core/impulse.ts";
+import { failureIncident } from "../../core/incident.ts";
+import { type DeliveryRecorder, Receptor } from "../../core/receptor.ts";
+import type { StateReadiness, StateSource } from "../../core/state.ts";
+import type { Subscription } from "../../core/subscription.ts";
+import { checkPattern, isPattern, isTopic, type TopicPattern } from "../../core/topic.ts";
+import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
+import type { PlexusInternals } from "../../plexus/base.ts";
+import {
+  type Description,
+  keyOf,
+  type NodeDescription,
+  networkNeuron,
+} from "../../plexus/network/description.ts";
+import { Plexus } from "../../plexus/plexus.ts";
+import { callRoles } from "../../protocol/requests/call-mark.ts";
+import { checkFunction, wrongArgument } from "../../util/checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { ClosedError, UsageError } from "../../util/errors.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { Network } from "../network/network.ts";
+import { EventQueue } from "./event-queue.ts";
+import type { MonitorEvent } from "./events.ts";
+import { KeptSubscriber } from "./kept-subscriber.ts";
+import { KeptTopics } from "./kept-topics.ts";
+import { Losses } from "./losses.ts";
+import { OwnTypes } from "./own-types.ts";
+import { Programs } from "./programs.ts";
+import { RawSender } from "./raw-sender.ts";
+import { type TopicRecord, TopicTable } from "./topic-table.ts";
+import { Types } from "./types.ts";
+
+/** Options of a `Monitor`. */
+export interface MonitorOptions {
+  /** The topics and patterns to report. Default: all. Programs are reported in any case. */
+  readonly topics?: readonly TopicPattern[] | undefined;
+  /**
+   * Called with each event, in order. If it returns a promise, the next call waits for that, and
+   * transports that can do so slow their senders down. An error is reported as an incident.
+   */
+  readonly onEvent: (event: MonitorEvent) => unknown;
+}
+
+/** Options of `Monitor.send` and `Monitor.withdraw`. */
+export interface MonitorSendOptions {
+  /** The key of the value, for a kept type with keys. It must be what `keep` returns for the value. */
+  readonly key?: string | undefined;
+}
+
+const optionTable: OptionTable<MonitorOptions> = { topics: "an array", onEvent: "a function" };
+const sendOptionTable: OptionTable<MonitorSendOptions> = { key: "a string" };
+
+const checkIntervalMs = 250;
+/** Reading the drop counters takes milliseconds with thousands of topics. */
+const lossIntervalMs = 1_000;
+/** A missing message may take this long by another route. */
+const reorderMs = 2_000;
+/** Programs on a new transport have described themselves within this time. */
+const discoveryMs = 3_000;
+
+/**
+ * Reports the messages, kept values, types, programs and losses of a network as one stream of
+ * events, without knowing any type.
+ *
+ * ```ts
+ * const plexus = new Plexus({ ganglia, watches: "messages", visibility: "hidden" });
+ * const monitor = new Monitor(plexus, { onEvent: (event) => console.log(event) });
+ * await monitor.ready;
+ * ```
+ */
+export class Monitor implements AsyncDisposable {
+  /** The programs and types as they are now. */
+  readonly network: Network;
+  /** The `sender` of the messages that the monitor's own plexus sends. */
+  readonly id: string;
+  /** Resolves when the monitor or its plexus has been closed, and `onEvent` has finished all events. */
+  readonly closed: Promise<void>;
+  readonly #closeCalled = makeLatch();
+  readonly #plexus: Plexus;
+  readonly #internals: PlexusInternals;
+  readonly #queue: EventQueue;
+  readonly #topics: TopicTable;
+  readonly #subscriber: KeptSubscriber;
+  readonly #kept: KeptTopics;
+  readonly #descriptions: StateSource<Description>;
+  readonly #programs: Programs;
+  readonly #types: Types;
+  readonly #ownTypes: OwnTypes;
+  readonly #losses: Losses;
+  /** Created by the first `send`. */
+  #sender: RawSender | undefined;
+  readonly #subscriptions: Subscription[] = [];
+  readonly #startedMs = systemClock.nowMs();
+  readonly #firstTransportCount: number;
+  #transportCount: number;
+  /** Until then, a program that appears may have been running before. */
+  #discoversUntilMs = this.#startedMs + discoveryMs;
+  #lossCheckMs = this.#startedMs + lossIntervalMs;
+  #timer: Pick<ClockTimer, "cancel">;
+  #ready: Promise<StateReadiness> | undefined;
+  #closing: Promise<void> | undefined;
+
+  /**
+   * @param plexus It may get its transports later. Closing it closes the monitor too.
+   * @throws {UsageError} if an option or a pattern is malformed. @throws {ClosedError}
+   */
+  constructor(plexus: Plexus, options: MonitorOptions) {
+    const patterns = checkedPatterns(plexus, options);
+    this.closed = this.#closeCalled.opened.then(() => this.#closing);
+    this.#plexus = plexus;
+    this.#internals = plexus.internals;
+    const { host } = this.#internals;
+    host.checkOpen();
+    const failed = (what: string, cause: unknown): void =>
+      host.report({ ganglion: plexus.name, ...failureIncident("reactant-failed", what, cause) });
+    this.id = host.origin.text;
+    const { onEvent } = options;
+    const consume = (event: MonitorEvent): unknown => {
+      if (event.kind === "message") this.#sender?.observe(event);
+      return onEvent(event);
+    };
+    const queue = new EventQueue(consume, (cause) => failed("onEvent failed", cause));
+    const topics = new TopicTable(patterns);
+    this.#queue = queue;
+    this.#topics = topics;
+    this.#firstTransportCount = this.#transportCount = this.#countTransports();
+    this.#losses = new Losses(plexus, topics, queue);
+    const subscriber = new KeptSubscriber((message) => {
+      if (kept.find(message.topic) !== undefined) this.#losses.controlReceived(message);
+    });
+    const kept = new KeptTopics({ subscriber, queue, topics }, failed);
+    this.#subscriber = subscriber;
+    this.#kept = kept;
+    this.#ownTypes = new OwnTypes({ internals: this.#internals, queue, topics, kept });
+    plexus.infuse(subscriber);
+    this.network = new Network(plexus);
+    this.#descriptions = plexus.state(networkNeuron).source;
+    this.#types = new Types(queue, this.#descriptions);
+    this.#timer = background.startTimer(checkIntervalMs, () => this.#check());
+    this.#programs = new Programs(queue, (node) => this.#wasRunning(node));
+    const watch = this.#descriptions.watch((key) => {
+      if (key === keyOf.node) this.#programs.compare(this.#descriptions.all(key));
+      else this.#described(key);
+    });
+    void watch.ended.then(() => this.close());
+    try {
+      for (const [index, pattern] of patterns.entries()) {
+        const receptor = new DirectReceptor((impulse) => this.#received(impulse, index));
+        this.#subscriptions.push(plexus.subscribeReceptor(pattern, receptor));
+        // Hidden senders do not describe their types.
+        if (!isPattern(pattern)) kept.subscribe(pattern);
+      }
+    } catch (cause) {
+      void this.close();
+      throw cause;
+    }
+    // Programs that appear after the first replies have joined, whether or not `ready` is read.
+    if (this.#transportCount > 0) this.#endDiscoveryAfter(this.network.ready);
+  }
+
+  /**
+   * Resolves when the subscriptions are in effect, and the programs, types and kept values that
+   * exist have been reported. Read it after the plexus has got its transports.
+   * Rejects if the monitor is closed first.
+   */
+  get ready(): Promise<StateReadiness> {
+    if (this.#ready === undefined) {
+      this.#ready = this.#whenReady();
+      // As with a `State`, closing must not cause an unhandled rejection.
+      this.#ready.catch(() => {});
+    }
+    return this.#ready;
+  }
+
+  /**
+   * Sends an encoded value through the plexus. The plexus keeps it, as a program with the type's
+   * neuron would, if it has a key or the network describes its type as kept. It withdraws the value
+   * when the monitor reports one from another sender for that key.
+   * @throws {UsageError} (rejects) if the key is missing for a type with keys, or given for another.
+   * @throws {ClosedError} (rejects) as `transmitRaw` does.
+   */
+  async send(topic: string, payload: Uint8Array, options: MonitorSendOptions = {}): Promise<void> {
+    checkOptions("send", options, sendOptionTable);
+    this.#checkOpen();
+    const [plexus, queue, kept] = [this.#plexus, this.#queue, this.#kept];
+    this.#sender ??= new RawSender({ plexus, network: this.network, queue, kept });
+    await this.#sender.send(topic, payload, options.key);
+  }
+
+  /**
+   * Withdraws a kept value that was sent with `send`.
+   * @returns False if there is none, as after another sender has replaced it.
+   * @throws {ClosedError}
+   */
+  withdraw(topic: string, options: MonitorSendOptions = {}): boolean {
+    checkOptions("withdraw", options, sendOptionTable);
+    this.#checkOpen();
+    return this.#sender?.withdraw(topic, options.key) ?? false;
+  }
+
+  /** The present, by the clock of the events. It keeps running if the system's clock is set back. */
+  get nowMs(): number {
+    return this.#queue.nowMs();
+  }
+
+  /** Stops monitoring, and leaves the plexus open. Resolves when `onEvent` has finished all events. */
+  close(): Promise<void> {
+    // Deferred, because `onEvent` may call this while other events are being reported.
+    this.#closing ??= Promise.resolve().then(() => this.#close());
+    this.#closeCalled.open();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    this.#timer.cancel();
+    for (const subscription of this.#subscriptions) subscription.unsubscribe();
+    this.#descriptions.close();
+    this.network.close();
+    this.#kept.close();
+    this.#losses.check(this.#queue.nowMs() - checkIntervalMs, true);
+    await this.#subscriber.close();
+    await this.#queue.idle();
+  }
+
+  #checkOpen(): void {
+    if (this.#closing !== undefined) throw new ClosedError("the monitor was closed");
+  }
+
+  async #whenReady(): Promise<StateReadiness> {
+    const described = this.#whenDescribed();
+    this.#endDiscoveryAfter(described);
+    const [network] = await Promise.all([
+      described,
+      ...this.#subscriptions.map(({ ready }) => ready),
+    ]);
+    this.#checkOpen();
+    this.#ownTypes.check();
+    const all = [network, ...(await this.#kept.ready())];
+    await this.#queue.idle();
+    this.#checkOpen();
+    return {
+      isComplete: all.every(({ isComplete }) => isComplete),
+      missingCount: Math.max(...all.map(({ missingCount }) => missingCount)),
+    };
+  }
+
+  async #whenDescribed(): Promise<StateReadiness> {
+    const first = await this.network.ready;
+    if (this.#countTransports() === this.#firstTransportCount) return first;
+    // The first request may have preceded the transports. The replies to a second one arrive after
+    // the descriptions that the programs have sent since.
+    const second = new Network(this.#subscriber);
+    try {
+      return await second.ready;
+    } finally {
+      second.close();
+    }
+  }
+
+  #received(impulse: Impulse, patternIndex: number): Wait {
+    const { topic, label, call, key } = impulse;
+    const record = this.#topics.obtain(topic);
+    if (record.patternIndex !== patternIndex) return undefined;
+    const isOwn = impulse.source === undefined && (label === undefined || label.hops === 0);
+    const synapse = isOwn ? this.#internals.synapses.find(topic) : undefined;
+    if (synapse !== undefined) this.#ownTypes.sent(synapse);
+    const kept = key === undefined ? this.#kept.find(topic) : this.#kept.obtain(topic);
+    const sequence = label && this.#topics.sequenceOf(record, label);
+    const sender = sequence?.sender ?? (isOwn ? this.id : undefined);
+    const timeMs = this.#queue.nowMs();
+    if (call !== undefined) record.hasCalls = true;
+    if (sequence !== undefined && key !== undefined) sequence.isKept = true;
+    const isNew = kept?.record(impulse, sender) ?? true;
+    if (label !== undefined && sequence?.add(label.sequence, timeMs) === true) {
+      this.#losses.gapOpened(record, sequence);
+      this.#explainGap(record, sequence.sender);
+    }
+    if (!isNew) return undefined;
+    const isRequest = call === undefined ? impulse.isRequest : call[0] !== callRoles.reply;
+    this.#queue.push({
+      kind: "message",
+      timeMs,
+      topic,
+      payload: impulse.bytes,
+      // The id of a non-plexo client's message may have been assigned here.
+      sender: impulse.cameWithoutId ? undefined : sender,
+      sequence: impulse.cameWithoutId ? undefined : label?.sequence,
+      key,
+      sentAtMs: impulse.sentAtMs,
+      role: isRequest ? "request" : call === undefined ? "message" : "reply",
+    });
+    return this.#queue.wait;
+  }
+
+  /** A sender that does not describe itself may keep values, and have withdrawn one. */
+  #explainGap({ topic, hasCalls }: TopicRecord, sender: string): void {
+    if (hasCalls || this.#kept.find(topic) !== undefined) return;
+    if (!this.#types.descriptionsOf(topic).has(sender)) this.#kept.subscribe(topic);
+  }
+
+  #described(key: string): void {
+    const [topic = ""] = key.split(" ");
+    if (key !== keyOf.type(topic) && key !== keyOf.schema(topic)) return;
+    const isKnown = this.#topics.find(topic) !== undefined;
+    if (!isKnown && (!isTopic(topic) || !this.#topics.isMonitored(topic))) return;
+    const descriptions = this.#types.descriptionsOf(topic);
+    // A program describes its types before itself, but its name should be known first.
+    if (!this.#programs.hasAll(descriptions.keys())) {
+      this.#programs.compare(this.#descriptions.all(keyOf.node));
+    }
+    this.#types.compare(topic, descriptions);
+    this.#kept.described(topic, descriptions);
+    const record = this.#topics.obtain(topic);
+    for (const { answerTopic } of descriptions.values()) {
+      if (answerTopic === undefined) continue;
+      record.hasCalls = true;
+      if (this.#topics.isMonitored(answerTopic)) this.#topics.obtain(answerTopic).hasCalls = true;
+    }
+  }
+
+  #check(): void {
+    this.#timer = background.startTimer(checkIntervalMs, () => this.#check());
+    this.#queue.calibrate();
+    this.#noticeTransports();
+    this.#ownTypes.check();
+    this.#kept.settle();
+    const nowMs = systemClock.nowMs();
+    // While a transport is paused, what explains a gap may be waiting unread.
+    const isPaused = this.#internals.host.ganglia().some(({ control }) => control?.isHeld);
+    if (nowMs < this.#lossCheckMs) return;
+    this.#lossCheckMs = nowMs + lossIntervalMs;
+    this.#losses.check(this.#queue.nowMs() - (isPaused ? 10 : 1) * reorderMs);
+  }
+
+  #countTransports(): number {
+    const ganglia = this.#internals.host.ganglia();
+    return ganglia.filter(({ ganglion }) => !(ganglion instanceof KeptSubscriber)).length;
+  }
+
+  #noticeTransports(): void {
+    const count = this.#countTransports();
+    if (count > this.#transportCount) this.#discoversUntilMs = systemClock.nowMs() + discoveryMs;
+    this.#transportCount = count;
+  }
+
+  #endDiscoveryAfter(described: Promise<unknown>): void {
+    this.#noticeTransports();
+    const count = this.#transportCount;
+    this.#discoversUntilMs = Number.POSITIVE_INFINITY;
+    const end = (): void => {
+      this.#noticeTransports();
+      if (count === this.#transportCount) this.#discoversUntilMs = 0;
+    };
+    described.then(end, end);
+  }
+
+  #wasRunning({ clockMs: uptimeMs = Number.POSITIVE_INFINITY }: NodeDescription): boolean {
+    this.#noticeTransports();
+    const nowMs = systemClock.nowMs();
+    return nowMs < this.#discoversUntilMs && uptimeMs > nowMs - this.#startedMs;
+  }
+}
+
+/** Has no queue, so that messages and other events stay in one order, in the monitor's queue. */
+class DirectReceptor extends Receptor {
+  readonly #receive: (impulse: Impulse) => Wait;
+
+  constructor(receive: (impulse: Impulse) => Wait) {
+    super(undefined, () => {}, {});
+    this.#receive = receive;
+  }
+
+  override take(_payload: unknown, impulse: Impulse, recorder: DeliveryRecorder): Wait {
+    recorder.delivered += 1;
+    return this.#receive(impulse);
+  }
+}
+
+function checkedPatterns(plexus: Plexus, options: MonitorOptions): readonly TopicPattern[] {
+  if (!(plexus instanceof Plexus)) {
+    throw wrongArgument("the first argument of Monitor", plexus, "a Plexus");
+  }
+  checkOptions("Monitor", options, optionTable);
+  checkFunction("the option onEvent of Monitor", options.onEvent);
+  const { topics = [">"] } = options;
+  if (topics.length === 0) {
+    throw new UsageError("the option topics of Monitor is empty; leave it out to monitor all");
+  }
+  for (const topic of topics) {
+    if (typeof topic !== "string")
+      throw wrongArgument("a topic given to Monitor", topic, "a string");
+    checkPattern(topic);
+  }
+  return [...topics];
+}

@@ -1,0 +1,52 @@
+/** Reports the programs that appear and go. */
+
+import type { SourceEntry } from "../../core/state.ts";
+import type { Description, NodeDescription } from "../../plexus/network/description.ts";
+import type { EventQueue } from "./event-queue.ts";
+import type { ProgramEvent } from "./events.ts";
+
+export class Programs {
+  readonly #queue: EventQueue;
+  readonly #wasRunning: (node: NodeDescription) => boolean;
+  /** The programs that are online. The state limits their number. */
+  readonly #online = new Map<string, NodeDescription>();
+  readonly #reported = new WeakSet<Description>();
+
+  /** @param wasRunning Whether a program that appears now was there before the monitor. */
+  constructor(queue: EventQueue, wasRunning: (node: NodeDescription) => boolean) {
+    this.#queue = queue;
+    this.#wasRunning = wasRunning;
+  }
+
+  hasAll(ids: Iterable<string>): boolean {
+    for (const id of ids) if (!this.#online.has(id)) return false;
+    return true;
+  }
+
+  /** @param entries The descriptions of all nodes. */
+  compare(entries: readonly SourceEntry<Description>[]): void {
+    const gone = new Map(this.#online);
+    for (const { value: node, sender: id, stale } of entries) {
+      if (node.kind !== "node" || id === undefined) continue;
+      gone.delete(id);
+      const wasReported = this.#reported.has(node);
+      this.#reported.add(node);
+      // A program may already have closed when its description is processed.
+      if (!this.#online.has(id) && (stale === undefined || !wasReported)) {
+        this.#online.set(id, node);
+        this.#report(id, node, !wasReported && this.#wasRunning(node) ? "running" : "joined");
+      }
+      if (stale !== undefined && this.#online.delete(id)) {
+        this.#report(id, node, stale.reason === "closed" ? "closed" : "silent");
+      }
+    }
+    for (const [id, node] of gone) {
+      this.#online.delete(id);
+      this.#report(id, node, "silent");
+    }
+  }
+
+  #report(id: string, { name, host }: NodeDescription, status: ProgramEvent["status"]): void {
+    this.#queue.push({ kind: "program", timeMs: this.#queue.nowMs(), id, name, host, status });
+  }
+}

@@ -1,0 +1,102 @@
+/** Reports how programs describe their types, whenever more than their counters has changed. */
+
+import type { StateSource } from "../../core/state.ts";
+import {
+  type Description,
+  isSender,
+  type KeptDescription,
+  keyOf,
+  type SchemaText,
+  type TypeDescription,
+} from "../../plexus/network/description.ts";
+import type { EventQueue } from "./event-queue.ts";
+import type { TypeEvent } from "./events.ts";
+
+type Described = Pick<TypeEvent, "schema" | "kept" | "answerTopic">;
+
+/** The descriptions of one type, by program. */
+export type TypeDescriptions = ReadonlyMap<string, TypeDescription>;
+
+export class Types {
+  readonly #queue: EventQueue;
+  readonly #source: StateSource<Description>;
+  /** By topic and sender. It has only what the state has too. */
+  readonly #reported = new Map<string, ReadonlyMap<string | undefined, Described>>();
+  /** Gives each schema one object, so that comparing needs no look at its text. */
+  readonly #schemas = new WeakMap<Description, SchemaText>();
+
+  constructor(queue: EventQueue, source: StateSource<Description>) {
+    this.#queue = queue;
+    this.#source = source;
+  }
+
+  /** What the programs that are online report about a type. */
+  descriptionsOf(topic: string): TypeDescriptions {
+    const descriptions = new Map<string, TypeDescription>();
+    for (const { value, sender, isStale } of this.#source.all(keyOf.type(topic))) {
+      if (value.kind === "type" && sender !== undefined && !isStale)
+        descriptions.set(sender, value);
+    }
+    return descriptions;
+  }
+
+  compare(topic: string, descriptions: TypeDescriptions): void {
+    const before = this.#reported.get(topic);
+    const now = this.#describe(descriptions, this.#schemasOf(topic));
+    if (now.size === 0) this.#reported.delete(topic);
+    else this.#reported.set(topic, now);
+    for (const [sender, described] of now) {
+      if (isSame(before?.get(sender), described)) continue;
+      this.#queue.push({ kind: "type", timeMs: this.#queue.nowMs(), topic, sender, ...described });
+    }
+  }
+
+  #describe(
+    descriptions: TypeDescriptions,
+    schemas: ReadonlyMap<string, SchemaText>,
+  ): Map<string | undefined, Described> {
+    const all = [...descriptions.values()];
+    const answerTopic = all.find((each) => each.answerTopic !== undefined)?.answerTopic;
+    const described = new Map<string | undefined, Described>();
+    let hasSenderSchema = false;
+    for (const [sender, description] of descriptions) {
+      if (!isSender(description)) continue;
+      const schema = schemas.get(sender);
+      hasSenderSchema ||= schema !== undefined;
+      described.set(sender, { schema, kept: description.kept || undefined, answerTopic });
+    }
+    // A responder announces the schema of its replies before it has sent one.
+    const [schema] = schemas.values();
+    const isListened = described.size === 0 && all.some(({ reactantCount }) => reactantCount > 0);
+    if (isListened || (schema !== undefined && !hasSenderSchema)) {
+      const kept = all.find((each) => each.kept)?.kept || undefined;
+      described.set(undefined, { schema, kept, answerTopic });
+    }
+    return described;
+  }
+
+  #schemasOf(topic: string): ReadonlyMap<string, SchemaText> {
+    const schemas = new Map<string, SchemaText>();
+    for (const { value, sender, isStale } of this.#source.all(keyOf.schema(topic))) {
+      if (value.kind !== "schema" || sender === undefined || isStale) continue;
+      let schema = this.#schemas.get(value);
+      if (schema === undefined) {
+        const { notation, text, typeName, descriptorSet } = value;
+        schema = { notation, text, ...(descriptorSet && { typeName, descriptorSet }) };
+        this.#schemas.set(value, schema);
+      }
+      schemas.set(sender, schema);
+    }
+    return schemas;
+  }
+}
+
+function isSame(before: Described | undefined, { schema, kept, answerTopic }: Described): boolean {
+  if (before === undefined || before.schema !== schema) return false;
+  return before.answerTopic === answerTopic && isSameKept(before.kept, kept);
+}
+
+function isSameKept(one: KeptDescription | undefined, other: KeptDescription | undefined): boolean {
+  const members = ["hasKeys", "keyField", "isDurable", "staleAfterMs"] as const;
+  return members.every((member) => one?.[member] === other?.[member]);
+}

@@ -1,0 +1,469 @@
+/** A live view of the plexuses on a network, and of the types that they exchange. */
+
+import { type ReadableStore, subscribeTo } from "../../core/readable-store.ts";
+import type { State, StateEntry, StateReadiness } from "../../core/state.ts";
+import type { Subscription } from "../../core/subscription.ts";
+import { checkPattern, isPattern, matches, type TopicPattern } from "../../core/topic.ts";
+import { systemClock } from "../../io/clock.ts";
+import {
+  type Description,
+  isSender,
+  type KeptDescription,
+  keyOf,
+  type NodeDescription,
+  networkNeuron,
+  type SchemaText,
+  type TypeDescription,
+} from "../../plexus/network/description.ts";
+import type { Trouble as ReportedTrouble } from "../../plexus/network/trouble-log.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import { checkFunction, wrongArgument } from "../../util/checks/arguments.ts";
+import { keptOfType } from "./kept-type.ts";
+import { legacyCodeOf } from "./legacy-codes.ts";
+import { reuseEach } from "./reuse.ts";
+import { type SampleSeries, Samples } from "./samples.ts";
+
+/** A plexus on the network. */
+export interface NetworkNode extends Omit<NodeDescription, "kind" | "clockMs"> {
+  /** As in `impulse.id.origin`, in hexadecimal. */
+  readonly id: string;
+}
+
+/**
+ * Returns the addresses of a node: its transports, each with what separates it from others at the
+ * same address, such as a NATS prefix.
+ */
+export function placesOf({ transports, links }: NetworkNode): readonly string[] {
+  return transports.map((each, index) => {
+    const realm = links[index]?.realm;
+    return realm === undefined ? each : `${each} (${realm})`;
+  });
+}
+
+/** A type that at least one node sends or subscribes to. */
+export interface NetworkType {
+  readonly topic: string;
+  readonly senders: readonly TypeSender[];
+  readonly listeners: readonly TypeListener[];
+  /** Messages per second, summed over all senders; undefined until a rate is known. */
+  readonly perSecond: number | undefined;
+  /**
+   * True if messages arrive although `senders` is empty: they come from a program that does not
+   * describe itself. `perSecond` is then the rate at a listener.
+   */
+  readonly hasUnknownSender?: true;
+  /** When the last message was sent; undefined if none was since this `Network` was created. */
+  readonly lastSent: Date | undefined;
+  /** The schema of its values. That of a sender takes precedence over that of a listener. */
+  readonly schema: SchemaText | undefined;
+  /** Present if its values are kept (retained): as its senders report, or else its listeners. */
+  readonly kept?: KeptDescription;
+}
+
+/** A node that has sent messages of a type, or has restored its values from a store. */
+export interface TypeSender {
+  /** The `id` of a node. */
+  readonly node: string;
+  readonly sentCount: number;
+  readonly perSecond: number | undefined;
+  readonly lastSent: Date | undefined;
+  /** The number of its receivers, without passive ones; undefined if it cannot count them. */
+  readonly receiverCount: number | undefined;
+  /** Its transports whose filters exclude the type. */
+  readonly withheldFrom: readonly string[];
+  readonly schema: SchemaText | undefined;
+  /** False if it does not keep the values; undefined if it does not report that. */
+  readonly kept?: KeptDescription | false | undefined;
+}
+
+/** A node whose `ready` waits for receivers of a type. */
+export interface TypeWaiter {
+  /** The `id` of a node. */
+  readonly node: string;
+  /** How many receivers it waits for. */
+  readonly awaitedCount: number;
+}
+
+/** A node that subscribes to a type, or handles requests of it. */
+export interface TypeListener {
+  /** The `id` of a node. */
+  readonly node: string;
+  readonly reactantCount: number;
+  /** The topic of its replies to requests of this type; undefined if it is not a responder. */
+  readonly answerTopic: string | undefined;
+  /** The schema of its replies. */
+  readonly answerSchema?: SchemaText | undefined;
+  /** How often its reactants (handlers) were called. */
+  readonly deliveredCount: number;
+  /** How long its reactants have gone without finishing a call; undefined if none is busy. */
+  readonly busyMs: number | undefined;
+  /** The number of messages in the queues of its reactants. */
+  readonly waitingCount: number;
+  /** Its transports whose filters exclude the type. */
+  readonly withheldFrom: readonly string[];
+  readonly schema: SchemaText | undefined;
+  /** False if its neuron has no `keep`; undefined if it does not report that. */
+  readonly kept?: KeptDescription | false | undefined;
+}
+
+/** A pattern that a node subscribes to or forwards. */
+export interface NodePattern {
+  readonly node: string;
+  readonly pattern: TopicPattern;
+  /** False if the node only forwards the matching messages. */
+  readonly isListened: boolean;
+}
+
+/** A recent problem at a node. Equal incidents are merged into one `Trouble`. */
+export interface Trouble extends Omit<ReportedTrouble, "lastMs"> {
+  /** The `id` of the node. */
+  readonly node: string;
+  /** When it last happened, by the clock of this machine. */
+  readonly last: Date;
+}
+
+/** An event of `Network.on("change")`, with the new state of the nodes or of one type. */
+export type NetworkChange =
+  | { readonly kind: "nodes"; readonly nodes: readonly NetworkNode[] }
+  /** `type` is undefined if no node uses the type any more. */
+  | { readonly kind: "type"; readonly topic: string; readonly type: NetworkType | undefined };
+
+/** The contents of a `Network` at one moment. It never changes. */
+export interface NetworkSnapshot {
+  readonly nodes: readonly NetworkNode[];
+  readonly types: readonly NetworkType[];
+  /** True once `Network.ready` has resolved. */
+  readonly isReady: boolean;
+  /** What `Network.ready` has resolved with. */
+  readonly readiness: StateReadiness | undefined;
+}
+
+/** How long `ready` waits for a plexus that is still serializing its schemas. */
+const partialMsMax = 20_000;
+const partialCheckMs = 50;
+
+/**
+ * A live view of the plexuses on a network, including this one, and of their types. Plexuses
+ * publish their descriptions only while they are observed, so close it when you are done.
+ *
+ * ```ts
+ * const network = new Network(plexus);
+ * await network.ready;
+ * for (const { topic, senders, listeners } of network.types) console.log(topic, senders, listeners);
+ * network.on("change", (change) => console.log(change));
+ * ```
+ */
+export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
+  readonly #state: State<Description>;
+  /** When each list of troubles arrived, because the clocks of other machines may be wrong. */
+  readonly #arrivedMs = new WeakMap<Description, number>();
+  /** When each description of a node arrived, by the monotonic clock. */
+  readonly #nodeArrivedMs = new WeakMap<Description, number>();
+  readonly #samples = new Samples();
+  #isClosed = false;
+  #ready: Promise<StateReadiness> | undefined;
+  #readiness: StateReadiness | undefined;
+  #nodes: readonly NetworkNode[] = [];
+  #types: readonly NetworkType[] = [];
+  /** The versions of the state from which the two lists were made. */
+  readonly #versions: { nodes?: number | undefined; types?: number | undefined } = {};
+  #snapshot: NetworkSnapshot | undefined;
+
+  /** @throws {ClosedError} if the plexus is closed. */
+  constructor(plexus: Plexus) {
+    this.#state = plexus.state(networkNeuron);
+    this.#state.on("change", ({ key }) => {
+      if (key === keyOf.node)
+        for (const { value } of this.#liveEntries(key)) this.#nodeArrivalOf(value);
+      else if (!key.includes(" ")) this.samplesOf(key);
+      else if (key.endsWith(keyOf.troubles())) {
+        for (const { value } of this.#liveEntries(key)) this.#arrivalOf(value);
+      }
+    });
+  }
+
+  /**
+   * Resolves when all reachable plexuses have described themselves. Rejects if closed before that.
+   */
+  get ready(): Promise<StateReadiness> {
+    if (this.#ready === undefined) {
+      this.#ready = this.#whenDescribed().then((readiness) => {
+        this.#readiness = readiness;
+        this.#state.source.touch();
+        return readiness;
+      });
+      // As with a `State`, closing must not cause an unhandled rejection.
+      this.#ready.catch(() => {});
+    }
+    return this.#ready;
+  }
+
+  async #whenDescribed(): Promise<StateReadiness> {
+    const readiness = await this.#state.ready;
+    const endsMs = systemClock.nowMs() + partialMsMax;
+    const partialCount = (): number => this.nodes.filter(({ isPartial }) => isPartial).length;
+    while (partialCount() > 0 && !this.#isClosed && systemClock.nowMs() < endsMs) {
+      await new Promise<void>((resolve) => systemClock.startTimer(partialCheckMs, resolve));
+    }
+    if (partialCount() === 0) return readiness;
+    return { isComplete: false, missingCount: readiness.missingCount + partialCount() };
+  }
+
+  /** The current nodes and types. It returns the same object until they or the readiness change. */
+  readonly getSnapshot = (): NetworkSnapshot => {
+    // The readiness is determined only on demand.
+    void this.ready;
+    const { nodes, types } = this;
+    const readiness = this.#readiness;
+    const last = this.#snapshot;
+    if (last?.nodes === nodes && last.types === types && last.readiness === readiness) return last;
+    this.#snapshot = Object.freeze({ nodes, types, isReady: readiness !== undefined, readiness });
+    return this.#snapshot;
+  };
+
+  /**
+   * Calls `listener` with the current snapshot at once, and with a new one at the end of each
+   * event-loop tick in which the network has changed.
+   * @returns A function that unsubscribes.
+   */
+  readonly subscribe = (listener: (snapshot: NetworkSnapshot) => void): (() => void) =>
+    subscribeTo(this.#state.source, this.getSnapshot, listener);
+
+  /** Whether a list is up to date. If it is not, the caller has to rebuild it. */
+  #isCurrent(list: "nodes" | "types"): boolean {
+    const { version } = this.#state.source;
+    const isCurrent = version !== undefined && version === this.#versions[list];
+    this.#versions[list] = version;
+    return isCurrent;
+  }
+
+  /** The plexuses, sorted by name. The list and each node are the same object until they change. */
+  get nodes(): readonly NetworkNode[] {
+    if (this.#isCurrent("nodes")) return this.#nodes;
+    const nodes: NetworkNode[] = [];
+    for (const { value, sender } of this.#liveEntries("")) {
+      if (value.kind !== "node") continue;
+      const { kind: _, clockMs: _clockMs, ...node } = value;
+      nodes.push({ id: sender, ...node });
+    }
+    nodes.sort((one, other) => compare(one.name, other.name) || compare(one.id, other.id));
+    this.#nodes = reuseEach(this.#nodes, nodes, ({ id }) => id);
+    return this.#nodes;
+  }
+
+  /** The types, sorted by topic. The list and each type are the same object until they change. */
+  get types(): readonly NetworkType[] {
+    if (this.#isCurrent("types")) return this.#types;
+    // `type` returns undefined for keys that are not topics.
+    const types = [...this.#state.keys()].sort(compare).flatMap((key) => this.type(key) ?? []);
+    this.#types = reuseEach(this.#types, types, ({ topic }) => topic);
+    return this.#types;
+  }
+
+  /**
+   * The types whose topics match, sorted by topic.
+   * @throws {UsageError} if the pattern is malformed.
+   */
+  matching(pattern: TopicPattern): readonly NetworkType[] {
+    checkPattern(pattern);
+    return this.types.filter(({ topic }) => matches(pattern, topic));
+  }
+
+  /** Returns one type; undefined if no node uses it. */
+  type(topic: string): NetworkType | undefined {
+    const senders: TypeSender[] = [];
+    const listeners: TypeListener[] = [];
+    const arrivalRates: number[] = [];
+    const schemas = this.#schemasOf(topic);
+    for (const { value, sender: node } of this.#liveEntries(topic)) {
+      if (value.kind !== "type") continue;
+      const schema = schemas.get(node);
+      if (isSender(value)) senders.push(senderOf(node, value, schema));
+      if (value.reactantCount > 0) {
+        const { answerTopic } = value;
+        const answerSchema = answerTopic ? this.#schemasOf(answerTopic).get(node) : undefined;
+        listeners.push({ ...listenerOf(node, value, schema), answerSchema });
+      }
+      if (value.arrivalsPerSecond !== undefined) arrivalRates.push(value.arrivalsPerSecond);
+    }
+    if (senders.length === 0 && listeners.length === 0) return undefined;
+    const hasUnknownSender = senders.length === 0 && arrivalRates.length > 0;
+    const rates = hasUnknownSender
+      ? [Math.max(...arrivalRates)]
+      : senders.flatMap(({ perSecond }) => perSecond ?? []);
+    const times = senders.flatMap(({ lastSent }) => lastSent?.getTime() ?? []);
+    const kept = keptOfType(senders, listeners);
+    return {
+      topic,
+      senders,
+      listeners,
+      perSecond: rates.length === 0 ? undefined : rates.reduce((sum, rate) => sum + rate, 0),
+      ...(hasUnknownSender && { hasUnknownSender }),
+      lastSent: times.length === 0 ? undefined : new Date(Math.max(...times)),
+      schema: [...senders, ...listeners].find(({ schema }) => schema !== undefined)?.schema,
+      ...(kept && { kept }),
+    };
+  }
+
+  /**
+   * Returns the recent problems with a type or, without `topic`, with connections. Those of each
+   * node are listed oldest first.
+   */
+  troubles(topic?: string): readonly Trouble[] {
+    return this.#liveEntries(keyOf.troubles(topic)).flatMap(({ value, sender: node }) => {
+      if (value.kind !== "troubles") return [];
+      const { toldMs } = value;
+      const isLegacy = this.clockOf(node) === undefined;
+      const aheadMs = toldMs === undefined ? 0 : toldMs - this.#arrivalOf(value);
+      return value.troubles.map(({ lastMs, ...each }) => {
+        const code = each.code ?? (isLegacy ? legacyCodeOf(each.message) : undefined);
+        return { node, ...each, code, last: new Date(lastMs - aheadMs) };
+      });
+    });
+  }
+
+  /** The nodes whose `ready` waits for receivers of a type. */
+  waiting(topic: string): readonly TypeWaiter[] {
+    return this.#liveEntries(topic).flatMap(({ value, sender: node }) => {
+      const awaitedCount = value.kind === "type" ? value.awaitedCount : undefined;
+      return awaitedCount === undefined ? [] : { node, awaitedCount };
+    });
+  }
+
+  /** The nodes that forward a type from one network to another. */
+  forwarders(topic: string): readonly string[] {
+    return this.#liveEntries(topic).flatMap(({ value, sender: node }) => {
+      return value.kind === "type" && value.isForwarded === true ? node : [];
+    });
+  }
+
+  /** @internal */
+  get patterns(): readonly NodePattern[] {
+    return [...this.#state.keys()].filter(isPattern).flatMap((pattern) => {
+      return this.#liveEntries(pattern).flatMap(({ value, sender: node }) => {
+        if (value.kind !== "type" || value.patternUse === undefined) return [];
+        return { node, pattern, isListened: value.patternUse === "listens" };
+      });
+    });
+  }
+
+  /** @internal The recent descriptions of a type, by node. */
+  samplesOf(topic: string): ReadonlyMap<string, SampleSeries> {
+    const current = new Map<string, TypeDescription>();
+    for (const { value, sender } of this.#liveEntries(topic)) {
+      if (value.kind === "type") current.set(sender, value);
+    }
+    return this.#samples.update(topic, current, systemClock.nowMs());
+  }
+
+  /** @internal What the monotonic clock of a node shows now; undefined for plexo 0.2. */
+  clockOf(node: string): number | undefined {
+    const value = this.#nodeOf(node);
+    if (value?.clockMs === undefined) return undefined;
+    return value.clockMs + systemClock.nowMs() - this.#nodeArrivalOf(value);
+  }
+
+  /** @internal When the description of a node arrived, by this program's monotonic clock. */
+  seenSinceMs(node: string): number | undefined {
+    const value = this.#nodeOf(node);
+    return value && this.#nodeArrivalOf(value);
+  }
+
+  /** Calls `listener` when a plexus joins or leaves, and when something about a type changes. */
+  on(event: "change", listener: (change: NetworkChange) => unknown): Subscription {
+    // The type allows no other event, but JavaScript callers are not type-checked.
+    if ((event as string) !== "change") {
+      throw wrongArgument("the event given to on", event, '"change"');
+    }
+    checkFunction('the listener given to on("change")', listener);
+    const gone = new Set<string>();
+    return this.#state.on("change", ({ key }) => {
+      if (key === keyOf.node) return listener({ kind: "nodes", nodes: this.nodes });
+      // Connection problems and patterns belong to no type.
+      if (key.startsWith(" ") || isPattern(key)) return undefined;
+      const [topic = ""] = key.split(" ");
+      const type = this.type(topic);
+      if (type !== undefined) gone.delete(topic);
+      // A type has several keys, which are removed together. Report its removal only once.
+      else if (gone.has(topic)) return undefined;
+      else {
+        if (gone.size === 0) queueMicrotask(() => gone.clear());
+        gone.add(topic);
+      }
+      return listener({ kind: "type", topic, type });
+    });
+  }
+
+  /** Stops observing the network. The last known state stays readable. */
+  close(): void {
+    this.#isClosed = true;
+    this.#state.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  #arrivalOf(value: Description): number {
+    const known = this.#arrivedMs.get(value) ?? Date.now();
+    this.#arrivedMs.set(value, known);
+    return known;
+  }
+
+  #nodeOf(node: string): NodeDescription | undefined {
+    const { value } = this.#liveEntries(keyOf.node).find(({ sender }) => sender === node) ?? {};
+    return value?.kind === "node" ? value : undefined;
+  }
+
+  #nodeArrivalOf(value: Description): number {
+    const known = this.#nodeArrivedMs.get(value) ?? systemClock.nowMs();
+    this.#nodeArrivedMs.set(value, known);
+    return known;
+  }
+
+  /** Returns the schemas by node id. */
+  #schemasOf(topic: string): ReadonlyMap<string, SchemaText> {
+    const schemas = new Map<string, SchemaText>();
+    for (const { value, sender } of this.#liveEntries(keyOf.schema(topic))) {
+      if (value.kind !== "schema") continue;
+      const { notation, text, typeName, descriptorSet } = value;
+      const descriptors = descriptorSet === undefined ? {} : { typeName, descriptorSet };
+      schemas.set(sender, { notation, text, ...descriptors });
+    }
+    return schemas;
+  }
+
+  /** Returns the entries of the plexuses that are still online. */
+  #liveEntries(key: string): LiveEntry[] {
+    return this.#state.all(key).filter((entry): entry is LiveEntry => {
+      return !entry.isStale && entry.sender !== undefined;
+    });
+  }
+}
+
+type LiveEntry = StateEntry<Description> & { readonly sender: string };
+
+function senderOf(
+  node: string,
+  { sentCount, perSecond, lastSentMs, receiverCount, withheldFrom, kept }: TypeDescription,
+  schema: SchemaText | undefined,
+): TypeSender {
+  const lastSent = lastSentMs === undefined ? undefined : new Date(lastSentMs);
+  return { node, sentCount, perSecond, lastSent, receiverCount, withheldFrom, schema, kept };
+}
+
+function listenerOf(
+  node: string,
+  description: TypeDescription,
+  schema: SchemaText | undefined,
+): TypeListener {
+  const { reactantCount, answerTopic, deliveredCount, busyMs, waitingCount } = description;
+  const { withheldFrom, kept } = description;
+  const reactants = { reactantCount, answerTopic, deliveredCount, busyMs, waitingCount };
+  return { node, ...reactants, withheldFrom, schema, kept };
+}
+
+function compare(one: string, other: string): number {
+  if (one === other) return 0;
+  return one < other ? -1 : 1;
+}

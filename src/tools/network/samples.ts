@@ -1,0 +1,45 @@
+/** Keeps the recent descriptions of each type, so that their counters can be compared over time. */
+import type { TypeDescription } from "../../plexus/network/description.ts";
+
+/** What happened within this time counts as happening now. */
+export const windowMs = 4_000;
+/** Programs report twice a second, and once more for each new observer. */
+const samplesMax = 32;
+
+interface Sample {
+  /** When it arrived, by the monotonic clock of this program. */
+  readonly atMs: number;
+  readonly value: TypeDescription;
+}
+
+/**
+ * Oldest first. Only the first sample may predate the window: it was current when the window began.
+ */
+export type SampleSeries = readonly [Sample, ...Sample[]];
+
+export class Samples {
+  readonly #byTopic = new Map<string, ReadonlyMap<string, SampleSeries>>();
+
+  /**
+   * @param current The descriptions of the type, by node.
+   * @returns The samples of these nodes.
+   */
+  update(
+    topic: string,
+    current: ReadonlyMap<string, TypeDescription>,
+    nowMs: number,
+  ): ReadonlyMap<string, SampleSeries> {
+    const before = this.#byTopic.get(topic);
+    const byNode = new Map<string, SampleSeries>();
+    for (const [node, value] of current) {
+      const samples = [...(before?.get(node) ?? [])];
+      if (samples.at(-1)?.value !== value) samples.push({ atMs: nowMs, value });
+      const start = samples.findLastIndex(({ atMs }) => atMs <= nowMs - windowMs);
+      // "as": the slice always keeps the last sample.
+      byNode.set(node, samples.slice(Math.max(0, start)).slice(-samplesMax) as [Sample]);
+    }
+    if (byNode.size === 0) this.#byTopic.delete(topic);
+    else this.#byTopic.set(topic, byNode);
+    return byNode;
+  }
+}

@@ -1,0 +1,166 @@
+/** Exports a recording as spreadsheets: scans it, decodes it into a spool, and writes the files. */
+
+import { TopicSet } from "../../../core/topic.ts";
+import { checkDestinations, type StagedFile, Staging } from "../../../io/staging.ts";
+import { hasFunctions, wrongArgument } from "../../../util/checks/arguments.ts";
+import { UsageError } from "../../../util/errors.ts";
+import type { MonitorEvent } from "../../monitor/events.ts";
+import { Catalog } from "./catalog.ts";
+import { writeCsv } from "./csv.ts";
+import { csvPathsOf } from "./names.ts";
+import {
+  type ExportOptions,
+  type ExportResult,
+  type ExportSource,
+  type Settings,
+  settingsOf,
+} from "./options.ts";
+import { Progress } from "./progress.ts";
+import type { Sheet } from "./row.ts";
+import { Spool } from "./spool.ts";
+import { countOf } from "./table.ts";
+import { Tabulator } from "./tabulator.ts";
+
+const tablesMax = 2_000;
+
+/**
+ * Writes a table for each type: the sheets of one XLSX file, or a CSV file each. Memory does not
+ * grow with the number of messages. The files appear only when all are complete.
+ *
+ * @throws {UsageError} (rejects) if an option is invalid, a file exists, or there is nothing to export.
+ * @throws {StoreError} (rejects) if a file cannot be written.
+ */
+export async function exportTables(
+  source: ExportSource,
+  options: ExportOptions,
+): Promise<ExportResult> {
+  if (!hasFunctions<ExportSource>(source, ["events"])) {
+    throw wrongArgument("the source given to exportTables", source, "a Recording");
+  }
+  const settings = settingsOf(options);
+  settings.signal?.throwIfAborted();
+  if (settings.format === "xlsx") await checkDestinations([settings.path], settings.overwrite);
+  const staging = await Staging.beside(settings.path);
+  try {
+    return await exportThrough(staging, source, settings);
+  } finally {
+    await staging.close();
+  }
+}
+
+async function exportThrough(
+  staging: Staging,
+  source: ExportSource,
+  settings: Settings,
+): Promise<ExportResult> {
+  const catalog = new Catalog();
+  const scan = new Progress(settings, "scan");
+  await forEachEvent(source, settings, scan, (event) => {
+    catalog.add(event);
+    if (catalog.topics.size <= tablesMax) return undefined;
+    throw new UsageError(`there are more than ${tablesMax} types; select some of them`);
+  });
+  // Fails before the slow part.
+  await checkDestinations(pathsOf([...catalog.topics].sort(), settings), settings.overwrite);
+
+  const spool = new Spool(await staging.create());
+  const tabulator = new Tabulator(settings, catalog, spool);
+  const decoding = new Progress(settings, "decode", scan.count);
+  await forEachEvent(
+    source,
+    settings,
+    decoding,
+    (event) => tabulator.add(event) ?? (spool.isFull ? spool.flush() : undefined),
+  );
+  tabulator.flush();
+  await spool.flush();
+
+  const tables = [...tabulator.tables.values()].sort((one, other) =>
+    one.topic < other.topic ? -1 : 1,
+  );
+  const warnings = tables.flatMap((table) => table.warnings);
+  const { unassignedLosses } = tabulator;
+  for (const [reason, count] of unassignedLosses) {
+    const messages = count > 0 ? countOf(count, "message") : "messages";
+    warnings.push(`${messages} of unknown types lost: ${reason}`);
+  }
+  const sheets = tables.map((table) => table.toSheet(settings));
+  const files = await writeFiles(staging, sheets, settings, warnings);
+  await staging.publish(files, settings.overwrite);
+  return {
+    paths: [...files.keys()],
+    tables: sheets.map(({ topic, rowCount }) => ({ topic, rowCount })),
+    messageCount: decoding.count,
+    undecodedCount: sumOf(tables.map((table) => table.undecodedCount)),
+    lostCount: sumOf([...tables.map((table) => table.lostCount), ...unassignedLosses.values()]),
+    warnings,
+  };
+}
+
+async function forEachEvent(
+  source: ExportSource,
+  { fromMs, toMs, topics }: Settings,
+  progress: Progress,
+  take: (event: MonitorEvent) => Promise<void> | undefined,
+): Promise<void> {
+  const selected = new TopicSet();
+  for (const pattern of topics ?? []) selected.add(pattern);
+  for await (const event of source.events({ fromMs, toMs, topics })) {
+    const topic = event.kind === "program" ? undefined : event.topic;
+    const isLate = toMs !== undefined && event.timeMs > toMs;
+    const isSelected =
+      (topics === undefined || topic === undefined || selected.has(topic)) &&
+      (!isLate || event.kind === "type" || event.kind === "program");
+    const wait = isSelected ? take(event) : undefined;
+    if (wait !== undefined) await wait;
+    if (progress.advance(isSelected && event.kind === "message" ? 1 : 0)) await progress.report();
+  }
+  await progress.report();
+}
+
+/** Returns the finished files by their destinations. */
+async function writeFiles(
+  staging: Staging,
+  sheets: readonly Sheet[],
+  settings: Settings,
+  warnings: string[],
+): Promise<ReadonlyMap<string, StagedFile>> {
+  const progress = new Progress(settings, "write", sumOf(sheets.map((sheet) => sheet.rowCount)));
+  const watched = sheets.map((sheet) => ({
+    ...sheet,
+    async *batches() {
+      for await (const rows of sheet.batches()) {
+        yield rows;
+        progress.advance(rows.length);
+        await progress.report();
+      }
+    },
+  }));
+  const topics = sheets.map(({ topic }) => topic);
+  const files = new Map<string, StagedFile>();
+  for (const [index, path] of pathsOf(topics, settings).entries()) {
+    const file = await staging.create();
+    if (settings.format === "xlsx") {
+      const { writeWorkbook } = await import("./xlsx.ts");
+      await writeWorkbook(watched, file, { staging, warnings });
+    } else {
+      // "as": there is a path for each sheet.
+      await writeCsv(watched[index] as Sheet, file, settings);
+    }
+    await file.finish();
+    files.set(path, file);
+  }
+  settings.signal?.throwIfAborted();
+  return files;
+}
+
+function pathsOf(topics: readonly string[], settings: Settings): readonly string[] {
+  if (topics.length === 0) {
+    throw new UsageError("there is nothing to export: no message has these topics and times");
+  }
+  return settings.format === "xlsx" ? [settings.path] : csvPathsOf(settings.path, topics);
+}
+
+function sumOf(counts: readonly number[]): number {
+  return counts.reduce((sum, count) => sum + count, 0);
+}

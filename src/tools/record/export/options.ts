@@ -1,0 +1,127 @@
+/** The public types of `exportTables`, and the validation of its options. */
+
+import { checkPattern, type TopicPattern } from "../../../core/topic.ts";
+import { wrongArgument } from "../../../util/checks/arguments.ts";
+import { checkChoice } from "../../../util/checks/choice.ts";
+import { checkOptions } from "../../../util/checks/options.ts";
+import { checkRange } from "../../../util/checks/ranges.ts";
+import { UsageError } from "../../../util/errors.ts";
+import type { MonitorEvent } from "../../monitor/events.ts";
+import { Zone } from "./zone.ts";
+
+/** A `Recording`, or anything else that can replay its events. */
+export interface ExportSource {
+  /** Returns the events in time order. It is called twice, and may ignore `toMs` and `topics`. */
+  events(selection: {
+    readonly fromMs?: number | undefined;
+    readonly toMs?: number | undefined;
+    readonly topics?: readonly TopicPattern[] | undefined;
+  }): AsyncIterable<MonitorEvent> | Iterable<MonitorEvent>;
+}
+
+/** What `exportTables` writes, and how. */
+export interface ExportOptions {
+  /** The file to write. For several types, `out.csv` becomes one `out.TOPIC.csv` for each. */
+  readonly path: string;
+  /** Default: by the extension of `path`. */
+  readonly format?: "csv" | "xlsx" | undefined;
+  /** One row per interval and key, with the mean of numbers and the last of other values. */
+  readonly everyMs?: number | undefined;
+  /** An IANA name, such as `Europe/Berlin` or `UTC`. Default: the local time zone. */
+  readonly timeZone?: string | undefined;
+  /** For CSV: `,`, `;`, `|` or a tab. Default: `,`, or `;` with `decimalComma`. */
+  readonly separator?: string | undefined;
+  /** For CSV: writes `1,5` instead of `1.5`. */
+  readonly decimalComma?: boolean | undefined;
+  /** Topics or patterns. Default: all. */
+  readonly topics?: readonly TopicPattern[] | undefined;
+  /** The start, in milliseconds since 1970. */
+  readonly fromMs?: number | undefined;
+  /** The end, in milliseconds since 1970. */
+  readonly toMs?: number | undefined;
+  /** Replaces existing files. */
+  readonly overwrite?: boolean | undefined;
+  /** Called after every few thousand messages or rows. */
+  readonly onProgress?: ((progress: ExportProgress) => void) | undefined;
+  /** Cancels the export, which then rejects with the signal's reason and leaves no file. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** How far an export has come. */
+export interface ExportProgress {
+  /** In this order. `scan` and `decode` count messages, and `write` counts rows. */
+  readonly phase: "scan" | "decode" | "write";
+  /** How many are done. */
+  readonly count: number;
+  /** Undefined in `scan`, which determines it. */
+  readonly totalCount: number | undefined;
+}
+
+/** What an export has written. */
+export interface ExportResult {
+  /** The files. */
+  readonly paths: readonly string[];
+  /** One for each type, sorted by topic. */
+  readonly tables: readonly ExportedTable[];
+  /** The messages that were read, including undecodable ones. */
+  readonly messageCount: number;
+  /** The messages whose rows have no fields, because they are encrypted or cannot be decoded. */
+  readonly undecodedCount: number;
+  /** The messages that the source reports as lost. */
+  readonly lostCount: number;
+  /** What is missing or was shortened, in sentences for the user. */
+  readonly warnings: readonly string[];
+}
+
+/** The table of one type. */
+export interface ExportedTable {
+  /** The topic of the type. */
+  readonly topic: string;
+  /** Without the headings. */
+  readonly rowCount: number;
+}
+
+export interface Settings extends ExportOptions {
+  readonly format: "csv" | "xlsx";
+  readonly separator: string;
+  readonly decimalComma: boolean;
+  readonly overwrite: boolean;
+  readonly zone: Zone;
+}
+
+/** @throws {UsageError} */
+export function settingsOf(options: ExportOptions): Settings {
+  checkOptions<ExportOptions>("exportTables", options, {
+    path: "a string",
+    format: "a string",
+    everyMs: "a number",
+    timeZone: "a string",
+    separator: "a string",
+    decimalComma: "a boolean",
+    topics: "an array",
+    fromMs: "a number",
+    toMs: "a number",
+    overwrite: "a boolean",
+    onProgress: "a function",
+    signal: "an AbortSignal",
+  });
+  if (!options?.path) throw wrongArgument("the option path of exportTables", undefined, "a path");
+  const { everyMs, decimalComma = false, overwrite = false, topics = [] } = options;
+  const { fromMs = -Infinity, toMs = Infinity, separator = decimalComma ? ";" : "," } = options;
+  const format = checkChoice("format", options.format ?? formatOf(options.path), ["csv", "xlsx"]);
+  checkChoice("the separator", separator, [",", ";", "|", "\t"]);
+  if (decimalComma && separator === ",") {
+    throw new UsageError("a decimal comma needs another separator than the comma");
+  }
+  if (everyMs !== undefined) checkRange("everyMs", everyMs, 1, 366 * 86_400_000);
+  if (!(fromMs <= toMs)) throw new UsageError(`fromMs (${fromMs}) must not follow toMs (${toMs})`);
+  for (const pattern of topics) checkPattern(pattern);
+  const zone = new Zone(options.timeZone);
+  return { ...options, format, separator, decimalComma, overwrite, zone };
+}
+
+function formatOf(path: string): "csv" | "xlsx" {
+  if (/\.csv$/i.test(path)) return "csv";
+  if (/\.xlsx$/i.test(path)) return "xlsx";
+  throw new UsageError(`${path} must end in .csv or .xlsx`, { details: { path } });
+}

@@ -1,0 +1,86 @@
+/** Events as JSON: all but messages on the events channel, and messages too in a checkpoint. */
+import { asBuffer } from "../../../io/node-buffer.ts";
+import type { MonitorEvent, TypeEvent } from "../../monitor/events.ts";
+import { bytesOfBase64 } from "../../schemas/base64.ts";
+
+export type Json = Readonly<Record<string, unknown>>;
+
+export function jsonOfEvent(event: MonitorEvent): unknown {
+  if (event.kind !== "message") return event;
+  return { ...event, payload: asBuffer(event.payload).toString("base64") };
+}
+
+/**
+ * @returns Undefined for a kind of event that a later version has added.
+ * @throws {TypeError} if a field has the wrong type.
+ */
+export function eventOfJson(value: unknown, timeMs: number): MonitorEvent | undefined {
+  const json = object(value);
+  const { kind } = json;
+  const topic = optional(text, json["topic"]);
+  const sender = optional(text, json["sender"]);
+  const key = optional(text, json["key"]);
+  // "as", twice: later versions may add statuses.
+  switch (kind) {
+    case "message": {
+      const payload = bytesOfBase64(text(json["payload"])) ?? wrongType();
+      const sequence = optional(number, json["sequence"]);
+      const sentAtMs = optional(number, json["sentAtMs"]);
+      const role = "snapshot";
+      return { kind, timeMs, topic: text(topic), payload, sender, sequence, key, sentAtMs, role };
+    }
+    case "status": {
+      const status = text(json["status"]) as "fresh";
+      const sinceMs = optional(number, json["sinceMs"]);
+      return { kind, timeMs, topic: text(topic), key, sender, status, sinceMs };
+    }
+    case "program": {
+      const [id, name, host] = [text(json["id"]), text(json["name"]), text(json["host"])];
+      return { kind, timeMs, id, name, host, status: text(json["status"]) as "running" };
+    }
+    case "type":
+      return { kind, timeMs, topic: text(topic), sender, ...descriptionOfJson(json) };
+    case "loss":
+      return { kind, timeMs, topic, count: number(json["count"]), reason: text(json["reason"]) };
+    default:
+      return undefined;
+  }
+}
+
+export function descriptionOfJson(json: Json): Pick<TypeEvent, "schema" | "kept" | "answerTopic"> {
+  const schema = optional(object, json["schema"]);
+  if (schema !== undefined) {
+    for (const name of ["notation", "text"]) text(schema[name]);
+    for (const name of ["typeName", "descriptorSet"]) optional(text, schema[name]);
+  }
+  const kept = optional(object, json["kept"]);
+  optional(text, kept?.["keyField"]);
+  for (const name of ["staleAfterMs", "keyCount"]) optional(number, kept?.[name]);
+  // "as": checked above.
+  const checked = { schema, kept } as Pick<TypeEvent, "schema" | "kept">;
+  return { ...checked, answerTopic: optional(text, json["answerTopic"]) };
+}
+
+export function text(value: unknown): string {
+  return typeof value === "string" ? value : wrongType();
+}
+
+export function number(value: unknown): number {
+  return typeof value === "number" && Number.isFinite(value) ? value : wrongType();
+}
+
+export function list(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : wrongType();
+}
+
+export function object(value: unknown): Json {
+  return typeof value === "object" && value !== null ? (value as Json) : wrongType();
+}
+
+function optional<T>(check: (value: unknown) => T, value: unknown): T | undefined {
+  return value === undefined || value === null ? undefined : check(value);
+}
+
+function wrongType(): never {
+  throw new TypeError("a field has the wrong type");
+}

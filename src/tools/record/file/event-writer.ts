@@ -1,0 +1,196 @@
+/** Writes events into one MCAP file, in chunks that close by size and by time. */
+
+import type { Clock, ClockTimer } from "../../../io/clock.ts";
+import { ClosedError, UsageError } from "../../../util/errors.ts";
+import type { MonitorEvent } from "../../monitor/events.ts";
+import { Moment } from "../moment.ts";
+import { bytesOfJson, timeMsMax } from "./bytes.ts";
+import { ChannelTable } from "./channel-table.ts";
+import { ChunkEncoder, chunkBytes } from "./chunk-encoder.ts";
+import type { Zstd } from "./compression.ts";
+import { Container } from "./container.ts";
+import { Contents } from "./contents.ts";
+import { jsonOfEvent } from "./event-json.ts";
+import { names, payloadBytesMax } from "./layout.ts";
+import type { RecordingFile } from "./types.ts";
+import { type Output, WriteQueue } from "./write-queue.ts";
+
+/** Leaves the other half of a second for the write. */
+const chunkMs = 500;
+/** The first chunk competes with the start of its process, and runs code that is not yet compiled. */
+const firstChunkMs = 100;
+const backpressureBytes = 4 * 1024 * 1024;
+const queueBytesMax = 64 * 1024 * 1024;
+/** Seeking decodes at most about this much, unless the kept values are large. */
+const checkpointBytes = 16 * 1024 * 1024;
+/** The same at low rates, where each chunk costs a read. */
+const checkpointChunks = 1_000;
+
+export interface WriterParts {
+  readonly file: Output;
+  readonly zstd: Zstd;
+  readonly clock: Clock;
+  readonly onError?: ((error: Error) => void) | undefined;
+}
+
+export class EventWriter implements RecordingFile {
+  readonly #path: string;
+  readonly #clock: Clock;
+  readonly #queue: WriteQueue;
+  readonly #container: Container;
+  readonly #chunk = new ChunkEncoder();
+  readonly #moment = new Moment();
+  readonly #contents = new Contents();
+  readonly #repeated = new Contents();
+  readonly #channels = new ChannelTable((records) => {
+    this.#chunk.addRecords(records);
+    this.#container.addDefinitions(records);
+  });
+  #timer: ClockTimer | undefined;
+  #chunkMs = firstChunkMs;
+  #lastMs = 0;
+  #droppedCount = 0;
+  #sinceCheckpoint = { byteCount: 0, chunkCount: 0 };
+  #wait: Promise<void> | undefined;
+  #closed: Promise<void> | undefined;
+  #isFinished = false;
+
+  constructor({ file, zstd, clock, onError }: WriterParts) {
+    this.#path = file.path;
+    this.#clock = clock;
+    this.#queue = new WriteQueue(file, clock, (error) => onError?.(error));
+    this.#container = new Container(file.path, this.#queue, zstd);
+  }
+
+  get byteCount(): number {
+    if (this.#isFinished) return this.#queue.position;
+    const { compressionRatio, summaryBytes } = this.#container;
+    const chunk = this.#chunk.byteCount * compressionRatio + this.#chunk.indexByteCount;
+    const contents = this.#contents.byteCount + this.#repeated.byteCount;
+    return Math.ceil(this.#queue.position + chunk + summaryBytes + contents);
+  }
+
+  write(event: MonitorEvent): Promise<void> | undefined {
+    return this.#accept(event, false);
+  }
+
+  repeat(event: MonitorEvent): Promise<void> | undefined {
+    return this.#accept(event, true);
+  }
+
+  async flush(): Promise<void> {
+    if (this.#closed !== undefined) return this.#closed;
+    this.#reportDropped();
+    this.#closeChunk();
+    await this.#queue.synced();
+  }
+
+  close(): Promise<void> {
+    return (this.#closed ??= this.#finish());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #accept(given: MonitorEvent, isRepeated: boolean): Promise<void> | undefined {
+    if (this.#queue.failure !== undefined) throw this.#queue.failure;
+    if (this.#closed !== undefined) throw new ClosedError(`${this.#path} is closed`);
+    const { timeMs } = given;
+    if (!(timeMs >= 0 && timeMs <= timeMsMax)) {
+      const message = `the timeMs of an event is ${timeMs}; give milliseconds since 1970`;
+      throw new UsageError(message, { details: { timeMs } });
+    }
+    const event = timeMs < this.#lastMs ? { ...given, timeMs: this.#lastMs } : given;
+    this.#lastMs = event.timeMs;
+    if (event.kind === "message" && this.#queue.queuedBytes > queueBytesMax) {
+      this.#droppedCount += 1;
+    } else {
+      this.#reportDropped();
+      this.#add(event, isRepeated);
+    }
+    this.#timer ??= this.#clock.startTimer(this.#chunkMs, () => {
+      this.#reportDropped();
+      this.#closeChunk();
+    });
+    return this.#queue.queuedBytes > backpressureBytes ? this.#backpressure() : undefined;
+  }
+
+  #add(event: MonitorEvent, isRepeated: boolean): void {
+    if (event.kind !== "message") {
+      if (event.kind === "type") this.#channels.describe(event);
+      const channel = this.#channels.events;
+      this.#chunk.addEvent(channel.id, event.timeMs, bytesOfJson(event), isRepeated);
+      channel.messageCount += 1;
+    } else if (event.payload.length <= payloadBytesMax) {
+      const channel = this.#channels.channelOf(event.topic, event.sender);
+      this.#chunk.addMessage(channel.id, event, isRepeated);
+      channel.messageCount += 1;
+    } else {
+      const { timeMs, topic } = event;
+      this.#add({ kind: "loss", timeMs, topic, count: 1, reason: "too-large" }, isRepeated);
+      return;
+    }
+    this.#moment.add(event);
+    (isRepeated ? this.#repeated : this.#contents).add(event);
+    if (this.#chunk.byteCount >= chunkBytes) this.#closeChunk();
+  }
+
+  #reportDropped(): void {
+    const count = this.#droppedCount;
+    if (count === 0) return;
+    this.#droppedCount = 0;
+    const timeMs = this.#lastMs;
+    this.#add({ kind: "loss", timeMs, topic: undefined, count, reason: "queue-full" }, false);
+  }
+
+  #closeChunk(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    if (this.#chunk.byteCount === 0 || this.#queue.failure !== undefined) return;
+    this.#chunkMs = chunkMs;
+    const since = this.#sinceCheckpoint;
+    since.byteCount += this.#chunk.byteCount;
+    since.chunkCount += 1;
+    try {
+      this.#container.addChunk(this.#chunk);
+      this.#chunk.reset();
+      const isDue = since.byteCount >= checkpointBytes || since.chunkCount >= checkpointChunks;
+      if (!isDue || since.byteCount < 16 * this.#moment.byteCount) return;
+      this.#sinceCheckpoint = { byteCount: 0, chunkCount: 0 };
+      const events = this.#moment.events(this.#lastMs).map(jsonOfEvent);
+      this.#container.addAttachment(names.checkpoint, this.#lastMs, events);
+    } catch (error) {
+      // Out of memory. A timer has no caller to throw at.
+      this.#queue.fail(error);
+    }
+  }
+
+  #backpressure(): Promise<void> {
+    if (this.#wait !== undefined) return this.#wait;
+    const wait = this.#queue.written().finally(() => {
+      this.#wait = undefined;
+    });
+    // The caller may ignore it; the next call throws the same error.
+    wait.catch(() => {});
+    return (this.#wait = wait);
+  }
+
+  async #finish(): Promise<void> {
+    try {
+      this.#reportDropped();
+      this.#closeChunk();
+      const contents = { own: this.#contents, repeated: this.#repeated };
+      this.#container.addAttachment(names.contents, this.#lastMs, contents);
+      const span = new Contents();
+      span.merge(this.#repeated);
+      span.merge(this.#contents);
+      await this.#container.finish(this.#channels, span);
+    } catch (error) {
+      this.#queue.fail(error);
+    }
+    this.#isFinished = true;
+    await this.#container.close();
+    await this.#queue.close();
+  }
+}

@@ -1,0 +1,139 @@
+/** Finds out what a file contains and where, from its summary or else by reading all of it. */
+import { StoreError } from "../../../util/errors.ts";
+import { Fields, getUint64, viewOf } from "./bytes.ts";
+import { addChannel, type Channels } from "./chunk-decoder.ts";
+import { addToCrc, unpack, type Zstd } from "./compression.ts";
+import { Contents } from "./contents.ts";
+import { object } from "./event-json.ts";
+import { footerBytes, formatVersion, magic, names, opcodes } from "./layout.ts";
+import { parseAttachment, type RecordReader, unlessDamaged } from "./record-reader.ts";
+
+export interface ChunkPlace {
+  /** Undefined for a stretch of the file that is known to be damaged. */
+  readonly offset: number | undefined;
+  readonly firstMs: number;
+  readonly lastMs: number;
+  readonly eventCount: number;
+}
+
+export interface FileIndex {
+  readonly channels: Channels;
+  readonly chunks: ChunkPlace[];
+  /** Each has the moment after the chunks that precede it in the file. */
+  readonly checkpoints: { readonly offset: number; readonly timeMs: number }[];
+  readonly own: Contents;
+  readonly repeated: Contents;
+  isComplete: boolean;
+  damageCount: number;
+}
+
+export function emptyIndex(): FileIndex {
+  const contents = { own: new Contents(), repeated: new Contents() };
+  const places = { channels: new Map(), chunks: [], checkpoints: [] };
+  return { ...places, ...contents, isComplete: false, damageCount: 0 };
+}
+
+/**
+ * @returns The offset of the first record after plexo's metadata; the size of the file if it is cut
+ *   before that.
+ * @throws {StoreError} if the file is not a recording of plexo, or has a later format.
+ */
+export async function checkStart(reader: RecordReader): Promise<number> {
+  const { path, byteCount } = reader;
+  const refuse = (problem: string): StoreError => {
+    return new StoreError(`${path} ${problem}`, { details: { path } });
+  };
+  const start = await reader.bytes(0, magic.length);
+  if (!start.every((byte, at) => byte === magic[at])) throw refuse("is not an MCAP file");
+  const header = await reader.record(magic.length);
+  const metadata = header && (await reader.record(header.end));
+  const library = unlessDamaged(() => {
+    const fields = new Fields(header?.content ?? new Uint8Array());
+    fields.string();
+    return fields.string();
+  });
+  const mayBeOurs = header === undefined || library?.startsWith("plexo ") === true;
+  if (metadata === undefined && mayBeOurs && byteCount < 128) return byteCount;
+  const version = unlessDamaged(() => {
+    if (metadata?.opcode !== opcodes.metadata) return undefined;
+    const fields = new Fields(metadata.content);
+    return fields.string() === names.metadata ? fields.map().get("formatVersion") : undefined;
+  });
+  if (metadata === undefined || version === undefined || !/^\d{1,9}$/.test(version)) {
+    throw refuse("is an MCAP file, but plexo did not write it, or its first bytes are damaged");
+  }
+  if (Number(version) > formatVersion) {
+    throw refuse(
+      `has format version ${version}, and this plexo reads up to ${formatVersion}; update plexo`,
+    );
+  }
+  return metadata.end;
+}
+
+/** Undefined if the file has no summary, or a damaged one. */
+export async function readSummary(
+  reader: RecordReader,
+  zstd: Zstd,
+): Promise<FileIndex | undefined> {
+  const footerAt = reader.byteCount - footerBytes;
+  if (footerAt < magic.length) return undefined;
+  const footer = await reader.bytes(footerAt, footerBytes);
+  const hasMagic = magic.every((byte, at) => byte === footer[footerBytes - magic.length + at]);
+  if (footer[0] !== opcodes.footer || !hasMagic) return undefined;
+  const start = getUint64(viewOf(footer), 9);
+  const crc = await crcOf(reader, start, footerAt + 25);
+  if (start > footerAt || crc !== viewOf(footer).getUint32(25, true)) return undefined;
+  const index = emptyIndex();
+  let contentsAt = reader.byteCount;
+  for (let at = start; at < footerAt; ) {
+    const record = await reader.record(at);
+    if (record === undefined) return undefined;
+    const isValid = unlessDamaged(() => {
+      const fields = new Fields(record.content);
+      if (record.opcode === opcodes.channel) addChannel(index.channels, record.content);
+      else if (record.opcode === opcodes.chunkIndex) index.chunks.push(parseChunkIndex(fields));
+      else if (record.opcode === opcodes.attachmentIndex) {
+        const [offset, , timeMs] = [fields.uint64(), fields.uint64(), fields.timeMs()];
+        fields.bytes(16);
+        const name = fields.string();
+        if (name === names.checkpoint) index.checkpoints.push({ offset, timeMs });
+        else if (name === names.contents) contentsAt = offset;
+      }
+      return true;
+    });
+    if (isValid === undefined) return undefined;
+    at = record.end;
+  }
+  const attachment = await reader.record(contentsAt);
+  return unlessDamaged(() => {
+    const json = object(unpack(zstd, parseAttachment(attachment?.content ?? magic).data));
+    const [own, repeated] = [Contents.fromJson(json["own"]), Contents.fromJson(json["repeated"])];
+    return { ...index, own, repeated, isComplete: true };
+  });
+}
+
+/** Checks the CRC of all that precedes a valid summary. It also covers what only other tools read. */
+export async function isDataWhole(reader: RecordReader): Promise<boolean> {
+  const footer = await reader.bytes(reader.byteCount - footerBytes, footerBytes);
+  const endAt = Math.max(0, getUint64(viewOf(footer), 9) - 13);
+  const end = await reader.record(endAt);
+  if (end?.opcode !== opcodes.dataEnd || end.content.length !== 4) return false;
+  return viewOf(end.content).getUint32(0, true) === (await crcOf(reader, 0, endAt));
+}
+
+async function crcOf(reader: RecordReader, start: number, end: number): Promise<number> {
+  let crc = 0;
+  for (let at = start; at < end; at += 2 ** 18) {
+    crc = addToCrc(crc, await reader.bytes(at, Math.min(2 ** 18, end - at)));
+  }
+  return crc;
+}
+
+function parseChunkIndex(fields: Fields): ChunkPlace {
+  const [firstMs, lastMs, offset] = [fields.timeMs(), fields.timeMs(), fields.uint64()];
+  fields.uint64();
+  const channelCount = fields.bytes(fields.uint32()).length / 10;
+  // A message index has 15 bytes, and 16 for each message.
+  const eventCount = Math.floor((fields.uint64() - 15 * channelCount) / 16);
+  return { offset, firstMs, lastMs, eventCount };
+}

@@ -1,0 +1,233 @@
+/** Reads one or more files as one recording. */
+
+import { fileExists, siblingsOf } from "../../../io/large-file.ts";
+import { wrongArgument } from "../../../util/checks/arguments.ts";
+import { checkOptions } from "../../../util/checks/options.ts";
+import { ClosedError, StoreError, UsageError } from "../../../util/errors.ts";
+import type { MonitorEvent } from "../../monitor/events.ts";
+import { isGone } from "../moment.ts";
+import { asClosed, eventsBetween, warningOfBreaks } from "./break.ts";
+import { loadZstd } from "./compression.ts";
+import { Contents } from "./contents.ts";
+import { Part } from "./part.ts";
+import { parsePartPath, partPath } from "./part-names.ts";
+import { flatten, Selection } from "./selection.ts";
+import type {
+  OpenRecordingOptions,
+  Recording,
+  RecordingEventsOptions,
+  RecordingInfo,
+} from "./types.ts";
+
+/**
+ * Opens a recording, also one that is cut or still being written. Several files are read as one, and so
+ * are the parts of a rotating recorder if you give the name that the recorder got.
+ * @throws {StoreError} if a file cannot be read, is not a recording, or has a later format.
+ * @throws {UsageError} if the files overlap in time.
+ */
+export async function openRecording(
+  pathOrPaths: string | readonly string[],
+  options: OpenRecordingOptions = {},
+): Promise<Recording> {
+  checkOptions("openRecording", options, { verify: "a boolean", signal: "an AbortSignal" });
+  const given = [pathOrPaths].flat();
+  if (given.length === 0 || given.some((path) => typeof path !== "string")) {
+    throw wrongArgument("the path of a recording", pathOrPaths, "a string, or a list of strings");
+  }
+  const zstd = await loadZstd();
+  const parts: Part[] = [];
+  const warnings: string[] = [];
+  const unreadable: StoreError[] = [];
+  for (const name of given) {
+    // A part has no parts, and a shell may pass thousands of them from one directory.
+    const partPaths = parsePartPath(name) === undefined ? await partPathsOf(name) : [];
+    const isFile = partPaths.length === 0 || (await fileExists(name));
+    const hidden = isFile ? partPaths.filter((path) => !given.includes(path)) : [];
+    if (hidden.length > 0) {
+      warnings.push(
+        `${name} is a file, so the parts of that name, such as ${hidden[0]}, are not read; rename the file to read them`,
+      );
+    }
+    for (const path of isFile ? [name] : partPaths) {
+      try {
+        parts.push(await Part.open(path, zstd, options));
+      } catch (error) {
+        if (path === name || !(error instanceof StoreError)) throw error;
+        // A running recorder deletes its oldest parts.
+        if (await fileExists(path)) unreadable.push(error);
+      }
+    }
+  }
+  // One bad part must not cost the whole log.
+  if (parts.length === 0 && unreadable[0] !== undefined) throw unreadable[0];
+  for (const { message } of unreadable) warnings.push(`a part is left out: ${message}`);
+  return new PartsRecording(inOrder(parts), warnings, unreadable.length === 0);
+}
+
+async function partPathsOf(path: string): Promise<string[]> {
+  return (await siblingsOf(path)).filter((each) => {
+    const number = parsePartPath(each)?.number;
+    return number !== undefined && partPath(path, number) === each;
+  });
+}
+
+/** By how much the number of `part` exceeds that of `other`; undefined unless they are siblings. */
+function distance(other: Part | undefined, part: Part): number | undefined {
+  const [before, after] = [parsePartPath(other?.file.path ?? ""), parsePartPath(part.file.path)];
+  return after && before?.stem === after.stem ? after.number - before.number : undefined;
+}
+
+function inOrder(parts: Part[]): Part[] {
+  // The numbers hold even if the clock was set back between two runs of a recorder.
+  const areSiblings = parts.every((part) => distance(parts[0], part) !== undefined);
+  parts.sort((one, other) => {
+    return (areSiblings ? 0 : one.all.firstMs - other.all.firstMs) || (distance(other, one) ?? 0);
+  });
+  const filled = parts.filter(({ all }) => !all.isEmpty);
+  for (const [at, part] of filled.entries()) {
+    const before = filled[at - 1];
+    if (before === undefined) continue;
+    const paths = [before.file.path, part.file.path];
+    if (paths[0] === paths[1] || (!areSiblings && part.all.firstMs < before.all.lastMs)) {
+      const message = `${paths.join(" and ")} overlap in time; open them separately`;
+      throw new UsageError(message, { details: { paths } });
+    }
+  }
+  return parts;
+}
+
+function warningsBetween(before: Part | undefined, part: Part): string[] {
+  const missingCount = (distance(before, part) ?? 1) - 1;
+  const { path } = part.file;
+  const warnings: string[] = [];
+  if (missingCount > 0) {
+    const parts = missingCount === 1 ? "1 part is" : `${missingCount} parts are`;
+    warnings.push(`${parts} missing before ${path}`);
+  }
+  if (before?.all.isEmpty === false && !part.all.isEmpty && part.all.firstMs < before.all.lastMs) {
+    warnings.push(
+      `the clock was set back before ${path}; open that part and the later ones separately for their true times`,
+    );
+  }
+  return warnings;
+}
+
+class PartsRecording implements Recording {
+  readonly info: RecordingInfo;
+  readonly #parts: readonly Part[];
+  readonly #readers = new Set<AsyncGenerator>();
+  #isClosed = false;
+
+  constructor(parts: readonly Part[], warnings: readonly string[], areAllReadable: boolean) {
+    this.#parts = parts;
+    const contents = new Contents();
+    for (const [at, part] of parts.entries())
+      contents.merge(this.#follows(at) ? part.own : part.all);
+    const files = parts.map(({ file }) => file);
+    const { info } = contents;
+    const last = parts.findLast(({ all }) => !all.isEmpty);
+    const remaining = new Set(last?.all.info.programs.map(({ id }) => id));
+    this.info = {
+      ...info,
+      programs: info.programs.map((each) =>
+        isGone(each) || remaining.has(each.id) ? each : asClosed(each),
+      ),
+      byteCount: files.reduce((sum, { byteCount }) => sum + byteCount, 0),
+      isComplete: areAllReadable && files.every(({ isComplete }) => isComplete),
+      files,
+      warnings: [
+        ...warnings,
+        ...parts.flatMap((part, at) => warningsBetween(parts[at - 1], part)),
+        ...warningOfBreaks(parts),
+      ],
+    };
+  }
+
+  events(options: RecordingEventsOptions = {}): AsyncIterable<MonitorEvent> {
+    return flatten(this.batches(options));
+  }
+
+  batches(options: RecordingEventsOptions = {}): AsyncIterable<readonly MonitorEvent[]> {
+    Selection.check(options);
+    this.#checkOpen();
+    return {
+      [Symbol.asyncIterator]: () => {
+        const reader: AsyncGenerator<MonitorEvent[]> = this.#read(options, () => {
+          this.#readers.delete(reader);
+        });
+        this.#readers.add(reader);
+        return {
+          next: async () => {
+            const result = await reader.next();
+            // A reader that close() has ended must not look like the end of the recording.
+            this.#checkOpen();
+            return result;
+          },
+          return: () => reader.return(undefined),
+        };
+      },
+    };
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#readers].map((reader) => reader.return(undefined)));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async *#read(options: RecordingEventsOptions, onEnd: () => void): AsyncGenerator<MonitorEvent[]> {
+    const { fromMs, toMs = Number.POSITIVE_INFINITY } = options;
+    const selection = new Selection(options);
+    // Each part begins with the state, so the earlier parts are not needed.
+    // If the clock was set back, a later part begins before `fromMs` too, and must not hide this one.
+    const reaching = this.#parts.findIndex(({ all }) => all.lastMs >= (fromMs ?? 0));
+    const last = this.#parts
+      .slice(0, reaching < 0 ? undefined : reaching + 1)
+      .findLastIndex(({ all }) => !all.isEmpty && all.firstMs < (fromMs ?? 0));
+    const start = Math.max(0, last);
+    let before: Part | undefined;
+    try {
+      this.#checkOpen();
+      for (const [at, part] of this.#parts.entries()) {
+        if (at < start) continue;
+        const skipsRepeated = at > start && this.#follows(at);
+        if (!part.all.isEmpty) {
+          const isBreak = !(skipsRepeated && part.repeatsState);
+          if (isBreak && before !== undefined && before.all.lastMs <= toMs) {
+            const batch = selection.select(await eventsBetween(before, part));
+            if (batch.length > 0) yield batch;
+          }
+          before = part;
+        }
+        if (part.all.firstMs > toMs) continue;
+        for await (const chunk of part.chunks(at === start ? fromMs : undefined, toMs)) {
+          const { events, repeated } = chunk;
+          const batch = selection.select(
+            skipsRepeated && repeated.size > 0
+              ? events.filter((each) => !repeated.has(each))
+              : events,
+          );
+          if (batch.length > 0) yield batch;
+        }
+      }
+      const rest = selection.finish();
+      if (rest.length > 0) yield rest;
+    } finally {
+      onEnd();
+    }
+  }
+
+  /** Whether the previous part has all that led to the state at the start of this one. */
+  #follows(at: number): boolean {
+    const [before, part] = [this.#parts[at - 1], this.#parts[at]];
+    if (before === undefined || part === undefined || !before.file.isComplete) return false;
+    return distance(before, part) === 1;
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new ClosedError("the recording is closed");
+  }
+}

@@ -1,0 +1,108 @@
+/** The public interfaces of recordings. */
+
+import type { TopicPattern } from "../../../core/topic.ts";
+import type { MonitorEvent, ProgramEvent, TypeEvent } from "../../monitor/events.ts";
+
+/** Options of `createRecordingFile`. */
+export interface RecordingFileOptions {
+  /** Replaces an existing file. Default: false. */
+  readonly overwrite?: boolean | undefined;
+  /** Called once if writing fails, for example on a full disk. Later calls throw the same error. */
+  readonly onError?: ((error: Error) => void) | undefined;
+}
+
+/** One MCAP file that is being written. */
+export interface RecordingFile extends AsyncDisposable {
+  /** An estimate of the size that the file would have if it were closed now; exact after `close`. */
+  readonly byteCount: number;
+  /**
+   * Adds an event, and copies its payload. A time before the previous event's is raised to that.
+   * @returns A promise while the disk is behind. If you go on writing, messages beyond 64 MiB are
+   *   dropped, and recorded as a loss.
+   * @throws {StoreError} if an earlier write has failed.
+   */
+  write(event: MonitorEvent): Promise<void> | undefined;
+  /**
+   * Like `write`, for the events at the start of a part that repeat the state at the end of the previous
+   * part. A reader that comes from the previous part skips them.
+   */
+  repeat(event: MonitorEvent): Promise<void> | undefined;
+  /** Resolves when all events so far are on the disk. This also happens by itself every second. */
+  flush(): Promise<void>;
+  /** Writes the index, and closes the file. */
+  close(): Promise<void>;
+}
+
+/** Options of `openRecording`. */
+export interface OpenRecordingOptions {
+  /** Reads every chunk, so that `info` reports damage also in a file with an index. Default: false. */
+  readonly verify?: boolean | undefined;
+  /** Stops opening, which takes long for a large file without an index. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Selects the events of a recording. */
+export interface RecordingEventsOptions {
+  /** In milliseconds since 1970, inclusive. */
+  readonly fromMs?: number | undefined;
+  /** In milliseconds since 1970, inclusive. */
+  readonly toMs?: number | undefined;
+  /** Default: all. Programs, and losses of an unknown topic, are always included. */
+  readonly topics?: readonly TopicPattern[] | undefined;
+}
+
+/** One or more MCAP files, as they were when they were opened. */
+export interface Recording extends AsyncDisposable {
+  readonly info: RecordingInfo;
+  /**
+   * The events in time order. With `fromMs`, they begin with the programs, types, kept values (role
+   * `snapshot`) and staleness of that moment, all with that time. A damaged chunk appears as a `loss`
+   * with the reason `damaged`. A payload is a view into its chunk, which is never reused.
+   */
+  events(options?: RecordingEventsOptions): AsyncIterable<MonitorEvent>;
+  /** The same events in arrays, which saves an `await` for each. */
+  batches(options?: RecordingEventsOptions): AsyncIterable<readonly MonitorEvent[]>;
+  close(): Promise<void>;
+}
+
+/** What a recording contains. */
+export interface RecordingInfo {
+  /** The time of the first event; 0 if there is none. */
+  readonly firstMs: number;
+  /** The time of the last event; 0 if there is none. */
+  readonly lastMs: number;
+  readonly messageCount: number;
+  /** The sum of all `loss` events. */
+  readonly lostCount: number;
+  /** The same by reason. */
+  readonly losses: readonly { readonly reason: string; readonly count: number }[];
+  /** The size of the files. */
+  readonly byteCount: number;
+  /** False if a file is cut, damaged or still being written. Other tools need `repairRecording` then. */
+  readonly isComplete: boolean;
+  readonly files: readonly RecordedFile[];
+  /** Sentences about unrecorded periods, parts that are missing or not read, and a clock that was set back. */
+  readonly warnings: readonly string[];
+  /** Sorted by topic. */
+  readonly topics: readonly RecordedTopic[];
+  /** The last event of each program; at most the latest 10,000. */
+  readonly programs: readonly ProgramEvent[];
+}
+
+/** One file of a recording. */
+export interface RecordedFile {
+  readonly path: string;
+  readonly byteCount: number;
+  readonly isComplete: boolean;
+  /** The number of damaged places. In a file with an index, only `verify` finds them. */
+  readonly damageCount: number;
+}
+
+/** A topic, with the latest `schema`, `kept` and `answerTopic` that any `type` event has defined. */
+export interface RecordedTopic
+  extends Pick<TypeEvent, "topic" | "schema" | "kept" | "answerTopic"> {
+  readonly messageCount: number;
+  /** The size of the payloads. */
+  readonly byteCount: number;
+  readonly lostCount: number;
+}

@@ -1,0 +1,213 @@
+/** The kept values of a replay: applies recorded withdrawals and staleness to their senders. */
+import type { Impulse } from "../../../core/impulse.ts";
+import type { Neuron } from "../../../core/neuron.ts";
+import type { StatusEvent } from "../../monitor/events.ts";
+import type { ReplayedSender, Value } from "./replayed-sender.ts";
+
+type Status = Exclude<StatusEvent["status"], "withdrawn">;
+
+interface Held extends Omit<Value, "payload"> {
+  readonly sender: ReplayedSender;
+  readonly neuron: Neuron | undefined;
+  readonly cacheKey: string;
+  status: Status;
+  /** True if it is left from an earlier round. */
+  isOld: boolean;
+}
+
+/** How many values with unknown keys are kept for each sender and type. */
+const unknownKeysMax = 1_000;
+const unknownKeyPrefix = "\0\0";
+
+class TopicValues {
+  /** By cache key, with one value for each sender. */
+  readonly byKey = new Map<string, readonly Held[]>();
+  /** The values that were recorded without a key, by sender, oldest first. */
+  readonly keyless = new Map<ReplayedSender, Set<Held>>();
+  hasRecordedKeys = false;
+  unknownKeyCount = 0;
+}
+
+export class ReplayedValues {
+  readonly #topics = new Map<string, TopicValues>();
+  readonly #freshCounts = new Map<ReplayedSender, number>();
+  /** For each sender and topic, the sequence number after which values have had no message. */
+  readonly #unpublished = new Map<ReplayedSender, Map<string, number>>();
+  #hasOld = false;
+  #hasChanged = false;
+
+  /** True if the states have yet to learn of a change that no message carries. */
+  get isUnsettled(): boolean {
+    return this.#hasChanged || this.#hasOld;
+  }
+
+  hasFresh(sender: ReplayedSender): boolean {
+    return (this.#freshCounts.get(sender) ?? 0) > 0;
+  }
+
+  /**
+   * Keeps a value, and returns its message.
+   * @param key Undefined if the type has keys, but this one is unknown, as for an encrypted type.
+   *   Such values do not replace each other here; subscribers compute the keys themselves.
+   */
+  keep(
+    sender: ReplayedSender,
+    neuron: Neuron | undefined,
+    value: Value,
+    key: string | undefined,
+  ): Impulse {
+    const { topic, sentAtMs } = value;
+    const values = this.#topics.get(topic) ?? new TopicValues();
+    this.#topics.set(topic, values);
+    const cacheKey = key ?? `${unknownKeyPrefix}${values.unknownKeyCount++}`;
+    const impulse = sender.prepare(neuron, value, cacheKey);
+    for (const other of values.byKey.get(cacheKey) ?? []) {
+      if (other.sender === sender) this.#unlist(values, other);
+      // As in a state, the value of a restarted program replaces that of its predecessor.
+      else if (isOfSender(other.status)) this.#withdraw(values, other);
+    }
+    const held: Held = {
+      topic,
+      key: value.key,
+      sentAtMs,
+      sender,
+      neuron,
+      cacheKey,
+      status: "fresh",
+      isOld: false,
+    };
+    values.byKey.set(cacheKey, [...(values.byKey.get(cacheKey) ?? []), held]);
+    this.#countFresh(sender, 1);
+    if (value.key !== undefined) values.hasRecordedKeys = true;
+    else this.#addKeyless(values, held, key === undefined);
+    return impulse;
+  }
+
+  /** Like `keep`, but states get the value in a snapshot, and plain reactants not at all. */
+  restore(
+    sender: ReplayedSender,
+    neuron: Neuron | undefined,
+    value: Value,
+    key: string | undefined,
+  ): void {
+    const { label } = this.keep(sender, neuron, value, key);
+    const topics = this.#unpublished.get(sender) ?? new Map<string, number>();
+    if (!topics.has(value.topic)) topics.set(value.topic, (label?.sequence ?? 0) - 1);
+    this.#unpublished.set(sender, topics);
+    this.#hasChanged = true;
+  }
+
+  apply(sender: ReplayedSender, { topic, key, status }: StatusEvent): void {
+    const values = this.#topics.get(topic);
+    if (values === undefined) return;
+    for (const held of concerned(values, sender, key, status)) {
+      if (status === "withdrawn") this.#withdraw(values, held);
+      else if (status === "fresh") this.#refresh(held);
+      else {
+        if (held.status === "fresh") this.#countFresh(sender, -1);
+        held.status = status;
+        sender.mark(topic, held.cacheKey);
+        this.#hasChanged = true;
+      }
+    }
+  }
+
+  /** Begins a round. The next `settle` withdraws the values of these topics that were not renewed. */
+  outdate(isPlayed: (topic: string) => boolean): void {
+    for (const held of this.#all()) {
+      held.isOld = isPlayed(held.topic);
+      this.#hasOld ||= held.isOld;
+    }
+  }
+
+  /**
+   * Sends the states what they have yet to learn.
+   * @param keepsOld Leaves the values of an earlier round, because snapshots may still renew them.
+   */
+  settle(keepsOld: boolean): void {
+    if (this.#hasOld && !keepsOld) {
+      this.#hasOld = false;
+      for (const values of this.#topics.values()) {
+        for (const held of [...values.byKey.values()].flat()) {
+          if (held.isOld) this.#withdraw(values, held);
+        }
+      }
+    }
+    for (const [sender, topics] of this.#unpublished) {
+      if (sender.isClosed) continue;
+      for (const [topic, after] of topics) sender.publishChanges(topic, after);
+    }
+    this.#unpublished.clear();
+    this.#hasChanged = false;
+  }
+
+  /** Drops what is known about a sender that closes. */
+  forget(sender: ReplayedSender): void {
+    for (const values of this.#topics.values()) {
+      for (const held of [...values.byKey.values()].flat()) {
+        if (held.sender === sender) this.#unlist(values, held);
+      }
+      values.keyless.delete(sender);
+    }
+    this.#freshCounts.delete(sender);
+  }
+
+  *#all(): Generator<Held> {
+    for (const { byKey } of this.#topics.values()) for (const all of byKey.values()) yield* all;
+  }
+
+  #addKeyless(values: TopicValues, held: Held, isKeyUnknown: boolean): void {
+    const keyless = values.keyless.get(held.sender) ?? new Set();
+    values.keyless.set(held.sender, keyless.add(held));
+    if (!isKeyUnknown || keyless.size <= unknownKeysMax) return;
+    const [oldest] = keyless;
+    if (oldest !== undefined) this.#withdraw(values, oldest);
+  }
+
+  /** A mark is final, so the value is kept anew. */
+  #refresh(held: Held): void {
+    const { sender, neuron, topic, cacheKey, status } = held;
+    const payload = sender.keptPayload(topic, cacheKey);
+    if (status === "fresh" || payload === undefined) return;
+    this.restore(sender, neuron, { ...held, payload }, cacheKey);
+  }
+
+  #withdraw(values: TopicValues, held: Held): void {
+    this.#unlist(values, held);
+    held.sender.remove(held.topic, held.cacheKey);
+    this.#hasChanged = true;
+  }
+
+  #unlist({ byKey, keyless }: TopicValues, held: Held): void {
+    const others = byKey.get(held.cacheKey)?.filter((each) => each !== held) ?? [];
+    if (others.length > 0) byKey.set(held.cacheKey, others);
+    else byKey.delete(held.cacheKey);
+    keyless.get(held.sender)?.delete(held);
+    if (held.status === "fresh") this.#countFresh(held.sender, -1);
+  }
+
+  #countFresh(sender: ReplayedSender, change: number): void {
+    this.#freshCounts.set(sender, (this.#freshCounts.get(sender) ?? 0) + change);
+  }
+}
+
+/** True if the status is that of the sender, and so holds for all its values. */
+function isOfSender(status: StatusEvent["status"]): boolean {
+  return ["closed", "connection-lost", "silent", "restored"].includes(status);
+}
+
+/** The values that a status event is about. Without a key, it names the sender's last value. */
+function concerned(
+  values: TopicValues,
+  sender: ReplayedSender,
+  key: string | undefined,
+  status: StatusEvent["status"],
+): readonly Held[] {
+  if (key !== undefined)
+    return values.byKey.get(key)?.filter((each) => each.sender === sender) ?? [];
+  const keyless = [...(values.keyless.get(sender) ?? [])];
+  if (status === "fresh") return keyless.filter((each) => isOfSender(each.status));
+  if (isOfSender(status)) return keyless.filter((each) => each.status === "fresh");
+  // Multicast may have left keys out. Such values are withdrawn when their keys have been fetched.
+  return status === "withdrawn" && values.hasRecordedKeys ? keyless : keyless.slice(-1);
+}

@@ -1,0 +1,108 @@
+/** Generates a TypeScript module with neurons from the types of a network. */
+
+import {
+  isKeptDescription,
+  type KeptDescription,
+  type SchemaText,
+} from "../../plexus/network/description.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { checkOptions } from "../../util/checks/options.ts";
+import { loadLibraryCodecs } from "./load-binary-codecs.ts";
+import { checkSchemaText } from "./schema-text.ts";
+import type { KnownType, TypesFileOptions } from "./types-file/types-file.ts";
+
+/** A topic with the schemas announced for it. A `NetworkType` of `plexo/network` has this shape. */
+export interface AnnouncedType {
+  /** `namespace.Type.codec`. */
+  readonly topic: string;
+  readonly schema?: SchemaText | undefined;
+  readonly senders?: readonly { readonly schema?: SchemaText | undefined }[] | undefined;
+  readonly listeners?:
+    | readonly {
+        readonly schema?: SchemaText | undefined;
+        /** The reply topic, if the listener handles requests of this type. */
+        readonly answerTopic?: string | undefined;
+        readonly answerSchema?: SchemaText | undefined;
+      }[]
+    | undefined;
+  /** How its values are kept, if they are. */
+  readonly kept?: KeptDescription | undefined;
+}
+
+/** Options of `generateTypes`. */
+export interface GenerateTypesOptions {
+  /** Called for each topic whose schema cannot be read. The module leaves its values untyped. */
+  readonly onUnreadable?: ((topic: string, reason: string) => void) | undefined;
+}
+
+/**
+ * Returns the source of a TypeScript module with a type and a neuron for each topic, and a
+ * question for each request type, as `plexo types` prints it. The order of `types` does not affect the result.
+ *
+ * ```ts
+ * const source = await generateTypes(network.matching("dev.brewery.>"));
+ * ```
+ *
+ * Only schemas of Protocol Buffers need a library, `@bufbuild/protobuf`. Without it, they count as
+ * unreadable.
+ *
+ * @throws {UsageError} (rejects) if an argument has the wrong shape.
+ */
+export async function generateTypes(
+  types: readonly AnnouncedType[],
+  options: GenerateTypesOptions = {},
+): Promise<string> {
+  checkOptions("generateTypes", options, { onUnreadable: "a function" });
+  if (!Array.isArray(types)) {
+    throw wrongArgument("the first argument of generateTypes", types, "an array of types");
+  }
+  const known = types.flatMap(knownTypesOf);
+  const { typesFile } = await import("./types-file/types-file.ts");
+  const hasProtobuf = known.some(({ notation }) => notation === "protobuf");
+  const messageSchema = hasProtobuf ? await loadMessageSchema() : undefined;
+  return typesFile(known, { messageSchema, onUnreadable: options.onUnreadable });
+}
+
+/** Returns one entry for each schema of the type and of its replies, and at least one. */
+function knownTypesOf(type: AnnouncedType): readonly KnownType[] {
+  // `type` may be undefined or null, whatever its type says.
+  if (typeof type?.topic !== "string") {
+    throw wrongArgument("a type given to generateTypes", type, "an object with a topic");
+  }
+  const { topic, senders = [], listeners = [], kept } = type;
+  if (kept !== undefined && !isKeptDescription(kept)) {
+    const what = `the member kept of ${topic} given to generateTypes`;
+    throw wrongArgument(what, kept, "the member kept of a NetworkType");
+  }
+  const replies = listeners.flatMap(({ answerTopic, answerSchema }) => {
+    if (answerTopic === undefined) return [];
+    if (typeof answerTopic !== "string") {
+      throw wrongArgument(
+        `an answerTopic of ${topic} given to generateTypes`,
+        answerTopic,
+        "a string",
+      );
+    }
+    return [{ topic, answerTopic }, withSchema(answerTopic, answerSchema)];
+  });
+  const own = [type, ...senders, ...listeners].map(({ schema }) => withSchema(topic, schema));
+  return [{ topic, kept }, ...own, ...replies];
+}
+
+function withSchema(topic: string, schema: SchemaText | undefined): KnownType {
+  if (schema === undefined) return { topic };
+  checkSchemaText(`a schema of ${topic} given to generateTypes`, schema);
+  const { notation, text, typeName, descriptorSet } = schema;
+  return { topic, notation, text, typeName, descriptorSet };
+}
+
+/** Without the library, the result throws when called, so that only protobuf types are unreadable. */
+async function loadMessageSchema(): Promise<TypesFileOptions["messageSchema"]> {
+  try {
+    return (await (await loadLibraryCodecs()).protobuf()).messageSchema;
+  } catch (cause) {
+    return () => {
+      throw cause;
+    };
+  }
+}

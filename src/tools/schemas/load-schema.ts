@@ -1,0 +1,59 @@
+/** Turns an announced schema into one that can be compared with other versions. */
+import { jsonCodec } from "../../codec/json.ts";
+import type { Obstacle, Schema } from "../../codec/schema.ts";
+import type { SchemaText } from "../../plexus/network/description.ts";
+import { UsageError } from "../../util/errors.ts";
+import { isBinaryNotation, loadAnnouncedCodec } from "./load-binary-codecs.ts";
+import { checkSchemaText, parseSchemaText } from "./schema-text.ts";
+
+/**
+ * Returns an announced schema as a `Schema`, which can be compared with another of the same notation.
+ *
+ * ```ts
+ * const reader = await loadSchema(listener.schema);
+ * const obstacles = reader.obstaclesFrom(await loadSchema(sender.schema));
+ * ```
+ *
+ * `json-schema` and `capnp` need no library. `protobuf` and `avro` load the library of their codec,
+ * and `avro` does not work in browsers.
+ *
+ * @throws {UsageError} (rejects) for any other notation, if the text cannot be parsed, or if the codec
+ *   or its library is not available.
+ */
+export async function loadSchema(schema: SchemaText): Promise<Schema> {
+  checkSchemaText("the schema given to loadSchema", schema);
+  const { notation } = schema;
+  let loaded: Schema | undefined;
+  if (notation === "json-schema") loaded = jsonSchemaOf(schema);
+  else if (isBinaryNotation(notation)) {
+    loaded = (await loadAnnouncedCodec(notation, schema)).codec.schema;
+  }
+  if (loaded !== undefined) return withNotationCheck(loaded);
+  throw new UsageError(
+    `cannot read this schema of the notation ${notation}; ` +
+      "plexo reads json-schema, avro, capnp and protobuf",
+    { details: { notation } },
+  );
+}
+
+/** Peers can announce any notation, and comparing two different ones would give a wrong result. */
+function withNotationCheck(schema: Schema): Schema {
+  const { notation, text } = schema;
+  const obstaclesFrom = (writer: Schema): readonly Obstacle[] => {
+    if (writer.notation === notation) return schema.obstaclesFrom(writer);
+    const reason = `one schema is in ${writer.notation}, the other in ${notation}`;
+    return [{ path: "", reason, isDoubt: true }];
+  };
+  const { typeName, descriptorSet } = schema;
+  return { notation, text, ...(descriptorSet && { typeName, descriptorSet }), obstaclesFrom };
+}
+
+/** Wraps the document as a Standard Schema, so that no validator has to be installed. */
+function jsonSchemaOf(schema: SchemaText): Schema | undefined {
+  // "as": the codec reads anything but an object as a schema without rules.
+  const document = parseSchemaText(schema) as Record<string, unknown>;
+  const validate = (value: unknown): { value: unknown } => ({ value });
+  const jsonSchema = { input: () => document, output: () => document };
+  const standard = { version: 1, vendor: "plexo", validate, jsonSchema } as const;
+  return jsonCodec({ "~standard": standard }, { toWire: (value: unknown) => value }).schema;
+}

@@ -1,0 +1,86 @@
+/** Chooses the transcoder for a topic by the name of its codec. */
+
+import { stringCodec } from "../../codec/string.ts";
+import type { SchemaText } from "../../plexus/network/description.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { UsageError } from "../../util/errors.ts";
+import { transcoderOf } from "./codec-transcoder.ts";
+import { parseExactJson, parseJson } from "./exact-json.ts";
+import { isBinaryNotation, loadAnnouncedCodec, loadLibraryCodecs } from "./load-binary-codecs.ts";
+import { checkSchemaText } from "./schema-text.ts";
+import { type Transcoder, withChecks } from "./transcoder.ts";
+
+/**
+ * Returns a transcoder for the payloads of a topic. The last part of the topic names the codec.
+ *
+ * ```ts
+ * const [sender] = network.type(topic)?.senders ?? [];
+ * const { toJson } = await loadTranscoder(topic, sender?.schema);
+ * console.log(toJson(payload));
+ * ```
+ *
+ * `json`, `string_UTF-8` and `capnp` need no library. `msgpack`, `cbor`, `protobuf` and `avro` load
+ * the library of their codec, and `avro` does not work in browsers.
+ *
+ * @param schema Required for `avro`, `capnp` and `protobuf`; other codecs ignore it, and validate
+ *   nothing. To decode, pass the schema of the payload's sender: another version of the schema may
+ *   yield a wrong value without an error.
+ * @throws {UsageError} (rejects) for any other codec, if a required schema is missing or invalid, or
+ *   if the codec or its library is not available.
+ */
+export async function loadTranscoder(topic: string, schema?: SchemaText): Promise<Transcoder> {
+  if (typeof topic !== "string") {
+    throw wrongArgument("the topic given to loadTranscoder", topic, "a string");
+  }
+  return withChecks(await transcoderFor(topic, schema));
+}
+
+async function transcoderFor(topic: string, schema: SchemaText | undefined): Promise<Transcoder> {
+  const codecName = topic.slice(topic.lastIndexOf(".") + 1);
+  const details = { topic, codecName };
+  if (codecName === "json") return jsonTranscoder;
+  if (codecName === stringCodec.name) return stringTranscoder;
+  if (codecName === "msgpack" || codecName === "cbor") {
+    const codecs = await loadLibraryCodecs();
+    return transcoderOf(await codecs[codecName](), (json) => parseExactJson(json));
+  }
+  if (!isBinaryNotation(codecName)) {
+    const known = `json, ${stringCodec.name}, msgpack, cbor, avro, capnp, protobuf`;
+    const message = `there is no transcoder for ${topic}; the topic has to end in one of: ${known}`;
+    throw new UsageError(message, { details });
+  }
+  if (schema === undefined) {
+    const message = `the codec of ${topic} needs a schema; give the one that its sender announces`;
+    throw new UsageError(message, { details });
+  }
+  checkSchemaText("the schema given to loadTranscoder", schema);
+  if (schema.notation !== codecName) {
+    const message = `the schema for ${topic} has the notation ${schema.notation}, not ${codecName}`;
+    throw new UsageError(message, { details });
+  }
+  return (await loadAnnouncedCodec(codecName, schema)).transcoder;
+}
+
+/** Passes the text on unchanged, so that no number is rounded. */
+const jsonTranscoder: Transcoder = {
+  decode: (payload) => parseJson(jsonTextOf(payload)),
+  toJson: (payload) => checkedJson(jsonTextOf(payload)),
+  fromJson: (json) => stringCodec.encode(checkedJson(json)),
+};
+
+const stringTranscoder: Transcoder = {
+  decode: (payload) => stringCodec.decode(payload),
+  toJson: (payload) => JSON.stringify(stringCodec.decode(payload)),
+  // "as": the codec rejects anything but a string.
+  fromJson: (json) => stringCodec.encode(parseJson(json) as string),
+};
+
+/** Removes a byte order mark, which `JSON.parse` rejects. */
+function jsonTextOf(payload: Uint8Array): string {
+  return stringCodec.decode(payload).replace(/^\ufeff/, "");
+}
+
+function checkedJson(text: string): string {
+  parseJson(text);
+  return text;
+}

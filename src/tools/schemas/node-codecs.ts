@@ -1,0 +1,12 @@
+/**
+ * Loads the codecs that need a library through their entry points, which import modules of Node.
+ * Only `load-binary-codecs.ts` may import this file.
+ */
+import type { LibraryCodecs } from "./load-binary-codecs.ts";
+
+export const libraryCodecs: LibraryCodecs = {
+  msgpack: async () => (await import("../../codec/msgpack.ts")).msgpackCodec<unknown>(),
+  cbor: async () => (await import("../../codec/cbor.ts")).cborCodec<unknown>(),
+  avro: async (schema) => (await import("./avro-transcoder.ts")).announcedAvro(schema),
+  protobuf: () => import("../../codec/protobuf.ts"),
+};
