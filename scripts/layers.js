@@ -36,7 +36,6 @@ const upwards = [
   },
 ];
 
-const plexusItself = ["plexus/plexus.ts", "plexus/base.ts", "plexus/options.ts"];
 const requests = ["plexus/requests/", "plexus/legacy-requests/"];
 
 /**
@@ -63,13 +62,13 @@ const forbidden = [
     because: "A device adapter reaches its plexus through LocalSender.",
   },
   {
-    from: ["plexus/", ...plexusItself.map((path) => `!${path}`)],
+    from: ["plexus/", "!plexus/plexus.ts", "!plexus/options.ts"],
     to: ["ganglion/"],
     because: "The parts of a plexus know the ganglion interface in core/, but no transport.",
   },
   {
     from: ["plexus/control/", "plexus/kept/", "plexus/network/"],
-    to: [...requests, ...plexusItself, "plexus/control-services.ts"],
+    to: [...requests, "plexus/plexus.ts", "plexus/control-services.ts"],
     because: "Features register a handler with the ControlRouter.",
   },
   {
@@ -84,7 +83,7 @@ const forbidden = [
   },
   {
     from: requests,
-    to: plexusItself,
+    to: ["plexus/plexus.ts"],
     because: "Request/reply reaches its plexus through PlexusHost.",
   },
   {

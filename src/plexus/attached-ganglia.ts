@@ -1,6 +1,7 @@
 /** The ganglia of one plexus: propagates subscriptions between them, and computes the routes. */
 
 import type { Ganglion, Junction } from "../core/ganglion.ts";
+import { type Counts, countsOf, type Stats, sumOf } from "../core/stats.ts";
 import { isPattern, type TopicPattern } from "../core/topic.ts";
 import { isSameList } from "../util/collections/same-list.ts";
 import { AttachedGanglion } from "./attached-ganglion.ts";
@@ -10,6 +11,8 @@ import { Routes } from "./routes.ts";
 
 /** Holds the subscriptions that a plexus with two or more external ganglia needs as a bridge. */
 const bridge: Holder = {};
+/** Holds the patterns given to `adapt`, which are only forwarded. */
+const adapted: Holder = {};
 
 export class AttachedGanglia {
   readonly #plexus: Junction & Ganglion;
@@ -19,6 +22,8 @@ export class AttachedGanglia {
   #routes: Routes[] = [];
   #parent: Junction | undefined;
   #isSegmented = false;
+  /** The sum of the ganglia that have closed. */
+  #closedStats: readonly Stats[] = [];
 
   constructor(plexus: Junction & Ganglion) {
     this.#plexus = plexus;
@@ -146,13 +151,23 @@ export class AttachedGanglia {
     return this.#interest.patterns;
   }
 
+  wantedPatterns(): { readonly pattern: TopicPattern; readonly isListened: boolean }[] {
+    return Array.from(this.patterns, ([pattern, holders]) => {
+      return { pattern, isListened: holders.some((each) => each !== adapted) };
+    });
+  }
+
+  adaptPattern(pattern: TopicPattern): void {
+    this.setInterest(pattern, adapted, true);
+  }
+
   /** Whether any holder subscribes to the topic, by name or by a pattern. */
   covers(topic: string): boolean {
     return this.#interest.covers(topic);
   }
 
-  /** See `Junction.asksFor`. @param adapted The holder of the patterns that are only forwarded. */
-  asksFor(topic: string, adapted: Holder): boolean {
+  /** See `Junction.asksFor`. */
+  asksFor(topic: string): boolean {
     return this.#interest.some(topic, (holder, target) => {
       if (holder === this.#parent) return this.#parent.asksFor?.(topic) ?? true;
       return holder !== bridge && (holder !== adapted || target !== ">");
@@ -191,6 +206,24 @@ export class AttachedGanglia {
       bySegment.set(segment, attached.network);
     }
     this.#isSegmented = new Set(this.#all.map(({ network }) => network)).size < this.#all.length;
+  }
+
+  /** Saves the counters of a ganglion that is being removed. */
+  retainStats(ganglion: Ganglion): void {
+    this.#closedStats = [sumOf([...this.#closedStats, ganglion.stats()])];
+  }
+
+  /** The counters of all ganglia, including those that have closed. */
+  stats(): Stats[] {
+    return [...this.#closedStats, ...this.#all.map(({ ganglion }) => ganglion.stats())];
+  }
+
+  /** The same for one topic. */
+  statsOf(topic: string): Counts[] {
+    const joined = this.#all.map(({ ganglion }) => {
+      return ganglion.statsOf?.(topic) ?? countsOf(topic, ganglion.stats());
+    });
+    return [...this.#closedStats.map((stats) => countsOf(topic, stats)), ...joined];
   }
 
   #updateSubscription(target: TopicPattern, attached: AttachedGanglion): void {

@@ -24,7 +24,7 @@ export interface PlexusHost extends CallHost {
   /** Finds or creates a neuron's synapse. @throws {UsageError | ClosedError} as `transmit` does. */
   synapseOf(neuron: Neuron): PlexusSynapse;
   /** Subscribes a receptor to the messages of a neuron. */
-  addReceptor(neuron: Neuron, receptor: Receptor): Subscription;
+  addReceptor(neuron: Neuron, receptor: Receptor, signal?: AbortSignal): Subscription;
   /** Sets the metadata of a request or reply, and adds the trace context and the time. */
   stampCall(impulse: Impulse, marks: ArrivalMetadata): void;
   /** Stores a message of a kept topic in the last-value cache. @throws as `transmit` does. */

@@ -8,7 +8,7 @@ import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import type { PlexusHost } from "./host.ts";
 import { checkKept } from "./kept/checks.ts";
 
-export type SendingPlexus = Pick<Junction, "arrive" | "watches"> &
+type SendingPlexus = Pick<Junction, "arrive" | "watches"> &
   Pick<LocalSender, "withdraw" | "markStale">;
 
 export function localSenderOf(

@@ -1,4 +1,4 @@
-/** The options of a plexus, apart from its ganglia. */
+/** The options of a plexus. */
 
 import type { Ganglion } from "../core/ganglion.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../ganglion/options.ts";
@@ -9,7 +9,10 @@ import { type KeptOptions, keptOptionTable } from "./kept/options.ts";
 import type { Store } from "./kept/store.ts";
 import type { StamperOptions } from "./stamper.ts";
 
-export interface PlexusBaseOptions extends GanglionOptions, StamperOptions {
+/** Options of a plexus. */
+export interface PlexusOptions extends GanglionOptions, StamperOptions {
+  /** The ganglia (transports) to attach at the start. The plexus closes them when it closes. */
+  readonly ganglia?: readonly Ganglion[] | undefined;
   /**
    * Limits for the kept values (retained messages) that this plexus sends, of all neurons together.
    */
@@ -39,7 +42,7 @@ export type Visibility = "full" | "no-schemas" | "hidden";
 export const visibilities: readonly Visibility[] = ["full", "no-schemas", "hidden"];
 export const watchModes: readonly Watching[] = ["messages", "network"];
 
-const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
+const plexusOptionTable: OptionTable<PlexusOptions> = {
   ...ganglionOptionTable,
   kept: keptOptionTable,
   store: "an object",
@@ -47,16 +50,6 @@ const plexusBaseOptionTable: OptionTable<PlexusBaseOptions> = {
   timestamps: "a boolean",
   visibility: "a string",
   watches: "a string",
-};
-
-/** Options of a plexus. */
-export interface PlexusOptions extends PlexusBaseOptions {
-  /** The ganglia (transports) to attach at the start. The plexus closes them when it closes. */
-  readonly ganglia?: readonly Ganglion[] | undefined;
-}
-
-const plexusOptionTable: OptionTable<PlexusOptions> = {
-  ...plexusBaseOptionTable,
   ganglia: "an array",
 };
 

@@ -11,32 +11,51 @@ import {
   checkGanglion,
   type Ganglion,
   type Junction,
+  type ReadyOptions,
 } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
-import type { DropReason, Incident } from "../core/incident.ts";
+import { Origin } from "../core/impulse-id.ts";
+import { type DropReason, type Incident } from "../core/incident.ts";
+import type { LocalSender } from "../core/local-sender.ts";
 import { type Neuron, topicOf } from "../core/neuron.ts";
+import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../core/question.ts";
 import type { Patience } from "../core/queue.ts";
+import type { Reactant, ReactOptions } from "../core/reactant.ts";
+import type { State } from "../core/state.ts";
 import { addUp, type Counts, type Stats, sumOf } from "../core/stats.ts";
+import type { Subscription } from "../core/subscription.ts";
+import type { Talk } from "../core/talk.ts";
 import { checkSpelling, isPattern, type TopicPattern } from "../core/topic.ts";
+import { GanglionBase } from "../ganglion/base.ts";
 import { systemClock } from "../io/clock.ts";
+import { isCopy } from "../protocol/requests/call-mark.ts";
+import type { Watching } from "../protocol/zmtp/metadata.ts";
+import { checkChoice } from "../util/checks/choice.ts";
 import { ClosedError, UsageError } from "../util/errors.ts";
 import { inspectAs } from "../util/text/inspect-as.ts";
+import { stoppable } from "../util/waiting/stoppable-generator.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { AttachedGanglia } from "./attached-ganglia.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
-import { PlexusBase } from "./base.ts";
+import { ControlLoader } from "./control/loader.ts";
 import { Deduplicator } from "./deduplicator.ts";
-import { GanglionTotals } from "./ganglion-totals.ts";
-import { isCopy } from "./is-copy.ts";
+import type { PlexusHost } from "./host.ts";
+import type { Control, PlexusInternals } from "./internals.ts";
+import { completeKeptOptions } from "./kept/options.ts";
+import type { Replay } from "./kept/replay.ts";
+import { KeptFacade } from "./kept-facade.ts";
+import { localSenderOf } from "./local-sender.ts";
 import { ArrivalSample } from "./loops/arrival-sample.ts";
 import type { LoopCheck } from "./loops/loop-check.ts";
 import { mayLoop } from "./loops/loop-guard.ts";
 import type { Segment } from "./loops/segment.ts";
-import type { WantedPattern } from "./network/node-info.ts";
-import { checkPlexusOptions, type PlexusOptions } from "./options.ts";
+import { type IntrospectedPlexus, Introspection } from "./network/introspection.ts";
+import { checkPlexusOptions, type PlexusOptions, visibilities, watchModes } from "./options.ts";
 import { PlexusSynapse } from "./plexus-synapse.ts";
+import { programName } from "./program-name.ts";
 import { Reachability } from "./reachability.ts";
-import { settleAll } from "./settle-all.ts";
+import { RequestLoader } from "./requests/loader.ts";
+import { Stamper } from "./stamper.ts";
 
 export type { PlexusOptions };
 
@@ -51,7 +70,7 @@ export type { PlexusOptions };
  * await plexus.close();
  * ```
  */
-export class Plexus extends PlexusBase {
+export class Plexus extends GanglionBase<PlexusSynapse> {
   static {
     inspectAs<Plexus>(this, (plexus) => ({
       name: plexus.name,
@@ -60,10 +79,8 @@ export class Plexus extends PlexusBase {
     }));
   }
 
-  // A plexus is the `Junction` of its ganglia. The methods of that interface are internal, so that
-  // editors do not suggest them.
-  /** The holder of the interest that calls of `adapt` with a pattern create. */
-  readonly #adapted = {};
+  /** @internal The sender id of the messages that are transmitted on this plexus. */
+  protected readonly impulseOrigin: Origin = new Origin();
   readonly #ganglia: AttachedGanglia = new AttachedGanglia(this);
   readonly #reachability = new Reachability(this.#ganglia, (topic) =>
     this.synapses.receptorCount(topic),
@@ -74,18 +91,45 @@ export class Plexus extends PlexusBase {
     this.impulseOrigin,
     (incident, { topic }) => this.report({ ...incident, topic, ganglion: this.name }),
   );
-  readonly #ganglionTotals = new GanglionTotals(this.#ganglia);
+  readonly #host: PlexusHost;
+  readonly #control: Control;
+  readonly #kept: KeptFacade;
+  readonly #requests: RequestLoader;
+  readonly #introspection: Introspection;
+  readonly #stamper: Stamper | undefined;
+  readonly #watches: Watching | undefined;
   readonly #forwardPatience: Patience;
   /** The `lingerMs` for all its ganglia; undefined if each uses its own. */
   readonly #lingerMsOfAll: number | undefined;
+  /** True if `drain` has used some of the time to close. */
+  #hasDrained = false;
 
   constructor(options: PlexusOptions = {}) {
     checkPlexusOptions(options);
-    super(options);
+    super(options, "plexus");
+    const keptLimits = completeKeptOptions(options.kept);
+    const visibility = checkChoice("visibility", options.visibility ?? "full", visibilities);
+    this.#watches = options.watches && checkChoice("watches", options.watches, watchModes);
+    this.#host = this.#createHost(options.name, visibility === "hidden");
+    this.#introspection = new Introspection(this.#host, visibility, this.#introspected());
+    const { sources, troubles } = this.#introspection;
+    this.#control = new ControlLoader(
+      this.#host,
+      () => import("./control-services.ts"),
+      (code) => new code.ControlServices(this.#host, this.#kept.obtainCache(), sources),
+    );
+    this.#kept = new KeptFacade(this.#host, this.#control, keptLimits);
+    this.#requests = new RequestLoader(this.#host, () => this.#control.load());
+    this.incidents.observer = (incident) => troubles.add(incident);
+    const stamps = options.traceContext !== undefined || options.timestamps;
+    this.#stamper = stamps ? new Stamper(options, this.#host) : undefined;
+    if (stamps) this.#wrapConduct();
     this.#forwardPatience = { timeoutMs: this.sendTimeoutMs };
     this.#lingerMsOfAll = options.lingerMs;
     try {
-      if (options.store !== undefined) this.openStore(options.store);
+      if (options.store !== undefined) {
+        this.#kept.restore(options.store, (topic) => this.obtainSynapse(topic, undefined));
+      }
       for (const ganglion of options.ganglia ?? []) {
         checkGanglion(ganglion, "Plexus");
         this.infuse(ganglion);
@@ -93,9 +137,17 @@ export class Plexus extends PlexusBase {
     } catch (cause) {
       // The caller gets no plexus that it could close, so release the ganglia and the store.
       this.#ganglia.release();
-      this.localStore?.close().catch(() => {});
+      this.#kept.cache?.store?.close().catch(() => {});
       throw cause;
     }
+  }
+
+  // A plexus is the `Junction` of its ganglia. The methods of that interface are internal, so that
+  // editors do not suggest them.
+
+  /** @internal The `watches` option that its ganglia announce to their peers. */
+  get watches(): Watching | undefined {
+    return this.junction === undefined ? this.#watches : this.junction.watches;
   }
 
   /** @internal Lets plexo peers recognise that two links lead to the same plexus. */
@@ -136,6 +188,138 @@ export class Plexus extends PlexusBase {
     // A pattern cannot be checked against the filters: its topics are known only when they arrive.
     if (!isPattern(topic)) this.#reachability.checkCapable(topic);
     await super.adapt(target, options);
+  }
+
+  override async ready(target: Neuron | string, options?: ReadyOptions): Promise<void> {
+    const topic = topicOf(target, "the target given to ready");
+    const wait = { topic, receiverCount: options?.receivers ?? 1 };
+    this.#introspection.pendingReady.add(wait);
+    try {
+      await super.ready(target, options);
+    } finally {
+      this.#introspection.pendingReady.delete(wait);
+    }
+  }
+
+  // Kept values.
+
+  /**
+   * Subscribes to the last values of a neuron with `keep`, like retained messages. The state has
+   * the values of all senders, including those sent before this program started, and stays up to
+   * date until it is closed.
+   * @throws {UsageError} if the neuron has no `keep`. @throws {ClosedError}
+   */
+  state<T>(neuron: Neuron<T>): State<T> {
+    return this.#kept.state(neuron);
+  }
+
+  /**
+   * Removes a kept value (retained message) that this plexus has sent, and notifies all subscribers
+   * to the state. It is also deleted from the stores; `flush` and `close` wait for that.
+   * @param key Omit it for a neuron with `keep: true`, which has only one value.
+   * @returns False if this plexus kept no such value.
+   * @throws {UsageError} if the neuron has no `keep`, or if the key is missing. @throws {ClosedError}
+   */
+  withdraw(neuron: Neuron, key?: string): boolean {
+    return this.#kept.withdraw(neuron, key);
+  }
+
+  /**
+   * Marks a kept value that this plexus has sent as stale, until it sends the key again. A gateway
+   * calls this when one of its devices goes offline.
+   * @param key Omit it for a neuron with `keep: true`, which has only one value.
+   * @returns False if this plexus keeps no such value.
+   * @throws {UsageError} if the neuron has no `keep`, or if the key is missing. @throws {ClosedError}
+   */
+  markStale(neuron: Neuron, key?: string): boolean {
+    return this.#kept.markStale(neuron, key);
+  }
+
+  protected override reactKept<T>(
+    neuron: Neuron<T>,
+    reactant: Reactant<T>,
+    options: ReactOptions,
+  ): Subscription {
+    return this.#kept.react(neuron, reactant, options);
+  }
+
+  protected override neuronNamed(neuron: Neuron, synapse: PlexusSynapse): void {
+    if (!neuron.isKept) return;
+    this.#wrapConduct();
+    this.#kept.register(neuron, synapse);
+  }
+
+  /**
+   * Stores a message of a kept topic in the last-value cache.
+   * @returns A promise until a durable value is stored. @throws as `transmit` does.
+   */
+  protected keepImpulse(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
+    return this.#kept.keep(synapse, impulse, replay);
+  }
+
+  // Request/reply.
+
+  /**
+   * Registers a request handler, for requests from this and other programs, until the subscription
+   * ends. Each `ask` starts at most one handler in the whole network.
+   * @throws {UsageError} if this plexus already has a handler for the type. @throws {ClosedError}
+   */
+  answer<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    answerer: Answerer<Asked, NoInfer<Answered>>,
+    options: AnswerOptions = {},
+  ): Subscription {
+    // "as": messages of the neurons' topics have their types.
+    return this.#requests.answer(question, answerer as Answerer<unknown, unknown>, options);
+  }
+
+  /**
+   * Request/reply: sends a request to one of its responders, chosen round-robin.
+   * @returns The reply; its last part if the handler returns a stream.
+   * @throws {AnswerError} (rejects) if the handler has failed.
+   * @throws {NoAnswerError} (rejects) if there is no responder, or no reply in time.
+   * @throws {CodecError | ClosedError} (rejects) as `transmit` does.
+   */
+  ask<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    value: NoInfer<Asked>,
+    options: AskOptions<NoInfer<Asked>, NoInfer<Answered>> = {},
+  ): Promise<Answered> {
+    // "as": messages of the reply topic have its type.
+    return this.#requests.ask(question, value, options as AskOptions) as Promise<Answered>;
+  }
+
+  /**
+   * Sends a request to all its responders, and yields each part of each reply. If one responder
+   * fails, the others continue. A reply stream waits while the loop is busy.
+   *
+   * ```ts
+   * for await (const { sender, value, error } of plexus.askAll(Count, { tank: "A" })) {
+   *   console.log(sender, value ?? error);
+   * }
+   * ```
+   * @throws {NoAnswerError} (rejects) if there is no responder. @throws {CodecError | ClosedError}
+   */
+  askAll<Asked, Answered, Failure>(
+    question: Question<Asked, Answered, Failure>,
+    value: NoInfer<Asked>,
+    options: AskOptions<NoInfer<Asked>, NoInfer<Answered>> = {},
+  ): AsyncGenerator<Answer<Answered, Failure>, void, undefined> {
+    const replies = stoppable((stop) =>
+      this.#requests.askAll(question, value, options as AskOptions, stop),
+    );
+    // "as": see `ask`.
+    return replies as AsyncGenerator<Answer<Answered, Failure>, void, undefined>;
+  }
+
+  /** The reply topic for a request topic; undefined if this plexus has no handler for it. */
+  protected answerTopicOf(topic: string): string | undefined {
+    return this.#requests.replyTopicOf(topic);
+  }
+
+  /** @internal Loads the code for kept values and request/reply before its first use. */
+  protected async preload(): Promise<void> {
+    await this.#requests.load();
   }
 
   // The path of a message.
@@ -283,6 +467,24 @@ export class Plexus extends PlexusBase {
     return taken ? wait : "nobody";
   }
 
+  /**
+   * Wraps `conduct` on this instance to stamp and keep messages. A plexus that uses neither feature
+   * then needs no check on its hot path.
+   */
+  #wrapConduct(): void {
+    if (Object.hasOwn(this, "conduct")) return;
+    const conduct = this.conduct.bind(this);
+    this.conduct = (synapse, impulse, patience) => {
+      // Requests and replies were already stamped, before they waited for a responder.
+      if (impulse.label === undefined) this.#stamper?.stamp(impulse);
+      if (synapse.kept === undefined) return conduct(synapse, impulse, patience);
+      this.#kept.checkSendable(synapse);
+      const stored = this.keepImpulse(synapse, impulse);
+      // The message leaves now. Only the caller waits, for the store and the local states.
+      return joinWaits(joinWaits(conduct(synapse, impulse, patience), stored), this.#kept.loading);
+    };
+  }
+
   // Subscription interest.
 
   protected override makeSynapse(topic: string, neuron: Neuron | undefined): PlexusSynapse {
@@ -296,7 +498,7 @@ export class Plexus extends PlexusBase {
   }
 
   protected override adaptPattern(pattern: TopicPattern): void {
-    this.#ganglia.setInterest(pattern, this.#adapted, true);
+    this.#ganglia.adaptPattern(pattern);
   }
 
   protected override junctionWants(target: TopicPattern, wanted: boolean): void {
@@ -313,7 +515,7 @@ export class Plexus extends PlexusBase {
 
   /** @internal */
   asksFor(topic: string): boolean {
-    return this.hasNamed(topic) || this.#ganglia.asksFor(topic, this.#adapted);
+    return this.hasNamed(topic) || this.#ganglia.asksFor(topic);
   }
 
   protected override wantsUnknown(topic: string): boolean {
@@ -329,7 +531,7 @@ export class Plexus extends PlexusBase {
   }
 
   protected override junctionChanged(): void {
-    super.junctionChanged();
+    this.#control.parentChanged();
     this.#ganglia.setParent(this.junction);
     this.#reroute();
     this.identityChanged();
@@ -357,19 +559,13 @@ export class Plexus extends PlexusBase {
     synapse.isLocal = this.#ganglia.all.length === 0 && this.junction === undefined;
   }
 
-  protected override get allJoints(): readonly AttachedGanglion[] {
+  protected get allJoints(): readonly AttachedGanglion[] {
     return this.#ganglia.all;
   }
 
-  protected override get hasPatterns(): boolean {
+  /** True if the plexus subscribes to a pattern, and so forwards matching topics when they arrive. */
+  protected get hasPatterns(): boolean {
     return this.#ganglia.patterns.size > 0;
-  }
-
-  /** @internal */
-  protected override get wantedPatterns(): readonly WantedPattern[] {
-    return Array.from(this.#ganglia.patterns, ([pattern, holders]) => {
-      return { pattern, isListened: holders.some((each) => each !== this.#adapted) };
-    });
   }
 
   // Readiness, statistics and closing.
@@ -413,22 +609,19 @@ export class Plexus extends PlexusBase {
 
   /** The counters of this plexus and its ganglia, including ganglia that have closed. */
   override stats(): Stats {
-    const requests = this.requestStats;
-    return sumOf([
-      { ...super.stats(), ...(requests && { requests }) },
-      ...this.#ganglionTotals.all(),
-    ]);
+    const requests = this.#requests.service?.stats();
+    return sumOf([{ ...super.stats(), ...(requests && { requests }) }, ...this.#ganglia.stats()]);
   }
 
   /** The counters of one topic, in this plexus and its ganglia. */
   override statsOf(target: Neuron | string): Counts {
     const topic = topicOf(target, "the target given to statsOf");
-    return addUp([super.statsOf(topic), ...this.#ganglionTotals.of(topic)]);
+    return addUp([super.statsOf(topic), ...this.#ganglia.statsOf(topic)]);
   }
 
   /** @internal */
   left(ganglion: Ganglion): void {
-    this.#ganglionTotals.retain(ganglion);
+    this.#ganglia.retainStats(ganglion);
     this.#ganglia.remove(ganglion);
     this.#arrivals.clear();
     this.#reroute();
@@ -437,24 +630,59 @@ export class Plexus extends PlexusBase {
 
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     const flushes = this.#ganglia.all.map(({ ganglion }) => ganglion.flush({ signal }));
-    await this.confirmWithdrawals(settleAll([this.localStore?.flush(), ...flushes]));
+    await this.#kept.settle([this.#kept.cache?.store?.flush(), ...flushes]);
+  }
+
+  /** @internal Lets running request handlers and device commands finish, also in nested plexuses. */
+  protected override drain(endsMs: number): Wait {
+    let wait = this.#requests.drain(endsMs);
+    for (const attached of this.allJoints) wait = joinWaits(wait, attached.drain(endsMs));
+    this.#hasDrained ||= wait !== undefined;
+    return wait;
+  }
+
+  /** Ends all requests, and notifies the requesters of the handlers that still run. */
+  protected closeQuestions(): void {
+    for (const nested of this.#nested) nested.#requests.service?.responder.close();
+    this.#requests.close();
+  }
+
+  /**
+   * Notifies the subscribers that the values kept here, and in the nested plexuses, are stale.
+   * @returns A promise if the close notice cannot be sent immediately.
+   */
+  protected forgetKept(endsMs: number): Wait {
+    const plexuses = this.#closingTogether();
+    const loaders = plexuses.map((each) => each.#control);
+    const hasPublisher = plexuses.some((each) => each.#kept.isPublisher);
+    return this.#control.close(loaders, hasPublisher, endsMs);
+  }
+
+  /** This plexus, and all that close with it. */
+  #closingTogether(): Plexus[] {
+    const open = this.#nested.filter((each) => !each.isClosing);
+    return [this, ...open.flatMap((each) => each.#closingTogether())];
+  }
+
+  get #nested(): Plexus[] {
+    return this.allJoints.flatMap(({ ganglion }) => (ganglion instanceof Plexus ? ganglion : []));
   }
 
   protected override async shut(endsMs: number, options: CloseOptions): Promise<void> {
     this.closeQuestions();
-    this.activity.stop();
+    this.#introspection.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
     const closeNotice = this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    if (closeNotice !== undefined || this.hasDrained || this.requestStats !== undefined) {
+    if (closeNotice !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));
     try {
-      await this.confirmWithdrawals(settleAll(closes));
+      await this.#kept.settle(closes);
     } finally {
       // The store closes last, so that it learns which changes the servers have confirmed.
-      await this.localStore?.close();
+      await this.#kept.cache?.store?.close();
     }
   }
 
@@ -471,5 +699,99 @@ export class Plexus extends PlexusBase {
     const parent = this.junction;
     if (!(parent instanceof Plexus)) return false;
     return parent === ganglion || parent.#isInside(ganglion);
+  }
+
+  // What the features get from the plexus.
+
+  #createHost(givenName: string | undefined, isHidden: boolean): PlexusHost {
+    const patience = { timeoutMs: this.sendTimeoutMs };
+    return {
+      plexus: this,
+      origin: this.impulseOrigin,
+      givenName,
+      senderName: isHidden ? undefined : givenName || programName(),
+      patience,
+      ganglia: () => this.allJoints,
+      junction: () => this.junction,
+      outermost: () =>
+        this.junction instanceof Plexus ? this.junction.#host.outermost() : this.#host,
+      nested: () => this.#nested.map((each) => each.#host),
+      isClosing: () => this.isClosing,
+      checkOpen: () => this.checkOpen(),
+      closedError: () => this.closedError(),
+      synapseOf: (neuron) => this.obtainSynapse(neuron.name, neuron),
+      findSynapse: (topic) => {
+        const synapse = this.synapseForArrival(topic);
+        return typeof synapse === "string" ? undefined : synapse;
+      },
+      addReceptor: (neuron, receptor, signal) => this.addReceptor(neuron, receptor, signal),
+      stampCall: (impulse, marks) => {
+        if (this.#stamper === undefined) impulse.mark(marks);
+        else this.#stamper.stamp(impulse, marks.call);
+      },
+      keep: (synapse, impulse, replay) => void this.keepImpulse(synapse, impulse, replay),
+      transmit: (synapse, impulse) => this.conduct(synapse, impulse, patience),
+      report: (incident) => this.report(incident),
+    };
+  }
+
+  #introspected(): IntrospectedPlexus {
+    return {
+      synapses: () => this.synapses.values(),
+      receivers: (topic) => {
+        const count = this.receivers(topic);
+        return count === undefined ? undefined : count - this.watchers(topic);
+      },
+      keptCount: (topic) => this.#control.services?.kept.keptCount(topic) ?? 0,
+      answerTopic: (topic) => this.answerTopicOf(topic),
+      hasPatterns: () => this.hasPatterns,
+      patterns: () => this.#ganglia.wantedPatterns(),
+      requests: () => this.#requests.service?.stats(),
+      isSecret: (topic) => this.synapses.find(topic)?.neuron?.codec.isSecret === true,
+      countsOf: (topic) => this.statsOf(topic),
+    };
+  }
+
+  /** @internal */
+  get internals(): PlexusInternals {
+    return {
+      host: this.#host,
+      control: this.#control,
+      synapses: this.synapses,
+      cache: () => this.#kept.obtainCache(),
+      forgetKept: (topic, key) => this.#kept.forget(this.synapses.find(topic), key),
+    };
+  }
+
+  // Control messages.
+
+  /** @internal */
+  heard(message: Uint8Array, from: Ganglion, peer: string | undefined, topic?: string): unknown {
+    return this.#control.receive(message, from, peer, topic);
+  }
+
+  /** @internal */
+  senderFor(from: Ganglion): LocalSender {
+    return localSenderOf(this, this.#host, from);
+  }
+
+  /** Called by the ganglia of this plexus when their peers have changed. */
+  talkersChanged(): void {
+    this.#control.services?.router.peersChanged();
+    this.#requests.peersChanged();
+  }
+
+  /** Carries control messages from the parent plexus to this one. */
+  protected override get plexusTalk(): Talk {
+    return this.#control.carrierForParent();
+  }
+
+  /** Called when the ganglia of the plexus, or the topics that they carry, have changed. */
+  protected jointsChanged(): void {
+    this.#introspection.gangliaChanged();
+    this.#control.gangliaChanged();
+    this.#kept.cache?.resendUnconfirmed();
+    this.#control.loadIfNeeded(this.#kept.isPublisher);
+    this.#requests.service?.gangliaChanged();
   }
 }

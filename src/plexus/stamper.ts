@@ -3,7 +3,9 @@
  * them.
  */
 import type { Impulse } from "../core/impulse.ts";
+import { failureIncident } from "../core/incident.ts";
 import { currentTrace, type TraceContext } from "../core/trace-context.ts";
+import type { CallHost } from "./calls/call-host.ts";
 
 /** Each option adds some bytes and time to the messages of this plexus only. */
 export interface StamperOptions {
@@ -20,10 +22,13 @@ export class Stamper {
   readonly #options: StamperOptions;
   readonly #failed: (cause: unknown) => void;
 
-  /** @param failed Called when `traceContext` throws. The message is then sent without a trace. */
-  constructor(options: StamperOptions, failed: (cause: unknown) => void) {
+  constructor(options: StamperOptions, host: Pick<CallHost, "plexus" | "report">) {
     this.#options = options;
-    this.#failed = failed;
+    this.#failed = (cause) => {
+      const what = "traceContext failed, so a message was sent without its trace";
+      const incident = failureIncident("transmit-failed", what, cause);
+      host.report({ ganglion: host.plexus.name, ...incident });
+    };
   }
 
   /** Call this during `transmit`, while `traceContext` still returns the caller's trace. */

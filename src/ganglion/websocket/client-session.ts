@@ -6,6 +6,7 @@ import { checkPattern, type TopicPattern, TopicSet } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { FrameSocket } from "../../io/websocket.ts";
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
+import { TokenBucket } from "../../protocol/token-bucket.ts";
 import {
   type ClientNotice,
   clientNoticeShape,
@@ -28,7 +29,6 @@ import { ControlGuard } from "./control-guard.ts";
 import { SessionLink } from "./link.ts";
 import type { Grant } from "./permissions.ts";
 import type { ServerSettings, WebSocketClient } from "./server-options.ts";
-import { TokenBucket } from "./token-bucket.ts";
 
 /** What a session needs from its server. */
 export interface SessionOwner<User> {
@@ -109,10 +109,15 @@ export class ClientSession<User> implements WebSocketClient<User> {
       : new ClientIds(secret, grant.user, (id) => owner.idAdded(this, id));
     this.#subscriptionsMax = settings.subscriptionsMax ?? (isTrusted ? 65_536 : 1_024);
     const rate = settings.messagesPerSecondMax ?? (isTrusted ? Number.POSITIVE_INFINITY : 10_000);
-    this.#messageRate = new TokenBucket(rate, rate);
+    const nowMs = systemClock.nowMs();
+    this.#messageRate = new TokenBucket(rate, rate, nowMs);
     // A client repeats all its subscriptions at once when it connects.
     const controlRate = Math.max(rate, 1_000);
-    this.#controlRate = new TokenBucket(controlRate, controlRate + 4 * this.#subscriptionsMax);
+    this.#controlRate = new TokenBucket(
+      controlRate,
+      controlRate + 4 * this.#subscriptionsMax,
+      nowMs,
+    );
     this.link = new SessionLink(
       {
         arrived: (message) => owner.arrived(this, message),
@@ -319,7 +324,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
   /** The rejected message is not acknowledged, so the client repeats it after it has reconnected. */
   #admit(isMessage: boolean, count = 1): void {
     const bucket = isMessage ? this.#messageRate : this.#controlRate;
-    if (bucket.take(count)) return;
+    if (bucket.takeSaved(count) || bucket.take(systemClock.nowMs(), count)) return;
     const what = isMessage ? "messages" : "control messages";
     const why = `more than ${bucket.perSecond} ${what} a second (messagesPerSecondMax)`;
     throw new Violation(closeCodes.busy, why);

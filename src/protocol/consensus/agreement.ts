@@ -7,6 +7,7 @@
  * docs/protocols/consensus.md specifies the rules.
  */
 import type { Machine } from "../state-machine.ts";
+import { TokenBucket } from "../token-bucket.ts";
 import { Acceptor } from "./acceptor.ts";
 import { type Ballot, isLegacyId } from "./ballot.ts";
 import { BallotResponder } from "./ballot-responder.ts";
@@ -31,7 +32,6 @@ import { hasValidBuckets, RecordExchange } from "./record-exchange.ts";
 import { RecordTable } from "./record-table.ts";
 import { RefusalCounts } from "./refusal-counts.ts";
 import { Routes, type Use } from "./routes.ts";
-import { TokenBucket } from "./token-bucket.ts";
 import { VoteDispatcher } from "./vote-dispatcher.ts";
 
 /**

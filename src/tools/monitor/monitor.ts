@@ -7,7 +7,7 @@ import type { StateReadiness, StateSource } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { checkPattern, isPattern, isTopic, type TopicPattern } from "../../core/topic.ts";
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
-import type { PlexusInternals } from "../../plexus/base.ts";
+import type { PlexusInternals } from "../../plexus/internals.ts";
 import {
   type Description,
   keyOf,

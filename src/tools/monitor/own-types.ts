@@ -1,6 +1,6 @@
 /** Describes the types that the monitored plexus sends itself, which a hidden plexus does not announce. */
 import type { Neuron } from "../../core/neuron.ts";
-import type { PlexusInternals } from "../../plexus/base.ts";
+import type { PlexusInternals } from "../../plexus/internals.ts";
 import { announcedSchemaOf } from "../../plexus/network/announced-schema.ts";
 import type { PlexusSynapse } from "../../plexus/plexus-synapse.ts";
 import type { EventQueue } from "./event-queue.ts";

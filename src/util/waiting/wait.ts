@@ -27,3 +27,10 @@ async function bothSettled(first: Promise<void>, second: Promise<void>): Promise
     if (outcome.status === "rejected") throw outcome.reason;
   }
 }
+
+/** Waits until all promises have settled. Rejects with the first failure in array order, if any. */
+export async function settleAll(promises: readonly Wait[]): Promise<void> {
+  for (const outcome of await Promise.allSettled(promises.filter((each) => each !== undefined))) {
+    if (outcome.status === "rejected") throw outcome.reason;
+  }
+}

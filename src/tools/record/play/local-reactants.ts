@@ -2,8 +2,8 @@
 
 import type { Ganglion } from "../../../core/ganglion.ts";
 import type { Receptor } from "../../../core/receptor.ts";
-import type { PlexusInternals } from "../../../plexus/base.ts";
 import type { PlexusHost } from "../../../plexus/host.ts";
+import type { PlexusInternals } from "../../../plexus/internals.ts";
 import { Plexus } from "../../../plexus/plexus.ts";
 
 /** Reactants that keep each other busy forever must not keep `play` from resolving. */

@@ -5,7 +5,7 @@ import type { Question } from "../../../core/question.ts";
 import type { Patience } from "../../../core/queue.ts";
 import { isTopic, matches } from "../../../core/topic.ts";
 import { nextImmediate } from "../../../io/immediate.ts";
-import type { PlexusInternals } from "../../../plexus/base.ts";
+import type { PlexusInternals } from "../../../plexus/internals.ts";
 import type { Plexus } from "../../../plexus/plexus.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { AnswerError, NoAnswerError, UsageError } from "../../../util/errors.ts";

@@ -7,8 +7,8 @@
 import { Impulse } from "../../../core/impulse.ts";
 import type { Neuron } from "../../../core/neuron.ts";
 import type { Talk } from "../../../core/talk.ts";
-import type { PlexusInternals } from "../../../plexus/base.ts";
 import { NestedControl } from "../../../plexus/control/nested-control.ts";
+import type { PlexusInternals } from "../../../plexus/internals.ts";
 import { Plexus } from "../../../plexus/plexus.ts";
 import type { PlexusSynapse } from "../../../plexus/plexus-synapse.ts";
 import type { MessageEvent } from "../../monitor/events.ts";

@@ -1,0 +1,21 @@
+/** What a monitor and a replay need from their plexus, beyond its public methods. */
+import type { ControlLoader } from "./control/loader.ts";
+import type * as controlCode from "./control-services.ts";
+import type { PlexusHost } from "./host.ts";
+import type { LastValueCache } from "./kept/last-value-cache.ts";
+import type { PlexusSynapse } from "./plexus-synapse.ts";
+
+/** The control messages of a plexus, whose code loads on demand. */
+export type Control = ControlLoader<typeof controlCode, controlCode.ControlServices>;
+
+export interface PlexusInternals {
+  readonly host: PlexusHost;
+  readonly control: Control;
+  readonly cache: () => LastValueCache;
+  readonly synapses: {
+    values(): Iterable<PlexusSynapse>;
+    find(topic: string): PlexusSynapse | undefined;
+  };
+  /** See `LastValueCache.forget`. */
+  readonly forgetKept: (topic: string, key: string) => void;
+}
