@@ -15,7 +15,6 @@ import { type CodecError, UsageError } from "../util/errors.ts";
 import { reasonOf } from "../util/text/failure-reason.ts";
 import { AvroReader } from "./avro/avro-reader.ts";
 import { AvroWriter } from "./avro/avro-writer.ts";
-import { fingerprintOf } from "./avro/fingerprint.ts";
 import { type AvroSchema, type AvroType, type Avsc, loadAvsc } from "./avro/library.ts";
 import { nonStandardFormsOf } from "./avro/non-standard-forms.ts";
 import { type Read, resolveTypes, Unreadable } from "./avro/schema-resolution.ts";
@@ -178,4 +177,25 @@ function schemaOf(avsc: Avsc, type: AvroType): Schema {
       }
     },
   };
+}
+
+// The schema fingerprint, which identifies the writer's schema in each message.
+
+const empty = 0xc15d213aa4d7a795n;
+const mask = 0xffff_ffff_ffff_ffffn;
+
+/**
+ * The fingerprint of a schema in canonical form, in the eight bytes that messages contain. Source:
+ * Avro 1.12, "Schema Fingerprints" (CRC-64-AVRO) and "Single-object encoding".
+ */
+function fingerprintOf(canonical: string): Uint8Array {
+  let fingerprint = empty;
+  for (const byte of new TextEncoder().encode(canonical)) {
+    let row = (fingerprint ^ BigInt(byte)) & 0xffn;
+    for (let bit = 0; bit < 8; bit += 1) row = (row >> 1n) ^ (empty & -(row & 1n) & mask);
+    fingerprint = (fingerprint >> 8n) ^ row;
+  }
+  const bytes = new Uint8Array(8);
+  new DataView(bytes.buffer).setBigUint64(0, fingerprint, true);
+  return bytes;
 }

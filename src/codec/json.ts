@@ -19,6 +19,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import type { Codec } from "./codec.ts";
+import type { Serializable } from "./data/serializable.ts";
 import {
   type AnyStepOptions,
   type InputOf,
@@ -35,7 +36,6 @@ import {
   jsonSchemaOptionTable,
   makeJsonCodec,
 } from "./json/json-text-codec.ts";
-import type { Jsonable } from "./json/jsonable.ts";
 
 export type { Jsonable, JsonOptions, JsonSchemaOptions };
 
@@ -93,4 +93,17 @@ export function jsonCodec(schema?: StandardSchemaV1, options: AnyOptions = {}): 
   }
   checkOptions("jsonCodec", options, transformOptionTable);
   return makeJsonCodec(stepsWith("jsonCodec", schema, options), options);
+}
+
+/**
+ * Checks at compile time that `T` survives a round trip through JSON. An unsupported part is
+ * replaced by a string literal type that gives the reason, so that `T extends Jsonable<T>` fails
+ * there. A property may be `undefined`, because it is omitted; an array element may not.
+ */
+type Jsonable<T> = Serializable<T, string | number | boolean | null, NotJson>;
+
+interface NotJson {
+  readonly primitive: "JSON has no bigint, symbol or undefined";
+  readonly function: "JSON has no functions";
+  readonly toJSON: "toJSON makes this something else: use a schema that reads it back, and toWire";
 }

@@ -14,9 +14,12 @@ import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
 import { formatUrl, type PeerAddress, type StreamAddress } from "../io/address.ts";
 import { checkAddress, checkRemoteAddress } from "../io/check-address.ts";
+import type { ClockTimer } from "../io/clock.ts";
+import { systemClock } from "../io/clock.ts";
 import type { CloseReason, Connection } from "../io/connection.ts";
 import { Connector, type ConnectorOptions } from "../io/connector.ts";
 import type { EndpointOwner } from "../io/endpoint.ts";
+import { CoalescedImmediate } from "../io/immediate.ts";
 import { type Listener, type ListenerOptions, listen } from "../io/listener.ts";
 import { byReferenceBytesMin } from "../io/send-buffer.ts";
 import type { CompactReader } from "../protocol/compact/reader.ts";
@@ -26,11 +29,11 @@ import type { Label } from "../protocol/message-id.ts";
 import { Span } from "../protocol/span.ts";
 import { checkOptions } from "../util/checks/options.ts";
 import { ClosedError, PeerError, TransportError, UsageError } from "../util/errors.ts";
+import { makeLatch } from "../util/waiting/latch.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
 import type { ConnectionControlOwner } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
-import { FirstUse } from "./pair/first-use.ts";
 import { PairLink } from "./pair/link.ts";
 import { type AnyPairOptions, type PairOptions, pairOptionTable } from "./pair/options.ts";
 import { PeerSlot, type PeerSlotOwner } from "./pair/peer-slot.ts";
@@ -479,4 +482,44 @@ function addressOf(options: PairOptions | undefined): {
 
 function nameOf(address: StreamAddress, connects: boolean): string {
   return `${formatUrl("pair", address)}${connects ? "" : "?bind"}`;
+}
+
+/** How long a program may take to add its first reactant after the first message has arrived. */
+const waitMsMax = 1_000;
+
+/** Delays a pair's incoming messages briefly, until the application has begun to use the pair. */
+class FirstUse {
+  #hasBegun = false;
+  readonly #begun = makeLatch();
+  #timer: ClockTimer | undefined;
+  readonly #turn = new CoalescedImmediate(() => this.begin());
+
+  get hasBegun(): boolean {
+    return this.#hasBegun;
+  }
+
+  /**
+   * Begins at the end of this event-loop tick. A program that subscribes to one neuron and awaits
+   * `ready` subscribes to the next neuron only after that.
+   */
+  beginSoon(): void {
+    if (!this.#hasBegun) this.#turn.schedule();
+  }
+
+  begin(): void {
+    this.#hasBegun = true;
+    this.#turn.cancel();
+    this.#timer?.cancel();
+    this.#begun.open();
+  }
+
+  /** Resolves when use has begun, or `waitMsMax` after the first call. */
+  wait(): Promise<void> {
+    if (this.#timer === undefined) {
+      this.#timer = systemClock.startTimer(waitMsMax, () => this.begin());
+      // Only the connection keeps the process alive.
+      this.#timer.unref();
+    }
+    return this.#begun.opened;
+  }
 }

@@ -23,6 +23,7 @@ import {
   headBytesMax,
   type SessionMessage,
 } from "../protocol/websocket/session.ts";
+import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { ClosedError, PeerError, UsageError } from "../util/errors.ts";
 import { onOneLine } from "../util/text/one-line.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
@@ -32,7 +33,6 @@ import { Admission, remoteOf } from "./websocket/admission.ts";
 import type { ClientSession, SessionOwner } from "./websocket/client-session.ts";
 import { tooLargeError } from "./websocket/link.ts";
 import { RequestFilter } from "./websocket/request-filter.ts";
-import { Senders } from "./websocket/senders.ts";
 import {
   type ServerSettings,
   settingsOf,
@@ -433,4 +433,34 @@ function recipientsAmong<User>(
   return subscribers.filter(
     ({ grant }) => grant.isTrusted || (!isCopy(call) && grant.requests.has(topic)),
   );
+}
+
+/** A request or a kept value may outlive its client's session. */
+const retiredMax = 10_000;
+
+interface Sender<User> {
+  readonly user: User | undefined;
+  readonly ids: { readonly all: Iterable<string> } | undefined;
+}
+
+/** Maps the ids in messages to the users of the clients that sent them. */
+class Senders<User> {
+  readonly #active = new Map<string, User | undefined>();
+  readonly #retired = new Map<string, User | undefined>();
+
+  add(id: string, { user }: Sender<User>): void {
+    this.#active.set(id, user);
+  }
+
+  /** The sender's session has ended. */
+  retire({ ids, user }: Sender<User>): void {
+    for (const id of ids?.all ?? []) {
+      this.#active.delete(id);
+      evictOldest(this.#retired.set(id, user), retiredMax);
+    }
+  }
+
+  userOf(id: string): User | undefined {
+    return (this.#active.has(id) ? this.#active : this.#retired).get(id);
+  }
 }

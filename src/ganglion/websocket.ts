@@ -3,6 +3,7 @@
  * `WebSocketServerGanglion`. It runs in browsers, Node, Deno and Bun.
  */
 
+import type { CallCarrier } from "../core/call-carrier.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { Origin } from "../core/impulse-id.ts";
 import { dropIncident, failureIncident } from "../core/incident.ts";
@@ -29,9 +30,9 @@ import { PeerError, type PlexoError, TransportError, UsageError } from "../util/
 import { CountWaiters } from "../util/waiting/count-waiters.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import { ConnectionCalls } from "./control/connection-calls.ts";
+import { ConnectionControl } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { TransportGanglion, WireSynapse } from "./transport.ts";
-import { ClientControl } from "./websocket/client-control.ts";
 import { Dialer } from "./websocket/dialer.ts";
 import { SessionLink } from "./websocket/link.ts";
 import {
@@ -431,5 +432,40 @@ export class WebSocketGanglion extends TransportGanglion {
   override unref(): void {
     this.#link.outbox.unref();
     this.#dialer.setReferenced(false);
+  }
+}
+
+interface ClientControlOwner {
+  isOpening(): boolean;
+  serve(target: TopicPattern): void;
+  readonly refusalOf: (topic: string) => Error | undefined;
+  readonly whyDisconnected: () => string | undefined;
+  reportTooLarge(this: void, topic: string, cause: UsageError): void;
+}
+
+/** Carries a client's control messages, and tells the server which topics the client keeps. */
+class ClientControl extends ConnectionControl {
+  readonly serve: (topic: string) => void;
+  readonly refusalOf: ClientControlOwner["refusalOf"];
+  readonly whyDisconnected: ClientControlOwner["whyDisconnected"];
+
+  constructor(link: SessionLink, calls: CallCarrier, owner: ClientControlOwner) {
+    const sources = (): SessionLink[] => [link];
+    const linkTo = (peer: string): SessionLink | undefined =>
+      peer === link.peerId ? link : undefined;
+    // The server assigns the name.
+    super("", { sources, linkTo, isOpening: () => owner.isOpening() }, calls, owner.reportTooLarge);
+    this.serve = (topic) => owner.serve(topic);
+    this.refusalOf = owner.refusalOf;
+    this.whyDisconnected = owner.whyDisconnected;
+  }
+
+  get isDisconnected(): boolean {
+    return !this.isOpening && this.whyDisconnected() !== undefined;
+  }
+
+  /** A bridge attends to all topics, because any may have a sender behind it. */
+  override attend(target?: TopicPattern, wanted?: boolean): void {
+    if (target === ">" && wanted === true) this.serve(target);
   }
 }

@@ -5,7 +5,6 @@
  * argument.
  */
 import { BinaryReader, Fields } from "../binary/reader.ts";
-import { floatFromHalf } from "./float16.ts";
 import { tagDecoders } from "./tags.ts";
 
 const indefinite = 31;
@@ -127,4 +126,14 @@ function joined(pieces: readonly Uint8Array[]): Uint8Array {
     at += piece.length;
   }
   return whole;
+}
+
+/** Decodes a half-precision (16-bit) float. Source: RFC 8949, appendix D. */
+function floatFromHalf(half: number): number {
+  const exponent = (half >> 10) & 0x1f;
+  const digits = half & 0x3ff;
+  const sign = half & 0x8000 ? -1 : 1;
+  if (exponent === 0) return sign * digits * 2 ** -24;
+  if (exponent < 31) return sign * (digits + 1_024) * 2 ** (exponent - 25);
+  return digits === 0 ? sign * Number.POSITIVE_INFINITY : Number.NaN;
 }

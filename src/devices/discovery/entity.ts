@@ -6,7 +6,6 @@ import { Alarm } from "../../io/alarm.ts";
 import { systemClock } from "../../io/clock.ts";
 import { ClosedError, CodecError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
-import { Availability } from "./availability.ts";
 import type { Definition, DeviceInfo, Source } from "./definition.ts";
 import type { Value } from "./platforms.ts";
 import { notDefined } from "./template/operations.ts";
@@ -290,4 +289,28 @@ export class TrackedEntity {
 
 function meaningOf({ neuron, state, description }: Definition): string {
   return JSON.stringify([neuron.name, state?.topic, "unit" in description && description.unit]);
+}
+
+/** Combines the availability topics of one entity. */
+class Availability {
+  readonly #mode: string;
+  /** By topic; undefined until a message arrives, which counts as offline. */
+  readonly #online: (boolean | undefined)[];
+  #latest = false;
+
+  constructor(topicCount: number, mode: string) {
+    this.#mode = mode;
+    this.#online = new Array<boolean | undefined>(topicCount).fill(undefined);
+  }
+
+  /** An entity without availability topics is always available. */
+  get isAvailable(): boolean {
+    if (this.#online.length === 0 || this.#mode === "all") return this.#online.every(Boolean);
+    return this.#mode === "any" ? this.#online.includes(true) : this.#latest;
+  }
+
+  set(index: number, isOnline: boolean): void {
+    this.#online[index] = isOnline;
+    this.#latest = isOnline;
+  }
 }

@@ -6,7 +6,7 @@
 import type { Broker } from "../../ganglion/mqtt/devices.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
-import { withRemovals } from "./removals.ts";
+import { valueAt } from "./schema-fields.ts";
 import type { Topics } from "./topics.ts";
 
 /** The retained messages of a device. An empty payload deletes a message. */
@@ -195,5 +195,36 @@ export class DevicePublisher {
     Object.assign(sent, wanted);
     if (device.revived === revived) device.revived = undefined;
     if (config !== undefined) device.known = config || undefined;
+  }
+}
+
+// Builds the discovery messages that remove entities from Home Assistant.
+
+/**
+ * Home Assistant keeps an entity that is merely missing from a new config. It removes the entity if
+ * the config lists it with nothing but its platform.
+ * @returns `next` with such stubs for the entities that only `previous` has; undefined if there are
+ *   none.
+ */
+function withRemovals(previous: string, next: string): string | undefined {
+  const kept = componentsIn(next);
+  const stubs = Object.entries(componentsIn(previous)).flatMap(([id, component]) => {
+    const platform = valueAt(component, ["platform"]);
+    const isRemoved = typeof platform === "string" && !Object.hasOwn(kept, id);
+    return isRemoved ? [[id, { platform }] as const] : [];
+  });
+  if (stubs.length === 0) return undefined;
+  const components = { ...kept, ...Object.fromEntries(stubs) };
+  // "as": `next` is a config of this announcer.
+  return JSON.stringify({ ...(JSON.parse(next) as object), components });
+}
+
+/** A retained config may be anything. */
+function componentsIn(config: string): object {
+  try {
+    const components = valueAt(JSON.parse(config), ["components"]);
+    return typeof components === "object" && components !== null ? components : {};
+  } catch {
+    return {};
   }
 }

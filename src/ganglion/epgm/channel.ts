@@ -19,10 +19,11 @@ import {
 import type { SourceCounts } from "../../protocol/epgm/source.ts";
 import { formatTsi } from "../../protocol/epgm/tsi.ts";
 import { formatIp } from "../../protocol/ip.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
 import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { ChannelSource, type SourceContext } from "./channel-source.ts";
-import { checkMessage, partsMax } from "./check-message.ts";
 import type { EpgmListener, SourceId } from "./listener.ts";
 import { type ChannelCloseOptions, checkClose, type EpgmChannelOptions } from "./options.ts";
 
@@ -379,4 +380,31 @@ export function canBindToGroup(): boolean {
 
 function anyAddress({ family }: MulticastInterface): string {
   return family === "IPv4" ? "0.0.0.0" : "::";
+}
+
+// Validates a multipart message before it is sent.
+
+/** A message with more parts is neither sent nor received. */
+const partsMax = 1_024;
+
+/** @throws {UsageError} if the message is invalid or too long. */
+function checkMessage(parts: readonly Uint8Array[], messageBytesMax: number): void {
+  if (!Array.isArray(parts)) throw wrongArgument("the message given to send", parts, "an array");
+  let byteCount = 0;
+  for (const part of parts as readonly unknown[]) {
+    if (!(part instanceof Uint8Array)) throw wrongArgument("a part", part, "a Uint8Array");
+    byteCount += part.length;
+  }
+  if (parts.length === 0 || parts.length > partsMax) {
+    throw new UsageError(
+      `a message has at least one part and at most ${partsMax}; this one has ${parts.length}`,
+      { details: { partCount: parts.length, partsMax } },
+    );
+  }
+  if (byteCount > messageBytesMax) {
+    throw new UsageError(
+      `a message of ${byteCount} bytes, at most ${messageBytesMax} are sent (messageBytesMax)`,
+      { details: { byteCount, messageBytesMax } },
+    );
+  }
 }

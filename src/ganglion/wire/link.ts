@@ -8,7 +8,8 @@ import { callsVersion, compactHeadBytesMax } from "../../protocol/compact/form.t
 import { isCallFrame } from "../../protocol/requests/call-kinds.ts";
 import { mayOvertake } from "../../protocol/requests/control-priority.ts";
 import { Span } from "../../protocol/span.ts";
-import { talkCommandHeadByteCount } from "../../protocol/zmtp/command.ts";
+import { talkCommandHead, talkCommandHeadByteCount } from "../../protocol/zmtp/command.ts";
+import { frameFlags, frameHeadByteCount, writeFrameHead } from "../../protocol/zmtp/frame.ts";
 import type { Peer } from "../../protocol/zmtp/handshake.ts";
 import type { Watching } from "../../protocol/zmtp/metadata.ts";
 import { PeerError, type UsageError } from "../../util/errors.ts";
@@ -17,7 +18,6 @@ import type { Wait } from "../../util/waiting/wait.ts";
 import type { CallLink } from "../control/connection-calls.ts";
 import type { ControlLink } from "../control/connection-control.ts";
 import type { WireSynapse } from "../transport.ts";
-import { writeControlFrame } from "./control-frame.ts";
 import { DeliveryCount } from "./delivery-count.ts";
 import { FlushWaiters } from "./flush-waiters.ts";
 import {
@@ -28,7 +28,7 @@ import {
 import type { WatchedLink } from "./idle-timeout.ts";
 import { type InstanceIds, parseInstanceId } from "./instance-id.ts";
 import { tooLargeError, tooManyMalformedError } from "./link-errors.ts";
-import type { LinkOwner } from "./link-owner.ts";
+import type { ClosedLink, UndeliveredFrames } from "./undelivered-frames.ts";
 import { UnsentCount } from "./unsent-count.ts";
 
 export type WireLinkOwner = LinkOwner<WireLink>;
@@ -497,3 +497,45 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
 }
 
 const nothing = new Uint8Array(0);
+
+// Writes a control message into a send buffer, as a ZMTP command named TALK.
+
+/**
+ * @param payload Follows `head` in the same frame.
+ * @returns A promise while the buffer has no room for more.
+ */
+function writeControlFrame(output: SendBuffer, head: Uint8Array, payload?: Uint8Array): Wait {
+  if (output.closed) return undefined;
+  const bodyByteCount = talkCommandHeadByteCount + head.length + (payload?.length ?? 0);
+  const at = output.reserve(frameHeadByteCount(bodyByteCount) + talkCommandHeadByteCount);
+  const { chunk } = output;
+  chunk.put(talkCommandHead, writeFrameHead(chunk.bytes, at, frameFlags.command, bodyByteCount));
+  output.append(head);
+  if (payload !== undefined) output.append(payload);
+  return output.writable ? undefined : output.taken();
+}
+
+// The events that a link reports to its ganglion.
+
+/** @typeParam Link The class of the links. */
+interface LinkOwner<Link extends ClosedLink> {
+  /** Frames of earlier links, which are delivered first; undefined if links never pause. */
+  readonly undelivered?: UndeliveredFrames<Link>;
+  /**
+   * The peer waits for admission. Called after its greeting, and again after its READY, which
+   * identifies it.
+   */
+  admissionRequested?(): void;
+  /** The handshake is complete. */
+  ready(): void;
+  /** The link has room for messages again. */
+  writable(): void;
+  /** A malformed message has arrived, and was dropped. */
+  malformed(cause: PeerError): void;
+  /** A plexo peer has sent a control message. The bytes are a view, not a copy. */
+  controlReceived(message: Uint8Array): Wait;
+  /** The peer has joined or left a plexus after the handshake. */
+  identityUpdated(): void;
+  /** The connection has ended. This is the last call. */
+  closed(reason: CloseReason): void;
+}

@@ -5,31 +5,42 @@
 
 import type { Ganglion } from "../../core/ganglion.ts";
 import type { Talk } from "../../core/talk.ts";
+import type { Clock } from "../../io/clock.ts";
 import { systemClock } from "../../io/clock.ts";
+import { Driver } from "../../io/protocol-driver.ts";
 import { StallAwareClock } from "../../io/stall-aware-clock.ts";
 import type { Route } from "../../protocol/kept/channel.ts";
-import { decodeKeptMessage, senderNameLengthMax } from "../../protocol/kept/control-codec.ts";
+import {
+  decodeKeptMessage,
+  encodeKeptMessage,
+  senderNameLengthMax,
+} from "../../protocol/kept/control-codec.ts";
 import type {
   KeptMessage,
   KeptValue,
   PlexusId,
   ReceivedValue,
 } from "../../protocol/kept/control-messages.ts";
-import type { KeptOutput, ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
+import type {
+  KeptOutput,
+  KeptProtocolOptions,
+  ReadyOutput,
+  ReceivedMessage,
+} from "../../protocol/kept/kept-protocol.ts";
+import { KeptProtocol } from "../../protocol/kept/kept-protocol.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { PeerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 import { ClientChannel, ControlChannel } from "./channel.ts";
 import type { ClosingRouter } from "./close-notice.ts";
-import { ControlDriver } from "./driver.ts";
 import { NeighbourChannels } from "./neighbour-channels.ts";
-import { nullControl } from "./null-control.ts";
 import { isReserved, reservedTopicOf } from "./reserved-topics.ts";
-import { type ChannelRoute, sendControl, sendInOrder } from "./send.ts";
 import { onlyPermitted } from "./snapshot-filter.ts";
+import { splitSnapshot } from "./split-snapshot.ts";
 
 /** The events that a feature can register for. Each handler gets the events of all topics. */
 export interface ControlHandler {
@@ -372,5 +383,86 @@ export class ControlRouter implements ClosingRouter {
     this.#perConnection.close();
     for (const handler of this.#handlers) handler.close?.();
     this.#subscribed.clear();
+  }
+}
+
+/** Runs the protocol for kept values on a set of channels, with a real clock and timer. */
+class ControlDriver {
+  channels: readonly ControlChannel[] = [];
+  readonly protocol: KeptProtocol<unknown>;
+  readonly #driver: Driver<ReceivedMessage, KeptOutput>;
+  readonly #clock: Clock;
+
+  constructor(
+    options: Omit<KeptProtocolOptions, "channels">,
+    clock: Clock,
+    perform: (output: KeptOutput) => void,
+  ) {
+    this.#clock = clock;
+    this.protocol = new KeptProtocol({ ...options, channels: () => this.channels });
+    this.#driver = new Driver(this.protocol, perform, clock);
+    // Only connections keep the process alive.
+    this.#driver.unref();
+  }
+
+  /** Calls the protocol, and then carries out its outputs. */
+  act(action: (protocol: KeptProtocol<unknown>, nowMs: number) => void): void {
+    action(this.protocol, this.#clock.nowMs());
+    this.#driver.performOutputs();
+  }
+
+  receive(received: ReceivedMessage): void {
+    this.#driver.receive(received);
+  }
+
+  close(): void {
+    this.act((protocol, nowMs) => protocol.close(nowMs));
+    this.#driver.stop();
+  }
+}
+
+/**
+ * The stand-in for a ganglion that carries no control messages: it may have peers, but cannot query
+ * them.
+ */
+const nullControl: Talk = {
+  name: "mute",
+  peers: undefined,
+  isOpening: false,
+  isShared: true,
+  isOverheard: false,
+  isHeld: false,
+  attend: () => {},
+  say: () => undefined,
+};
+
+// Filters, encodes and sends control messages to other plexuses.
+
+/** A route of the protocol. In a plexus, all its channels are `ControlChannel`s. */
+interface ChannelRoute {
+  readonly channel: ControlChannel;
+  readonly peer: string | undefined;
+}
+
+/** @returns A promise while the transport has no room for more. */
+function sendControl({ channel, peer }: ChannelRoute, given: KeptMessage): Wait {
+  const { control } = channel;
+  if (given.kind === "follow" && reservedTopicOf(given.topic)?.invitesPeers) control.call?.();
+  const message = onlyPermitted(given, (topic) => channel.carries(topic));
+  const messageBytesMax = message.kind === "told" ? control.messageBytesMax?.(peer) : undefined;
+  if (message.kind !== "told" || messageBytesMax === undefined) {
+    return channel.say(message.topic, encodeKeptMessage(message), peer);
+  }
+  let wait: Wait;
+  for (const part of splitSnapshot(message, messageBytesMax)) {
+    wait = channel.say(message.topic, part, peer) ?? wait;
+  }
+  return wait;
+}
+
+/** Sends messages in order, and creates each only when the transport has room for it. */
+async function sendInOrder(route: ChannelRoute, messages: Iterator<KeptMessage>): Promise<void> {
+  for (let next = messages.next(); next.done !== true; next = messages.next()) {
+    await sendControl(route, next.value);
   }
 }

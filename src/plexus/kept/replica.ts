@@ -10,14 +10,15 @@ import type { DeliveryRecorder } from "../../core/receptor.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
+import type { ClockTimer } from "../../io/clock.ts";
+import { systemClock } from "../../io/clock.ts";
+import { CoalescedImmediate } from "../../io/immediate.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import { type SenderStaleReason, SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import { UsageError } from "../../util/errors.ts";
 import { callSafely } from "../../util/waiting/call-safely.ts";
 import { defer } from "../defer.ts";
-import { Expiry } from "./expiry.ts";
-import { Observers } from "./observers.ts";
 import { ServerValues, type ServerValuesOwner } from "./server-values.ts";
 import type { PendingValue } from "./snapshot-replay.ts";
 
@@ -283,5 +284,86 @@ export class Replica {
       () => changed(key),
       (cause) => this.recorder.reactantFailed(cause),
     );
+  }
+}
+
+/** Each check scans all values. Pausing for 1 ms per this many keys keeps that below 10 % of the CPU. */
+const keysPerPauseMs = 500;
+
+/** Marks the values of a replica as stale when their `staleAfterMs` has passed. */
+class Expiry {
+  readonly #view: SubscriberView<unknown>;
+  #timer: ClockTimer | undefined;
+  #dueMs = Number.POSITIVE_INFINITY;
+  #isStopped = false;
+
+  constructor(view: SubscriberView<unknown>) {
+    this.#view = view;
+  }
+
+  /** A value that expires has arrived for this key. It may have expired already. */
+  added(key: string): void {
+    this.#checkAt(this.#view.expire(systemClock.nowMs(), key));
+  }
+
+  #checkAt(dueMs: number): void {
+    if (dueMs >= this.#dueMs || this.#isStopped) return;
+    this.#timer?.cancel();
+    this.#dueMs = dueMs;
+    const delayMs = Math.max(dueMs - systemClock.nowMs(), this.#view.keyCount / keysPerPauseMs);
+    this.#timer = systemClock.startTimer(Math.ceil(delayMs), () => {
+      this.#dueMs = Number.POSITIVE_INFINITY;
+      this.#checkAt(this.#view.expire(systemClock.nowMs()));
+    });
+    this.#timer.unref();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+}
+
+/**
+ * The listeners of a replica that want to know only that something has changed.
+ *
+ * Each of them rebuilds a snapshot of all keys. So they are called once per event-loop tick: a
+ * microtask would run after each `await transmit`.
+ */
+class Observers {
+  /** The number of changes so far. */
+  version = 0;
+  /** The state to which each listener belongs. */
+  readonly #owners = new Map<() => void, object>();
+  readonly #failed: (cause: unknown) => void;
+  readonly #notification = new CoalescedImmediate(() => {
+    for (const call of [...this.#owners.keys()]) if (this.#owners.has(call)) call();
+  });
+
+  constructor(failed: (cause: unknown) => void) {
+    this.#failed = failed;
+  }
+
+  /** @returns A function that removes the listener. */
+  add(owner: object, listener: () => unknown): () => void {
+    // A call stands for many messages, so it gets the context of none of them.
+    const context = captureContext();
+    const call = (): void => context.runInAsyncScope(() => callSafely(listener, this.#failed));
+    this.#owners.set(call, owner);
+    return () => void this.#owners.delete(call);
+  }
+
+  /** Removes the listeners of a state, and reports the last changes to them. */
+  removeAllOf(owner: object): void {
+    for (const [call, each] of this.#owners) {
+      if (each !== owner) continue;
+      this.#owners.delete(call);
+      call();
+    }
+  }
+
+  changed(): void {
+    this.version += 1;
+    if (this.#owners.size > 0) this.#notification.schedule();
   }
 }

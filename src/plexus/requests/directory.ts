@@ -3,14 +3,16 @@
  * responders.
  */
 
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
 import type { StateSource } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
+import { CodecError } from "../../util/errors.ts";
 import type { ControlRouter } from "../control/router.ts";
 import { defer } from "../defer.ts";
 import type { KeptValues } from "../kept/kept-values.ts";
-import { type Offer, offersNeuron } from "./offer.ts";
 
 export interface Listing extends Offer {
   /** The id of the responder. */
@@ -164,3 +166,44 @@ export class Directory {
     this.#changed();
   }
 }
+
+// The offer by which a plexus announces a request type that it handles. Only control messages carry
+// it.
+
+/** The member names are those on the wire. */
+interface Offer {
+  /** The request topic. */
+  readonly topic: string;
+  /** The reply topic. */
+  readonly answer: string;
+  /**
+   * True if the responder accepts call frames. Otherwise it needs notes, the protocol of plexo 0.2.
+   */
+  readonly hasSessions: boolean;
+  /** See `AnswerOptions`. */
+  readonly silenceMsMax: number | undefined;
+}
+
+/** Its topic is `answersTopic`. */
+const offersNeuron: Neuron<Offer> = new Neuron(
+  "Answers",
+  new Namespace("$plexo"),
+  {
+    name: "json",
+    encode: (offer) => new TextEncoder().encode(JSON.stringify(offer)),
+    decode: (bytes) => {
+      const given = JSON.parse(new TextDecoder().decode(bytes)) as Partial<Offer>;
+      const { topic, answer, hasSessions, silenceMsMax } = given;
+      if (typeof topic !== "string" || typeof answer !== "string") {
+        throw new CodecError(`an offer in ${answersTopic} lacks a topic`);
+      }
+      return {
+        topic,
+        answer,
+        hasSessions: hasSessions === true,
+        silenceMsMax: typeof silenceMsMax === "number" ? silenceMsMax : undefined,
+      };
+    },
+  },
+  { keep: ({ topic }) => topic },
+);

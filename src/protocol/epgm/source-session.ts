@@ -10,7 +10,6 @@ import { type ReceiveLimits, ReceiveWindow } from "./receive-window.ts";
 import { type Claim, ResyncGuard } from "./resync-guard.ts";
 import { distance, plus } from "./sequence.ts";
 import { SilenceProbe } from "./silence-probe.ts";
-import { SpmFilter } from "./spm-filter.ts";
 import { type StreamLimits, StreamReader } from "./stream-reader.ts";
 import { isPlexoSource, type Tsi } from "./tsi.ts";
 
@@ -422,5 +421,32 @@ export class SourceSession {
     this.#reportedReason = reason;
     this.#isGapReported = true;
     this.#options.gap(this.#options.tsi, reason, packetCount);
+  }
+}
+
+/**
+ * After this many consecutive SPMs with lower numbers, the filter treats the higher number as
+ * forged.
+ */
+const olderMax = 3;
+
+/** Discards a source's out-of-order SPMs, whose content is outdated. */
+class SpmFilter {
+  #newest: number | undefined;
+  #olderCount = 0;
+
+  /**
+   * Whether the SPM is new, by its sequence number. A single number that is far too high must not
+   * block all later SPMs.
+   */
+  accepts(sequence: number): boolean {
+    const isOlder = this.#newest !== undefined && distance(this.#newest, sequence) < 0;
+    if (isOlder && this.#olderCount < olderMax) {
+      this.#olderCount += 1;
+      return false;
+    }
+    this.#newest = sequence;
+    this.#olderCount = 0;
+    return true;
   }
 }

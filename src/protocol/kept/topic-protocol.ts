@@ -4,6 +4,7 @@
  */
 
 import { type Channel, type Route, takesSubscriptions } from "./channel.ts";
+import type { RouteLost } from "./control-messages.ts";
 import {
   type Follow,
   type FollowAck,
@@ -16,12 +17,12 @@ import {
   type Snapshot,
   type Unicast,
 } from "./control-messages.ts";
+import type { ControlSink } from "./control-sink.ts";
 import { Heartbeats, type HeartbeatsOwner } from "./heartbeats.ts";
 import { type InitialSyncResult, retryMs } from "./initial-sync.ts";
 import type { Peer } from "./peer.ts";
 import { leaseMs, PeerTable, renewalMs } from "./peer-table.ts";
 import { ReplyScheduler } from "./reply-scheduler.ts";
-import { RouteLosses } from "./route-losses.ts";
 import type { SubscriberView } from "./subscriber-view.ts";
 import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.ts";
@@ -480,5 +481,48 @@ export class TopicProtocol<T> {
 
   #floodedHeader(): { topic: string; from: PlexusId; hops: number; number: number } {
     return { ...this.#header(), number: this.#owner.nextNumber() };
+  }
+}
+
+/**
+ * Detects that the connection towards a sender has closed, here or at a bridge, and passes the
+ * notice on to the subscribers behind this plexus.
+ */
+class RouteLosses {
+  readonly #topic: string;
+  readonly #sink: ControlSink;
+  readonly #peerTable: PeerTable;
+
+  constructor(topic: string, sink: ControlSink, peerTable: PeerTable) {
+    this.#topic = topic;
+    this.#sink = sink;
+    this.#peerTable = peerTable;
+  }
+
+  /** Returns the senders whose connection has closed since they were last seen. */
+  detect(nowMs: number): PlexusId[] {
+    const lost: PlexusId[] = [];
+    for (const [from, remote] of this.#peerTable) {
+      if (!remote.isReachableSender || !remote.hasClosedRoute(this.#sink.channels)) continue;
+      this.#passOn({ kind: "lost", topic: this.#topic, from, hops: 0 }, remote, nowMs);
+      lost.push(from);
+    }
+    return lost;
+  }
+
+  /** Returns false unless the notice comes from the bridge that has forwarded the sender's heartbeats. */
+  accept(notice: RouteLost, from: Route, nowMs: number): boolean {
+    const remote = this.#peerTable.get(notice.from);
+    if (remote?.isReachableSender !== true || notice.hops >= keptHopsMax) return false;
+    const { channel, peer } = remote.routeToSender;
+    if (channel !== from.channel || peer !== from.peer) return false;
+    this.#passOn({ ...notice, hops: notice.hops + 1 }, remote, nowMs);
+    return true;
+  }
+
+  #passOn(notice: RouteLost, sender: Peer, nowMs: number): void {
+    sender.isReachableSender = false;
+    const routes = this.#peerTable.subscriberRoutes(nowMs, sender.routeToSender.channel);
+    for (const route of routes) this.#sink.send(route, notice);
   }
 }

@@ -12,9 +12,7 @@ import type {
   Snapshot,
 } from "./control-messages.ts";
 import { InitialSync, type InitialSyncResult } from "./initial-sync.ts";
-import { RouteProbe } from "./route-probe.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
-import { StaleSnapshotFilter } from "./stale-snapshot-filter.ts";
 import type {
   PutResult,
   SenderStaleReason,
@@ -472,5 +470,81 @@ export class TopicSubscriber<T> {
     this.#initialSync = undefined;
     this.#owner.ready(result);
     return Number.POSITIVE_INFINITY;
+  }
+}
+
+/**
+ * Finds out whether senders whose connection has closed can be reached by another route. Every
+ * reachable plexus acknowledges the probe, so a sender is unreachable once all others have replied.
+ */
+class RouteProbe {
+  /** The senders that have not been seen since their connection closed. */
+  readonly senders: Set<PlexusId>;
+  /** The number of the `Follow` that serves as the probe. */
+  readonly followNumber: number;
+  readonly #replies: InitialSync;
+
+  constructor(senders: Iterable<PlexusId>, followNumber: number, nowMs: number) {
+    this.senders = new Set(senders);
+    this.followNumber = followNumber;
+    this.#replies = new InitialSync(nowMs);
+  }
+
+  handleFollowAck(message: FollowAck, nowMs: number): void {
+    this.senders.delete(message.from);
+    this.#replies.handleFollowAck(message, Number.POSITIVE_INFINITY, nowMs);
+  }
+
+  /**
+   * Returns the unreachable senders, or undefined while replies are missing. Without proof there are
+   * none, and the senders time out as usual.
+   */
+  result(channels: readonly Channel[], nowMs: number): Iterable<PlexusId> | undefined {
+    const connected = (): Channel[] => channels.filter(({ isDisconnected }) => !isDisconnected);
+    // The plexus that the last check waited for may have left with its channel.
+    this.#replies.channelClosed();
+    const result = this.#replies.result(connected, nowMs);
+    if (!result.isOver) return undefined;
+    return result.isSure ? this.senders : [];
+  }
+}
+
+/**
+ * Filters a `Snapshot` that arrives after a later one from the same sender, because its values may
+ * have been withdrawn since.
+ */
+class StaleSnapshotFilter {
+  /** A `Snapshot` from before this change is out of order. */
+  #upTo = -1;
+  /** The messages that the sender still kept at that change. Undefined if unknown or not needed. */
+  #alive: readonly number[] | undefined;
+
+  /**
+   * Returns the part of a `Snapshot` that is still valid, or undefined if that cannot be
+   * determined.
+   */
+  admit(snapshot: Snapshot): Snapshot | undefined {
+    if (snapshot.latest >= this.#upTo) {
+      if (snapshot.alive !== undefined)
+        [this.#upTo, this.#alive] = [snapshot.latest, snapshot.alive];
+      return snapshot;
+    }
+    if (this.#alive === undefined) return undefined;
+    const alive = new Set(this.#alive);
+    const values = snapshot.values.filter(
+      ({ sequence }) => sequence > this.#upTo || alive.has(sequence),
+    );
+    return { ...snapshot, values, alive: undefined };
+  }
+
+  /** All updates through the sequence number `upTo` have arrived. */
+  reached(upTo: number): void {
+    if (upTo >= this.#upTo) this.#alive = undefined;
+  }
+
+  /** From now on, rejects all out-of-order snapshots, and all from before this change. */
+  refuse(latest: number = this.#upTo): void {
+    this.#upTo = Math.max(this.#upTo, latest);
+    this.#alive = undefined;
   }
 }

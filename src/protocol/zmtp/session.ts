@@ -21,9 +21,15 @@ import {
   type HeartbeatOptions,
   type HeartbeatSink,
 } from "./heartbeat.ts";
-import type { FrameCipher, MechanismFactory } from "./mechanism.ts";
-import { checkPlexoIdentity, type PlexoIdentity } from "./metadata.ts";
-import { NullMechanism } from "./null-mechanism.ts";
+import type {
+  FrameCipher,
+  HandshakeFrame,
+  LocalProperties,
+  Mechanism,
+  MechanismFactory,
+} from "./mechanism.ts";
+import type { Metadata } from "./metadata.ts";
+import { checkPlexoIdentity, type PlexoIdentity, parseMetadata } from "./metadata.ts";
 import { ReadAhead } from "./read-ahead.ts";
 import { nextState, type SessionEvent, type SessionState } from "./session-state.ts";
 import type { SocketType } from "./socket-type.ts";
@@ -485,4 +491,48 @@ export function checkSessionOptions(options: SessionOptions): void {
   checkPositive("handshakeTimeoutMs", options.handshakeTimeoutMs);
   if (options.heartbeat !== undefined) checkHeartbeatOptions(options.heartbeat);
   if (options.plexo !== undefined) checkPlexoIdentity(options.plexo);
+}
+
+// The NULL security mechanism: no authentication and no encryption.
+
+/**
+ * The whole handshake is one READY with metadata from each peer. Neither waits for the other.
+ *
+ * Source: RFC 37 (ZMTP 3.1), "The NULL Security Mechanism".
+ */
+class NullMechanism implements Mechanism {
+  readonly name = "NULL";
+  readonly isServer = false;
+  readonly cipher = undefined;
+  readonly #local: LocalProperties;
+  #peerMetadata: Metadata | undefined;
+
+  constructor(local: LocalProperties) {
+    this.#local = local;
+  }
+
+  start(): HandshakeFrame {
+    return { frame: encodeCommand("READY", this.#local.metadata), admits: true };
+  }
+
+  receive(name: string, data: Uint8Array): undefined {
+    if (name !== "READY") {
+      throw new PeerError(`command ${name} in the NULL handshake, READY or ERROR expected`, {
+        details: { name },
+      });
+    }
+    this.#peerMetadata = parseMetadata(data);
+  }
+
+  get peerMetadata(): Metadata | undefined {
+    return this.#peerMetadata;
+  }
+
+  get pendingStep(): string {
+    return `its READY arrived: perhaps it accepts no ${this.#local.socketType} peer`;
+  }
+
+  reasonFor(error: PeerError): string {
+    return error.message;
+  }
 }

@@ -18,9 +18,7 @@ import {
 import type { Trouble as ReportedTrouble } from "../../plexus/network/trouble-log.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { checkFunction, wrongArgument } from "../../util/checks/arguments.ts";
-import { keptOfType } from "./kept-type.ts";
 import { legacyCodeOf } from "./legacy-codes.ts";
-import { reuseEach } from "./reuse.ts";
 import { type SampleSeries, Samples } from "./samples.ts";
 
 /** A plexus on the network. */
@@ -466,4 +464,65 @@ function listenerOf(
 function compare(one: string, other: string): number {
   if (one === other) return 0;
   return one < other ? -1 : 1;
+}
+
+// Combines what the nodes of a type report about its kept values.
+
+interface Reporter {
+  readonly kept?: KeptDescription | false | undefined;
+}
+
+/**
+ * The senders decide whether and how a type is kept. Listeners count only while no sender reports
+ * that. Where nodes differ, the result has keys if any has, and only the options that all share.
+ */
+function keptOfType(
+  senders: readonly Reporter[],
+  listeners: readonly Reporter[],
+): KeptDescription | undefined {
+  const reporters = senders.some(({ kept }) => kept !== undefined) ? senders : listeners;
+  const all = reporters.flatMap(({ kept }) => kept || []);
+  if (all.length === 0) return undefined;
+  return {
+    hasKeys: all.some(({ hasKeys }) => hasKeys),
+    keyField: common(all.map(({ keyField }) => keyField)),
+    isDurable: all.every(({ isDurable }) => isDurable),
+    staleAfterMs: common(all.map(({ staleAfterMs }) => staleAfterMs)),
+    keyCount: all.reduce((sum, { keyCount }) => sum + keyCount, 0),
+  };
+}
+
+function common<T>([first, ...others]: readonly T[]): T | undefined {
+  return others.every((each) => each === first) ? first : undefined;
+}
+
+// Structural sharing, so that UI frameworks can compare descriptions by identity.
+
+/** Returns `before` if it equals `now`, and otherwise `now`. Both are plain data, with dates. */
+function reuse<T>(before: T | undefined, now: T): T {
+  return before !== undefined && isEqual(before, now) ? before : now;
+}
+
+/** Like `reuse`, but also reuses each unchanged element of a list that has changed. */
+function reuseEach<T>(
+  before: readonly T[],
+  now: readonly T[],
+  idOf: (element: T) => string,
+): readonly T[] {
+  const byId = new Map(before.map((element) => [idOf(element), element]));
+  return reuse(
+    before,
+    now.map((element) => reuse(byId.get(idOf(element)), element)),
+  );
+}
+
+function isEqual(one: unknown, other: unknown): boolean {
+  if (Object.is(one, other)) return true;
+  if (typeof one !== "object" || typeof other !== "object" || !one || !other) return false;
+  if (one instanceof Date) return other instanceof Date && one.getTime() === other.getTime();
+  const keys = Object.keys(one);
+  return (
+    keys.length === Object.keys(other).length &&
+    keys.every((key) => key in other && isEqual(Reflect.get(one, key), Reflect.get(other, key)))
+  );
 }
