@@ -10,9 +10,11 @@ const sources = [
   "package-lock.json",
   "scripts/bundle.js",
   "scripts/bundle-console.js",
-  "scripts/short-lines.js",
+  "scripts/bundle-pure.js",
+  "scripts/entry-points.js",
   "scripts/bundle-declarations.js",
   "tsconfig.base.json",
+  "tsconfig.json",
   "scripts/tsconfig.programs.json",
 ];
 

@@ -17,9 +17,11 @@ const files = [
   "package-lock.json",
   "scripts/bundle.js",
   "scripts/bundle-console.js",
-  "scripts/short-lines.js",
+  "scripts/bundle-pure.js",
+  "scripts/entry-points.js",
   "scripts/bundle-declarations.js",
   "tsconfig.base.json",
+  "tsconfig.json",
   "src/tsconfig.build.json",
   "scripts/tsconfig.programs.json",
 ];

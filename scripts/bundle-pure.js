@@ -6,7 +6,7 @@ const pure = "/*@__PURE__*/";
 /**
  * Marks top-level constants as free of side effects, as package.json does for whole files. A bundler cannot
  * know that of `new` and of spread, and would keep the option tables of all transports in every page.
- * @param {string} code A minified ES module: the minifier removes such annotations.
+ * @param {string} code An ES module without comments, and so without such annotations.
  */
 export function markPure(code) {
   const values = parseSync("chunk.js", code)

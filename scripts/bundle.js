@@ -3,15 +3,10 @@
  * `import "plexo"` loads, and one for each other set of modules that several entry points share. Node has
  * to find, read and compile each file separately: with twenty files, that import took twice as long.
  */
-import { readFileSync } from "node:fs";
 import { rolldown } from "rolldown";
 import { markPure } from "./bundle-pure.js";
 import { commandName, entryPoints, sourceOf } from "./entry-points.js";
-import { disguisePrivateMethods, revealPrivateMethods, shortLines } from "./short-lines.js";
 
-const keepNames = { function: true, class: true };
-/** Node prints the line of an uncaught error. `keepNames` does not apply to a class from another file. */
-const errorNames = readFileSync("src/util/errors.ts", "utf8").match(/(?<=export class )\w+/g) ?? [];
 /** Modules that nothing imports: the `browser` field of package.json puts them in the place of others. */
 const browserReplacements = ["schemas/browser-codecs"];
 
@@ -53,16 +48,11 @@ export async function bundle(folder) {
     checks: { bundlerTimings: false },
     plugins: [
       {
-        name: "readable stack traces",
-        // The minifier runs between these two hooks.
-        renderChunk: (code) => disguisePrivateMethods(code),
+        name: "pure constants",
         generateBundle: (_, files) => {
           for (const file of Object.values(files)) {
-            if (file.type !== "chunk") continue;
-            const code = revealPrivateMethods(file.code);
-            file.code = shortLines(
-              ["vocabulary", "core"].includes(file.name) ? markPure(code) : code,
-            );
+            const isCore = file.type === "chunk" && ["vocabulary", "core"].includes(file.name);
+            if (isCore) file.code = markPure(file.code);
           }
         },
       },
@@ -74,12 +64,8 @@ export async function bundle(folder) {
     chunkFileNames: "shared/[name].js",
     // Editors show the comments of the declaration files.
     comments: false,
-    // Unminified, the import takes about a tenth longer. Stack traces, `console.log` and errors need the names.
-    minify: {
-      compress: { keepNames },
-      mangle: { keepNames, reserved: errorNames },
-      codegen: { removeWhitespace: true },
-    },
+    // Names stay as they are, so that stack traces are readable. The bundler of a page minifies.
+    minify: "dce-only",
     // Otherwise `require` of an optional package becomes a call that other bundlers neither see nor can run
     // in a CommonJS file.
     polyfillRequire: false,

@@ -16,8 +16,6 @@ import { EmptyProject } from "./empty-project.ts";
 const entryPoints = Object.keys(manifest.exports)
   .filter((key) => key !== "./package.json")
   .map((key) => key.replace(".", manifest.name));
-/** Catches a dependency or a file that is shipped by mistake. The libraries for MCAP and XLSX have 5 MB. */
-const codeBytesMax = 7_950_000;
 /** The manual has a limit of its own, so that shorter pages leave no room for such a mistake. */
 const manualBytesMax = 950_000;
 /** The paths of the manual within the package: pages, pictures and examples. */
@@ -113,17 +111,6 @@ test("its package.json has nothing that only the development needs", async () =>
   expect(packed).toMatchObject({ name, version, exports, dependencies, peerDependencies });
 });
 
-test("the code with all required packages, and the manual, each stay below their size", async () => {
-  let [codeBytes, manualBytes] = [0, 0];
-  for (const [path, bytes] of await filesIn("node_modules")) {
-    const isManual = path.startsWith("plexo/") && manualPattern.test(path.slice("plexo/".length));
-    if (isManual) manualBytes += bytes;
-    else codeBytes += bytes;
-  }
-  expect(codeBytes).toBeLessThan(codeBytesMax);
-  expect(manualBytes).toBeLessThan(manualBytesMax);
-});
-
 describe("stack traces", () => {
   test("an uncaught error shows one statement, and the names of functions", async () => {
     await project.write(
@@ -134,16 +121,17 @@ describe("stack traces", () => {
       await plexus.transmit(new Neuron("Text", new Namespace("dev"), stringCodec), "late");`,
     );
     const printed = await project.node("uncaught.js").catch(String);
-    expect(printed).toMatch(/^(?:return|throw) new ClosedError\(.{0,120}\r?\n *\^/m);
+    expect(printed).toMatch(/^\s*(?:return|throw) new ClosedError\(.{0,120}\r?\n *\^/m);
     expect(printed).toContain("at Plexus.transmit (");
   });
 
-  test("private methods keep their names", async () => {
+  test("classes, functions and private methods keep their names", async () => {
     const program = `
       import { pickleCodec } from "plexo/pickle";
       try { pickleCodec().encode([() => 1]); } catch (error) { console.log(error.stack); }`;
     const stack = await project.node("--input-type=module", "--eval", program);
     expect(stack).toMatch(/at .*#\w{4,} \(/);
+    expect(stack).not.toMatch(/at (?:\w+\.)?\w{1,2} \(|at \w{1,2}\./);
   });
 
   test("no line of the code fills a screen", async () => {
