@@ -40,9 +40,11 @@ const acts: readonly Act[] = ["sender", "responder"];
 
 /** Every plot with every two peers in every suitable setting. */
 export function casesOf(peers: readonly Peer[]): readonly InteropCase[] {
-  // One codec is enough for the second release. The first release is also tested with text.
+  // One codec is enough for the later releases. The first release is also tested with text.
   const settings = settingsOf(peers).filter(
-    (setting) => setting.form === "json" || !takesPart("released-0.2", setting),
+    (setting) =>
+      setting.form === "json" ||
+      !(takesPart("released-0.2", setting) || takesPart("released-0.3", setting)),
   );
   return settings.flatMap((setting) =>
     plots.filter((plot) => plot.suits(setting)).map((plot) => ({ setting, plot })),

@@ -11,6 +11,7 @@ import { availableParallelism } from "node:os";
 import process from "node:process";
 import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
 import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
+import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";
 import { setUpOriginal, setUpOriginalWithEpgm } from "../../support/set-up/original.ts";
 import { setUpPyzmq } from "../../support/set-up/pyzmq.ts";
@@ -42,6 +43,7 @@ import { legendOf, tablesOf } from "./table.ts";
 const setUps = {
   released: () => setUpReleased("released"),
   "released-0.2": () => setUpReleased("released-0.2"),
+  "released-0.3": () => setUpReleased("released-0.3"),
   original: async () => peerInPython("original", await setUpOriginal()),
   pyzmq: async () => peerInPython("pyzmq", await setUpPyzmq(), "envelopes packed by hand"),
   rust: setUpRust,
@@ -64,7 +66,10 @@ for (const [name, setUp] of Object.entries(setUps)) {
   const peer = await unlessMissing(name, setUp);
   if (peer !== undefined) peers.push(peer);
 }
-const natsServer = await unlessMissing("nats", setUpNatsServer);
+const servers = {
+  nats: await unlessMissing("nats", setUpNatsServer),
+  mosquitto: await unlessMissing("mosquitto", setUpMosquitto),
+};
 const epgmTools = isQuick ? undefined : await unlessMissing("epgm", setUpEpgmTools);
 const originalWithEpgm =
   epgmTools && (await unlessMissing("multicast", () => setUpOriginalWithEpgm(epgmTools.python)));
@@ -89,8 +94,8 @@ const exampleCases = [
   ...podpingCasesOf(peers),
   ...pythonCasesOf(peers),
   ...keptCasesOf(peers),
-  ...keptVersionCasesOf(natsServer),
-  ...requestCasesOf(natsServer),
+  ...keptVersionCasesOf(servers),
+  ...requestCasesOf(servers, isQuick),
 ].filter(({ name }) => isWanted(name));
 const epgmCases = (
   epgmTools === undefined ? [] : [...epgmCasesOf(epgmTools), ...placeCases]

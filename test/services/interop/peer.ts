@@ -15,7 +15,14 @@ type ProgramName = Act | "plexus" | "proxy" | "foo_responder" | "podping_front" 
 type Command = readonly [file: string, ...args: string[]];
 
 export interface Peer {
-  readonly name: "ours" | "released" | "released-0.2" | "original" | "pyzmq" | "rust";
+  readonly name:
+    | "ours"
+    | "released"
+    | "released-0.2"
+    | "released-0.3"
+    | "original"
+    | "pyzmq"
+    | "rust";
   /** Its implementation, with versions. */
   readonly description: string;
   /** The command that starts a program. */
@@ -31,5 +38,5 @@ export function isPlexo(peer: Peer): boolean {
 }
 
 export function isReleased({ name }: Peer): boolean {
-  return name === "released" || name === "released-0.2";
+  return name.startsWith("released");
 }

@@ -1,13 +1,21 @@
 /** Versions: runs programs of the current code and of the releases together, on any transport. */
 import { fileURLToPath } from "node:url";
 import { freePort } from "../../support/free-port.ts";
+import { Mosquitto } from "../../support/mosquitto.ts";
 import { NatsServer } from "../../support/nats-server.ts";
+import type { MosquittoProgram } from "../../support/set-up/mosquitto.ts";
 import type { NatsServerProgram } from "../../support/set-up/nats-server.ts";
 import type { Playable } from "./playable.ts";
 import { programOfReleased } from "./set-up/released.ts";
 
-export type Version = "ours" | "released" | "released-0.2";
-type Transport = "pair" | "pubsub" | "multicast" | "nats";
+export type Version = "ours" | "released" | "released-0.2" | "released-0.3";
+type Transport = "pair" | "pubsub" | "multicast" | "nats" | "mqtt" | "websocket";
+
+/** A server is undefined if it could not be set up. */
+export interface Servers {
+  readonly nats: NatsServerProgram | undefined;
+  readonly mosquitto: MosquittoProgram | undefined;
+}
 
 /** The command that starts a program of `peers/ours` with one ganglion for each URL. */
 export function commandOf(
@@ -23,18 +31,23 @@ export function commandOf(
   return [process.execPath, file, argument, ...urls.map((url) => JSON.stringify({ url }))];
 }
 
-/** One case for each transport. NATS is left out if there is no server. */
+/** One case for each transport that a release has. A transport is left out if its server is missing. */
 export function onEachTransport(
-  nats: NatsServerProgram | undefined,
+  servers: Servers,
+  release: Version,
   nameOf: (transport: string) => string,
   play: (testbed: Testbed) => Promise<void>,
 ): readonly Playable[] {
   const transports: Transport[] = ["pair", "pubsub", "multicast"];
-  if (nats !== undefined) transports.push("nats");
+  if (servers.nats !== undefined) transports.push("nats");
+  if (release === "released-0.3") {
+    transports.push("websocket");
+    if (servers.mosquitto !== undefined) transports.push("mqtt");
+  }
   return transports.map((transport) => ({
     name: nameOf(transport),
     play: async () => {
-      await using testbed = new Testbed(transport, nats?.file ?? "");
+      await using testbed = new Testbed(transport, servers);
       await play(testbed);
     },
   }));
@@ -43,12 +56,17 @@ export function onEachTransport(
 /** The networks and the processes of one case. */
 export class Testbed implements AsyncDisposable {
   readonly transport: Transport;
-  readonly #natsFile: string;
+  readonly #servers: Servers;
   readonly #owned: AsyncDisposable[] = [];
 
-  constructor(transport: Transport, natsFile: string) {
+  constructor(transport: Transport, servers: Servers) {
     this.transport = transport;
-    this.#natsFile = natsFile;
+    this.#servers = servers;
+  }
+
+  /** Brokers do not count subscribers. There, a subscription is in effect once it is confirmed. */
+  get hasBroker(): boolean {
+    return this.transport === "nats" || this.transport === "mqtt";
   }
 
   /** Ends a process when the case ends. */
@@ -57,14 +75,22 @@ export class Testbed implements AsyncDisposable {
     return owned;
   }
 
-  /** The URLs for each member of a new network. With pairs, the first member is the hub of a star. */
+  /** The URLs for each member of a new network. With pairs and WebSocket, the first member is the hub of a star. */
   async network(size: number): Promise<string[][]> {
     const forAll = (url: string): string[][] => Array.from({ length: size }, () => [url]);
     if (this.transport === "multicast") {
       return forAll(`multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`);
     }
-    if (this.transport === "nats") {
-      return forAll(`nats://${this.own(await NatsServer.start(this.#natsFile)).address}`);
+    const { nats, mosquitto } = this.#servers;
+    if (this.transport === "nats" && nats !== undefined) {
+      return forAll(`nats://${this.own(await NatsServer.start(nats.file)).address}`);
+    }
+    if (this.transport === "mqtt" && mosquitto !== undefined) {
+      return forAll(this.own(await Mosquitto.start(mosquitto)).url);
+    }
+    if (this.transport === "websocket") {
+      const url = `ws://127.0.0.1:${await freePort()}/`;
+      return [[`${url}?bind`], ...forAll(url).slice(1)];
     }
     const ports = await Promise.all(Array.from({ length: size }, freePort));
     const addresses = ports.map((port) => `127.0.0.1:${port}`);

@@ -1,23 +1,26 @@
-/** Kept values between the current code and release 0.2, in both directions. */
-import type { NatsServerProgram } from "../../../support/set-up/nats-server.ts";
+/** Messages and kept values between the current code and the releases, in both directions. */
 import { checkSame } from "../check-same.ts";
 import type { Playable } from "../playable.ts";
-import { commandOf, onEachTransport, type Testbed, type Version } from "../versions.ts";
+import {
+  commandOf,
+  onEachTransport,
+  type Servers,
+  type Testbed,
+  type Version,
+} from "../versions.ts";
 import { KeptProgram } from "./program.ts";
 
-const directions = [
-  ["released-0.2", "ours"],
-  ["ours", "released-0.2"],
-] as const;
+const releases = ["released-0.2", "released-0.3"] as const;
 
-export function keptVersionCasesOf(nats: NatsServerProgram | undefined): readonly Playable[] {
-  return directions.flatMap(([publisher, subscriber]) =>
+export function keptVersionCasesOf(servers: Servers): readonly Playable[] {
+  const cases = (release: Version, publisher: Version, subscriber: Version) =>
     onEachTransport(
-      nats,
+      servers,
+      release,
       (transport) => `kept values; ${transport}; ${publisher} keeps, ${subscriber} subscribes`,
       (testbed) => play(testbed, publisher, subscriber),
-    ),
-  );
+    );
+  return releases.flatMap((old) => [...cases(old, old, "ours"), ...cases(old, "ours", old)]);
 }
 
 async function play(testbed: Testbed, publishes: Version, subscribes: Version): Promise<void> {
@@ -43,6 +46,18 @@ async function play(testbed: Testbed, publishes: Version, subscribes: Version): 
   publisher.do({ withdraw: "a" });
   publisher.do({ foo: "c 2" });
   for (const each of [early, late]) await each.knows(["c 2"]);
+
+  if (!testbed.hasBroker) await publisher.joined(2);
+  const messages = ["d 1", "d 2", "d 3"];
+  for (const foo of messages) publisher.do({ foo });
+  for (const each of [early, late]) {
+    await each.arrived("d 3");
+    checkSame(
+      "messages",
+      each.values.filter((value) => value.startsWith("d ")),
+      messages,
+    );
+  }
 
   // The first values may be published before a subscriber has connected.
   const incidents = [publisher, early, late].flatMap((each) => each.incidents);

@@ -1,9 +1,14 @@
-/** Request/reply between the current code and release 0.2, whose protocol is the fallback. */
-import type { NatsServerProgram } from "../../../support/set-up/nats-server.ts";
+/** Request/reply between the current code and the releases. The protocol of 0.2 is the fallback. */
 import { checkSame } from "../check-same.ts";
 import { KeptProgram } from "../kept/program.ts";
 import type { Playable } from "../playable.ts";
-import { commandOf, onEachTransport, type Testbed, type Version } from "../versions.ts";
+import {
+  commandOf,
+  onEachTransport,
+  type Servers,
+  type Testbed,
+  type Version,
+} from "../versions.ts";
 import { RequestProgram } from "./program.ts";
 import { checkSameSet, numbered, Workload } from "./workload.ts";
 
@@ -14,29 +19,47 @@ interface Cast {
 }
 
 const old = "released-0.2";
-const casts: readonly Cast[] = [
-  { requester: old, responders: ["ours"], logger: "ours" },
-  { requester: "ours", responders: [old], logger: old },
-  { requester: "ours", responders: ["ours"], logger: old },
-  { requester: old, responders: [old], logger: "ours" },
-  { requester: old, responders: [old, "ours"], logger: old },
-  { requester: "ours", responders: [old, "ours"], logger: "ours" },
-];
 
-export function requestCasesOf(nats: NatsServerProgram | undefined): readonly Playable[] {
-  const cases = (what: string, play: (testbed: Testbed) => Promise<void>) =>
-    onEachTransport(nats, (transport) => `requests; ${transport}; ${what}`, play);
+/** The first two are those for CI. */
+function castsOf(release: Version): readonly Cast[] {
   return [
-    ...casts.flatMap((cast) =>
-      cases(
-        `${cast.requester} asks ${cast.responders.join(" and ")}, ${cast.logger} logs`,
-        (testbed) => playCast(testbed, cast),
-      ),
+    { requester: release, responders: ["ours"], logger: "ours" },
+    { requester: "ours", responders: [release], logger: release },
+    { requester: "ours", responders: ["ours"], logger: release },
+    { requester: release, responders: [release], logger: "ours" },
+    { requester: release, responders: [release, "ours"], logger: release },
+    { requester: "ours", responders: [release, "ours"], logger: "ours" },
+  ];
+}
+
+export function requestCasesOf(servers: Servers, isQuick: boolean): readonly Playable[] {
+  const cases = (release: Version, what: string, play: (testbed: Testbed) => Promise<void>) =>
+    onEachTransport(servers, release, (transport) => `requests; ${transport}; ${what}`, play);
+  const casts = (release: Version) =>
+    castsOf(release)
+      .slice(0, isQuick ? 2 : undefined)
+      .flatMap((cast) =>
+        cases(
+          release,
+          `${cast.requester} asks ${cast.responders.join(" and ")}, ${cast.logger} logs`,
+          (testbed) => playCast(testbed, cast),
+        ),
+      );
+  const bridges = (release: Version) => [
+    ...cases(release, `ours asks ours through a bridge of ${release}`, (bed) =>
+      playBridge(bed, "ours", release),
     ),
-    ...cases(`ours asks ours through a bridge of ${old}`, (bed) => playBridge(bed, "ours", old)),
-    ...cases(`${old} asks ${old} through a bridge of ours`, (bed) => playBridge(bed, old, "ours")),
-    ...cases(`ours closes while ${old} asks`, playClose),
-    ...cases("ours asks ours, and the first release reports no incidents", playFirstRelease),
+    ...cases(release, `${release} asks ${release} through a bridge of ours`, (bed) =>
+      playBridge(bed, release, "ours"),
+    ),
+  ];
+  return [
+    ...casts(old),
+    ...bridges(old),
+    ...cases(old, `ours closes while ${old} asks`, playClose),
+    ...cases(old, "ours asks ours, and the first release reports no incidents", playFirstRelease),
+    ...casts("released-0.3"),
+    ...(isQuick ? [] : bridges("released-0.3")),
   ];
 }
 
@@ -135,14 +158,13 @@ async function start(
   return program;
 }
 
-/** NATS does not count subscribers. There, a subscription is in effect once `start` has resolved. */
 async function subscribed(
-  { transport }: Testbed,
+  { hasBroker }: Testbed,
   sender: RequestProgram,
   type: "foo" | "bar",
   receivers: number,
 ): Promise<void> {
-  if (transport !== "nats") await sender.run({ ready: type, receivers });
+  if (!hasBroker) await sender.run({ ready: type, receivers });
 }
 
 function checkNoIncidents(...programs: readonly (RequestProgram | KeptProgram)[]): void {
