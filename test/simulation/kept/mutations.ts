@@ -108,7 +108,7 @@ export const keptMutations: readonly Mutation[] = [
   mutation(
     "late-ghost",
     "what was withdrawn is not taken from a late answer",
-    "stale-snapshot-filter.js",
+    "topic-subscriber.js",
     {
       code: "|| alive.has(sequence)",
       broken: "|| true",
