@@ -53,7 +53,7 @@ export default {
     "src/codec/data/validation-steps.ts:InputOf",
     "src/codec/data/validation-steps.ts:OutputOf",
     "src/codec/data/validation-steps.ts:SameOnTheWire",
-    "src/codec/json/jsonable.ts:NotJson",
+    "src/codec/json.ts:NotJson",
     "src/core/impulse.ts:ArrivalMetadata",
     "src/devices/home-assistant/options.ts:FieldName",
     "src/devices/home-assistant/options.ts:FieldType",
