@@ -498,9 +498,8 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
 
 const nothing = new Uint8Array(0);
 
-// Writes a control message into a send buffer, as a ZMTP command named TALK.
-
 /**
+ * Writes a control message into a send buffer, as a ZMTP command named TALK.
  * @param payload Follows `head` in the same frame.
  * @returns A promise while the buffer has no room for more.
  */
@@ -515,9 +514,10 @@ function writeControlFrame(output: SendBuffer, head: Uint8Array, payload?: Uint8
   return output.writable ? undefined : output.taken();
 }
 
-// The events that a link reports to its ganglion.
-
-/** @typeParam Link The class of the links. */
+/**
+ * The events that a link reports to its ganglion.
+ * @typeParam Link The class of the links.
+ */
 interface LinkOwner<Link extends ClosedLink> {
   /** Frames of earlier links, which are delivered first; undefined if links never pause. */
   readonly undelivered?: UndeliveredFrames<Link>;
