@@ -41,6 +41,8 @@ const projects: NonNullable<TestProjectInlineConfiguration["test"]>[] = [
     include: ["test/integration/**/*.test.ts"],
     exclude: ["test/integration/smoke/**"],
     ...withIo,
+    // These start no server or browser, and so leave the processors idle even more.
+    maxWorkers: availableParallelism() + 4,
   },
   {
     name: "services",
