@@ -20,6 +20,7 @@ export interface ViewOptions {
  * Calls `action` once all programs have replied, with the network and the names of its transports.
  * The command itself stays hidden from other programs.
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be opened.
+ * @throws {Interruption} while it waits for a server.
  */
 export async function withNetworkView<T>(
   { via, quiet }: ViewOptions,
@@ -30,7 +31,7 @@ export async function withNetworkView<T>(
   const plexus = new Plexus({ watches: "network", visibility: "hidden" });
   const stopReports = reportIncidents(plexus, shell, { quiet });
   try {
-    const places = describeTransports(await joinAsObserver(plexus, urls), urls);
+    const places = describeTransports(await joinAsObserver(plexus, urls, shell.interruption), urls);
     const network = new Network(plexus);
     const { isComplete, missingCount } = await network.ready;
     await awaitLateReplies(network);

@@ -11,14 +11,16 @@ import { openConnected } from "./via.ts";
  * Opens all `urls` and adds them to `plexus`, which closes them. If a URL is that of a listening program,
  * connects to that program.
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport cannot be opened.
+ * @throws {Interruption} while it waits for a server.
  */
 export async function joinAsObserver(
   plexus: Plexus,
   urls: readonly string[],
+  interruption: AbortSignal,
 ): Promise<readonly Ganglion[]> {
   const ganglia: Ganglion[] = [];
   for (const url of urls) {
-    const ganglion = await openAsObserver(url);
+    const ganglion = await openAsObserver(url, interruption);
     plexus.infuse(ganglion);
     ganglia.push(ganglion);
   }
@@ -26,9 +28,9 @@ export async function joinAsObserver(
   return ganglia;
 }
 
-async function openAsObserver(url: string): Promise<Ganglion> {
+async function openAsObserver(url: string, interruption: AbortSignal): Promise<Ganglion> {
   const listener = listenerOf(url);
-  if (listener === undefined) return await openConnected(url, { segment });
+  if (listener === undefined) return await openConnected(url, { segment }, interruption);
   if (!listener.mayStandIn) return await connectToListener(listener);
   // Binding would probe the socket, which its owner reports as a failed connection.
   if (listener.isPath && isSocket(listener.address)) return await connectToListener(listener);

@@ -1,8 +1,8 @@
 /** Chooses and opens the transports of a command, from `--via` or the environment. */
-import { type Ganglion, type OpenOptions, openGanglion, type Plexus, UsageError } from "plexo";
+import { type Ganglion, type OpenOptions, type Plexus, UsageError } from "plexo";
 import { makeGanglion } from "../../../ganglion/open.ts";
 import { traitsOf } from "../../../ganglion/openable.ts";
-import { interrupted } from "../shell.ts";
+import { unlessAborted } from "../../../util/waiting/abort.ts";
 
 /** The default. It needs no address, so commands without options reach each other. */
 const viaDefault = "multicast://239.255.0.0/16:5560";
@@ -36,11 +36,11 @@ export async function joinAll(
   const ganglia: Ganglion[] = [];
   for (const url of urls) {
     // A transport that may wait forever joins first, so that the plexus reports why, and closes it.
-    const waits = /[?&]waitForServer(?:=true)?(?:&|$)/.test(url);
+    const waits = /[?&]waitForServer(?:=(?:true)?)?(?:&|$)/.test(url);
     const waiting = waits ? await makeGanglion(url, options) : undefined;
     const ganglion = waiting ?? (await openConnected(url, options));
     plexus.infuse(ganglion);
-    if (waiting !== undefined) await unlessInterrupted(waiting.opened, interruption);
+    if (waiting !== undefined) await unlessAborted(Promise.resolve(waiting.opened), interruption);
     ganglia.push(ganglion);
   }
   return ganglia;
@@ -48,33 +48,28 @@ export async function joinAll(
 
 /**
  * Like `openGanglion`, but also fails where a program would keep trying to reach its server.
- * @throws {TransportError} if the server is unreachable.
+ * @throws {TransportError} if the server is unreachable. @throws {Interruption} while it connects.
  */
-export async function openConnected(url: string, options: OpenOptions): Promise<Ganglion> {
+export async function openConnected(
+  url: string,
+  options: OpenOptions,
+  interruption?: AbortSignal,
+): Promise<Ganglion> {
   const { connectErrorOf } = traitsOf(url.trim());
-  if (connectErrorOf === undefined) return await openGanglion(url, options);
   const ganglion = await makeGanglion(url, options);
   // The error that is thrown says the same as the incident.
-  const muting = ganglion.on("incident", () => {});
+  const muting = connectErrorOf && ganglion.on("incident", () => {});
   try {
-    await ganglion.opened;
-    const error = connectErrorOf(ganglion);
+    await unlessAborted(Promise.resolve(ganglion.opened), interruption);
+    const error = connectErrorOf?.(ganglion);
     if (error !== undefined) throw error;
     return ganglion;
   } catch (error) {
     await ganglion.close();
     throw error;
   } finally {
-    muting.unsubscribe();
+    muting?.unsubscribe();
   }
-}
-
-async function unlessInterrupted(
-  work: Promise<void> | undefined,
-  interruption: AbortSignal,
-): Promise<void> {
-  await Promise.race([work, interrupted(interruption)]);
-  interruption.throwIfAborted();
 }
 
 /** @throws {UsageError} if no message can arrive over `url`. */

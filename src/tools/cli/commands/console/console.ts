@@ -28,7 +28,7 @@ export async function runConsole(flags: ConsoleFlags, shell: Shell): Promise<num
   const stopped = interrupted(shell.interruption);
   try {
     const { startConsole } = await loadServer();
-    const ganglia = await Promise.race([joinAsObserver(plexus, urls), stopped]);
+    const ganglia = await Promise.race([joinAsObserver(plexus, urls, shell.interruption), stopped]);
     if (ganglia === undefined) return exitCodes.done;
     troubles.watch(ganglia);
     const running = await startConsole({

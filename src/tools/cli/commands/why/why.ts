@@ -27,9 +27,10 @@ const replyMs = 1_500;
  * @returns 1 if something is wrong.
  * @throws {UsageError} if the topic or a URL is malformed.
  * @throws {TransportError} if the output cannot be written.
+ * @throws {Interruption} while it waits for a server.
  */
 export async function why(topic: string, options: WhyOptions, shell: Shell): Promise<number> {
-  const findings = await find(topic, chooseVia(options.via, shell.env));
+  const findings = await find(topic, chooseVia(options.via, shell.env), shell.interruption);
   const isWrong = findings.some(({ state }) => state === "wrong");
   const output = new LineOutput(shell.stdout);
   if (options.json || shell.stdout.isTTY !== true) {
@@ -41,14 +42,18 @@ export async function why(topic: string, options: WhyOptions, shell: Shell): Pro
   return isWrong ? exitCodes.failed : exitCodes.done;
 }
 
-async function find(topic: string, urls: readonly string[]): Promise<readonly Finding[]> {
+async function find(
+  topic: string,
+  urls: readonly string[],
+  interruption: AbortSignal,
+): Promise<readonly Finding[]> {
   const plexus = new Plexus({ visibility: "hidden", watches: "network" });
   const incidents: Incident[] = [];
   plexus.on("incident", (incident) => incidents.push(incident));
   try {
     // Check the topic first, so that a malformed topic opens no transport.
     plexus.statsOf(topic);
-    const joined = await join(plexus, urls);
+    const joined = await join(plexus, urls, interruption);
     if ("cause" in joined) return [joined];
     const network = new Network(plexus);
     const missingCount = await awaitReplies(network, replyMs);
@@ -99,9 +104,10 @@ async function awaitReplies(network: Network, timeMs: number): Promise<number | 
 async function join(
   plexus: Plexus,
   urls: readonly string[],
+  interruption: AbortSignal,
 ): Promise<readonly Ganglion[] | Finding> {
   try {
-    return await joinAsObserver(plexus, urls);
+    return await joinAsObserver(plexus, urls, interruption);
   } catch (error) {
     if (!(error instanceof PlexoError) || error.code !== "PLEXO_TRANSPORT") throw error;
     return {

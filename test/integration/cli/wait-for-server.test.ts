@@ -1,0 +1,29 @@
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { TestShell } from "../../support/cli/shell.ts";
+
+const topic = "dev.home.Door.json";
+
+describe.each(["nats", "mqtt"])("while it waits for a %s server", (scheme) => {
+  test.each([
+    [["ls"], "waitForServer"],
+    [["ls", "--watch"], "waitForServer"],
+    [["why", topic], "waitForServer"],
+    [["nodes"], "waitForServer"],
+    [["types"], "waitForServer"],
+    [["echo", topic], "waitForServer"],
+    [["echo", topic], "waitForServer="],
+    [["hz", topic], "waitForServer=true"],
+  ])("%j with ?%s ends at the first Ctrl-C", async (args, flag) => {
+    const shell = new TestShell();
+    const server = createServer((socket) => {
+      socket.destroy();
+      shell.interrupt();
+    });
+    onTestFinished(() => void server.close());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const via = `${scheme}://127.0.0.1:${server.address().port}?${flag}`;
+    expect(await shell.run(...args, "--via", via)).toMatchObject({ exitCode: 130, stdout: "" });
+  });
+});
