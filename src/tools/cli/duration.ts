@@ -1,33 +1,71 @@
-/** Parses durations such as `10s`, `500ms` and `2m`. */
-import { UsageError } from "plexo";
+/** Parses durations such as `500ms`, `15min` and `7d`, for all options of the command. */
+import { InvalidArgumentError } from "commander";
 
-const unitMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
+const dayMs = 86_400_000;
+const unitsMs = new Map([
+  ["ms", 1],
+  ["", 1_000],
+  ["s", 1_000],
+  ["m", 60_000],
+  ["min", 60_000],
+  ["h", 3_600_000],
+  ["d", dayMs],
+  ["w", 7 * dayMs],
+]);
 
-/**
- * The longest delay of a Node timer: 2^31 - 1 ms, about 24 days. A longer timer would fire at once.
- */
-const durationMsMax = 2_147_483_647;
+/** The longest delay of a Node timer, about 24 days. A longer timer would fire at once. */
+export const timerMsMax = 2_147_483_647;
 
-/**
- * Parses a number with a unit: `ms`, `s`, `m`, `h`, or none for seconds. Returns whole milliseconds.
- * @throws {UsageError} if `text` is not a duration, or is longer than a timer can be.
- */
+export const durationHelp =
+  "Durations: 500ms, 10s, 2m or 2min, 1.5h, 7d, 1w. A bare number means seconds.";
+
+/** Intervals of equal length, of which one starts `offsetMs` after 1 January 1970. */
+export interface Period {
+  readonly lengthMs: number;
+  readonly offsetMs: number;
+}
+
+/** Reads a number with a unit as milliseconds; undefined if `text` is not a duration. */
+export function millisecondsOf(text: string): number | undefined {
+  const [, digits, unit = ""] = /^(\d+(?:\.\d+)?)([a-z]*)$/.exec(text) ?? [];
+  const unitMs = unitsMs.get(unit);
+  return digits === undefined || unitMs === undefined ? undefined : Number(digits) * unitMs;
+}
+
+/** Returns whole milliseconds. @throws {InvalidArgumentError} as all parsers here do. */
 export function parseDuration(text: string): number {
-  const [, digits, unit = "s"] = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text) ?? [];
-  if (digits === undefined) {
-    throw new UsageError(
-      `${JSON.stringify(text)} is not a duration such as 10s, 500ms, 2m or 1.5h`,
-      {
-        details: { text },
-      },
+  return parseWithin(text, 0, Number.MAX_SAFE_INTEGER);
+}
+
+export function parsePositiveDuration(text: string): number {
+  return parseWithin(text, 1, Number.MAX_SAFE_INTEGER);
+}
+
+/** Parses a duration that a single timer measures. */
+export function parseTimeout(text: string): number {
+  return parseWithin(text, 0, timerMsMax);
+}
+
+export function parsePositiveTimeout(text: string): number {
+  return parseWithin(text, 1, timerMsMax);
+}
+
+/** Weeks start on Monday. 1 January 1970 was a Thursday, so that is where `7d` starts. */
+export function parsePeriod(text: string): Period {
+  return { lengthMs: parsePositiveDuration(text), offsetMs: text.endsWith("w") ? 4 * dayMs : 0 };
+}
+
+function parseWithin(text: string, minMs: number, maxMs: number): number {
+  const exactMs = millisecondsOf(text);
+  if (exactMs === undefined) {
+    throw new InvalidArgumentError(
+      `${JSON.stringify(text)} is not a duration such as 10s, 500ms, 2m, 1.5h or 7d`,
     );
   }
-  // "as": the regular expression accepts no other unit.
-  const durationMs = Math.round(Number(digits) * unitMs[unit as keyof typeof unitMs]);
-  if (durationMs > durationMsMax) {
-    throw new UsageError(`a duration of ${text} is too long; at most 596h are accepted`, {
-      details: { text, durationMs, durationMsMax },
-    });
-  }
-  return durationMs;
+  const durationMs = Math.round(exactMs);
+  if (durationMs < minMs) throw new InvalidArgumentError(`Give at least ${minMs}ms`);
+  if (durationMs <= maxMs) return durationMs;
+  throw new InvalidArgumentError(
+    `a duration of ${text} is too long; at most ${Math.floor(maxMs / 3_600_000)}h are accepted`,
+  );
 }

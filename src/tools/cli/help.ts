@@ -1,11 +1,10 @@
 /** The help texts that follow the list of options in `plexo help` and `plexo help COMMAND`. */
+
 import { openable } from "../../ganglion/openable.ts";
+import { durationHelp } from "./duration.ts";
 import { lineBytesMax } from "./input/lines.ts";
 
 const transportHelp = openable.map(({ help }) => help).join("");
-
-const durationHelp = `
-Durations: 500ms, 10s, 2m, 1.5h. A number without a unit means seconds.`;
 
 const transportsHint = `
 "plexo help" lists the transports for --via.`;
@@ -77,6 +76,7 @@ If its output is read slowly, senders over a pair slow down, and a publisher
 drops what does not fit its queue. With several --via, echo listens on all of
 them and forwards nothing between them.
 ${transportsHint}
+
 ${durationHelp}
 
 Examples:
@@ -101,6 +101,7 @@ line of JSON for each topic, every second and at the end, with these members:
 
 With --once it exits with 1 if no message arrived.
 ${transportsHint}
+
 ${durationHelp}
 
 Examples:
@@ -214,6 +215,7 @@ Ctrl-C stops reading, and send exits with 130. A second Ctrl-C ends it at once.
 With several --via each message is sent on all of them. Messages that others
 send on the topic meanwhile are forwarded between them.
 ${transportsHint}
+
 ${durationHelp}
 
 Examples:

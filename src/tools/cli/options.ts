@@ -1,9 +1,7 @@
 /** Options that several commands share, and parsers for their values. */
 import { InvalidArgumentError, Option } from "commander";
-import { UsageError } from "plexo";
 import { openable } from "../../ganglion/openable.ts";
 import { PrefixedOption } from "./commands/completion/command-words.ts";
-import { parseDuration } from "./duration.ts";
 
 export function viaOption(): Option {
   return new PrefixedOption(
@@ -29,24 +27,16 @@ export function parseCount(text: string): number {
   throw new InvalidArgumentError("Give a whole number of at least 1");
 }
 
-export function parseDurationOption(text: string): number {
-  try {
-    return parseDuration(text);
-  } catch (cause) {
-    if (cause instanceof UsageError) throw new InvalidArgumentError(cause.message);
-    throw cause;
-  }
-}
-
-/** Parses a duration that must not be 0. */
-export function parsePositiveDuration(text: string): number {
-  const durationMs = parseDurationOption(text);
-  if (durationMs > 0) return durationMs;
-  throw new InvalidArgumentError("Give at least 1ms");
-}
-
-/** Parses the length of a period that no timer measures, and that may be whole days: `1d`. */
-export function parsePeriod(text: string): number {
-  const days = /^([1-9]\d*)d$/.exec(text)?.[1];
-  return days === undefined ? parsePositiveDuration(text) : Number(days) * 86_400_000;
+/**
+ * Makes a parser for sizes such as `500MB`, `"20 GB"` and `2GiB`. The unit is required: a bare number,
+ * taken as bytes, would make --max-size delete nearly everything.
+ */
+export function sizeParser(kilobytesMin: number): (text: string) => number {
+  return (text) => {
+    const [, digits, prefix = "", binary] = /^(\d+(?:\.\d+)?) ?([kmgt])(i)?b?$/i.exec(text) ?? [];
+    const power = 1 + "kmgt".indexOf(prefix.toLowerCase());
+    const bytes = Math.round(Number(digits) * (binary ? 1_024 : 1_000) ** power);
+    if (Number.isSafeInteger(bytes) && bytes >= 1_000 * kilobytesMin) return bytes;
+    throw new InvalidArgumentError(`Give a size such as 500MB or 2GiB, at least ${kilobytesMin}kB`);
+  };
 }

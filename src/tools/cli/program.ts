@@ -19,6 +19,7 @@ import { addRepair } from "./commands/repair/command.ts";
 import { type Need, needs, schema } from "./commands/schema.ts";
 import { send } from "./commands/send/send.ts";
 import { addWhy } from "./commands/why/command.ts";
+import { parseDuration, parsePositiveDuration, parseTimeout } from "./duration.ts";
 import { reportFailure } from "./failure.ts";
 import {
   completionHelp,
@@ -29,14 +30,7 @@ import {
   schemaHelp,
   sendHelp,
 } from "./help.ts";
-import {
-  jsonOption,
-  parseCount,
-  parseDurationOption,
-  parsePositiveDuration,
-  quietOption,
-  viaOption,
-} from "./options.ts";
+import { jsonOption, parseCount, quietOption, viaOption } from "./options.ts";
 import { allWritten } from "./output/line-output.ts";
 import { exitCodes, type Shell } from "./shell.ts";
 
@@ -102,7 +96,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .argument("<topic...>", "topics or patterns: * matches one part, a final > matches the rest")
     .addOption(viaOption())
     .option("-n, --count <number>", "exit after this many messages", parseCount)
-    .option("--for <duration>", "exit after this time", parseDurationOption)
+    .option("--for <duration>", "exit after this time", parseDuration)
     .option("--kept", "start with the kept (retained) values of these topics")
     .addOption(
       new Option("--events", "like --kept; also print stale and withdrawn values as JSON").implies({
@@ -126,7 +120,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .addOption(
       new Option("--wait <duration>", "how long to wait for a receiver; 0 does not wait")
         .default(10_000, "10s")
-        .argParser(parseDurationOption),
+        .argParser(parseTimeout),
     )
     .option("--no-check", "do not check messages against the schemas of subscribers")
     .addOption(quietOption())

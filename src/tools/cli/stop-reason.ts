@@ -1,4 +1,5 @@
 /** Waits for the first event that stops a long-running command. */
+import { timerMsMax } from "./duration.ts";
 
 export type StopReason = "full" | "time over" | "reader gone" | "interrupted";
 
@@ -27,7 +28,11 @@ export async function waitForStop(
   if (forMs !== undefined) {
     reasons.push(
       new Promise((resolve) => {
-        timer = setTimeout(resolve, forMs, "time over");
+        const wait = (leftMs: number): void => {
+          if (leftMs <= timerMsMax) timer = setTimeout(resolve, leftMs, "time over");
+          else timer = setTimeout(wait, timerMsMax, leftMs - timerMsMax);
+        };
+        wait(forMs);
       }),
     );
   }

@@ -15,10 +15,29 @@ test("a time is an offset from the start or the end, or an ISO time", () => {
   expect(parseTimePoint("2026-03-01").offsetMs).toBe(new Date(2026, 2, 1).getTime());
 });
 
-test.each(["", "soon", "5 m", "2026-02-30", "2026-13-01", "2026-03-01T25:00", "14:30"])(
-  "%j is refused",
-  (text) => expect(() => parseTimePoint(text)).toThrow(/is not a time such as/),
+test("an offset has the units of any duration", () => {
+  expect(["15min", "-1w"].map(parseTimePoint)).toEqual([
+    { origin: "start", offsetMs: 900_000 },
+    { origin: "end", offsetMs: -604_800_000 },
+  ]);
+});
+
+test.each(["13:00+0100", "13:00+01", "06:30-0530", "06:30-05:30", "12:00Z"])(
+  "%s is noon in UTC",
+  (time) => expect(parseTimePoint(`2026-03-01T${time}`).offsetMs).toBe(firstMs),
 );
+
+test.each([
+  "--5m",
+  "2026-03-01T13:00+100",
+  "",
+  "soon",
+  "5 m",
+  "2026-02-30",
+  "2026-13-01",
+  "2026-03-01T25:00",
+  "14:30",
+])("%j is refused", (text) => expect(() => parseTimePoint(text)).toThrow(/is not a time such as/));
 
 test("a span outside the recording, or a reversed one, is refused", () => {
   expect(() => span("2h")).toThrow(/--from is after the end; the recording lasts from 2026/);

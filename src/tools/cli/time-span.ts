@@ -1,9 +1,9 @@
 /** Parses `--from` and `--to`, which select a part of a recording. */
 import { UsageError } from "plexo";
+import { millisecondsOf } from "./duration.ts";
 
-const unitMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
-const offsetSyntax = /^(-?)(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/;
-const isoSyntax = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;
+const isoSyntax =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
 
 /** A time that may depend on the span of a recording. */
 export interface TimePoint {
@@ -20,14 +20,16 @@ export const timePointHelp = "90s after the start, -5m before the end, or an ISO
  * @throws {UsageError}
  */
 export function parseTimePoint(text: string): TimePoint {
-  const [, sign, digits, unit = "s"] = offsetSyntax.exec(text) ?? [];
-  if (digits !== undefined) {
-    // "as": the regular expression accepts no other unit.
-    const offsetMs = Number(digits) * unitMs[unit as keyof typeof unitMs];
-    return sign === "" ? { origin: "start", offsetMs } : { origin: "end", offsetMs: -offsetMs };
+  const isFromEnd = text.startsWith("-");
+  const durationMs = millisecondsOf(isFromEnd ? text.slice(1) : text);
+  if (durationMs !== undefined) {
+    return { origin: isFromEnd ? "end" : "start", offsetMs: isFromEnd ? -durationMs : durationMs };
   }
   const [, day, time = "00:00", zone = ""] = isoSyntax.exec(text) ?? [];
-  const offsetMs = Date.parse(`${day}T${time}${zone}`);
+  // The standard requires Date.parse to know only the form +01:00.
+  const longZone =
+    zone.length > 1 ? `${zone.slice(0, 3)}:${zone.slice(3).slice(-2) || "00"}` : zone;
+  const offsetMs = Date.parse(`${day}T${time}${longZone}`);
   // Date.parse takes February 30 for a day in March.
   if (day !== undefined && Number.isFinite(offsetMs) && new Date(day).toJSON().startsWith(day)) {
     return { origin: "epoch", offsetMs };

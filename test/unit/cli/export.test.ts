@@ -32,6 +32,31 @@ test("the options select and format the rows; only --force overwrites", async ()
   expect(readFileSync(out, "utf8")).toContain('2026-03-01 00:00:00.000\t"s"\t4\t\t80.75\r\n');
 });
 
+test.each([
+  ["15min", "UTC", "2026-03-01 12:00"],
+  ["1w", "UTC", "2026-02-23 00:00"],
+  // There, it is Monday already.
+  ["1w", "Pacific/Auckland", "2026-03-02 00:00"],
+  ["7d", "UTC", "2026-02-26 00:00"],
+])("with --every %s in %s, the row of a Sunday noon starts at %s", async (every, zone, start) => {
+  const { path, out } = await newRecording();
+  await new TestShell().run(
+    "export",
+    path,
+    topic,
+    "-o",
+    out,
+    "--time-zone",
+    zone,
+    "--every",
+    every,
+  );
+  expect(readFileSync(out, "utf8").split("\r\n").slice(1)).toEqual([
+    `${start}:00.000,"s",4,,80.75`,
+    "",
+  ]);
+});
+
 test("a type name in place of a topic gets a hint", async () => {
   const { directory, path } = await newRecording();
   const out = join(directory, "out.csv");

@@ -27,6 +27,8 @@ export interface ExportOptions {
   readonly format?: "csv" | "xlsx" | undefined;
   /** One row per interval and key, with the mean of numbers and the last of other values. */
   readonly everyMs?: number | undefined;
+  /** Intervals count from this long after 1 January 1970, a Thursday: 4 days for Mondays. Default: 0. */
+  readonly everyOffsetMs?: number | undefined;
   /** An IANA name, such as `Europe/Berlin` or `UTC`. Default: the local time zone. */
   readonly timeZone?: string | undefined;
   /** For CSV: `,`, `;`, `|` or a tab. Default: `,`, or `;` with `decimalComma`. */
@@ -95,6 +97,7 @@ export function settingsOf(options: ExportOptions): Settings {
     path: "a string",
     format: "a string",
     everyMs: "a number",
+    everyOffsetMs: "a number",
     timeZone: "a string",
     separator: "a string",
     decimalComma: "a boolean",
@@ -114,6 +117,7 @@ export function settingsOf(options: ExportOptions): Settings {
     throw new UsageError("a decimal comma needs another separator than the comma");
   }
   if (everyMs !== undefined) checkRange("everyMs", everyMs, 1, 366 * 86_400_000);
+  checkRange("everyOffsetMs", options.everyOffsetMs ?? 0, 0, 366 * 86_400_000);
   if (!(fromMs <= toMs)) throw new UsageError(`fromMs (${fromMs}) must not follow toMs (${toMs})`);
   for (const pattern of topics) checkPattern(pattern);
   const zone = new Zone(options.timeZone);

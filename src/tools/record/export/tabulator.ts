@@ -69,9 +69,10 @@ export class Tabulator {
   }
 
   #advanceTo(timeMs: number): void {
-    const { zone, everyMs = 1 } = this.#settings;
+    const { zone, everyMs = 1, everyOffsetMs = 0 } = this.#settings;
     const offsetMs = zone.offsetMsAt(timeMs);
-    const clockMs = Math.floor((timeMs + offsetMs) / everyMs) * everyMs;
+    const index = Math.floor((timeMs + offsetMs - everyOffsetMs) / everyMs);
+    const clockMs = index * everyMs + everyOffsetMs;
     // An hour that the clock repeats has rows of its own, but a day of 25 hours is one day.
     if (clockMs === this.#clockMs && (offsetMs === this.#offsetMs || everyMs > hourMs)) return;
     if (this.#openCount > 0) this.flush();

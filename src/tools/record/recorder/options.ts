@@ -3,7 +3,7 @@
 import { absolutePath } from "../../../io/part-files.ts";
 import { wrongArgument } from "../../../util/checks/arguments.ts";
 import type { OptionTable } from "../../../util/checks/options.ts";
-import { checkCount } from "../../../util/checks/ranges.ts";
+import { checkCount, checkRange } from "../../../util/checks/ranges.ts";
 import { UsageError } from "../../../util/errors.ts";
 
 /** Options of `createRecorder`. With any limit, or `lastMs`, the recorder writes numbered parts. */
@@ -16,6 +16,8 @@ export interface RecorderOptions {
   readonly partBytesMax?: number | undefined;
   /** Starts a new part at each multiple of this duration in UTC, such as each full hour. */
   readonly partMs?: number | undefined;
+  /** The multiples count from this long after 1 January 1970, a Thursday: 4 days for Mondays. Default: 0. */
+  readonly partOffsetMs?: number | undefined;
   /** Deletes the oldest parts, those of earlier runs too, to keep all parts within this size. */
   readonly totalBytesMax?: number | undefined;
   /** Holds only the events of this last period, in memory, and writes them when `save` is called. */
@@ -29,6 +31,7 @@ export const optionTable: OptionTable<RecorderOptions> = {
   overwrite: "a boolean",
   partBytesMax: "a number",
   partMs: "a number",
+  partOffsetMs: "a number",
   totalBytesMax: "a number",
   lastMs: "a number",
   lastBytesMax: "a number",
@@ -41,6 +44,7 @@ export interface Settings {
   readonly hasParts: boolean;
   readonly partBytesMax: number;
   readonly partMs: number;
+  readonly partOffsetMs: number;
   readonly totalBytesMax: number;
   readonly lastMs: number | undefined;
   readonly lastBytesMax: number;
@@ -71,6 +75,8 @@ export function settingsOf(options: RecorderOptions): Settings {
   if (lastMs === undefined && options.lastBytesMax !== undefined) {
     throw new UsageError("the option lastBytesMax needs lastMs");
   }
+  const { partOffsetMs: offsetMs = 0 } = options;
+  checkRange("partOffsetMs", offsetMs, 0, 366 * 86_400_000);
   return {
     path: absolutePath(path),
     overwrite,
@@ -78,6 +84,7 @@ export function settingsOf(options: RecorderOptions): Settings {
       (options.partBytesMax ?? options.partMs ?? options.totalBytesMax ?? lastMs) !== undefined,
     partBytesMax,
     partMs: checkCount("partMs", partMs),
+    partOffsetMs: partMs === none ? 0 : offsetMs,
     totalBytesMax,
     lastMs: lastMs === undefined ? undefined : checkCount("lastMs", lastMs),
     lastBytesMax: checkCount("lastBytesMax", options.lastBytesMax ?? 256 * 2 ** 20, partBytesMin),

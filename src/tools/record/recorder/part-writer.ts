@@ -81,9 +81,9 @@ export class PartWriter {
 
   /** Starts a part with the types, programs and kept values that hold at `timeMs`. */
   async begin(timeMs: number): Promise<Part> {
-    const { partMs, partBytesMax } = this.#settings;
+    const { partMs, partOffsetMs, partBytesMax } = this.#settings;
     const part = this.#part ?? (await this.open());
-    part.endMs = (Math.floor(timeMs / partMs) + 1) * partMs;
+    part.endMs = (Math.floor((timeMs - partOffsetMs) / partMs) + 1) * partMs + partOffsetMs;
     const events = this.#moment.events(timeMs);
     // Otherwise a reader of all parts would keep a value whose withdrawal was left out.
     if (this.#withdrawals.size > 0) {

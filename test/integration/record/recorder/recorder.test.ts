@@ -131,6 +131,16 @@ test("parts by time end at multiples of the duration, and a silence leaves no em
   ]);
 });
 
+test("with an offset of four days, weekly parts start on Mondays", async () => {
+  const [dayMs, mondayMs] = [86_400_000, Date.UTC(2026, 0, 5)];
+  const timesMs = [-1, 0, 7 * dayMs - 1, 7 * dayMs].map((ms) => mondayMs + ms);
+  await recordAll(
+    { partMs: 7 * dayMs, partOffsetMs: 4 * dayMs },
+    timesMs.map((timeMs, number) => message(number, { timeMs })),
+  );
+  expect((await Promise.all(parts().map(read))).map(numbersIn)).toEqual([[0], [1, 2], [3]]);
+});
+
 test("a message or a state that is larger than a part does not start a part for each message", async () => {
   const large = message(0, { topic: keptTopic, key: "map", payload: randomBytes(30_000) });
   await recordAll({ partBytesMax: 10_000 }, [large, ...messages(0, 100)]);

@@ -1,7 +1,8 @@
 /** The command line of `plexo ask`. */
 import { type Command, Option } from "commander";
+import { parsePositiveTimeout } from "../../duration.ts";
 import { askHelp } from "../../help.ts";
-import { parsePositiveDuration, quietOption, viaOption } from "../../options.ts";
+import { quietOption, viaOption } from "../../options.ts";
 import type { Shell } from "../../shell.ts";
 
 interface AskFlags {
@@ -25,7 +26,7 @@ export function addAsk(program: Command, shell: Shell, finish: (exitCode: number
     .addOption(
       new Option("--timeout <duration>", "how long to wait for the reply")
         .default(10_000, "10s")
-        .argParser(parsePositiveDuration),
+        .argParser(parsePositiveTimeout),
     )
     .option("--answer <topic>", "the reply topic, if no responder announces it")
     .option("--all", "ask all responders; prints a line of JSON for each reply")

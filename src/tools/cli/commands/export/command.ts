@@ -1,6 +1,6 @@
 /** The command line of `plexo export`. */
 import type { Command } from "commander";
-import { parsePeriod } from "../../options.ts";
+import { durationHelp, parsePeriod } from "../../duration.ts";
 import type { Shell } from "../../shell.ts";
 import { parseTimePoint, timePointHelp } from "../../time-span.ts";
 import { PathArgument } from "../completion/command-words.ts";
@@ -12,13 +12,15 @@ single type goes to OUT.csv itself. Prefer XLSX for spreadsheets: CSV has no
 types, so they may read the text 007 as a number.
 
 With --every, a cell holds the mean of the interval's numbers, or else its last
-value. An interval without messages or changes of freshness has no row.
+value. An interval without messages or changes of freshness has no row. The
+intervals of 1w start on Mondays.
 
 The column "note" shows stale values, losses and undecodable messages. export
 warns of the last two, and still exits with 0.
 
 --time-zone applies to the tables. An ISO time in --from or --to is local,
-unless it ends in Z or an offset.
+unless it ends in Z or an offset, such as +01:00 or +0100.
+${durationHelp}
 
 Examples:
   npx plexo export monday.mcap -o monday.xlsx --every 1m

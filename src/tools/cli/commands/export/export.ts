@@ -2,6 +2,7 @@
 import { UsageError } from "plexo";
 import { type ExportResult, exportTables, openRecording } from "plexo/record";
 import { onOneLine } from "../../../../util/text/one-line.ts";
+import type { Period } from "../../duration.ts";
 import { allWritten } from "../../output/line-output.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { resolveTimeSpan, type TimePoint } from "../../time-span.ts";
@@ -10,7 +11,7 @@ import { ProgressBar } from "./progress-bar.ts";
 /** The options in the form that commander returns. */
 export interface ExportFlags {
   readonly output: string;
-  readonly every?: number;
+  readonly every?: Period;
   readonly timeZone?: string;
   readonly separator?: string;
   readonly decimalComma?: boolean;
@@ -34,7 +35,8 @@ export async function runExport(
       path: flags.output,
       topics: topics.length > 0 ? topics : undefined,
       ...resolveTimeSpan(flags, info),
-      everyMs: flags.every,
+      everyMs: flags.every?.lengthMs,
+      everyOffsetMs: flags.every?.offsetMs,
       timeZone: flags.timeZone,
       separator: flags.separator?.replace(/^(?:tab|\\t)$/, "\t"),
       decimalComma: flags.decimalComma,

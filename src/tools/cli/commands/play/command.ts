@@ -1,7 +1,8 @@
 /** The command line of `plexo play`. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { UsageError } from "plexo";
-import { parseDurationOption, quietOption, viaOption } from "../../options.ts";
+import { parseTimeout } from "../../duration.ts";
+import { quietOption, viaOption } from "../../options.ts";
 import type { Shell } from "../../shell.ts";
 import { parseTimePoint, type TimePoint, timePointHelp } from "../../time-span.ts";
 import { PathArgument } from "../completion/command-words.ts";
@@ -53,7 +54,7 @@ export function addPlay(program: Command, shell: Shell, finish: (exitCode: numbe
     .addOption(
       new Option("--wait <duration>", "how long --live waits for a receiver; 0 does not wait")
         .default(10_000, "10s")
-        .argParser(parseDurationOption),
+        .argParser(parseTimeout),
     )
     .addOption(quietOption())
     .addHelpText("after", playHelp)

@@ -1,13 +1,7 @@
 /** The command line of `plexo record`. */
-import { type Command, InvalidArgumentError } from "commander";
-import {
-  parseCount,
-  parseDurationOption,
-  parsePeriod,
-  parsePositiveDuration,
-  quietOption,
-  viaOption,
-} from "../../options.ts";
+import type { Command } from "commander";
+import { durationHelp, parseDuration, parsePeriod, parsePositiveDuration } from "../../duration.ts";
+import { parseCount, quietOption, sizeParser, viaOption } from "../../options.ts";
 import type { Shell } from "../../shell.ts";
 import type { RecordFlags } from "./record.ts";
 
@@ -29,6 +23,8 @@ With --count, it exits with 1 if the time is up first, and with 130 on Ctrl-C.
 
 It joins the network as echo does; "plexo help" lists the transports for --via.
 A size has a unit: kB, MB, GB, TB, KiB, MiB, GiB or TiB.
+${durationHelp}
+With --part-time 1w, parts start on Mondays, in UTC.
 
 Examples:
   npx plexo record "dev.brewery.>" -o monday.mcap --for 8h
@@ -49,7 +45,7 @@ export function addRecord(
     .requiredOption("-o, --output <file>", "the recording, such as monday.mcap")
     .addOption(viaOption())
     .option("-n, --count <number>", "exit after this many messages", parseCount)
-    .option("--for <duration>", "exit after this time", parseDurationOption)
+    .option("--for <duration>", "exit after this time", parseDuration)
     .option("--part-size <size>", "start a new part at this size", sizeParser(10))
     .option("--part-time <duration>", "start a new part at each multiple of this time", parsePeriod)
     .option("--max-size <size>", "the limit for all parts together", sizeParser(100))
@@ -63,15 +59,4 @@ export function addRecord(
       const { runRecord } = await import("./record.ts");
       finish(await runRecord(topics, flags, shell));
     });
-}
-
-/** The unit is required: a bare number, taken as bytes, would make --max-size delete nearly everything. */
-function sizeParser(kilobytesMin: number): (text: string) => number {
-  return (text) => {
-    const [, digits, prefix = "", binary] = /^(\d+(?:\.\d+)?)([kmgt])(i)?b?$/i.exec(text) ?? [];
-    const power = 1 + "kmgt".indexOf(prefix.toLowerCase());
-    const bytes = Math.round(Number(digits) * (binary ? 1_024 : 1_000) ** power);
-    if (Number.isSafeInteger(bytes) && bytes >= 1_000 * kilobytesMin) return bytes;
-    throw new InvalidArgumentError(`Give a size such as 500MB or 2GiB, at least ${kilobytesMin}kB`);
-  };
 }

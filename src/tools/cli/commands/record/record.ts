@@ -19,6 +19,7 @@ import {
   printTopicHints,
   reportSilence,
 } from "../../connect/listen.ts";
+import type { Period } from "../../duration.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { type StopReason, waitForStop } from "../../stop-reason.ts";
@@ -32,7 +33,7 @@ export interface RecordFlags {
   readonly count?: number;
   readonly for?: number;
   readonly partSize?: number;
-  readonly partTime?: number;
+  readonly partTime?: Period;
   readonly maxSize?: number;
   readonly last?: number;
   readonly lastMemory?: number;
@@ -219,7 +220,8 @@ async function openOutput(flags: RecordFlags): Promise<EventRecorder> {
       path,
       overwrite: flags.force,
       partBytesMax: partSize,
-      partMs: flags.partTime,
+      partMs: flags.partTime?.lengthMs,
+      partOffsetMs: flags.partTime?.offsetMs,
       totalBytesMax: maxSize,
       lastMs: last,
       lastBytesMax: lastMemory,
