@@ -2,9 +2,9 @@
 import type { VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
 import type { DownloadRequest } from "../api.ts";
+import { formatCount } from "../format.ts";
 import { fetchDownload } from "./client.ts";
 import { download } from "./controls.tsx";
-import { formatCount } from "./format.ts";
 import { Icon } from "./icon.tsx";
 import { shownMs, status } from "./network.ts";
 import { actionError, actionNote } from "./notices.tsx";

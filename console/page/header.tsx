@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
+import { formatNumber } from "../format.ts";
 import { command, connection } from "./client.ts";
 import { download } from "./controls.tsx";
-import { formatNumber } from "./format.ts";
 import { Icon } from "./icon.tsx";
 import { status } from "./network.ts";
 import { actionError } from "./notices.tsx";

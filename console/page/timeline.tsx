@@ -2,9 +2,9 @@
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import type { Timeline as Activity } from "../api.ts";
+import { formatClock, formatDate, formatDuration, shorten } from "../format.ts";
 import { connection, useQuery } from "./client.ts";
 import { SaveButton } from "./downloads.tsx";
-import { formatClock, formatDate, formatDuration, shorten } from "./format.ts";
 import { Icon } from "./icon.tsx";
 import { estimateNowMs, shownMs, status } from "./network.ts";
 import { isPlaying, speed, speeds, togglePlayback } from "./playback.ts";

@@ -1,9 +1,9 @@
 /** The heading and the tabs of the selected type. */
 import type { VNode } from "preact";
 import type { TypeDetail } from "../api.ts";
+import { formatBytes, formatCount, formatRate } from "../format.ts";
 import { Tabs } from "./controls.tsx";
 import { SpreadsheetButtons } from "./downloads.tsx";
-import { formatBytes, formatCount, formatRate } from "./format.ts";
 import { Icon } from "./icon.tsx";
 import { Boundary } from "./panels/boundary.tsx";
 import { CodeTab } from "./panels/code-tab.tsx";

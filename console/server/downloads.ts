@@ -1,10 +1,12 @@
 /** Writes a span of the history, or of a recording, to a temporary file for the page to download. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import type { MonitorEvent } from "plexo/monitor";
 import type { DownloadRequest } from "../api.ts";
+import { formatNumber } from "../format.ts";
 import { downloadProblemOf } from "./calls.ts";
 import { safeNameOf, stampOf } from "./file-names.ts";
 import { type Download, HttpError } from "./http-server.ts";
@@ -115,7 +117,7 @@ class Reading {
 
   get notes(): readonly string[] {
     if (this.#droppedCount === 0) return [];
-    const count = this.#droppedCount.toLocaleString("en-US");
+    const count = formatNumber(this.#droppedCount);
     return [
       `It lacks about ${count} of this span's messages, which the history no longer has. Use Record, or a larger --history-mb.`,
     ];

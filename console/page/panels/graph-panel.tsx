@@ -2,9 +2,9 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Graph, TypeDetail } from "../../api.ts";
+import { formatRate } from "../../format.ts";
 import { useQuery } from "../client.ts";
 import { Choice } from "../controls.tsx";
-import { formatRate } from "../format.ts";
 import { status } from "../network.ts";
 import { view } from "../view.ts";
 import { type Arrow, type Diagram, diagramOf } from "./graph/diagram.ts";

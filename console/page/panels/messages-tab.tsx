@@ -2,9 +2,9 @@
 import type { VNode } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { ListedMessage, TypeDetail } from "../../api.ts";
+import { formatClock, formatCount } from "../../format.ts";
 import { useQuery } from "../client.ts";
 import { CopyButton, Empty } from "../controls.tsx";
-import { formatClock, formatCount } from "../format.ts";
 import { Icon } from "../icon.tsx";
 import { view } from "../view.ts";
 import { Payload, textOf } from "./messages/payload.tsx";

@@ -2,8 +2,8 @@
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 import type { Graph, TypeDetail } from "../../api.ts";
+import { formatClock } from "../../format.ts";
 import { useQuery } from "../client.ts";
-import { formatClock } from "../format.ts";
 import { Icon } from "../icon.tsx";
 import { problemCount, status } from "../network.ts";
 import { view } from "../view.ts";

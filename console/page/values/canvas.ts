@@ -1,6 +1,6 @@
 /** Draws the lines and axes of a scene with uPlot. Its legend and cursor are off: labels are SVG. */
 import uPlot from "uplot";
-import { formatClock } from "../format.ts";
+import { formatClock } from "../../format.ts";
 import { resolveColor } from "../theme.ts";
 import { alignedData } from "./aligned-data.ts";
 import { type Scene, type Trace, valueText } from "./scene.ts";

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import type { Field, TypeDetail, ValueEntry } from "../../api.ts";
-import { formatAge, formatClock, formatDuration, formatNumber } from "../format.ts";
+import { formatAge, formatClock, formatDuration, formatNumber } from "../../format.ts";
 import { Icon } from "../icon.tsx";
 import { shownMs } from "../network.ts";
 import { tokensOf } from "../panels/json-text.ts";

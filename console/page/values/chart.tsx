@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Plot, TypeDetail } from "../../api.ts";
-import { formatClock, formatDuration, shorten } from "../format.ts";
+import { formatClock, formatDuration, shorten } from "../../format.ts";
 import { theme } from "../theme.ts";
 import type { Size } from "../use-size.ts";
 import { PlotCanvas } from "./canvas.ts";

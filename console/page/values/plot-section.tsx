@@ -2,8 +2,8 @@
 import type { VNode } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { Field, Plot, TypeDetail } from "../../api.ts";
+import { formatNumber, shorten } from "../../format.ts";
 import { Choice } from "../controls.tsx";
-import { formatNumber, shorten } from "../format.ts";
 import { Icon } from "../icon.tsx";
 import { types } from "../network.ts";
 import { compare, dragType, startDrag } from "../selection.ts";

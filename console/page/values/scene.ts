@@ -1,6 +1,6 @@
 /** Turns plots into lines and scales, which the canvas and the labels above it share. */
 import type { Field, Plot, PlotLine, TypeDetail } from "../../api.ts";
-import { formatNumber, shorten } from "../format.ts";
+import { formatNumber, shorten } from "../../format.ts";
 import { tintOf } from "../theme.ts";
 import type { Size } from "../use-size.ts";
 import { spanMinMs } from "./use-plots.ts";

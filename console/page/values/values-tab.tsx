@@ -2,9 +2,9 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { Content, TypeDetail } from "../../api.ts";
+import { formatBytes, formatNumber } from "../../format.ts";
 import { liveMs, useQuery } from "../client.ts";
 import { Empty } from "../controls.tsx";
-import { formatBytes, formatNumber } from "../format.ts";
 import { indented } from "../panels/json-text.ts";
 import { view } from "../view.ts";
 import { Card } from "./card.tsx";

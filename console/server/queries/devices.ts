@@ -1,9 +1,10 @@
 /** What the console knows about the types of `plexo/mqtt`. */
+
+import { formatLine } from "../../format.ts";
 import type { Line } from "../history/line.ts";
 import { memberOf } from "../history/schema-hints.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { isHuge } from "./content.ts";
-import { shorten } from "./format.ts";
 
 const entityTopic = /^plexo\.devices\.(?:Reading|Flag|Text|Entity)\.json$/;
 const commandTopic = /^plexo\.devices\.(?:\w+\.)?(?:Press|Set\w+)\.json$/;
@@ -22,7 +23,7 @@ export function entityNameOf(type: TypeHistory, line: Line, atMs: number): { nam
   try {
     const value = message.source.sender.decoding?.decoder?.toValue(message.payload);
     const name = memberOf(value, "name");
-    return typeof name === "string" && name.trim() !== "" ? { name: shorten(name) } : {};
+    return typeof name === "string" && name.trim() !== "" ? { name: formatLine(name) } : {};
   } catch {
     // The key is shown instead, and the list of messages has the reason.
     return {};

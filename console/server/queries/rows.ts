@@ -1,11 +1,11 @@
 /** The summaries of the rows in the tree. */
 import type { Input, RowId, RowSummary } from "../../api.ts";
+import { formatCount } from "../../format.ts";
 import { isBetter, type Line, type Reading } from "../history/line.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf, isDeviceCommand } from "./devices.ts";
 import { rankedFields, scaleOf } from "./fields.ts";
-import { formatCount } from "./format.ts";
 import { keyCountOf, linesAt } from "./lines.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 import { summaryOf } from "./summary.ts";

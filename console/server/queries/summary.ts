@@ -1,5 +1,6 @@
 /** The short text of a value: its main field, or why there is none. */
 import type { RowSummary, ValueEntry } from "../../api.ts";
+import { formatLine, formatReading, formatRoughBytes } from "../../format.ts";
 import type { StoredMessage } from "../history/chunk.ts";
 import { HugePayloadError } from "../history/decoding.ts";
 import type { FieldNode } from "../history/field.ts";
@@ -8,14 +9,13 @@ import { memberOf } from "../history/schema-hints.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { isHuge } from "./content.ts";
 import { rankedFields, statesOf, unitOf } from "./fields.ts";
-import { formatBytes, formatNumber, shorten } from "./format.ts";
 
 export type Summary = Pick<RowSummary, "text" | "unit" | "tone"> & Pick<ValueEntry, "exactText">;
 
 export function summaryOf(type: TypeHistory, line: Line, reading: Reading, atMs: number): Summary {
   const { message } = reading;
   if (message === undefined) return summaryFromPlot(type, line, atMs);
-  const size = formatBytes(message.byteCount);
+  const size = formatRoughBytes(message.byteCount);
   const { decoding } = message.source.sender;
   if (type.codec.isEncrypted) return { text: `encrypted, ${size}`, tone: "note" };
   if (decoding === undefined) return { text: `no schema, ${size}`, tone: "note" };
@@ -53,21 +53,24 @@ function summaryOfMember(
     return { text: states?.[Number(member)] ?? String(member), tone: "value" };
   }
   const isQuoted = field.kind === "number" && typeof member === "string" && /^-?\d+$/.test(member);
-  if (typeof member === "string" && !isQuoted) return { text: shorten(member), tone: "value" };
+  if (typeof member === "string" && !isQuoted) return { text: formatLine(member), tone: "value" };
   if (typeof member !== "number" && typeof member !== "bigint" && !isQuoted) return undefined;
   const unit = unitOf(type, field, line);
   // Decoding may have changed the last digits of a larger number.
   const isExact = typeof member !== "number" || Math.abs(member) <= Number.MAX_SAFE_INTEGER;
   return {
-    text: formatNumber(Number(member)),
+    text: formatReading(Number(member)),
     ...(unit !== undefined && { unit }),
-    ...(isExact && { exactText: shorten(String(member)) }),
+    ...(isExact && { exactText: formatLine(String(member)) }),
     tone: "value",
   };
 }
 
 function summaryOfJson({ source, payload }: StoredMessage): Summary {
-  return { text: shorten(source.sender.decoding?.decoder?.toJson(payload) ?? ""), tone: "value" };
+  return {
+    text: formatLine(source.sender.decoding?.decoder?.toJson(payload) ?? ""),
+    tone: "value",
+  };
 }
 
 /** Plots reach further back than messages do. */

@@ -1,7 +1,7 @@
 /** The number of messages over time, and notable events. */
 import type { Input, Timeline } from "../../api.ts";
+import { formatCount } from "../../format.ts";
 import type { Context } from "./context.ts";
-import { formatCount } from "./format.ts";
 
 const marksMax = 100;
 /** Losses that follow the first within this time share its mark. */

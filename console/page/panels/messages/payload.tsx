@@ -1,7 +1,7 @@
 /** Shows a payload: JSON with its differences, bytes in hexadecimal, or the start of a huge one. */
 import type { ComponentChildren, VNode } from "preact";
 import type { Content } from "../../../api.ts";
-import { formatBytes } from "../../format.ts";
+import { clip, formatBytes } from "../../../format.ts";
 import { spaceBetween } from "../json-text.ts";
 import { differenceOf, type MarkedToken } from "./difference.ts";
 
@@ -18,11 +18,7 @@ const tokensMax = { collapsed: 80, expanded: 4000 };
 
 export function Payload({ content, previousJson, isExpanded }: PayloadProps): VNode {
   const size = formatBytes(content.byteCount);
-  const clipped = (text: string): string => {
-    return isExpanded || text.length <= collapsedLengthMax
-      ? text
-      : `${text.slice(0, collapsedLengthMax)}…`;
-  };
+  const clipped = (text: string): string => (isExpanded ? text : clip(text, collapsedLengthMax));
   if (content.kind === "bytes") {
     const { hex } = content;
     const rest = hex.length / 2 < content.byteCount ? " …" : "";
@@ -75,7 +71,7 @@ function marked({ text, kind, change, previous }: MarkedToken): ComponentChildre
   if (previous === undefined) return <ins title="New field">{text}</ins>;
   return (
     <>
-      <del>{previous.length > 40 ? `${previous.slice(0, 40)}…` : previous}</del> <ins>{text}</ins>
+      <del>{clip(previous, 40)}</del> <ins>{text}</ins>
     </>
   );
 }

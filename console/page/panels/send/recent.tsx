@@ -2,8 +2,8 @@
 import { signal } from "@preact/signals";
 import type { VNode } from "preact";
 import type { Content, RowId } from "../../../api.ts";
+import { formatClock } from "../../../format.ts";
 import { command } from "../../client.ts";
-import { formatClock } from "../../format.ts";
 import { status } from "../../network.ts";
 import { compact, tokensOf } from "../json-text.ts";
 import { Payload } from "../messages/payload.tsx";

@@ -1,12 +1,25 @@
-/** Numbers, times and sizes as the page writes them. */
-const whole = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
-const precise = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 4 });
+/** Numbers, times, sizes and texts as the console writes them, in the page and in its server. */
+const english = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat("en-US", options);
+const whole = english({ maximumFractionDigits: 0 });
+const tenths = english({ maximumFractionDigits: 1 });
+const precise = english({ maximumSignificantDigits: 4 });
+const rough = english({ maximumSignificantDigits: 2 });
 
 /** `1,284`, `19.83`, `1.2e-7` */
 export function formatNumber(value: number): string {
+  return formatWith(value, whole, 1e12);
+}
+
+/** A value in the summary of a message, which has room for more digits: `1,284.5`. */
+export function formatReading(value: number): string {
+  // Adding 0 turns -0 into 0.
+  return formatWith(value + 0, tenths, 1e15);
+}
+
+function formatWith(value: number, large: Intl.NumberFormat, exponentFrom: number): string {
   const size = Math.abs(value);
-  if (size !== 0 && (size < 1e-4 || size >= 1e12)) return value.toExponential(2);
-  return (size >= 1000 ? whole : precise).format(value);
+  if (size !== 0 && (size < 1e-4 || size >= exponentFrom)) return value.toExponential(2);
+  return (size >= 1000 ? large : precise).format(value);
 }
 
 /** `6.0`, `1,284` */
@@ -20,6 +33,13 @@ export function formatBytes(byteCount: number): string {
   if (byteCount < 999_950) return `${(byteCount / 1e3).toFixed(1)} kB`;
   if (byteCount >= 999_950_000) return `${(byteCount / 1e9).toFixed(2)} GB`;
   return `${(byteCount / 1e6).toFixed(1)} MB`;
+}
+
+/** For the summary of a message: `41 B`, `2 kB`, `35 kB`. */
+export function formatRoughBytes(byteCount: number): string {
+  if (byteCount < 1000) return formatBytes(byteCount);
+  const [size, unit] = byteCount < 1e6 ? [byteCount / 1e3, "kB"] : [byteCount / 1e6, "MB"];
+  return `${size < 10 ? rough.format(size) : Math.round(size)} ${unit}`;
 }
 
 /** `12 s`, `3 min`, `2 h` */
@@ -56,7 +76,17 @@ export function formatCount(count: number, noun: string): string {
   return `${whole.format(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** For SVG and options, where CSS cannot cut a text. */
+/** Keeps the first `count` characters, and adds an ellipsis if there are more. */
+export function clip(text: string, count: number): string {
+  return text.length <= count ? text : `${text.slice(0, count)}…`;
+}
+
+/** Like `clip`, but the ellipsis counts too. For SVG and options, where CSS cannot cut a text. */
 export function shorten(text: string, lengthMax: number): string {
-  return text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1)}…`;
+  return text.length <= lengthMax ? text : clip(text, lengthMax - 1);
+}
+
+/** Returns one line of limited length. */
+export function formatLine(text: string): string {
+  return clip(text, 120).replaceAll(/\s+/g, " ");
 }
