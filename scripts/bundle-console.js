@@ -54,6 +54,8 @@ async function bundlePage(folder) {
     legalComments: "none",
     metafile: true,
     logLevel: "warning",
+    // The page uses only `readFields`. The bundler would emit the entry point's lazy imports too.
+    alias: { "plexo/schemas": "./src/codec/json-schema/fields.ts" },
     tsconfig: join(pageSource, "tsconfig.json"),
   });
   // Styles that scripts import follow the page's own, in the same file.

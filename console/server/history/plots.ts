@@ -1,9 +1,10 @@
 /** Turns the decoded values of one type into series, and thins them out when memory is short. */
+import type { SchemaField } from "plexo/schemas";
 import { type FieldKind, FieldNode } from "./field.ts";
 import { limits, type Thinning } from "./limits.ts";
 import type { Line } from "./line.ts";
 import type { Share } from "./pool.ts";
-import type { Hint, SchemaHints } from "./schema-hints.ts";
+import { type Hint, hintOf } from "./schema-hints.ts";
 import { Series } from "./series.ts";
 
 /** Thinning a shorter series would free next to nothing. */
@@ -28,7 +29,7 @@ export class Plots {
   readonly root: FieldNode = new FieldNode();
   readonly #options: PlotsOptions;
   readonly #hintCache = new Map<FieldNode, Hint>();
-  #hints: SchemaHints | undefined;
+  #hints: SchemaField | undefined;
   #nodeCount = 0;
   #plottedCount = 0;
 
@@ -36,7 +37,7 @@ export class Plots {
     this.#options = options;
   }
 
-  useHints(hints: SchemaHints): void {
+  useHints(hints: SchemaField): void {
     if (hints === this.#hints) return;
     this.#hints = hints;
     this.#hintCache.clear();
@@ -47,7 +48,7 @@ export class Plots {
   }
 
   hintOf(field: FieldNode): Hint | undefined {
-    const hint = this.#hintCache.get(field) ?? this.#hints?.of(field.names);
+    const hint = this.#hintCache.get(field) ?? (this.#hints && hintOf(this.#hints.at(field.names)));
     if (hint !== undefined) this.#hintCache.set(field, hint);
     return hint;
   }

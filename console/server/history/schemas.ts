@@ -1,13 +1,13 @@
 /** Stores each announced schema once, and loads one decoder for each codec and schema. */
 import type { SchemaText } from "plexo/network";
+import { readFields, type SchemaField } from "plexo/schemas";
 import type { CodecName } from "./codec-name.ts";
 import { Decoding } from "./decoding.ts";
-import { SchemaHints } from "./schema-hints.ts";
 
 export interface KnownSchema {
   readonly text: SchemaText;
   /** Present for a JSON Schema. */
-  readonly hints: SchemaHints | undefined;
+  readonly hints: SchemaField | undefined;
 }
 
 export class Schemas {
@@ -34,8 +34,7 @@ export class Schemas {
     const bytes = 4 * id.length + 500;
     if (this.#bytes + bytes > this.#bytesMax) return undefined;
     this.#bytes += bytes;
-    const hints = text.notation === "json-schema" ? new SchemaHints(text.text) : undefined;
-    known = { text, hints };
+    known = { text, hints: readFields(text) };
     this.#known.set(id, known);
     return known;
   }

@@ -1,5 +1,6 @@
 /** Makes a value to start from out of a JSON Schema. */
-import { isObject, listOf, SchemaHints } from "../history/schema-hints.ts";
+import { readFields, type SchemaField } from "plexo/schemas";
+import { isObject, listOf } from "../history/schema-hints.ts";
 
 const depthMax = 6;
 /** A small schema with references can describe a vast value. */
@@ -15,7 +16,8 @@ export function exampleOf(schemaText: string): string | undefined {
   if (cache.has(schemaText)) return cache.get(schemaText);
   let example: string | undefined;
   try {
-    example = jsonOf(new SchemaHints(schemaText));
+    const root = readFields({ notation: "json-schema", text: schemaText });
+    example = root && jsonOf(root);
   } catch (error) {
     // Also what `JSON.stringify` throws when it runs out of stack.
     if (!(error instanceof RangeError)) throw error;
@@ -26,7 +28,7 @@ export function exampleOf(schemaText: string): string | undefined {
 }
 
 /** @throws {RangeError} if the value exceeds the limits. */
-function jsonOf(hints: SchemaHints): string {
+function jsonOf(root: SchemaField): string {
   let valuesLeft = valuesMax;
   let charactersLeft = charactersMax;
   const charged = <T>(part: T): T => {
@@ -37,7 +39,7 @@ function jsonOf(hints: SchemaHints): string {
   const valueOf = (schema: unknown, depth: number): unknown => {
     valuesLeft -= 1;
     if (depth > depthMax || valuesLeft < 0) return charged(null);
-    const nodes = hints.variantsOf([schema]);
+    const nodes = root.read(schema).variants;
     const read = (keyword: string): unknown => nodes.find((each) => keyword in each)?.[keyword];
     const given = [
       read("default"),
@@ -63,7 +65,7 @@ function jsonOf(hints: SchemaHints): string {
     if (type === "object") return {};
     return type === "string" ? "" : type === "boolean" ? false : null;
   };
-  return JSON.stringify(valueOf(hints.root, 0));
+  return JSON.stringify(valueOf(root.variants[0], 0));
 }
 
 /** Returns the allowed number that is nearest to 0. */

@@ -1,7 +1,8 @@
 /** Matches a type against the text of the search box. */
 
 import type { SchemaText } from "plexo/network";
-import { isObject, SchemaHints } from "../history/schema-hints.ts";
+import { readFields } from "plexo/schemas";
+import { isObject } from "../history/schema-hints.ts";
 import type { Context, KnownType } from "./context.ts";
 import { entityNamesOf } from "./devices.ts";
 
@@ -58,10 +59,9 @@ function declaredFieldsOf(schema: SchemaText | undefined): readonly string[] {
   if (schema?.notation !== "json-schema") return [];
   let names = declared.get(schema);
   if (names === undefined) {
-    const hints = new SchemaHints(schema.text);
-    names = hints
-      .variantsOf([hints.root])
-      .flatMap(({ properties }) => (isObject(properties) ? Object.keys(properties) : []));
+    names = (readFields(schema)?.variants ?? []).flatMap(({ properties }) =>
+      isObject(properties) ? Object.keys(properties) : [],
+    );
     declared.set(schema, names);
   }
   return names;

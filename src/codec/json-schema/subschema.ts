@@ -40,20 +40,30 @@ export function resolve(root: Part, reference: string): Part {
   throw new UnsupportedSchema(`$ref ${JSON.stringify(reference)} is not followed, only "#/..." is`);
 }
 
-/** As `resolve`, but undefined if it names nothing. */
-export function lookUp(root: Part, reference: string): Part | undefined {
-  let found: unknown = root;
-  const steps = reference === "#" ? [] : reference.replace(/^#\//, "").split("/");
-  if (!reference.startsWith("#")) found = undefined;
-  for (const step of steps) {
-    const key = decodedStep(step).replaceAll("~1", "/").replaceAll("~0", "~");
-    found = (found as Record<string, unknown> | undefined)?.[key];
+/** As `resolve`, but undefined if it names no schema. Both arguments may be malformed. */
+export function lookUp(root: unknown, reference: unknown): Part | undefined {
+  if (typeof reference !== "string" || !/^#(?:\/|$)/.test(reference)) return undefined;
+  let found = root;
+  for (const step of reference.split("/").slice(1)) {
+    // Zod does not percent-encode ids in references, so a step such as `50%` is also tried as it is.
+    found = memberOf(found, unescaped(percentDecoded(step))) ?? memberOf(found, unescaped(step));
   }
-  return typeof found === "object" || typeof found === "boolean" ? (found as Part) : undefined;
+  const isKeywords = typeof found === "object" && found !== null && !Array.isArray(found);
+  return isKeywords || typeof found === "boolean" ? (found as Part) : undefined;
 }
 
-/** Zod does not percent-encode ids in references, so a step such as `50%` is used as it is. */
-function decodedStep(step: string): string {
+/** Reads only own members, so that names such as `__proto__` and `constructor` are harmless. */
+export function memberOf(value: unknown, name: string): unknown {
+  const isThere = typeof value === "object" && value !== null && Object.hasOwn(value, name);
+  return isThere ? Reflect.get(value, name) : undefined;
+}
+
+/** Source: RFC 6901, section 4. */
+function unescaped(step: string): string {
+  return step.replaceAll("~1", "/").replaceAll("~0", "~");
+}
+
+function percentDecoded(step: string): string {
   try {
     return decodeURIComponent(step);
   } catch (error) {

@@ -1,10 +1,11 @@
 /** Turns a field into the discovery config of an entity, and checks what Home Assistant would reject. */
+import { stringsIn } from "../../codec/json-schema/fields.ts";
 import { checkChoice } from "../../util/checks/choice.ts";
 import { nearest } from "../../util/checks/nearest-name.ts";
 import { UsageError } from "../../util/errors.ts";
 import { binaryClasses, numberClasses, stateClassesOf } from "./device-classes.ts";
 import type { FieldOptions } from "./options.ts";
-import { type Field, stringsIn } from "./schema-fields.ts";
+import type { Field } from "./schema-fields.ts";
 
 /** An entity in a device's discovery config. */
 export interface Component {

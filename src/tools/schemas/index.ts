@@ -2,6 +2,8 @@
  * The entry point `plexo/schemas`: decodes, encodes, compares and generates types by the schemas that
  * programs announce, for tools that do not know the types at compile time.
  */
+
+export { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
 export {
   type AnnouncedType,
   type GenerateTypesOptions,

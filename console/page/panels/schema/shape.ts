@@ -1,4 +1,5 @@
-/** Reads a JSON Schema as a tree of fields. The schema comes from the network, so nothing in it is trusted. */
+/** Turns the fields of a JSON Schema into the rows of the schema tab and the controls of the form. */
+import { readFields, type SchemaField } from "plexo/schemas";
 
 export interface Shape {
   /** The property names from the root to here; `[]` stands for the items of an array. */
@@ -17,7 +18,7 @@ export interface Shape {
   readonly children: readonly Shape[];
 }
 
-type Schema = Readonly<Record<string, unknown>>;
+type Schema = SchemaField["keywords"];
 
 const depthMax = 6;
 /** References can make a short schema expand exponentially. */
@@ -25,38 +26,33 @@ const fieldCountMax = 300;
 
 /** Returns undefined if `text` is not a JSON object. */
 export function shapeOf(text: string): Shape | undefined {
-  let root: unknown;
-  try {
-    root = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-  if (!isSchema(root)) return undefined;
+  const root = readFields({ notation: "json-schema", text });
+  if (root === undefined || root.variants.length === 0) return undefined;
   let fieldCount = 0;
 
-  const read = (source: unknown, path: readonly string[], isOptional: boolean): Shape => {
-    const schema = resolve(source, root);
-    const items = resolve(schema.items, root);
-    const properties = Object.entries(isSchema(schema.properties) ? schema.properties : {});
-    fieldCount += properties.length + 1;
-    const hasRoom = path.length < depthMax && fieldCount <= fieldCountMax * 2;
-    const required = listOf(schema.required);
-    const children = (hasRoom ? properties : []).map(([name, child]) => {
+  const read = (field: SchemaField, path: readonly string[], isOptional: boolean): Shape => {
+    const { keywords, required, description } = field;
+    const items = field.read(keywords.items);
+    const fitsIn = (): boolean => path.length < depthMax && fieldCount <= fieldCountMax * 2;
+    const fields = fitsIn() ? [...field.fields()] : [];
+    fieldCount += fields.length + 1;
+    const hasRoom = fitsIn();
+    const children = (hasRoom ? fields : []).map(([name, child]) => {
       return read(child, [...path, name], !required.includes(name));
     });
-    const choices = choicesOf(schema);
-    const kind = kindOf(schema, children.length > 0, choices.length > 0);
-    if (hasRoom && isSchema(items.properties)) {
+    const choices = choicesOf(keywords);
+    const kind = kindOf(field, children.length > 0, choices.length > 0);
+    if (hasRoom && "properties" in items.keywords) {
       children.push(...read(items, [...path, "[]"], false).children);
     }
     return {
       path,
       kind,
-      typeText: typeTextOf(schema, root, 2),
+      typeText: typeTextOf(field, 2),
       isOptional,
-      unit: textOf(schema.unit),
-      description: textOf(schema.description),
-      range: rangeOf(schema),
+      unit: field.unit ?? ("prefixItems" in keywords ? undefined : items.unit),
+      description,
+      range: rangeOf(keywords),
       choices,
       children,
     };
@@ -69,9 +65,12 @@ export function choiceText(json: string): string {
   return json.startsWith('"') && json !== '""' ? String(JSON.parse(json)) : json;
 }
 
-function kindOf({ type }: Schema, hasChildren: boolean, hasChoices: boolean): Shape["kind"] {
+function kindOf(field: SchemaField, hasChildren: boolean, hasChoices: boolean): Shape["kind"] {
+  // Only JSON text can hold null.
+  if (field.isNullable) return "other";
   if (hasChoices) return "choice";
   if (hasChildren) return "object";
+  const { type } = field.keywords;
   return type === "number" || type === "integer" || type === "string" ? type : "other";
 }
 
@@ -81,16 +80,17 @@ function choicesOf(schema: Schema): readonly string[] {
   return values.length > 500 ? [] : [...new Set(values.map((value) => JSON.stringify(value)))];
 }
 
-function typeTextOf(schema: Schema, root: unknown, depth: number): string {
-  const inner = (each: unknown) => typeTextOf(resolve(each, root), root, depth - 1);
-  const variants = listOf(schema.anyOf ?? schema.oneOf).slice(0, 10);
+function typeTextOf(field: SchemaField, depth: number): string {
+  const { anyOf, oneOf, type, items, format } = field.keywords;
+  const inner = (each: unknown) => typeTextOf(field.read(each), depth - 1);
+  const variants = listOf(anyOf ?? oneOf).slice(0, 10);
   if (variants.length > 0 && depth > 0) return [...new Set(variants.map(inner))].join(" or ");
-  if (schema.type === "array" && isSchema(schema.items) && depth > 0) {
-    return `array of ${inner(schema.items)}`;
+  if (type === "array" && field.read(items).variants.length > 0 && depth > 0) {
+    return `array of ${inner(items)}`;
   }
-  const names = [schema.type].flat().filter((each) => typeof each === "string");
-  const format = textOf(schema.format);
-  return `${names.join(" or ") || "any"}${format === undefined ? "" : ` (${format})`}`;
+  const names = field.isNullable ? [] : field.types;
+  const suffix = typeof format === "string" && format !== "" ? ` (${format})` : "";
+  return `${names.join(" or ") || "any"}${suffix}`;
 }
 
 function rangeOf(schema: Schema): string | undefined {
@@ -118,30 +118,6 @@ function boundOf(value: unknown): string | undefined {
   return String(value).replace(/^-/, "−");
 }
 
-/** Follows references within the document. */
-function resolve(source: unknown, root: unknown): Schema {
-  let schema = isSchema(source) ? source : {};
-  for (let count = 0; count < depthMax; count++) {
-    const { $ref, ...rest } = schema;
-    if (typeof $ref !== "string" || !$ref.startsWith("#")) break;
-    let target = root;
-    for (const part of $ref.split("/").slice(1)) {
-      const name = part.replaceAll("~1", "/").replaceAll("~0", "~");
-      target = isSchema(target) ? target[name] : undefined;
-    }
-    schema = { ...(isSchema(target) ? target : {}), ...rest };
-  }
-  return schema;
-}
-
-function isSchema(value: unknown): value is Schema {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
-}
-
-function textOf(value: unknown): string | undefined {
-  return typeof value === "string" && value !== "" ? value : undefined;
 }

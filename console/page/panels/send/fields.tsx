@@ -59,6 +59,12 @@ function Field({ shape, draft, problems, onChange }: FieldProps): VNode {
       onChange(pointer, currentTarget.value);
     },
   };
+  const hasInput = isNumber || kind === "string";
+  const unitLabel = (
+    <span id={`${id}-unit`} class="faint unit">
+      {unit}
+    </span>
+  );
   const control = (): VNode => {
     if (isSegmented) {
       const choose = (next: string) => onChange(pointer, isOptional && next === value ? "" : next);
@@ -84,9 +90,7 @@ function Field({ shape, draft, problems, onChange }: FieldProps): VNode {
           placeholder={isOptional ? range : undefined}
           {...common}
         />
-        <span id={`${id}-unit`} class="faint unit">
-          {unit}
-        </span>
+        {unitLabel}
       </span>
     );
   };
@@ -100,6 +104,7 @@ function Field({ shape, draft, problems, onChange }: FieldProps): VNode {
             {name}
           </label>
         )}
+        {!hasInput && unit !== undefined && unitLabel}
         <span id={`${id}-hint`} class="faint push clip">
           {hint}
         </span>

@@ -6,6 +6,7 @@
  * array, and no array holds arrays. It passes on the fields of a message that the schema leaves out.
  */
 
+import { lookUp } from "../../../codec/json-schema/subschema.ts";
 import { codecNameOf } from "../../../core/topic.ts";
 import type { TypeEvent } from "../../monitor/events.ts";
 import { bytesOfBase64 } from "../../schemas/base64.ts";
@@ -70,7 +71,7 @@ class Simplifier {
     if (outer.length > depthMax || ++this.#stepCount > stepsMax) return undefined;
     const path = [...outer, schema];
     const branches = ["anyOf", "oneOf", "allOf"].flatMap((name) => listOf(schema[name]));
-    if (typeof schema["$ref"] === "string") branches.push(this.#resolve(schema["$ref"]));
+    if ("$ref" in schema) branches.push(lookUp(this.#root, schema["$ref"]));
     return merge([
       ...typesOf(schema).map((type) => this.#ofType(type, schema, path)),
       ...branches.map((branch) => this.simplify(branch, path)),
@@ -89,17 +90,6 @@ class Simplifier {
     if (type !== "object") return undefined;
     const fields = isObject(schema["properties"]) ? Object.entries(schema["properties"]) : [];
     return objectOf(fields.map(([name, field]) => [name, this.simplify(field, path)]));
-  }
-
-  #resolve(reference: string): unknown {
-    if (reference !== "#" && !reference.startsWith("#/")) return undefined;
-    let target = this.#root;
-    for (const step of reference.split("/").slice(1)) {
-      const name = step.replaceAll("~1", "/").replaceAll("~0", "~");
-      if (typeof target !== "object" || target === null) return undefined;
-      target = Object.hasOwn(target, name) ? (target as Json)[name] : undefined;
-    }
-    return target;
   }
 }
 

@@ -1,4 +1,5 @@
-/** Resolves the `$ref` keywords within a JSON Schema document. */
+/** Tracks the scopes that `$id` and `$anchor` give to the references of a JSON Schema document. */
+import { lookUp } from "../../../codec/json-schema/subschema.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -38,11 +39,8 @@ export class References {
     if (scope === undefined) return undefined;
     if (fragment === "") return this.#byUrl.get(scope);
     if (!fragment.startsWith("/")) return this.#byUrl.get(`${scope}#${fragment}`);
-    let schema = this.#byUrl.get(scope)?.schema;
-    for (const step of fragment.split("/").slice(1)) {
-      schema = memberOf(schema, decoded(step).replaceAll("~1", "/").replaceAll("~0", "~"));
-    }
-    return isObject(schema) || typeof schema === "boolean" ? { schema, scope } : undefined;
+    const schema = lookUp(this.#byUrl.get(scope)?.schema, `#${fragment}`);
+    return schema === undefined ? undefined : { schema, scope };
   }
 }
 
@@ -51,20 +49,6 @@ function split(reference: string, base: Scope): readonly [scope?: Scope, fragmen
   const [path = "", ...rest] = reference.split("#");
   if (path === "") return [base, rest.join("#")];
   return URL.canParse(path, base) ? [new URL(path, base).href, rest.join("#")] : [];
-}
-
-/** Tolerates malformed escapes, because zod writes ids such as `50%` into references unescaped. */
-function decoded(step: string): string {
-  try {
-    return decodeURIComponent(step);
-  } catch {
-    return step;
-  }
-}
-
-function memberOf(value: unknown, name: string): unknown {
-  const isThere = typeof value === "object" && value !== null && Object.hasOwn(value, name);
-  return isThere ? Reflect.get(value, name) : undefined;
 }
 
 export function isObject(value: unknown): value is JsonObject {
