@@ -52,18 +52,20 @@ const nested = [
 ].map(([name, t]) => ({ name, codec: ofZod(t), t: { a: 5 }, path: "t.a", row: "t.a" }));
 
 /** Home Assistant has no entity for these. */
-const others = [
-  ["a union with a string", z.union([z.string(), celsius]), 5, "t", "t"],
-  ["the elements of an array", z.array(celsius.nullable()), [5], "t.0", "t"],
-  ["an array", z.array(z.number()).meta({ unit }), [5], "t.0", "t"],
+const others = (
   [
-    "in a nullable array",
-    z.array(z.object({ a: celsius })).nullable(),
-    [{ a: 5 }],
-    "t.0.a",
-    "t.[].a",
-  ],
-].map(([name, schema, t, path, row]) => ({ name, codec: ofZod(schema), t, path, row }));
+    ["a union with a string", z.union([z.string(), celsius]), 5, "t", "t"],
+    ["the elements of an array", z.array(celsius.nullable()), [5], "t.0", "t"],
+    ["an array", z.array(z.number()).meta({ unit }), [5], "t.0", "t"],
+    [
+      "in a nullable array",
+      z.array(z.object({ a: celsius })).nullable(),
+      [{ a: 5 }],
+      "t.0.a",
+      "t.[].a",
+    ],
+  ] as const
+).map(([name, schema, t, path, row]) => ({ name, codec: ofZod(schema), t, path, row }));
 
 const rowsOf = (shape) => [shape, ...shape.children.flatMap(rowsOf)];
 

@@ -184,3 +184,15 @@ test("a form survives a pause, and a pattern that takes forever", async () => {
   await pressControlEnter(tab);
   await expectText(tab, "#send .outcome").toMatch(/Sent|Failed: office does not accept/);
 });
+
+test("the form shows the unit of a nullable number, and sends null", async () => {
+  const limit = z.object({ celsius: z.number().meta({ unit: "°C" }).nullable() });
+  const Limit = new Neuron("Limit", brewery, jsonCodec(limit));
+  const { tab, program } = await openView(browser, { topic: Limit.name });
+  const received: unknown[] = [];
+  (await program("cooling")).react(Limit, (value) => void received.push(value));
+  await expectText(tab, "#send").toMatch(/celsius\s+°C\s+number or null.*Goes to cooling\./s);
+  await fill(tab, celsius, "null");
+  await pressControlEnter(tab);
+  await expect.poll(() => received).toEqual([{ celsius: null }]);
+});
