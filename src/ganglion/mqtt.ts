@@ -21,6 +21,7 @@ import type { Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
 import type { Arrival } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
+import { BrokeredSynapse } from "./brokered/synapse.ts";
 import { closeWithin } from "./linger.ts";
 import { DeviceAdapters } from "./mqtt/adapters.ts";
 import { controlMediumOf, MqttCalls } from "./mqtt/carriers.ts";
@@ -33,7 +34,7 @@ import { checkable, type MqttOptions, mqttOptionTable } from "./mqtt/options.ts"
 import { MqttReceiver } from "./mqtt/receiver.ts";
 import { MqttRequests } from "./mqtt/requests.ts";
 import { MqttSender } from "./mqtt/sender.ts";
-import { MqttSynapse } from "./mqtt/synapse.ts";
+import { type MqttSynapse, MqttTopicState } from "./mqtt/topic-state.ts";
 import { isTopicName, MqttTopics, topicErrorOf } from "./mqtt/topics.ts";
 import { TransportGanglion } from "./transport.ts";
 import { Outbox } from "./wire/outbox.ts";
@@ -235,7 +236,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   // Sending.
 
   protected override makeWireSynapse(topic: string, neuron: Neuron | undefined): MqttSynapse {
-    return new MqttSynapse(topic, neuron, this, this.#topics.of(topic));
+    const name = this.#topics.of(topic);
+    return new BrokeredSynapse(topic, neuron, this, name, new MqttTopicState(topic, name));
   }
 
   protected override checkCapable(topic: string): void {
@@ -268,7 +270,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     impulse: Impulse,
     patience: Patience | undefined,
   ): Wait {
-    if (synapse.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
+    if (synapse.wire.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
     this.#traces.capture(impulse);
     return this.#outbox.offer(synapse, impulse, patience);
   }
@@ -333,7 +335,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       this.#receiver.unwant(target);
       return;
     }
-    for (const synapse of this.synapses.matching(target)) synapse.forgetSenders();
+    for (const synapse of this.synapses.matching(target)) synapse.wire.forgetSenders();
     this.#receiver.want(target);
   }
 

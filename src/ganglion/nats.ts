@@ -22,22 +22,23 @@ import { ClosedError, TransportError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
-import { withoutKeptMarks } from "./brokered/marks.ts";
+import { type Arrival, withoutKeptMarks } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
+import { BrokeredSynapse } from "./brokered/synapse.ts";
 import { closeWithin } from "./linger.ts";
-import type { NatsArrival } from "./nats/arrival.ts";
 import { BucketStore } from "./nats/bucket/store.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
 import { ConnectionSetup } from "./nats/connection-setup.ts";
 import { controlMediumOf } from "./nats/control-medium.ts";
 import { CoreDataPlane } from "./nats/core-data-plane.ts";
-import type { DataPlane, DataPlaneOwner } from "./nats/data-plane.ts";
+import type { DataPlane, DataPlaneOwner, NatsSynapse } from "./nats/data-plane.ts";
 import { marksByteCount } from "./nats/headers.ts";
 import { NatsLink } from "./nats/link.ts";
 import { type NatsOptions, natsOptionTable } from "./nats/options.ts";
 import { ReplyInbox } from "./nats/reply-inbox.ts";
 import { requestsOf } from "./nats/request-reply.ts";
+import { headOf } from "./nats/short-message-writer.ts";
 import { completeStreamOptions } from "./nats/stream/options.ts";
 import { StreamDataPlane } from "./nats/stream-data-plane.ts";
 import {
@@ -46,7 +47,6 @@ import {
   isDiscoverySubject,
   Subjects,
 } from "./nats/subjects.ts";
-import { NatsSynapse } from "./nats/synapse.ts";
 import { TransportGanglion } from "./transport.ts";
 import { Outbox } from "./wire/outbox.ts";
 
@@ -286,7 +286,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   // Sending.
 
   protected override makeWireSynapse(topic: string, neuron: Neuron | undefined): NatsSynapse {
-    return new NatsSynapse(topic, neuron, this, this.#subjects.of(topic));
+    const subject = this.#subjects.of(topic);
+    return new BrokeredSynapse(topic, neuron, this, subject, headOf(subject));
   }
 
   protected override checkSize(synapse: NatsSynapse, byteCount: number): void {
@@ -441,7 +442,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   /** @internal For its synapses. */
-  deliver(synapse: NatsSynapse, { bytes, label, notes }: NatsArrival): Wait {
+  deliver(synapse: NatsSynapse, { bytes, label, notes }: Arrival): Wait {
     return this.arrivedAt(synapse, bytes, label, notes);
   }
 

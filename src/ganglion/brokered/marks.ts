@@ -40,6 +40,11 @@ export interface Arrival {
   readonly bytes: Uint8Array;
   readonly label: Label | undefined;
   readonly notes: ArrivalMetadata | undefined;
+  /**
+   * For a message from a stream: settles when the server has its ack or NAK. The next message of
+   * the topic waits for it.
+   */
+  readonly confirmed?: Promise<void> | undefined;
 }
 
 /**

@@ -10,7 +10,7 @@ import type { Marks } from "../brokered/marks.ts";
 import type { MqttLink } from "./link.ts";
 import { arrivalOf, bytesOf, overheadOf } from "./properties.ts";
 import type { Subscriber } from "./subscription-table.ts";
-import type { MqttSynapse } from "./synapse.ts";
+import type { MqttSynapse } from "./topic-state.ts";
 import { type MqttTopics, topicErrorOf } from "./topics.ts";
 
 export function controlMediumOf(link: MqttLink, topics: MqttTopics): ControlMedium {

@@ -2,10 +2,10 @@
 
 import { Origin } from "../../core/impulse-id.ts";
 import { failureIncident, type Incident } from "../../core/incident.ts";
-import { BackOff } from "../../io/back-off.ts";
-import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { systemClock } from "../../io/clock.ts";
 import { ClosedError, type PlexoError, TransportError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
+import { type Dialer, RetryLoop } from "../brokered/retry-loop.ts";
 import { type LinkOptions, loadMqtt, type MqttLibrary } from "./client-options.ts";
 import { connectError, isVersionRefusal } from "./connect-error.ts";
 import { MqttConnection, packetBytesMaxOfMqtt } from "./connection.ts";
@@ -30,18 +30,15 @@ export class MqttLink {
   packetBytesMax: number = packetBytesMaxOfMqtt;
   readonly #options: LinkOptions;
   readonly #owner: LinkOwner;
-  readonly #backOff: BackOff;
+  readonly #retries: RetryLoop;
   /** The latest attempt, which may be connected. */
   #attempt: MqttConnection | undefined;
   #connection: MqttConnection | undefined;
-  #pause: { readonly timer: ClockTimer; readonly end: () => void } | undefined;
-  #isClosing = false;
-  #isReferenced = true;
 
   constructor(options: LinkOptions, owner: LinkOwner) {
     this.#options = options;
     this.#owner = owner;
-    this.#backOff = new BackOff(options);
+    this.#retries = new RetryLoop(options);
   }
 
   /** Undefined while disconnected. */
@@ -51,45 +48,38 @@ export class MqttLink {
 
   /** @throws {PlexoError} (rejects) if the broker cannot be reached, or refuses. */
   async open(): Promise<void> {
-    const { waitForServer } = this.#options;
-    await this.#connect(
-      loadMqtt(),
-      ({ details }) => !waitForServer || details["isRefused"] !== false,
-    );
+    await this.#retries.connect(this.#dialerFor(loadMqtt()));
   }
 
-  /** @param isFinal Whether to stop trying after this failure. */
-  async #connect(library: MqttLibrary, isFinal: (error: PlexoError) => boolean): Promise<void> {
-    let reported: string | undefined;
-    while (!this.#isClosing) {
-      try {
-        this.#adopt(await this.#negotiate(library), library);
-        return;
-      } catch (cause) {
-        this.#attempt?.destroy();
-        if (this.#isClosing) break;
+  #dialerFor(library: MqttLibrary): Dialer {
+    return {
+      connect: () => this.#connect(library),
+      explain: (cause) => {
         const error = connectError(this.#options.address, cause);
-        if (isFinal(error)) throw error;
-        if (error.message !== reported) {
-          const incident = failureIncident(
-            "connection-failed",
-            "there is no connection yet",
-            error,
-          );
-          this.#owner.report({ ...incident, code: "cannot-connect" });
-        }
-        reported = error.message;
-      }
-      await this.#wait(this.#backOff.next());
+        return { error, isRefused: error.details["isRefused"] !== false };
+      },
+      report: (error, isRepeat) => {
+        if (isRepeat) return;
+        const incident = failureIncident("connection-failed", "there is no connection yet", error);
+        this.#owner.report({ ...incident, code: "cannot-connect" });
+      },
+    };
+  }
+
+  async #connect(library: MqttLibrary): Promise<void> {
+    try {
+      this.#adopt(await this.#negotiate(library), library);
+    } catch (cause) {
+      this.#attempt?.destroy();
+      throw cause;
     }
-    throw new ClosedError("closed before there was a connection");
   }
 
   async #negotiate(library: MqttLibrary): Promise<MqttConnection> {
     try {
       return await this.#dial(library, 5);
     } catch (cause) {
-      if (!isVersionRefusal(cause) || this.#isClosing) throw cause;
+      if (!isVersionRefusal(cause) || this.#retries.isStopped) throw cause;
       const error = this.#owner.check?.("3.1.1");
       if (error !== undefined) throw error;
       return await this.#dial(library, 4);
@@ -104,13 +94,13 @@ export class MqttLink {
       writable: () => this.#owner.writable(),
     });
     this.#attempt = connection;
-    connection.hold(this.#isReferenced);
+    connection.hold(this.#retries.isReferenced);
     await connection.opened;
     return connection;
   }
 
   #adopt(connection: MqttConnection, library: MqttLibrary): void {
-    if (this.#isClosing) throw new ClosedError("closed while connecting");
+    if (this.#retries.isStopped) throw new ClosedError("closed while connecting");
     const error = this.#owner.check?.(connection);
     if (error !== undefined) throw error;
     this.#connection = connection;
@@ -125,28 +115,17 @@ export class MqttLink {
     const cause = await connection.closed;
     this.#connection = undefined;
     this.subscriptions.connect(undefined);
-    if (!this.#isClosing) {
+    if (!this.#retries.isStopped) {
       const { address: remote } = this.#options;
       const lost = `the connection to the MQTT broker at ${remote} was lost`;
       const message = cause === undefined ? lost : because(lost, cause);
       this.#owner.report({ kind: "connection-lost", message, remote });
     }
     this.#owner.disconnected(connection.unconfirmedCount);
-    if (this.#isClosing) return;
-    this.#backOff.worked(systemClock.nowMs() - sinceMs);
-    await this.#wait(this.#backOff.next());
-    // This rejects only after `close`.
-    await this.#connect(library, () => false).catch(() => {});
-  }
-
-  /** Resolves after `delayMs`, or at `close`. */
-  #wait(delayMs: number): Promise<void> {
-    if (this.#isClosing) return Promise.resolve();
-    return new Promise((resolve) => {
-      const timer = systemClock.startTimer(delayMs, resolve);
-      if (!this.#isReferenced) timer.unref();
-      this.#pause = { timer, end: resolve };
-    });
+    if (this.#retries.isStopped) return;
+    const { backOff } = this.#retries;
+    backOff.worked(systemClock.nowMs() - sinceMs);
+    await this.#retries.reconnect(this.#dialerFor(library), backOff.next());
   }
 
   /** Resolves when the broker has all earlier messages. Rejects if there is no connection, or it breaks. */
@@ -156,9 +135,7 @@ export class MqttLink {
 
   /** Waits for the messages in flight, at most until `lingerOver`, and disconnects. */
   async close(lingerOver: Promise<void>): Promise<void> {
-    this.#isClosing = true;
-    this.#pause?.timer.cancel();
-    this.#pause?.end();
+    this.#retries.stop();
     const connection = this.#connection;
     if (connection !== undefined) {
       await Promise.race([connection.flushed().catch(() => {}), lingerOver]);
@@ -174,9 +151,7 @@ export class MqttLink {
 
   /** Sets whether the link keeps the process alive. */
   hold(isReferenced: boolean): void {
-    this.#isReferenced = isReferenced;
+    this.#retries.hold(isReferenced);
     this.#attempt?.hold(isReferenced);
-    if (isReferenced) this.#pause?.timer.ref();
-    else this.#pause?.timer.unref();
   }
 }

@@ -2,7 +2,7 @@
 
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { idHeaderName } from "../../protocol/nats-headers.ts";
-import { PeerError, type PlexoError, type TransportError } from "../../util/errors.ts";
+import { PeerError, type PlexoError, TransportError } from "../../util/errors.ts";
 import type { Arrival } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
@@ -16,7 +16,7 @@ import {
   skipPropertyName,
 } from "./properties.ts";
 import type { Subscriber } from "./subscription-table.ts";
-import type { MqttSynapse } from "./synapse.ts";
+import type { MqttSynapse } from "./topic-state.ts";
 import { type MqttTopics, topicErrorOf } from "./topics.ts";
 
 export interface ReceiverParts {
@@ -43,6 +43,9 @@ interface TopicSubscriber extends Subscriber {
   isInEffect: boolean;
   refusal: TransportError | undefined;
 }
+
+/** A broker drops messages without notice. */
+const gapReason = "the sender's ids have a gap: the broker dropped them, or a connection was down";
 
 export class MqttReceiver {
   readonly #parts: ReceiverParts;
@@ -143,13 +146,15 @@ export class MqttReceiver {
     if (synapse === undefined || !this.#accepts(synapse, subscriber)) return;
     if (subscriber.group !== undefined && this.#isEcho(message, synapse)) return;
     try {
-      const arrival = arrivalOf(message, synapse.hashText);
+      const arrival = arrivalOf(message, synapse.wire.hashText);
       const hasId = arrival.label !== undefined;
       // `>` also matches the topics of devices, and a second bridge would publish them again.
       if (!hasId && target === ">" && !parts.takesWithoutId(synapse.topic)) return;
       if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscriber)) return;
       const isSkip = propertyIn(message, skipPropertyName) !== undefined;
-      if (parts.group === undefined) synapse.countGap(arrival.label, isSkip);
+      const lostCount = parts.group === undefined ? synapse.wire.gapBefore(arrival.label) : 0;
+      if (lostCount > 0 && !isSkip)
+        synapse.dropped("lost", lostCount, new TransportError(gapReason));
       // Behind a bridge it would be a plain message, which every responder executes.
       const stays = !hasId && arrival.notes?.isRequest === true;
       parts.received(
@@ -169,7 +174,7 @@ export class MqttReceiver {
     );
   }
 
-  #isEcho(message: MqttMessage, { hashText }: MqttSynapse): boolean {
+  #isEcho(message: MqttMessage, { wire: { hashText } }: MqttSynapse): boolean {
     const isOwn = propertyIn(message, clientPropertyName) === this.#parts.link.clientId;
     return isOwn && !isCopied(message, hashText) && this.#parts.deliversLocally();
   }

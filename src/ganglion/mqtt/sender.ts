@@ -15,7 +15,7 @@ import {
   userPropertiesOf,
 } from "./properties.ts";
 import type { MqttRequests } from "./requests.ts";
-import type { MqttSynapse } from "./synapse.ts";
+import type { MqttSynapse } from "./topic-state.ts";
 
 export interface SenderParts {
   readonly link: MqttLink;
@@ -47,7 +47,7 @@ export class MqttSender implements Carrier<MqttSynapse> {
   }
 
   sizeErrorFor(
-    { topic, overheadBytes, topicError }: MqttSynapse,
+    { topic, wire: { overheadBytes, topicError } }: MqttSynapse,
     byteCount: number,
   ): UsageError | undefined {
     const bytesMax = this.#parts.link.packetBytesMax - overheadBytes;
@@ -68,7 +68,7 @@ export class MqttSender implements Carrier<MqttSynapse> {
   }
 
   carry(synapse: MqttSynapse, impulse: Impulse): void {
-    if (synapse.isCommand && this.#connections.get(impulse) !== this.#parts.link.connection)
+    if (synapse.wire.isCommand && this.#connections.get(impulse) !== this.#parts.link.connection)
       dropCommand(synapse);
     else this.publish(synapse, impulse, this.#parts.traces.marksOf(impulse));
   }
@@ -78,27 +78,27 @@ export class MqttSender implements Carrier<MqttSynapse> {
     const { link, requests, qos, hasGroup } = this.#parts;
     const { connection } = link;
     const { bytes, label } = impulse;
-    const { mqttTopic } = synapse;
+    const { subject: mqttTopic, wire } = synapse;
     if (connection?.isVersion5 !== true) {
       synapse.dropped("unsendable", 1, new UsageError("plexo topics need a broker with MQTT 5"));
       return;
     }
     const expected = requests.expectedFor(synapse.topic, label);
-    const userProperties = userPropertiesOf(label, synapse.hashText, marks);
+    const userProperties = userPropertiesOf(label, wire.hashText, marks);
     if (hasGroup) userProperties[clientPropertyName] = link.clientId;
     const isOwn = label?.hops === 0;
-    if (isOwn && synapse.isSkip(label)) userProperties[skipPropertyName] = "1";
+    if (isOwn && wire.isSkip(label)) userProperties[skipPropertyName] = "1";
     const properties: Properties = expected
       ? { ...expected.properties, userProperties }
       : { userProperties };
     const isPlain = marks === undefined && expected === undefined;
     const byteCount =
-      bytes.length + (isPlain ? synapse.overheadBytes : overheadOf(mqttTopic, properties));
+      bytes.length + (isPlain ? wire.overheadBytes : overheadOf(mqttTopic, properties));
     if (byteCount > link.packetBytesMax) {
       this.#publishWithLess(synapse, impulse, marks);
       return;
     }
-    if (isOwn) synapse.lastSent = label;
+    if (isOwn) wire.lastSent = label;
     if (qos === 0 && expected === undefined)
       connection.publish(mqttTopic, bytes, properties, byteCount);
     else {

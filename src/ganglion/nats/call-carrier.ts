@@ -6,11 +6,11 @@ import { PeerError } from "../../util/errors.ts";
 import { BrokeredCalls, type BrokeredCallsParts } from "../brokered/call-carrier.ts";
 import type { Marks } from "../brokered/marks.ts";
 import { controlMediumOf } from "./control-medium.ts";
+import type { NatsSynapse } from "./data-plane.ts";
 import { arrivalOf, HeaderWriter, publishOptionsOf } from "./headers.ts";
 import type { NatsLink } from "./link.ts";
 import type { ReplyInbox } from "./reply-inbox.ts";
 import type { Subjects } from "./subjects.ts";
-import type { NatsSynapse } from "./synapse.ts";
 
 export interface NatsCallCarrierParts extends Omit<BrokeredCallsParts<NatsSynapse>, "link"> {
   readonly link: NatsLink;

@@ -10,7 +10,7 @@ import { PeerError } from "../../util/errors.ts";
 import { type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
-import type { DataPlane, DataPlaneOwner } from "./data-plane.ts";
+import type { DataPlane, DataPlaneOwner, NatsSynapse } from "./data-plane.ts";
 import {
   arrivalOf,
   HeaderWriter,
@@ -22,7 +22,6 @@ import { interceptParser } from "./library-internals.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import { ShortMessageParser } from "./short-message-parser.ts";
 import type { Subjects } from "./subjects.ts";
-import type { NatsSynapse } from "./synapse.ts";
 
 /** The approximate protocol overhead on top of subject, headers and payload. */
 const frameBytes = 32;

@@ -4,7 +4,10 @@ import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import type { DropReason } from "../../core/incident.ts";
 import type { TopicPattern } from "../../core/topic.ts";
 import type { Marks } from "../brokered/marks.ts";
-import type { NatsSynapse } from "./synapse.ts";
+import type { BrokeredSynapse } from "../brokered/synapse.ts";
+
+/** Its `wire` is the start of a short message; see `headOf`. */
+export type NatsSynapse = BrokeredSynapse<Uint8Array>;
 
 export interface DataPlane {
   /**

@@ -13,8 +13,13 @@ import {
   topicHashTextOf,
   writeIdBlock,
 } from "../../protocol/nats-headers.ts";
-import { headersOf, type Marks, readArrival, withoutKeptMarks } from "../brokered/marks.ts";
-import type { NatsArrival } from "./arrival.ts";
+import {
+  type Arrival,
+  headersOf,
+  type Marks,
+  readArrival,
+  withoutKeptMarks,
+} from "../brokered/marks.ts";
 
 const utf8 = new TextEncoder();
 /**
@@ -186,7 +191,7 @@ export function arrivalOf(
   { data: bytes, id, headers }: ReceivedMessage,
   topicHash: number,
   isRequest = false,
-): NatsArrival {
+): Arrival {
   if (id !== undefined) {
     const isOfTopic = id.topicHash === undefined || id.topicHash === topicHash;
     return { bytes, label: isOfTopic ? arrivedLabel(id) : undefined, notes: undefined };

@@ -12,10 +12,10 @@ import type {
   Subscription,
 } from "@nats-io/transport-node";
 import type { Label } from "../../core/impulse-id.ts";
-import { BackOff } from "../../io/back-off.ts";
-import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { systemClock } from "../../io/clock.ts";
 import { SocketGuard } from "../../io/socket-guard.ts";
 import { ClosedError, TransportError } from "../../util/errors.ts";
+import { type Dialer, RetryLoop } from "../brokered/retry-loop.ts";
 import { SendWindow } from "../brokered/send-window.ts";
 import { connectError } from "./connect-error.ts";
 import type { ReceivedMessage } from "./headers.ts";
@@ -73,7 +73,7 @@ export class NatsLink {
   readonly #options: NatsLinkOptions;
   readonly #owner: NatsLinkOwner;
   readonly #window: SendWindow;
-  readonly #backOff: BackOff;
+  readonly #retries: RetryLoop;
   readonly #subscriptions = new Set<NatsSubscription>();
   /** The `reject` functions of callers that await a PONG; called if the connection breaks. */
   readonly #flushing = new Set<(cause: Error) => void>();
@@ -85,19 +85,16 @@ export class NatsLink {
   #isConnected = false;
   /** True while the link moves to another server, and sends nothing more on this connection. */
   #isLeaving = false;
-  #isClosing = false;
   #closed: Promise<void> | undefined;
-  #isReferenced = true;
   /**
    * When the last connection was lost; undefined while connected, and before the first connection.
    */
   #lostMs: number | undefined;
-  #pause: { readonly timer: ClockTimer; readonly end: () => void } | undefined;
 
   constructor(options: NatsLinkOptions, owner: NatsLinkOwner) {
     this.#options = options;
     this.#owner = owner;
-    this.#backOff = new BackOff(options);
+    this.#retries = new RetryLoop(options);
     this.#window = new SendWindow(
       options.sendHighWaterBytes,
       () => this.#ping(),
@@ -115,7 +112,7 @@ export class NatsLink {
   }
 
   get isClosing(): boolean {
-    return this.#isClosing;
+    return this.#retries.isStopped;
   }
 
   get isWritable(): boolean {
@@ -137,32 +134,27 @@ export class NatsLink {
 
   /** @throws {PlexoError} (rejects) if no server can be reached, or all refuse the credentials. */
   async open(library: NatsLibrary): Promise<void> {
-    await this.#connect(library, ({ isRefused }) => !this.#options.waitForServer || isRefused);
+    await this.#retries.connect(this.#dialerFor(library));
   }
 
-  /** @param isFinal Whether to stop trying after this failure. */
-  async #connect(
-    library: NatsLibrary,
-    isFinal: (failure: { readonly isRefused: boolean }) => boolean,
-  ): Promise<void> {
-    while (!this.#isClosing) {
-      try {
-        const options: ConnectionOptions = {
-          ...this.#options.connectionOptions(library),
-          maxReconnectAttempts: -1,
-          reconnectDelayHandler: () => this.#retryDelayMs(),
-        };
-        const connection = await this.#guard.during(() => library.connect(options));
-        await this.#adopt(connection, library);
-        return;
-      } catch (cause) {
-        const error = connectError(this.#options.servers, cause, library);
-        if (this.#isClosing || isFinal({ isRefused: isAuthRejection(cause, library) })) throw error;
-        this.#owner.failed("there is no connection yet", error);
-      }
-      await this.pause(this.#backOff.next());
-    }
-    throw new ClosedError("closed before there was a connection");
+  #dialerFor(library: NatsLibrary): Dialer {
+    return {
+      connect: () => this.#connect(library),
+      explain: (cause) => ({
+        error: connectError(this.#options.servers, cause, library),
+        isRefused: isAuthRejection(cause, library),
+      }),
+      report: (error) => this.#owner.failed("there is no connection yet", error),
+    };
+  }
+
+  async #connect(library: NatsLibrary): Promise<void> {
+    const options: ConnectionOptions = {
+      ...this.#options.connectionOptions(library),
+      maxReconnectAttempts: -1,
+      reconnectDelayHandler: () => this.#retryDelayMs(),
+    };
+    await this.#adopt(await this.#guard.during(() => library.connect(options)), library);
   }
 
   /** Half the time since the connection was lost, within the limits, so attempts back off. */
@@ -174,26 +166,16 @@ export class NatsLink {
 
   /** Resolves after `delayMs`, at `close`, or when another pause begins. */
   pause(delayMs: number): Promise<void> {
-    this.#endPause();
-    return new Promise((resolve) => {
-      const timer = systemClock.startTimer(delayMs, resolve);
-      if (!this.#isReferenced) timer.unref();
-      this.#pause = { timer, end: resolve };
-    });
-  }
-
-  #endPause(): void {
-    this.#pause?.timer.cancel();
-    this.#pause?.end();
+    return this.#retries.pause(delayMs);
   }
 
   async #adopt(connection: NatsConnection, library: NatsLibrary): Promise<void> {
-    if (this.#isClosing) {
+    if (this.isClosing) {
       await connection.close();
       return;
     }
     this.#connection = connection;
-    if (!this.#isReferenced) holdProcess(connection, false);
+    if (!this.#retries.isReferenced) holdProcess(connection, false);
     for (const each of this.#subscriptions) subscribeOn(each, connection);
     void this.#watch(connection);
     void connection.closed().then((cause) => this.#reconnectAfterClose(library, cause));
@@ -202,12 +184,10 @@ export class NatsLink {
 
   /** Connects again after the client library gave up, for example on unreadable credentials. */
   async #reconnectAfterClose(library: NatsLibrary, cause: unknown): Promise<void> {
-    if (this.#isClosing) return;
+    if (this.isClosing) return;
     this.#disconnected();
     this.#owner.failed("the client library gave up the connection, so plexo reconnects", cause);
-    await this.pause(this.#backOff.longest());
-    // This rejects only after `close`.
-    await this.#connect(library, () => false).catch(() => {});
+    await this.#retries.reconnect(this.#dialerFor(library), this.#retries.backOff.longest());
   }
 
   async #watch(connection: NatsConnection): Promise<void> {
@@ -220,9 +200,9 @@ export class NatsLink {
         this.#disconnected();
         return;
       case "reconnect":
-        if (!this.#isReferenced) holdProcess(connection, false);
+        if (!this.#retries.isReferenced) holdProcess(connection, false);
         // While closing, the subscriptions have ended and no messages are accepted.
-        if (this.#isClosing) return;
+        if (this.isClosing) return;
         // The library does not renew a denied subscription, but the server may permit it now.
         for (const each of this.#subscriptions) {
           if (each.current?.isClosed()) subscribeOn(each, connection);
@@ -233,7 +213,7 @@ export class NatsLink {
         // Ask at each heartbeat, so that a few small messages get confirmed too.
         this.#window.requestConfirmation();
         // The heartbeat has a new timer.
-        if (!this.#isReferenced) holdProcess(connection, false);
+        if (!this.#retries.isReferenced) holdProcess(connection, false);
         return;
       case "ldm":
         void this.#leaveLameDuck(connection, status.server);
@@ -301,7 +281,7 @@ export class NatsLink {
     // Send no new messages until those in flight have arrived.
     this.#isLeaving = true;
     await this.flushed().catch(() => {});
-    if (!this.#isClosing) await connection.reconnect();
+    if (!this.isClosing) await connection.reconnect();
   }
 
   /**
@@ -339,7 +319,7 @@ export class NatsLink {
   subscribe(subscription: NatsSubscription): void {
     this.#subscriptions.add(subscription);
     // While disconnected, the next connection sends all subscriptions.
-    if (this.#connection?.isClosed() === false && !this.#isClosing)
+    if (this.#connection?.isClosed() === false && !this.isClosing)
       subscribeOn(subscription, this.#connection);
   }
 
@@ -347,7 +327,7 @@ export class NatsLink {
   async unsubscribe(subscription: NatsSubscription): Promise<void> {
     this.#subscriptions.delete(subscription);
     // Without a connection there is no subscription to end.
-    if (!this.#isClosing) await subscription.current?.drain().catch(() => {});
+    if (!this.isClosing) await subscription.current?.drain().catch(() => {});
   }
 
   /**
@@ -380,8 +360,7 @@ export class NatsLink {
   }
 
   async #close(lingerOver: Promise<void>): Promise<void> {
-    this.#isClosing = true;
-    this.#endPause();
+    this.#retries.stop();
     this.#guard.close();
     const connection = this.#connection;
     if (connection === undefined) return;
@@ -398,10 +377,8 @@ export class NatsLink {
 
   /** Sets whether the link keeps the process alive. */
   hold(isReferenced: boolean): void {
-    this.#isReferenced = isReferenced;
+    this.#retries.hold(isReferenced);
     if (this.#connection !== undefined) holdProcess(this.#connection, isReferenced);
-    if (isReferenced) this.#pause?.timer.ref();
-    else this.#pause?.timer.unref();
   }
 }
 

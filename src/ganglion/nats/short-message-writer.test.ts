@@ -5,7 +5,7 @@ import { headOf, ShortMessageWriter } from "./short-message-writer.ts";
 const label = { originHigh: 1, originLow: 2, sequence: 3, hops: 4 };
 const headers =
   "NATS/1.0\r\nPlexo-Id: 0000000100000002000000000000000304\r\nPlexo-Topic-Hash: 0000002a\r\n\r\n";
-const topic = { head: headOf("a.B.json"), topicHash: 42 };
+const topic = { wire: headOf("a.B.json"), topicHash: 42 };
 
 function wired(): { readonly messages: ShortMessageWriter; readonly sent: string[] } {
   const sent: string[] = [];

@@ -20,7 +20,7 @@ const lineFeed = 0x0a;
 /** What all short messages of a topic have in common. */
 export interface ShortTopic {
   /** See `headOf`. */
-  readonly head: Uint8Array;
+  readonly wire: Uint8Array;
   readonly topicHash: number;
 }
 
@@ -50,7 +50,7 @@ export class ShortMessageWriter {
   }
 
   /** Writes a message. @returns How many bytes it takes. */
-  write({ head, topicHash }: ShortTopic, label: Label, payload: Uint8Array): number {
+  write({ wire: head, topicHash }: ShortTopic, label: Label, payload: Uint8Array): number {
     const length = idBlockByteCount + payload.length;
     const digitCount = length < 100 ? 2 : length < 1_000 ? 3 : 4;
     const byteCount = head.length + digitCount + 2 + length + 2;

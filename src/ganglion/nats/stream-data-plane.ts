@@ -16,7 +16,7 @@ import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { ClosedError, PeerError, type PlexoError, TransportError } from "../../util/errors.ts";
 import { type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
-import type { DataPlane, DataPlaneOwner } from "./data-plane.ts";
+import type { DataPlane, DataPlaneOwner, NatsSynapse } from "./data-plane.ts";
 import { arrivalOf, deliveryOf, HeaderWriter, idHeadersByteCount, messageIdOf } from "./headers.ts";
 import type { NatsLink } from "./link.ts";
 import { loadJetStream } from "./load-library.ts";
@@ -28,7 +28,6 @@ import type { CompleteStreamOptions } from "./stream/options.ts";
 import { StreamProvisioner } from "./stream/provisioner.ts";
 import { StreamPublisher } from "./stream/publisher.ts";
 import { inboxPrefixDefault, type Subjects } from "./subjects.ts";
-import type { NatsSynapse } from "./synapse.ts";
 
 export interface StreamDataPlaneOwner extends DataPlaneOwner {
   /**

@@ -1,4 +1,4 @@
-/** The per-topic state of a NATS ganglion: the subject and the backlog of received messages. */
+/** The per-topic state of a NATS or MQTT ganglion, with the backlog of received messages. */
 
 import type { DropReason } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
@@ -6,42 +6,43 @@ import type { SynapseOwner } from "../../core/synapse.ts";
 import { topicHashOf } from "../../protocol/nats-headers.ts";
 import { ClosedError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import type { TopicRoute } from "../brokered/minimal-subscriptions.ts";
 import { WireSynapse } from "../transport.ts";
 import { Backlog } from "../wire/backlog.ts";
-import type { NatsArrival } from "./arrival.ts";
-import { headOf } from "./short-message-writer.ts";
+import type { Arrival } from "./marks.ts";
+import type { TopicRoute } from "./minimal-subscriptions.ts";
 
 /** What a synapse needs from its ganglion. */
-export interface NatsSynapseOwner extends SynapseOwner {
+export interface BrokeredSynapseOwner<Wire> extends SynapseOwner {
   /**
    * Maximum number of bytes that wait for a reactant; undefined with a stream, where the server
    * sends only what the consumer pulls.
    */
   readonly backlogBytesMax: number | undefined;
-  deliver(synapse: NatsSynapse, arrival: NatsArrival): Wait;
+  deliver(synapse: BrokeredSynapse<Wire>, arrival: Arrival): Wait;
 }
 
-export class NatsSynapse extends WireSynapse implements TopicRoute {
+/** @typeParam Wire What only one transport keeps for a topic. */
+export class BrokeredSynapse<Wire> extends WireSynapse implements TopicRoute {
+  /** The topic's name at the broker: a NATS subject, or an MQTT topic name. */
   readonly subject: string;
-  /** See `headOf`. */
-  readonly head: Uint8Array;
+  readonly wire: Wire;
   readonly topicHash: number;
   /** Caches which of several subscriptions to accept messages from. Valid for `viaVersion`. */
   via: unknown;
   viaVersion = -1;
-  readonly #ganglion: NatsSynapseOwner;
-  #backlog: Backlog<NatsArrival> | undefined;
+  readonly #ganglion: BrokeredSynapseOwner<Wire>;
+  #backlog: Backlog<Arrival> | undefined;
 
   constructor(
     topic: string,
     neuron: Neuron | undefined,
-    ganglion: NatsSynapseOwner,
+    ganglion: BrokeredSynapseOwner<Wire>,
     subject: string,
+    wire: Wire,
   ) {
     super(topic, neuron, ganglion);
     this.subject = subject;
-    this.head = headOf(subject);
+    this.wire = wire;
     this.topicHash = topicHashOf(topic);
     this.#ganglion = ganglion;
   }
@@ -51,14 +52,14 @@ export class NatsSynapse extends WireSynapse implements TopicRoute {
   }
 
   /** Messages that wait for a slow reactant. Created with the first message. */
-  get backlog(): Backlog<NatsArrival> {
+  get backlog(): Backlog<Arrival> {
     this.#backlog ??= this.#makeBacklog();
     return this.#backlog;
   }
 
-  #makeBacklog(): Backlog<NatsArrival> {
+  #makeBacklog(): Backlog<Arrival> {
     const { backlogBytesMax: max } = this.#ganglion;
-    return new Backlog<NatsArrival>({
+    return new Backlog<Arrival>({
       deliver: (arrival) => this.#deliver(arrival),
       overflowed: (arrival) => this.#lost([arrival], "queue-full"),
       ...(max === undefined
@@ -74,7 +75,7 @@ export class NatsSynapse extends WireSynapse implements TopicRoute {
     this.#lost(this.#backlog.close(), "closed");
   }
 
-  #deliver(arrival: NatsArrival): Wait {
+  #deliver(arrival: Arrival): Wait {
     const receipt = arrival.notes?.receipt;
     if (receipt?.isRecalled === true) {
       this.#lost([arrival], "closed");
@@ -88,7 +89,7 @@ export class NatsSynapse extends WireSynapse implements TopicRoute {
   }
 
   /** Counts lost messages. Messages from a stream are not lost: the server redelivers them. */
-  #lost(arrivals: readonly NatsArrival[], reason: DropReason): void {
+  #lost(arrivals: readonly Arrival[], reason: DropReason): void {
     let count = 0;
     for (const { notes } of arrivals) {
       if (notes?.receipt === undefined) count += 1;
