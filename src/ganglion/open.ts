@@ -45,7 +45,7 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  *   `MulticastGanglion`. Optional parts:
  *   `multicast://239.255.0.0/16:PORT?interface=ADDRESS&key=FILE`. The default port is 5560. The
  *   interface is a name or an address. The file contains the group key in hexadecimal, and must be
- *   readable only by its owner.
+ *   readable only by its owner. `bitsPerSecond=NUMBER` limits the rate, and `hops=NUMBER` is the TTL.
  * - `mqtt://HOST:PORT`, `mqtts://HOST:PORT`: connects to an MQTT broker; see `MqttGanglion`. The default
  *   ports are 1883 and 8883. Parameters: `prefix=TOPIC`, `group=NAME` (a shared subscription), `qos=1`,
  *   `user=NAME&passwordFile=FILE`, `ca=FILE`, `cert=FILE&key=FILE`, `waitForServer`, and `discover`,
@@ -63,7 +63,10 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  * `curve=FILE` encrypts pairs and pub/sub nodes with the keys in that file. `npx plexo keygen`
  * creates the file, which must be readable only by its owner; see `plexo/curve`.
  *
- * Every scheme accepts `segment=LABEL`; see `Ganglion.segment`.
+ * Every scheme accepts `segment=LABEL` (see `Ganglion.segment`) and `echoGuardMs=NUMBER`. Pairs,
+ * pub/sub, multicast and WebSocket servers accept `messageBytesMax=NUMBER`. Pub/sub also accepts
+ * `queueBytesMax`, `queueBytesTotalMax`, `subscribersMax`, `subscriptionsMax` and `prefixBytesMax`.
+ * A parameter overrides the option with the same name.
  *
  * @throws {UsageError} if the URL is malformed, or its scheme, a parameter or an option is unknown.
  *   In a browser it throws for anything but a WebSocket client.

@@ -8,6 +8,7 @@ test("an unknown scheme has no traits", () => {
 
 test.each([
   ["pair://hall:5580", undefined],
+  ["pair://hall:5580?bind=false", undefined],
   ["PAIR://*:5581?bind", { address: "127.0.0.1:5581", isWildcard: true, mayStandIn: true }],
   ["pair+ipc://a%20b.sock?bind", { address: "a b.sock", isPath: true }],
   ["pubsub://?peers=hall:5570", undefined],
@@ -24,6 +25,7 @@ test.each([
 test.each([
   ["pair://hall:5580?curve=bind", ["hall:5580"]],
   ["pair://hall:5580?bind", []],
+  ["pair://hall:5580?bind=false", ["hall:5580"]],
   ["pair://hall", ["hall:5580"]],
   ["pubsub://?peers=b,%5B::1%5D,c%3A7", ["b:5570", "[::1]:5570", "c:7"]],
   ["pair+ipc:///run/a.sock", []],
@@ -47,6 +49,9 @@ test.each([
 test("a pub/sub URL needs peers to receive, and an address to send", () => {
   const { whyCannotReceive, whyCannotSend } = traitsOf("pubsub://");
   expect(whyCannotReceive?.("pubsub://*:1?curve=a")).toContain("pubsub://?peers=HOST:PORT&curve=a");
+  expect(whyCannotReceive?.("pubsub://a:1?messageBytesMax=9")).toContain(
+    "?peers=a:1&messageBytesMax=9",
+  );
   expect(whyCannotReceive?.("pubsub+ipc:///a")).toContain("pubsub+ipc://?peers=/a");
   expect(whyCannotReceive?.("pubsub://hall:1?peers=a:2")).toBeUndefined();
   expect(whyCannotSend?.("pubsub://?peers=a:2")).toContain("pubsub://HOST:PORT");

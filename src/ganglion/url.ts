@@ -77,43 +77,10 @@ export interface GanglionUrls<
   make(url: string, options: Options): Promise<Made>;
 }
 
-/**
- * Options in a URL override those passed with it, so an absent option must be missing, not
- * undefined.
- */
-export interface SegmentOfUrl {
-  readonly segment?: string;
-}
-
-export function checkParameters(
-  url: string,
-  given: URLSearchParams,
-  known: readonly string[],
-): void {
-  for (const name of given.keys()) {
-    if (!known.includes(name)) {
-      throw urlError(url, `its parameter ${name} is unknown; known: ${known.join(", ")}`);
-    }
-    if (given.getAll(name).length > 1) throw urlError(url, `it has ${name} more than once`);
-  }
-}
-
-export function fileOf(url: string, given: URLSearchParams, name: string): string | undefined {
-  const path = given.get(name) ?? undefined;
-  if (path === "") throw urlError(url, `its ${name} names no file`);
-  return path;
-}
-
-export function segmentOf(url: string, given: URLSearchParams): SegmentOfUrl {
-  const segment = given.get("segment");
-  if (segment === "") throw urlError(url, "its segment has no name");
-  return segment === null ? {} : { segment };
-}
-
 /** The address and the parameters, which follow the scheme. */
 interface UrlParts {
   readonly address: StreamAddress;
-  readonly parameters: URLSearchParams;
+  readonly query: URLSearchParams;
 }
 
 /**
@@ -122,11 +89,11 @@ interface UrlParts {
  */
 export function parseAddressless(
   url: string,
-): { readonly address: undefined; readonly parameters: URLSearchParams } | undefined {
+): { readonly address: undefined; readonly query: URLSearchParams } | undefined {
   const [, query] = /^[^:]*:\/\/\?([^#]*)$/.exec(url) ?? [];
   return query === undefined
     ? undefined
-    : { address: undefined, parameters: new URLSearchParams(query) };
+    : { address: undefined, query: new URLSearchParams(query) };
 }
 
 /** True if the URL names Unix-domain sockets, not TCP addresses. */
@@ -164,7 +131,7 @@ function splitTcp(url: string, portDefault: number, mayHavePath = false): UrlPar
   if (parts.hostname === "") throw urlError(url, `it names no host: ${scheme}://HOST:PORT`);
   const host = hostOf(url, parts.hostname);
   const port = parts.port === "" ? portDefault : Number(parts.port);
-  return { address: { host, port }, parameters: parts.searchParams };
+  return { address: { host, port }, query: parts.searchParams };
 }
 
 function splitUrl(url: string, scheme: string): URL {
@@ -214,7 +181,7 @@ function splitIpc(url: string): UrlParts {
   if (path === "") throw urlError(url, `it names no path: ${scheme}:///PATH`);
   return {
     address: { path: decodePart(url, "path", path) },
-    parameters: new URLSearchParams(query),
+    query: new URLSearchParams(query),
   };
 }
 
@@ -296,16 +263,4 @@ export function listenAddressOf(
 /** Adds the default port to `HOST` or `HOST:PORT`. */
 export function withPort(place: string, portDefault: number): string {
   return /:\d+$/.test(place) ? place : `${place}:${portDefault}`;
-}
-
-/** Undefined if the URL lacks the parameter. */
-export function flagOf(
-  url: string,
-  parameters: URLSearchParams,
-  name: string,
-): boolean | undefined {
-  const value = parameters.get(name);
-  if (value === null) return undefined;
-  if (value === "" || value === "true" || value === "false") return value !== "false";
-  throw urlError(url, `its ${name} is ${value}; write it without a value, or true or false`);
 }

@@ -3,12 +3,17 @@ import { openGanglion } from "../open.ts";
 import { withMqttUrl } from "./url.ts";
 
 test.each([
-  ["mqtt://hall", { host: "hall", port: 1883, tls: undefined, discover: undefined }],
+  ["mqtt://hall", { host: "hall", port: 1883, tls: undefined }],
   ["mqtts://[::1]?ca=ca.pem", { host: "::1", port: 8883, tls: { caFile: "ca.pem" } }],
   ["mqtt://hall:1?discover&qos=1&group=a", { port: 1, discover: true, qos: 1, group: "a" }],
   ["mqtt://hall?discover=ha&waitForServer", { discover: "ha", waitForServer: true }],
 ])("%s", (url, options) => {
   expect(withMqttUrl(url, {})).toMatchObject(options);
+});
+
+test("a URL without discover leaves that option to the caller", () => {
+  expect(withMqttUrl("mqtt://hall", {}).discover).toBeUndefined();
+  expect(withMqttUrl("mqtt://hall", { discover: "ha" }).discover).toBe("ha");
 });
 
 test.each([

@@ -1,15 +1,18 @@
 /** Parses and opens `mqtt://` and `mqtts://` URLs. */
 import { checkOptions } from "../../util/checks/options.ts";
 import type { MqttGanglion } from "../mqtt.ts";
+import { type GanglionUrls, hasLogin, parseAddressUrl, schemeOf, urlError } from "../url.ts";
 import {
-  checkParameters,
-  flagOf,
-  type GanglionUrls,
-  hasLogin,
-  parseAddressUrl,
-  schemeOf,
-  urlError,
-} from "../url.ts";
+  asFile,
+  asFlag,
+  asText,
+  commonParameters,
+  flagIn,
+  type Reader,
+  readParameters,
+  warnOfWord,
+  withoutUndefined,
+} from "../url-parameters.ts";
 import { checkable, type MqttOptions, mqttLimitTable } from "./options.ts";
 
 /** Options for `mqtt://` and `mqtts://`. */
@@ -32,8 +35,32 @@ export const mqttUrls: GanglionUrls<"mqtt" | "mqtts", OpenMqttOptions, MqttGangl
   hasSubjects: true,
 };
 
-const textParameters = ["prefix", "group", "user", "passwordFile", "segment"];
-const fileParameters = { ca: "caFile", cert: "certFile", key: "keyFile" };
+const asQos: Reader<0 | 1> = (text, _name, refuse) => {
+  if (text !== "0" && text !== "1") return refuse(`its qos is ${text}; write 0 or 1`);
+  return text === "1" ? 1 : 0;
+};
+
+/** A flag, or else the discovery prefix. */
+const asDiscover: Reader<boolean | string> = (text, name) => {
+  const flag = flagIn(text);
+  if (flag === undefined && /^(?:true|false|yes|no|on|off|0|1)$/i.test(text))
+    warnOfWord(name, "discovery is on, with that word as its prefix");
+  return flag ?? text;
+};
+
+const parameters = {
+  prefix: asText,
+  group: asText,
+  user: asText,
+  passwordFile: asFile,
+  ca: asFile,
+  cert: asFile,
+  key: asFile,
+  qos: asQos,
+  discover: asDiscover,
+  waitForServer: asFlag,
+  ...commonParameters,
+};
 
 /** Adds the address and the parameters of a URL to the options. @throws {UsageError} */
 export function withMqttUrl(url: string, options: OpenMqttOptions): MqttOptions {
@@ -45,32 +72,12 @@ export function withMqttUrl(url: string, options: OpenMqttOptions): MqttOptions 
     );
   }
   const isTls = schemeOf(url) === "mqtts";
-  const { address, parameters } = parseAddressUrl(url, isTls ? 8883 : 1883);
-  const others = ["qos", "discover", "waitForServer"];
-  checkParameters(url, parameters, [...textParameters, ...Object.keys(fileParameters), ...others]);
-  const given = (name: string, option: string): [string, string][] => {
-    const value = parameters.get(name);
-    if (value === "") throw urlError(url, `its ${name} is empty`);
-    return value === null ? [] : [[option, value]];
-  };
-  const files = Object.entries(fileParameters).flatMap(([name, option]) => given(name, option));
-  if (!isTls && (files.length > 0 || options.tls !== undefined)) {
+  const { address, query } = parseAddressUrl(url, isTls ? 8883 : 1883);
+  const { ca, cert, key, ...others } = readParameters(url, query, parameters);
+  if (!isTls && (ca ?? cert ?? key ?? options.tls) !== undefined) {
     throw urlError(url, "certificates and the option tls need a URL that begins with mqtts://");
   }
-  const qos = parameters.get("qos");
-  if (qos !== null && qos !== "0" && qos !== "1") {
-    throw urlError(url, `its qos is ${qos}; write 0 or 1`);
-  }
-  const discover = parameters.get("discover");
-  const isFlag = discover === null || ["", "true", "false"].includes(discover);
-  return {
-    ...options,
-    ...Object.fromEntries(textParameters.flatMap((name) => given(name, name))),
-    host: address.host,
-    port: address.port,
-    tls: isTls ? { ...options.tls, ...Object.fromEntries(files) } : undefined,
-    qos: qos === null ? options.qos : qos === "1" ? 1 : 0,
-    discover: isFlag ? (flagOf(url, parameters, "discover") ?? options.discover) : discover,
-    waitForServer: flagOf(url, parameters, "waitForServer") ?? options.waitForServer,
-  };
+  const files = withoutUndefined({ caFile: ca, certFile: cert, keyFile: key });
+  const tls = isTls ? { ...options.tls, ...files } : undefined;
+  return { ...options, ...others, host: address.host, port: address.port, tls };
 }

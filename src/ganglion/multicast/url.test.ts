@@ -7,6 +7,7 @@ describe("a multicast node's URL", () => {
     ["multicast://", {}],
     ["multicast://239.255.0.0/16", { network: "239.255.0.0/16" }],
     ["multicast://239.255.0.0/16:5560", { network: "239.255.0.0/16", port: 5560 }],
+    ["multicast://?bitsPerSecond=5000000&hops=2", { bitsPerSecond: 5_000_000, hops: 2 }],
     ["MULTICAST://239.1.0.0/24:1/", { network: "239.1.0.0/24", port: 1 }],
     ["multicast://[ff15::]/112:5560", { network: "ff15::/112", port: 5560 }],
     ["multicast://?interface=lo&segment=a%20b", { interface: "lo", segment: "a b" }],
@@ -39,7 +40,10 @@ describe("a multicast node's URL", () => {
     ["multicast://#x", /a multicast URL is multicast:\/\/239/],
     ["multicast://?interface=", /its interface has no name; leave it out/],
     ["multicast://?key=", /its key names no file$/],
-    ["multicast://?bind", /its parameter bind is unknown; known: interface, key, segment$/],
+    [
+      "multicast://?bind",
+      /its parameter bind is unknown; known: interface, key, bitsPerSecond, hops, messageBytesMax, segment, echoGuardMs$/,
+    ],
   ])("%j is refused", (url, message) => {
     expect(() => readMulticastUrl(url)).toThrow(UsageError);
     expect(() => readMulticastUrl(url)).toThrow(message);

@@ -3,15 +3,14 @@
 import { portMax } from "../../io/address.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import type { MulticastGanglion } from "../multicast.ts";
+import { type GanglionUrls, type UrlMulticast, urlError } from "../url.ts";
 import {
-  checkParameters,
-  fileOf,
-  type GanglionUrls,
-  type SegmentOfUrl,
-  segmentOf,
-  type UrlMulticast,
-  urlError,
-} from "../url.ts";
+  asFile,
+  asNumber,
+  commonParameters,
+  type Reader,
+  readParameters,
+} from "../url-parameters.ts";
 import { type MulticastOptions, multicastLimitTable } from "./options.ts";
 
 /** Options for `multicast://`. */
@@ -23,7 +22,8 @@ export const multicastUrls: GanglionUrls<"multicast", OpenMulticastOptions, Mult
   multicast://                 all programs on the network, without any address;
                                the default
     ?interface=127.0.0.1         this machine only; or another name or address
-    ?key=FILE                    encrypts with a group key (hex, mode 600)`,
+    ?key=FILE                    encrypts with a group key (hex, mode 600)
+    ?bitsPerSecond=5000000       limits the rate of each type, as Wi-Fi needs`,
   async make(url, options) {
     const { keyFile, options: ofUrl } = readMulticastUrl(url);
     checkOptions<OpenMulticastOptions>("openGanglion", options, multicastLimitTable);
@@ -43,39 +43,35 @@ async function groupKeyOf(path: string): Promise<Uint8Array> {
 
 const form = "multicast://239.255.0.0/16:PORT and parameters; [ff15::]/112 for IPv6";
 
+const asInterface: Reader<string> = (text, _name, refuse) =>
+  text || refuse("its interface has no name; leave it out for the default one");
+
+const parameters = {
+  interface: asInterface,
+  key: asFile,
+  bitsPerSecond: asNumber,
+  hops: asNumber,
+  messageBytesMax: asNumber,
+  ...commonParameters,
+};
+
 /** A parsed multicast URL. */
 interface MulticastUrl {
   /** The file with the group key, if the URL names one. */
   readonly keyFile: string | undefined;
-  readonly options: SegmentOfUrl & {
-    readonly network?: string;
-    readonly port?: number;
-    readonly interface?: string;
-  };
+  readonly options: MulticastOptions;
 }
 
 /** Parses without `URL`, which would take the slash in the network for the start of a path. */
 export function readMulticastUrl(url: string): MulticastUrl {
   const [, place, query] = /^[^:]*:\/\/([^?#]*)(?:\?([^#]*))?$/.exec(url) ?? [];
   if (place === undefined) throw urlError(url, `a multicast URL is ${form}`);
-  const parameters = new URLSearchParams(query);
-  checkParameters(url, parameters, ["interface", "key", "segment"]);
-  const via = parameters.get("interface");
-  if (via === "")
-    throw urlError(url, "its interface has no name; leave it out for the default one");
-  const options = {
-    ...readNetwork(url, place),
-    ...(via === null ? {} : { interface: via }),
-    ...segmentOf(url, parameters),
-  };
-  return { keyFile: fileOf(url, parameters, "key"), options };
+  const { key: keyFile, ...options } = readParameters(url, new URLSearchParams(query), parameters);
+  return { keyFile, options: { ...readNetwork(url, place), ...options } };
 }
 
 /** Without a network in the URL the node uses its default. */
-function readNetwork(
-  url: string,
-  place: string,
-): Pick<MulticastUrl["options"], "network" | "port"> {
+function readNetwork(url: string, place: string): Pick<MulticastOptions, "network" | "port"> {
   if (place === "") return {};
   const [, bracketed, plain = bracketed, prefix, portText] =
     /^(?:\[([^\]]*)\]|([^/:@]*))\/(\d+)(?::([^/]*))?\/?$/.exec(place) ?? [];

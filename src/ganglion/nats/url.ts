@@ -1,14 +1,18 @@
 /** Parses and opens `nats://` URLs. */
 import { checkOptions } from "../../util/checks/options.ts";
 import type { NatsGanglion } from "../nats.ts";
+import { type GanglionUrls, urlError } from "../url.ts";
 import {
-  checkParameters,
-  flagOf,
-  type GanglionUrls,
-  type SegmentOfUrl,
-  segmentOf,
-  urlError,
-} from "../url.ts";
+  asFile,
+  asFlag,
+  asText,
+  commonParameters,
+  flagIn,
+  type Reader,
+  readParameters,
+  warnOfWord,
+  withoutUndefined,
+} from "../url-parameters.ts";
 import { type NatsOptions, natsLimitTable } from "./options.ts";
 
 /** Options for `nats://`. */
@@ -37,37 +41,36 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
   hasSubjects: true,
 };
 
+/** Only `false` and `0` turn it off, so that a mistake never weakens a connection. */
+const asTls: Reader<boolean> = (text, name) => {
+  if (text === "0" || text === "1") return text === "1";
+  const flag = flagIn(text);
+  if (flag === undefined) warnOfWord(name, "TLS is required");
+  return flag ?? true;
+};
+
+const parameters = {
+  prefix: asText,
+  group: asText,
+  inbox: asText,
+  credentials: asFile,
+  nkey: asFile,
+  ca: asFile,
+  tls: asTls,
+  waitForServer: asFlag,
+  stream: asText,
+  service: asText,
+  from: asText,
+  domain: asText,
+  ...commonParameters,
+};
+
 /** A parsed NATS URL. */
 interface NatsUrl {
-  readonly options: SegmentOfUrl & {
-    readonly servers: readonly string[];
-    readonly prefix?: string;
-    readonly group?: string;
-    readonly credentialsFile?: string;
-    readonly nkeyFile?: string;
-    readonly tls?: { readonly caFile?: string };
-    readonly inboxPrefix?: string;
-    readonly waitForServer?: boolean;
-    readonly stream?: {
-      readonly name: string;
-      readonly service?: string;
-      readonly from?: string;
-      readonly domain?: string;
-    };
-  };
+  readonly options: NatsOptions;
   /** True for `tls=false`, which does not require TLS. */
   readonly isTlsOff: boolean;
 }
-
-/** The options that the parameters of a NATS URL set. */
-const natsParameters = {
-  prefix: (prefix: string) => ({ prefix }),
-  group: (group: string) => ({ group }),
-  inbox: (inboxPrefix: string) => ({ inboxPrefix }),
-  credentials: (credentialsFile: string) => ({ credentialsFile }),
-  nkey: (nkeyFile: string) => ({ nkeyFile }),
-  ca: (caFile: string) => ({ tls: { caFile } }),
-} as const;
 
 /** Parses without `URL`, which would take a comma-separated list of servers for one host. */
 export function readNatsUrl(url: string): NatsUrl {
@@ -81,42 +84,23 @@ export function readNatsUrl(url: string): NatsUrl {
         "give user and password as options",
     );
   }
-  const parameters = new URLSearchParams(query);
-  const flags = ["tls", "waitForServer"];
-  const known = [...Object.keys(natsParameters), ...flags, ...streamParameters, "segment"];
-  checkParameters(url, parameters, known);
-  const given = Object.entries(natsParameters).map(([name, optionOf]) => {
-    const value = parameters.get(name);
-    if (value === "") throw urlError(url, `its ${name} is empty`);
-    return value === null ? {} : optionOf(value);
-  });
-  const tlsText = parameters.get("tls");
-  const tls = tlsText === null ? undefined : tlsText !== "false" && tlsText !== "0";
-  if (tls === false && parameters.has("ca")) {
+  const values = readParameters(url, new URLSearchParams(query), parameters);
+  const { inbox, credentials, nkey, ca, tls, stream, service, from, domain, ...others } = values;
+  if (tls === false && ca !== undefined) {
     throw urlError(url, "it has tls=false, but ca requires TLS; remove one of them");
   }
-  const waitForServer = flagOf(url, parameters, "waitForServer");
-  const options = Object.assign(
-    { servers: place === "" ? ["127.0.0.1"] : place.split(",") },
-    tls === true ? { tls: {} } : {},
-    ...given,
-    waitForServer === undefined ? {} : { waitForServer },
-    streamOf(url, parameters),
-    segmentOf(url, parameters),
-  ) as NatsUrl["options"]; // what the table above gives
-  return { options, isTlsOff: tls === false };
-}
-
-const streamParameters = ["stream", "service", "from", "domain"];
-
-function streamOf(url: string, parameters: URLSearchParams): Pick<NatsUrl["options"], "stream"> {
-  const given = streamParameters.flatMap((name) => {
-    const value = parameters.get(name);
-    if (value === "") throw urlError(url, `its ${name} is empty`);
-    return value === null ? [] : [[name, value] as const];
+  if (stream === undefined && (service ?? from ?? domain) !== undefined) {
+    throw urlError(url, "service, from and domain are for a stream; name one: stream=NAME");
+  }
+  const options = withoutUndefined({
+    ...others,
+    servers: place === "" ? ["127.0.0.1"] : place.split(","),
+    inboxPrefix: inbox,
+    credentialsFile: credentials,
+    nkeyFile: nkey,
+    tls: tls === true || ca !== undefined ? withoutUndefined({ caFile: ca }) : undefined,
+    stream:
+      stream === undefined ? undefined : withoutUndefined({ name: stream, service, from, domain }),
   });
-  const { stream: name, ...others } = Object.fromEntries(given);
-  if (name !== undefined) return { stream: { name, ...others } };
-  if (given.length === 0) return {};
-  throw urlError(url, "service, from and domain are for a stream; name one: stream=NAME");
+  return { options, isTlsOff: tls === false };
 }

@@ -21,13 +21,14 @@ describe("a pair's URL", () => {
   ])("%j names an address", (url, address) => {
     const expected = { address, options: {} };
     expect(readPairUrl(url)).toEqual({ ...expected, bind: false });
+    expect(readPairUrl(`${url}?bind=false`)).toEqual({ ...expected, bind: false });
     expect(readPairUrl(`${url}?bind`)).toEqual({ ...expected, bind: true });
   });
 
   test("accepts * for all addresses only for listening", () => {
     const address = { host: "*", port: 1 };
     expect(readPairUrl("pair://*:1?bind")).toMatchObject({ address, bind: true });
-    for (const url of ["pair://*:1", "pair://*", "pair://*?segment=a"]) {
+    for (const url of ["pair://*:1", "pair://*", "pair://*?segment=a", "pair://*?bind=false"]) {
       expect(() => readPairUrl(url)).toThrow(/to listen at; add \?bind, or name a host$/);
     }
   });
@@ -43,10 +44,13 @@ describe("a pair's URL", () => {
     const read = readPairUrl(`${url}?segment=a%20b&bind=true&curve=my.keys`);
     expect(read).toMatchObject({ bind: true, curveFile: "my.keys", options: { segment: "a b" } });
     for (const [parameters, message] of [
-      ["?bind=no", /: bind takes no value, but is no$/],
+      ["?bind=no", /: its bind is no; write it without a value, or true or false$/],
       ["?bind&bind", /: it has bind more than once$/],
       ["?segment=", /: its segment has no name$/],
-      ["?peers=h:1", /: its parameter peers is unknown; known: bind, curve, segment$/],
+      [
+        "?peers=h:1",
+        /: its parameter peers is unknown; known: bind, curve, messageBytesMax, segment, echoGuardMs$/,
+      ],
     ] as const) {
       expect(() => readPairUrl(url + parameters)).toThrow(UsageError);
       expect(() => readPairUrl(url + parameters)).toThrow(message);

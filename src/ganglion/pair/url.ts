@@ -4,21 +4,25 @@ import { allHosts, type StreamAddress } from "../../io/address.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import type { PairGanglion, PairLimits } from "../pair.ts";
 import {
-  checkParameters,
   connectable,
   curveOf,
-  fileOf,
   type GanglionUrls,
   isIpc,
   listenAddressOf,
   parseAddressUrl,
-  type SegmentOfUrl,
-  segmentOf,
   type UrlListener,
   urlError,
   withoutParameter,
   withPort,
 } from "../url.ts";
+import {
+  asFile,
+  asFlag,
+  asNumber,
+  commonParameters,
+  flagIn,
+  readParameters,
+} from "../url-parameters.ts";
 import { pairLimitTable } from "./options.ts";
 
 /** Options for `pair://` and `pair+ipc://`. */
@@ -45,39 +49,33 @@ export const pairUrls: GanglionUrls<"pair" | "pair+ipc", OpenPairOptions, PairGa
 
 const portDefault = 5580;
 
+const parameters = { bind: asFlag, curve: asFile, messageBytesMax: asNumber, ...commonParameters };
+
 /** A parsed pair URL. */
 interface PairUrl {
   readonly address: StreamAddress;
   readonly bind: boolean;
   /** The file with the CURVE keys, if the URL names one. */
   readonly curveFile: string | undefined;
-  readonly options: SegmentOfUrl;
+  readonly options: OpenPairOptions;
 }
 
 export function readPairUrl(url: string): PairUrl {
-  const { address, parameters } = parseAddressUrl(url, portDefault);
-  checkParameters(url, parameters, ["bind", "curve", "segment"]);
-  const bind = parameters.get("bind");
-  if (bind !== null && bind !== "" && bind !== "true") {
-    throw urlError(url, `bind takes no value, but is ${bind}`);
-  }
-  if (bind === null && address.host === allHosts) {
+  const { address, query } = parseAddressUrl(url, portDefault);
+  const { bind = false, curve: curveFile, ...options } = readParameters(url, query, parameters);
+  if (!bind && address.host === allHosts) {
     throw urlError(
       url,
       "* stands for all addresses of this machine, to listen at; add ?bind, or name a host",
     );
   }
-  return {
-    address,
-    bind: bind !== null,
-    curveFile: fileOf(url, parameters, "curve"),
-    options: segmentOf(url, parameters),
-  };
+  return { address, bind, curveFile, options };
 }
 
 function listenerOf(url: string): UrlListener | undefined {
   const [, scheme = "", place = "", query = ""] = /^([^:]*:\/\/)([^?#]+)\?(.*)$/.exec(url) ?? [];
   if (!/(?:^|&)bind(?:=|&|$)/.test(query)) return undefined;
+  if (flagIn(new URLSearchParams(query).get("bind")) === false) return undefined;
   const host = isIpc(url) ? place : connectable(place);
   return {
     url: withoutParameter(`${scheme}${host}?${query}`, "bind"),

@@ -30,7 +30,10 @@ describe("the URL of a pub/sub node", () => {
   });
 
   test.each([
-    ["pubsub://h:1?bind", /: its parameter bind is unknown; known: peers, curve, segment$/],
+    [
+      "pubsub://h:1?bind",
+      /: its parameter bind is unknown; known: peers, curve, .*, segment, echoGuardMs$/,
+    ],
     ["pubsub://h:1?peers=", /: one of its peers is empty; put one comma between two peers$/],
     [
       "pubsub://h:1?peers=a:1,,b:2",

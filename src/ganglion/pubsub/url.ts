@@ -4,23 +4,20 @@ import { allHosts, type StreamAddress } from "../../io/address.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import type { PubSubGanglion, PubSubOptions } from "../pubsub.ts";
 import {
-  checkParameters,
   connectable,
   curveOf,
-  fileOf,
   type GanglionUrls,
   isIpc,
   listenAddressOf,
   parseAddressless,
   parseAddressUrl,
   pathAsParameter,
-  type SegmentOfUrl,
   schemeOf,
-  segmentOf,
   type UrlListener,
   urlError,
   withPort,
 } from "../url.ts";
+import { asFile, asList, asNumber, commonParameters, readParameters } from "../url-parameters.ts";
 import { pubSubLimitTable } from "./options.ts";
 
 /** Options for `pubsub://` and `pubsub+ipc://`. */
@@ -52,31 +49,41 @@ export const pubSubUrls: GanglionUrls<"pubsub" | "pubsub+ipc", OpenPubSubOptions
 
 const portDefault = 5570;
 
+const parameters = {
+  peers: asList,
+  curve: asFile,
+  messageBytesMax: asNumber,
+  queueBytesMax: asNumber,
+  queueBytesTotalMax: asNumber,
+  subscribersMax: asNumber,
+  subscriptionsMax: asNumber,
+  prefixBytesMax: asNumber,
+  ...commonParameters,
+};
+
 /** A parsed pub/sub URL. */
 interface PubSubUrl {
   /** Where the node publishes; undefined if it only subscribes. */
   readonly bind: StreamAddress | undefined;
   readonly peers: readonly StreamAddress[];
   readonly curveFile: string | undefined;
-  readonly options: SegmentOfUrl;
+  readonly options: OpenPubSubOptions;
 }
 
 export function readPubSubUrl(url: string): PubSubUrl {
-  const { address, parameters } = parseAddressless(url) ?? parseAddressUrl(url, portDefault);
-  checkParameters(url, parameters, ["peers", "curve", "segment"]);
-  const texts = parameters.get("peers")?.split(",") ?? [];
+  const { address, query } = parseAddressless(url) ?? parseAddressUrl(url, portDefault);
+  const {
+    peers: texts = [],
+    curve: curveFile,
+    ...options
+  } = readParameters(url, query, parameters);
   if (texts.includes(""))
     throw urlError(url, "one of its peers is empty; put one comma between two peers");
   if (address === undefined && texts.length === 0) {
     throw urlError(url, "it names neither an address to publish at nor peers: peers=ADDRESS");
   }
   const peers = texts.map((text) => (isIpc(url) ? { path: text } : tcpPeer(text, url)));
-  return {
-    bind: address,
-    peers,
-    curveFile: fileOf(url, parameters, "curve"),
-    options: segmentOf(url, parameters),
-  };
+  return { bind: address, peers, curveFile, options };
 }
 
 function tcpPeer(text: string, url: string): StreamAddress {
@@ -113,8 +120,10 @@ function tcpPeersOf(url: string): readonly string[] {
 function whyCannotReceive(url: string): string | undefined {
   const [, place, query = ""] = /^[^:]*:\/\/([^?#]+)(?:\?([^#]*))?$/.exec(url) ?? [];
   const kept = query.split("&").filter((each) => each !== "" && !each.startsWith("segment="));
-  // Any other parameter is `peers`, or a mistake that is reported when the URL is opened.
-  if (place === undefined || !kept.every((each) => each.startsWith("curve="))) return undefined;
+  // An unknown parameter is reported when the URL is opened.
+  const settings = Object.keys(parameters).filter((name) => name !== "peers");
+  const isSetting = (part: string): boolean => settings.some((name) => part.startsWith(`${name}=`));
+  if (place === undefined || !kept.every(isSetting)) return undefined;
   // `*` and port 0 are only valid for listening.
   const peer = !isIpc(url) && /^\*|:0$/.test(place) ? "HOST:PORT" : place;
   return (

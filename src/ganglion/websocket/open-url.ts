@@ -2,17 +2,17 @@
 
 import { checkSockets } from "../../io/check-sockets.ts";
 import { UsageError } from "../../util/errors.ts";
+import { connectable, hasLogin, parseAuthority, schemeOf, urlError } from "../url.ts";
 import {
-  checkParameters,
-  connectable,
-  fileOf,
-  flagOf,
-  hasLogin,
-  parseAuthority,
-  schemeOf,
-  segmentOf,
-  urlError,
-} from "../url.ts";
+  asFile,
+  asFlag,
+  asList,
+  asNumber,
+  commonParameters,
+  flagIn,
+  readParameters,
+  type ValuesOf,
+} from "../url-parameters.ts";
 import type { WebSocketGanglion, WebSocketOptions } from "../websocket.ts";
 import type { WebSocketServerGanglion, WebSocketServerOptions } from "../websocket-server.ts";
 import { partsOf, portDefaultOf } from "./url-parts.ts";
@@ -22,8 +22,25 @@ export type OpenWebSocketOptions =
   | Omit<WebSocketOptions, "url">
   | Omit<WebSocketServerOptions, "bind" | "server" | "path">;
 
-const serverParameters = ["bind", "tokenFile", "origins", "hosts", "cert", "key", "segment"];
-const clientParameters = ["bind", "tokenFile", "ca", "waitForServer", "segment"];
+const serverParameters = {
+  bind: asFlag,
+  tokenFile: asFile,
+  origins: asList,
+  hosts: asList,
+  cert: asFile,
+  key: asFile,
+  messageBytesMax: asNumber,
+  ...commonParameters,
+};
+
+const clientParameters = {
+  bind: asFlag,
+  tokenFile: asFile,
+  ca: asFile,
+  // A client always keeps trying. Only the `plexo` command gives up without this flag.
+  waitForServer: asFlag,
+  ...commonParameters,
+};
 
 /** @throws {UsageError} (rejects) if the URL or an option is invalid. */
 export async function openWebSocketUrl(
@@ -40,20 +57,19 @@ export async function openWebSocketUrl(
   }
   if (url.includes("#")) throw urlError(url, "it has a fragment; write # as %23");
   if (path.includes("&")) throw urlError(url, "? begins its parameters, & only separates them");
-  const { address, parameters } = parseAuthority(url, portDefaultOf(url));
-  const isServer = flagOf(url, parameters, "bind") === true;
-  checkParameters(url, parameters, isServer ? serverParameters : clientParameters);
-  // A client always keeps trying. Only the `plexo` command gives up without this flag.
-  flagOf(url, parameters, "waitForServer");
+  const { address, query } = parseAuthority(url, portDefaultOf(url));
+  // An invalid `bind` counts as a server's, so that the error is about `bind`.
+  const isServer = query.has("bind") && flagIn(query.get("bind")) !== false;
+  const values: ValuesOf<typeof serverParameters & typeof clientParameters> = isServer
+    ? readParameters(url, query, serverParameters)
+    : readParameters(url, query, clientParameters);
+  const { bind: _bind, waitForServer: _waits, tokenFile, cert, key, ca, ...others } = values;
   if (!isServer && connectable(place) !== place) {
     throw urlError(
       url,
       "only a server can use all addresses; add ?bind, or name the server's host",
     );
   }
-  const [tokenFile, cert, key, ca] = ["tokenFile", "cert", "key", "ca"].map((name) =>
-    fileOf(url, parameters, name),
-  );
   if (
     scheme === "ws" &&
     (cert ?? key ?? ca ?? ("tls" in options ? options.tls : undefined)) !== undefined
@@ -63,7 +79,7 @@ export async function openWebSocketUrl(
   if (isServer || (tokenFile ?? ca) !== undefined) checkSockets(scheme);
   const common = {
     ...options,
-    ...segmentOf(url, parameters),
+    ...others,
     ...(tokenFile !== undefined && { token: await readToken(tokenFile) }),
   };
   if (!isServer) {
@@ -71,14 +87,9 @@ export async function openWebSocketUrl(
     const trust = ca === undefined ? {} : { ca: await readFile(ca, false) };
     return new WebSocketGanglion({ ...common, ...trust, url: `${scheme}://${place}${path}` });
   }
-  const lists = ["origins", "hosts"].flatMap((name): [string, string[]][] => {
-    const list = parameters.get(name)?.split(",");
-    return list === undefined ? [] : [[name, list]];
-  });
   // "as": the constructor checks the options.
   const serverOptions = {
     ...common,
-    ...Object.fromEntries(lists),
     ...(cert &&
       key && { tls: { cert: await readFile(cert, false), key: await readFile(key, true) } }),
     bind: address,

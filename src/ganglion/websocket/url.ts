@@ -7,6 +7,7 @@ import {
   type UrlListener,
   withPort,
 } from "../url.ts";
+import { flagIn } from "../url-parameters.ts";
 import type { WebSocketGanglion } from "../websocket.ts";
 import type { WebSocketServerGanglion } from "../websocket-server.ts";
 import type { OpenWebSocketOptions } from "./open-url.ts";
@@ -42,8 +43,7 @@ export const webSocketUrls: GanglionUrls<
 };
 
 function isBound(url: string): boolean {
-  const bind = new URLSearchParams(partsOf(url).query).get("bind");
-  return bind === "" || bind === "true";
+  return flagIn(new URLSearchParams(partsOf(url).query).get("bind")) === true;
 }
 
 function listenerOf(url: string): UrlListener | undefined {

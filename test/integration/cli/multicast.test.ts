@@ -21,6 +21,17 @@ test("echo and send find each other by multicast, with no address in either", as
   expect(echoed.stderr).toBe("");
 });
 
+test("--via takes bitsPerSecond and hops", async () => {
+  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
+  const via = ["--via", `${url}&bitsPerSecond=5000000&hops=1`];
+  const [sent, echoed] = await Promise.all([
+    new TestShell().run("send", topic, "7", ...via),
+    new TestShell().run("echo", topic, ...via, "--count", "1", "--for", "50s"),
+  ]);
+  expect(sent.exitCode).toBe(0);
+  expect(JSON.parse(echoed.stdout)).toMatchObject({ topic, value: 7 });
+});
+
 test("echo with a pattern gets all messages of a topic, including the first", async () => {
   const PLEXO_VIA = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
   const [echo, send] = [new TestShell(), new TestShell()];
