@@ -1,4 +1,5 @@
 /** Validates the calls of the API, and runs them. */
+
 import type {
   Api,
   Call,
@@ -9,6 +10,7 @@ import type {
   RecordCommands,
   Result,
 } from "../api.ts";
+import { isObject } from "./history/schema-hints.ts";
 
 export type Handlers<Names extends keyof Api = keyof Api> = {
   readonly [Name in Names]: (input: Input<Name>) => Output<Name> | Promise<Output<Name>>;
@@ -138,8 +140,4 @@ function isTimeZone(value: unknown): boolean {
   } catch {
     return false;
   }
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

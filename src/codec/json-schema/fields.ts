@@ -1,4 +1,5 @@
 /** Reads the fields of a JSON Schema, with their types, units and ranges. The schema may be malformed. */
+import { isObject } from "../../util/checks/is-object.ts";
 import { type Keywords, lookUp, memberOf } from "./subschema.ts";
 
 /** What a JSON Schema declares about a value, or about one of its fields. */
@@ -183,8 +184,4 @@ export function stringsIn(list: unknown): readonly string[] {
 
 function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
-}
-
-function isObject(value: unknown): value is Keywords {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,4 +1,5 @@
 /** Helpers for reading a JSON Schema or subschema, and for resolving `$ref`. */
+import { isObject } from "../../util/checks/is-object.ts";
 
 /** Thrown for a subschema that the comparison does not support. The message says why. */
 export class UnsupportedSchema extends Error {}
@@ -48,8 +49,7 @@ export function lookUp(root: unknown, reference: unknown): Part | undefined {
     // Zod does not percent-encode ids in references, so a step such as `50%` is also tried as it is.
     found = memberOf(found, unescaped(percentDecoded(step))) ?? memberOf(found, unescaped(step));
   }
-  const isKeywords = typeof found === "object" && found !== null && !Array.isArray(found);
-  return isKeywords || typeof found === "boolean" ? (found as Part) : undefined;
+  return isObject(found) || typeof found === "boolean" ? (found as Part) : undefined;
 }
 
 /** Reads only own members, so that names such as `__proto__` and `constructor` are harmless. */

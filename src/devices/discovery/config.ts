@@ -2,7 +2,7 @@
  * Splits a discovery message into the options of its entities.
  * Source: Home Assistant's documentation of the MQTT integration, "MQTT Discovery".
  */
-import { isRecord } from "./flat-codec.ts";
+import { isObject } from "../../util/checks/is-object.ts";
 import { textLengthMax } from "./limits.ts";
 import { mismatch, numberOf, quoted, textOf } from "./template/values.ts";
 
@@ -86,7 +86,7 @@ export class Options {
   readonly #parent: Options | undefined;
 
   constructor(own: unknown, what: string, parent?: Options) {
-    if (!isRecord(own)) throw mismatch(`${what} is not a JSON object`);
+    if (!isObject(own)) throw mismatch(`${what} is not a JSON object`);
     this.#own = own;
     this.#parent = parent;
   }
@@ -170,13 +170,13 @@ export function componentsOf(path: string, text: string): readonly Component[] {
   }
   const config = new Options(JSON.parse(text), "the payload");
   const origin = config.get("origin");
-  const isOwn = isRecord(origin) && origin["name"] === "plexo";
+  const isOwn = isObject(origin) && origin["name"] === "plexo";
   if (isOwn || config.size === 0 || config.isSet("migrate_discovery")) return [];
   const platform = path.slice(0, path.indexOf("/"));
   if (triggers.has(platform)) return [];
   if (platform !== "device") return [{ key: path, read: () => ({ platform, options: config }) }];
   const components = config.get("components");
-  if (!isRecord(components)) throw mismatch("components is not a JSON object");
+  if (!isObject(components)) throw mismatch("components is not a JSON object");
   return Object.entries(components).map(([id, own]) => ({
     key: `${path}:${scalarText(id, "the id of a component", textLengthMax)}`,
     read: () => {

@@ -1,9 +1,11 @@
 /** A JSON codec for flat objects, with a JSON Schema, that needs no schema library. */
+
 import type { Codec } from "../../codec/codec.ts";
 import { type ValidationFailure, validationError } from "../../codec/data/validation-error.ts";
 import { identity } from "../../codec/data/validation-steps.ts";
 import { makeJsonCodec } from "../../codec/json/json-text-codec.ts";
 import { jsonSchemaDocument } from "../../codec/json-schema/document.ts";
+import { isObject } from "../../util/checks/is-object.ts";
 
 type Scalar = "string" | "number" | "boolean";
 
@@ -43,10 +45,6 @@ export function flatCodec<T>(types: Readonly<Record<keyof T, FieldType>>): Codec
   );
 }
 
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 function schemaOf({ base, isNullable }: Field): object {
   if (base === "strings") return { type: "array", items: { type: "string" } };
   return isNullable ? { anyOf: [{ type: base }, { type: "null" }] } : { type: base };
@@ -58,7 +56,7 @@ function checked(
   wire: unknown,
   subject: ValidationFailure["subject"],
 ): unknown {
-  if (!isRecord(wire)) throw validationError({ subject, pointer: "", reason: "must be an object" });
+  if (!isObject(wire)) throw validationError({ subject, pointer: "", reason: "must be an object" });
   for (const field of fields) {
     if (fits(field, wire[field.name])) continue;
     const expected = field.base === "strings" ? "an array of strings" : `a ${field.base}`;

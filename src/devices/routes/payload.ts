@@ -43,11 +43,6 @@ export function writePayload(value: unknown): Uint8Array {
   return encoder.encode(text);
 }
 
-/** True for a JSON object. */
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 /** Returns the result of a user's function. @throws {UsageError} if it is a promise. */
 export function synchronous<T>(what: string, result: T): Exclude<T, Promise<unknown>> {
   // "as": the compiler does not narrow a type parameter.

@@ -1,11 +1,13 @@
 /** `routeIn`: describes how the messages of a device's topic become the values of a neuron. */
+
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkNeuron, type Neuron } from "../../core/neuron.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
+import { isObject } from "../../util/checks/is-object.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { checkCount, checkRange } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
-import { isRecord, synchronous } from "./payload.ts";
+import { synchronous } from "./payload.ts";
 import { type CaptureName, type Captures, TopicTemplate } from "./topic-template.ts";
 
 /** The topic on which a device reports whether it is online, usually with its last will. */
@@ -155,7 +157,7 @@ export class IncomingRoute {
     if (field !== undefined) return [{ ...captures, [field]: payload }];
     if (Object.keys(captures).length === 0) return [payload];
     // Captures win, so that a device cannot overwrite the key of another.
-    return isRecord(payload) ? [{ ...payload, ...captures }] : [];
+    return isObject(payload) ? [{ ...payload, ...captures }] : [];
   }
 
   /** @internal @throws what the option throws, or a `UsageError` for its result. */
@@ -224,7 +226,7 @@ function checkValues(values: unknown): readonly unknown[] {
 
 function checkRouteOptions(options: AnyOptions, template: TopicTemplate, neuron: Neuron): void {
   const given: unknown = options;
-  if (!isRecord(given))
+  if (!isObject(given))
     throw wrongArgument("what was given to routeIn as options", given, "an object");
   const { payload, staleAfterMs, presence, gather, quietMs, read, readAll, field } = options;
   // The table allows one type per option. A schema may be a function, and so may `staleAfterMs`.

@@ -2,9 +2,10 @@
 
 import { checkNeuron, type Neuron } from "../../core/neuron.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
+import { isObject } from "../../util/checks/is-object.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { UsageError } from "../../util/errors.ts";
-import { isRecord, synchronous, writePayload } from "./payload.ts";
+import { synchronous, writePayload } from "./payload.ts";
 import type { FieldOf, NoneOf } from "./route-in.ts";
 import { type CaptureName, TopicTemplate } from "./topic-template.ts";
 
@@ -34,7 +35,7 @@ export class OutgoingRoute {
     const what = "the topic given to routeOut";
     this.template = new TopicTemplate(topic, what);
     if (this.template.hasWildcard) throw wrongArgument(what, topic, "a topic without +");
-    if (isRecord(options) && "retain" in options) {
+    if (isObject(options) && "retain" in options) {
       throw new UsageError(
         "routeOut has no option retain: a device would run a retained command at each reconnect",
       );
@@ -50,7 +51,7 @@ export class OutgoingRoute {
   /** @internal Returns undefined if the route skips the value. @throws if it cannot be sent. */
   messageOf(value: unknown): { readonly topic: string; readonly payload: Uint8Array } | undefined {
     const { write, field } = this.#options;
-    const fields = isRecord(value) ? value : {};
+    const fields = isObject(value) ? value : {};
     let payload = field === undefined ? value : fields[field];
     // "as": the signature of `routeOut` has typed the argument.
     if (write !== undefined) payload = synchronous("write", write(value as never));

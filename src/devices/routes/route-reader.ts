@@ -4,10 +4,11 @@ import type { LocalSender } from "../../core/local-sender.ts";
 import type { BrokerMessage } from "../../ganglion/mqtt/devices.ts";
 import type { Replays } from "../../ganglion/mqtt/replays.ts";
 import type { Clock } from "../../io/clock.ts";
+import { isObject } from "../../util/checks/is-object.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { Bursts } from "./bursts.ts";
 import type { Losses } from "./losses.ts";
-import { isRecord, type Payload, synchronous } from "./payload.ts";
+import { type Payload, synchronous } from "./payload.ts";
 import type { IncomingRoute } from "./route-in.ts";
 import type { Order, RoutedKeys } from "./routed-keys.ts";
 import type { Captures } from "./topic-template.ts";
@@ -140,7 +141,7 @@ export class RouteReader {
     let reason: "undecodable" | "unsendable" = "undecodable";
     let isValid = false;
     try {
-      if (isRecord(given) && Object.values(given).some((field) => Number.isNaN(field))) {
+      if (isObject(given) && Object.values(given).some((field) => Number.isNaN(field))) {
         if (neuron.isKept) keys.invalidateKey(neuron, neuron.keyOf(given), origin);
         return false;
       }

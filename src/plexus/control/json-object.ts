@@ -1,8 +1,5 @@
 /** Reads the JSON objects that are the values of the reserved topics. */
-
-export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
-}
+import { isObject } from "../../util/checks/is-object.ts";
 
 /** Returns undefined if the bytes are not a JSON object. */
 export function readObject(bytes: Uint8Array): Readonly<Record<string, unknown>> | undefined {

@@ -5,8 +5,9 @@
 
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
+import { isObject } from "../../util/checks/is-object.ts";
 import { CodecError } from "../../util/errors.ts";
-import { isObject, readObject } from "../control/json-object.ts";
+import { readObject } from "../control/json-object.ts";
 import type { Trouble } from "./trouble-log.ts";
 
 export type Description =

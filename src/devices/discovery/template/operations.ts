@@ -1,5 +1,5 @@
 /** All that a template can do to a value. Each operation is pure, and its result is bounded. */
-import { isRecord } from "../flat-codec.ts";
+import { isObject } from "../../../util/checks/is-object.ts";
 import {
   areEqual,
   checkLength,
@@ -128,7 +128,7 @@ export const functions: Operations = table({ float, iif, int });
 /** `value.name(…)` */
 export const methods: Operations = table({
   get: (value, key, fallback = null) => {
-    if (!isRecord(value)) throw mismatch("the payload is not a JSON object");
+    if (!isObject(value)) throw mismatch("the payload is not a JSON object");
     return contains(value, key) ? memberOf(value, key) : fallback;
   },
   lower,

@@ -1,6 +1,6 @@
 /** JSON values with the meaning that Python gives them in a template. Undefined is Jinja's. */
+import { isObject } from "../../../util/checks/is-object.ts";
 import { CodecError } from "../../../util/errors.ts";
-import { isRecord } from "../flat-codec.ts";
 import { stateBytesMax } from "../limits.ts";
 
 const decimal = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
@@ -36,7 +36,7 @@ export function textOf(value: unknown): string {
 
 export function isTruthy(value: unknown): boolean {
   if (Array.isArray(value)) return value.length > 0;
-  return isRecord(value) ? Object.keys(value).length > 0 : Boolean(value);
+  return isObject(value) ? Object.keys(value).length > 0 : Boolean(value);
 }
 
 /** Like Python's `float`; undefined where that fails. */
@@ -65,7 +65,7 @@ export function memberOf(parent: unknown, key: unknown): unknown {
   if (typeof key === "number") {
     return Array.isArray(parent) || typeof parent === "string" ? parent.at(key) : undefined;
   }
-  const isOwn = typeof key === "string" && isRecord(parent) && Object.hasOwn(parent, key);
+  const isOwn = typeof key === "string" && isObject(parent) && Object.hasOwn(parent, key);
   return isOwn ? parent[key] : undefined;
 }
 
@@ -73,7 +73,7 @@ export function contains(whole: unknown, part: unknown): boolean {
   if (Array.isArray(whole)) return whole.some((each) => areEqual(each, part));
   if (typeof part !== "string") return false;
   if (typeof whole === "string") return whole.includes(part);
-  return isRecord(whole) && Object.hasOwn(whole, part);
+  return isObject(whole) && Object.hasOwn(whole, part);
 }
 
 /** Rounds a tie to the even digit, as Python does. */

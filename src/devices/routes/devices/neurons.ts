@@ -1,10 +1,11 @@
 /** The types that the shipped routes share, and their codecs, which need no schema library. */
+
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { Codec } from "../../../codec/codec.ts";
 import { jsonCodec } from "../../../codec/json.ts";
 import type { Namespace } from "../../../core/namespace.ts";
 import { Neuron } from "../../../core/neuron.ts";
-import { isRecord } from "../payload.ts";
+import { isObject } from "../../../util/checks/is-object.ts";
 
 /** One number that a device measures. Its key is `device/sensor/quantity`. */
 export interface SensorReading {
@@ -45,7 +46,7 @@ interface Field {
 export function flatCodec<T>(fields: Readonly<Record<keyof T, Field>>): Codec<T> {
   const entries = Object.entries<Field>(fields);
   const validate = (value: unknown): StandardSchemaV1.Result<object> => {
-    if (!isRecord(value)) return { issues: [{ message: "expected an object" }] };
+    if (!isObject(value)) return { issues: [{ message: "expected an object" }] };
     const issues = entries
       .filter(([name, field]) => !fits(value[name], field))
       .map(([name, { type }]) => ({ message: `expected ${type}`, path: [name] }));

@@ -1,5 +1,5 @@
 /** Finds the numbers in a device's JSON, whatever its sensors are. */
-import { isRecord } from "../payload.ts";
+import { isObject } from "../../../util/checks/is-object.ts";
 
 const depthMax = 4;
 
@@ -17,7 +17,7 @@ export function numbersIn(
   if (Array.isArray(value)) {
     return value.flatMap((each, index) => numbersIn(each, [...path, String(index + 1)]));
   }
-  if (!isRecord(value)) return [];
+  if (!isObject(value)) return [];
   return Object.entries(value).flatMap(([name, each]) => numbersIn(each, [...path, name]));
 }
 

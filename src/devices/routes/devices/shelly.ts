@@ -2,9 +2,9 @@
 
 import { Namespace } from "../../../core/namespace.ts";
 import type { Neuron } from "../../../core/neuron.ts";
+import { isObject } from "../../../util/checks/is-object.ts";
 import { checkOptions } from "../../../util/checks/options.ts";
 import { checkRange } from "../../../util/checks/ranges.ts";
-import { isRecord } from "../payload.ts";
 import type { Route } from "../route.ts";
 import { routeIn } from "../route-in.ts";
 import { routeOut } from "../route-out.ts";
@@ -173,7 +173,7 @@ function laterRoutes({ prefix = "", keysMax }: ShellyOptions): Route[] {
       (sleeps: boolean) =>
       (payload: unknown, { device, name }: { device: string; name: string }): SensorReading[] => {
         // `src` still names the model if the owner has renamed the device.
-        const model = isRecord(payload) && typeof payload["src"] === "string" ? payload["src"] : "";
+        const model = isObject(payload) && typeof payload["src"] === "string" ? payload["src"] : "";
         if (sleeper.test(model || device) !== sleeps) return [];
         return laterReadingsOf(device, componentsOf(payload, name));
       };
@@ -207,16 +207,16 @@ function laterRoutes({ prefix = "", keysMax }: ShellyOptions): Route[] {
 }
 
 function notifiedComponents(payload: unknown): Components {
-  if (!isRecord(payload)) return [];
+  if (!isObject(payload)) return [];
   const { method, params } = payload;
   const isStatus = method === "NotifyStatus" || method === "NotifyFullStatus";
-  return isStatus && isRecord(params) ? Object.entries(params) : [];
+  return isStatus && isObject(params) ? Object.entries(params) : [];
 }
 
 /** Components without a number, such as `sys` and `wifi`, describe the device itself. */
 function laterReadingsOf(device: string, components: Components): SensorReading[] {
   return components.flatMap(([sensor, status]) => {
-    if (!/^[a-z][a-z\d]*:\d+$/.test(sensor) || !isRecord(status)) return [];
+    if (!/^[a-z][a-z\d]*:\d+$/.test(sensor) || !isObject(status)) return [];
     const isSwitch = sensor.startsWith("switch:");
     const isReading = (name: string): boolean =>
       !bookkeeping.test(name) || (name === "output" && !isSwitch);
@@ -232,7 +232,7 @@ function laterReadingsOf(device: string, components: Components): SensorReading[
 function laterRelaysOf(device: string, components: Components): RelayState[] {
   return components.flatMap(([name, status]) => {
     const channel = /^switch:(\d{1,3})$/.exec(name)?.[1];
-    const isOn = isRecord(status) ? status["output"] : undefined;
+    const isOn = isObject(status) ? status["output"] : undefined;
     if (channel === undefined || typeof isOn !== "boolean") return [];
     return [{ device, channel: Number(channel), isOn }];
   });

@@ -3,8 +3,8 @@
 import { Namespace } from "../../../core/namespace.ts";
 import type { Neuron } from "../../../core/neuron.ts";
 import { wrongArgument } from "../../../util/checks/arguments.ts";
+import { isObject } from "../../../util/checks/is-object.ts";
 import { checkOptions } from "../../../util/checks/options.ts";
-import { isRecord } from "../payload.ts";
 import type { Route } from "../route.ts";
 import { routeIn } from "../route-in.ts";
 import { routeOut } from "../route-out.ts";
@@ -84,7 +84,7 @@ export function tasmotaRoutes(options: TasmotaOptions = {}): Route[] {
       routeIn(topic(prefix, "{kind}"), TasmotaReading, {
         readAll: (payload, { device, kind }) => {
           if (kind === "SENSOR") return readingsOf(device, payload);
-          return isRecord(payload) ? readingsOf(device, payload["StatusSNS"]) : undefined;
+          return isObject(payload) ? readingsOf(device, payload["StatusSNS"]) : undefined;
         },
         presence,
         staleAfterMs,
@@ -92,8 +92,8 @@ export function tasmotaRoutes(options: TasmotaOptions = {}): Route[] {
       }),
       routeIn(topic(prefix, "{kind}"), TasmotaRelay, {
         readAll: (payload, { device, kind }) => {
-          if (!isRecord(payload)) return relaysOf(device, { [kind]: payload });
-          return relaysOf(device, isRecord(payload["StatusSTS"]) ? payload["StatusSTS"] : payload);
+          if (!isObject(payload)) return relaysOf(device, { [kind]: payload });
+          return relaysOf(device, isObject(payload["StatusSTS"]) ? payload["StatusSTS"] : payload);
         },
         presence,
         keysMax,
@@ -123,10 +123,10 @@ function relaysOf(device: string, fields: Readonly<Record<string, unknown>>): Re
 }
 
 function readingsOf(device: string, payload: unknown): SensorReading[] {
-  if (!isRecord(payload)) return [];
+  if (!isObject(payload)) return [];
   const { TempUnit: degrees, PressureUnit: pressure, ZbReceived: zigbee, ...own } = payload;
   // A Zigbee bridge has one more level, and does not convert units.
-  const bridged = Object.entries(isRecord(zigbee) ? zigbee : {});
+  const bridged = Object.entries(isObject(zigbee) ? zigbee : {});
   const temperature = degrees === "C" || degrees === "F" ? `°${degrees}` : undefined;
   return [
     ...Object.entries(own).flatMap(([sensor, fields]) =>

@@ -8,6 +8,7 @@
 
 import { lookUp } from "../../../codec/json-schema/subschema.ts";
 import { codecNameOf } from "../../../core/topic.ts";
+import { isObject } from "../../../util/checks/is-object.ts";
 import type { TypeEvent } from "../../monitor/events.ts";
 import { bytesOfBase64 } from "../../schemas/base64.ts";
 import { bytesOfJson } from "./bytes.ts";
@@ -123,10 +124,6 @@ function merge(given: readonly (Simple | undefined)[]): Simple | undefined {
 function objectOf(fields: readonly (readonly [string, Simple | undefined])[]): Simple {
   const known = fields.filter((field): field is [string, Simple] => field[1] !== undefined);
   return { type: "object", properties: Object.fromEntries(known) };
-}
-
-function isObject(value: unknown): value is Json {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function listOf(value: unknown): unknown[] {

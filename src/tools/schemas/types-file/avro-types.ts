@@ -1,4 +1,5 @@
 /** Declares TypeScript types for an Avro schema, matching the values of `avroCodec`. */
+import { isObject } from "../../../util/checks/is-object.ts";
 import {
   anyOf,
   arrayOf,
@@ -86,7 +87,7 @@ class AvroTypes {
   #convert(given: unknown, namespace: string, isRoot = false): Converted {
     if (typeof given === "string") return this.#named(given, namespace);
     if (Array.isArray(given)) return this.#union(given, namespace);
-    if (!isPart(given)) throw new InvalidSchema();
+    if (!isObject(given)) throw new InvalidSchema();
     const { type } = given;
     switch (type) {
       case "record":
@@ -159,7 +160,7 @@ class AvroTypes {
     const { fields, doc } = given;
     if (
       !Array.isArray(fields) ||
-      !areNames(fields.map((field: unknown) => isPart(field) && field["name"]))
+      !areNames(fields.map((field: unknown) => isObject(field) && field["name"]))
     )
       throw new InvalidSchema();
     const own = isRoot ? this.#root : this.#declarations.name(this.#wantedFor(name));
@@ -247,8 +248,4 @@ function logicalOf({ logicalType, precision, scale }: Part): Part {
 
 function textOf(value: unknown): string | undefined {
   return typeof value === "string" ? value : undefined;
-}
-
-function isPart(value: unknown): value is Part {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -3,10 +3,11 @@
  * value which the announcing program accepts. A schema that does not compile would make the
  * generated file fail on import.
  */
+
 import { hints } from "../../../codec/json-schema/hints.ts";
+import { isObject } from "../../../util/checks/is-object.ts";
 import { checkedKeywordsOf, isLenient } from "./checkable-keywords.ts";
 import { depthMax, jsonOf } from "./depth-limit.ts";
-import { isObject } from "./json-reference.ts";
 import { type JsonRules, type Part, type Rules, rulesOf } from "./json-rules.ts";
 
 /** A schema of draft 2020-12. */

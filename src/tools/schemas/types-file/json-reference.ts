@@ -50,7 +50,3 @@ function split(reference: string, base: Scope): readonly [scope?: Scope, fragmen
   if (path === "") return [base, rest.join("#")];
   return URL.canParse(path, base) ? [new URL(path, base).href, rest.join("#")] : [];
 }
-
-export function isObject(value: unknown): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}

@@ -3,10 +3,12 @@
  * without invalid keywords. Both the types and the validation of the generated file derive from the
  * result.
  */
+
 import { type Hint, hints } from "../../../codec/json-schema/hints.ts";
+import { isObject } from "../../../util/checks/is-object.ts";
 import { jsonOf } from "./depth-limit.ts";
 import { cutLoops } from "./json-ref-cycles.ts";
-import { isObject, type JsonObject, References, type Scope } from "./json-reference.ts";
+import { type JsonObject, References, type Scope } from "./json-reference.ts";
 
 export type Part = Rules | boolean;
 
