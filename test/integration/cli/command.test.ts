@@ -7,6 +7,7 @@ import { PairGanglion } from "plexo/pair";
 import { rolldown } from "rolldown";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { BuiltCommand, RunningCommand } from "../../support/cli/command.ts";
+import { withoutWaitingHints } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
 import { SocketFolder } from "../../support/socket-folder.ts";
@@ -38,10 +39,10 @@ async function makePeer(): Promise<{ peer: PairGanglion; url: string }> {
 
 const topic = "dev.plexo.test.N.json";
 
-/** What commands said, except that echo had no message yet: that depends on how busy the machine is. */
+/** What commands said, except that they were waiting. */
 function saidBy(...commands: RunningCommand[]): string[] {
-  const lines = commands.flatMap(({ stderr }) => stderr.lines);
-  return lines.filter((line) => !line.startsWith("plexo: no message yet; "));
+  const said = withoutWaitingHints(commands.map(({ stderr }) => String(stderr)).join(""));
+  return said.split("\n").slice(0, -1);
 }
 
 describe("the command plexo, as processes,", () => {
@@ -106,7 +107,7 @@ describe("the command plexo, as processes,", () => {
 
   test("connects over pub/sub, whichever end starts first", { tags: "long" }, async () => {
     const publisher = `127.0.0.1:${await freePort()}`;
-    const sendArgs = ["send", topic, "--via", `pubsub://${publisher}`];
+    const sendArgs = ["send", topic, "--via", `pubsub://${publisher}`, "--wait", "1m"];
     const echoArgs = ["echo", topic, "--via", `pubsub://127.0.0.1:0?peers=${publisher}`, "-n1"];
     const valueOf = (line = ""): unknown => (JSON.parse(line) as { value: unknown }).value;
 
@@ -123,7 +124,7 @@ describe("the command plexo, as processes,", () => {
     const lateEcho = command.start(echoArgs);
     expect([await earlySend.exitCode, await lateEcho.exitCode]).toEqual([0, 0]);
     expect(lateEcho.stdout.lines.map(valueOf)).toEqual([{ n: 2 }]);
-    expect(String(send.stderr) + String(earlySend.stderr)).toBe("");
+    expect(saidBy(send, earlySend)).toEqual([]);
   });
 
   test("connects at a path, also after a process was killed that listened there", async () => {
@@ -133,7 +134,7 @@ describe("the command plexo, as processes,", () => {
     const echoArgs = ["echo", topic, "--via", `${url}?bind`];
     const sendLine = async (line: string): Promise<void> => {
       // Quiet, because it cannot connect at first.
-      const send = command.start(["send", topic, "--via", url, "--quiet"]);
+      const send = command.start(["send", topic, "--via", url, "--quiet", "--wait", "1m"]);
       send.child.stdin.end(line);
       expect(await send.exitCode).toBe(0);
     };
@@ -203,7 +204,7 @@ describe("the command plexo, as processes,", () => {
     ] as const) {
       const [listening, sending] = [await makePeer(), await makePeer()];
       const echo = command.start(["echo", "dev.>", "--via", listening.url]);
-      const send = command.start(["send", topic, "--via", sending.url]);
+      const send = command.start(["send", topic, "--via", sending.url, "--wait", "1m"]);
       await listening.peer.ready(topic, { receivers: 1, watchers: true });
       await sending.peer.ready(topic, { receivers: 1, watchers: true });
       echo.child.kill(signal);

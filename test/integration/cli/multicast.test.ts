@@ -52,12 +52,7 @@ test("whoever sends to somebody who is there reports no loss", async () => {
   const sent = [await send()];
   // The type has an address by now, so they are ready at different moments.
   sent.push(...(await Promise.all(Array.from({ length: 8 }, send))));
-  // A sender that waits for seconds says so. That is no loss.
-  const waiting = /^plexo: nobody reacts to \S+ so far; .*\n/;
-  for (const { stderr, ...outcome } of sent) {
-    expect(outcome).toEqual({ exitCode: 0, stdout: "" });
-    expect(stderr.replace(waiting, "")).toBe("");
-  }
+  for (const outcome of sent) expect(outcome).toEqual({ exitCode: 0, stdout: "", stderr: "" });
   expect((await echoing).exitCode).toBe(0);
 });
 

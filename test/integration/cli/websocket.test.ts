@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { makeCertificates } from "../../services/nats/certificates.ts";
 import { BuiltCommand, type RunningCommand } from "../../support/cli/command.ts";
-import { linesOf, type Outcome, TestShell } from "../../support/cli/shell.ts";
+import { linesOf, type Outcome, TestShell, withoutWaitingHints } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
 import { quietPlexus } from "../../support/wired.ts";
 import { collect, Double, Level, origin, Reading, serve, until, visit } from "../websocket/site.ts";
@@ -37,7 +37,11 @@ function start(...args: string[]): RunningCommand {
 
 async function run(...args: string[]): Promise<Outcome> {
   const { exitCode, stdout, stderr } = start(...args);
-  return { exitCode: (await exitCode) ?? -1, stdout: String(stdout), stderr: String(stderr) };
+  return {
+    exitCode: (await exitCode) ?? -1,
+    stdout: String(stdout),
+    stderr: withoutWaitingHints(String(stderr)),
+  };
 }
 
 /** A server with a token, and a page that keeps a value and responds to requests. */

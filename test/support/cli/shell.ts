@@ -21,7 +21,10 @@ export function linesOf(stdout: string): Record<string, unknown>[] {
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 }
 
-const waitingLine = /^plexo: no message yet; .*\n/gm;
+/** Removes the hints of a command that has waited for seconds. They depend on how busy the machine is. */
+export function withoutWaitingHints(stderr: string): string {
+  return stderr.replace(/^plexo: (?:no message yet|nobody reacts to \S+ so far); .*\n/gm, "");
+}
 
 export class TestShell implements Shell {
   readonly stdin: PassThrough & { isTTY?: boolean } = new PassThrough();
@@ -39,7 +42,7 @@ export class TestShell implements Shell {
     this.stdout.end();
     this.stderr.end();
     const [stdout, stderr] = await printed;
-    return { exitCode, stdout, stderr: stderr.replace(waitingLine, "") };
+    return { exitCode, stdout, stderr: withoutWaitingHints(stderr) };
   }
 
   /** Resolves when what it has printed from now on matches. */
