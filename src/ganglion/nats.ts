@@ -37,7 +37,7 @@ import { marksByteCount } from "./nats/headers.ts";
 import { NatsLink } from "./nats/link.ts";
 import { type NatsOptions, natsOptionTable } from "./nats/options.ts";
 import { ReplyInbox } from "./nats/reply-inbox.ts";
-import { requestsOf } from "./nats/request-reply.ts";
+import { NatsService } from "./nats/service.ts";
 import { headOf } from "./nats/short-message-writer.ts";
 import { completeStreamOptions } from "./nats/stream/options.ts";
 import { StreamDataPlane } from "./nats/stream-data-plane.ts";
@@ -492,4 +492,37 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#outbox.unref();
     this.#link.hold(false);
   }
+}
+
+interface RequestsParts {
+  readonly link: NatsLink;
+  readonly subjects: Subjects;
+  readonly dataPlane: DataPlane;
+  readonly replies: ReplyInbox;
+  readonly hasStream: boolean;
+}
+
+/**
+ * Implements `Requests`, request/reply with non-plexo clients, with a NATS service and an inbox.
+ */
+function requestsOf({ link, subjects, dataPlane, replies, hasStream }: RequestsParts): Requests {
+  // A stream acknowledges each request, and the client would mistake that ack for the reply.
+  const service = hasStream ? undefined : new NatsService(link, subjects);
+  const hearAll = (topic: string): (() => void) => dataPlane.hearAll?.(topic) ?? ((): void => {});
+  return {
+    repliesToMessages: !hasStream,
+    hearAll,
+    take: (topic, endpoint) => {
+      const unsubscribe = hearAll(topic);
+      const stopServing = service?.addEndpoint(topic, endpoint);
+      return async () => {
+        unsubscribe();
+        await stopServing?.();
+      };
+    },
+    openInbox: () => replies.open(),
+    expect: (topic, number, handler) => replies.expect(topic, number, handler),
+    request: (subject, payload, marks, handler) =>
+      replies.request(subject, payload, marks, handler),
+  };
 }

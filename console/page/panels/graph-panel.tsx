@@ -1,6 +1,6 @@
 /** "Who talks to whom": the senders and receivers of one type, or of all. */
 import type { VNode } from "preact";
-import { useMemo } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Graph, TypeDetail } from "../../api.ts";
 import { formatRate } from "../../format.ts";
 import { useQuery } from "../client.ts";
@@ -9,7 +9,8 @@ import { status } from "../network.ts";
 import { view } from "../view.ts";
 import { type Arrow, type Diagram, diagramOf } from "./graph/diagram.ts";
 import { Drawing } from "./graph/drawing.tsx";
-import { useRows } from "./graph/use-rows.ts";
+import type { Outline, Rows } from "./graph/rows.ts";
+import { rowsInBands } from "./graph/rows.ts";
 
 const scopes = [
   ["type", "This type"],
@@ -83,4 +84,27 @@ function sentencesOf({ boxes, arrows }: Diagram): readonly string[] {
     if (status.value?.isRecording) return `${origin}.`;
     return `${origin} to ${receivers.join(", ") || "nobody"}.`;
   });
+}
+
+/** Lays a diagram out in bands. With `isUntangled`, a worker then finds an order with fewer crossings. */
+function useRows({ boxes, arrows }: Diagram, isUntangled: boolean): Rows {
+  const outline: Outline = {
+    boxes: boxes.map(({ id, column }) => ({ id, column })),
+    arrows: arrows.map(({ from, to }) => ({ from, to })),
+  };
+  // Rates change all the time, and must not move the boxes.
+  const key = JSON.stringify(outline);
+  const bands = useMemo(() => rowsInBands(outline), [key]);
+  const [untangled, setUntangled] = useState<{ key: string; rows: Rows } | undefined>(undefined);
+  useEffect(() => {
+    if (!isUntangled) return undefined;
+    const worker = new Worker("layout-worker.js", { type: "module" });
+    worker.addEventListener("message", ({ data }: MessageEvent<Rows>) => {
+      setUntangled({ key, rows: data });
+      worker.terminate();
+    });
+    worker.postMessage(outline);
+    return () => worker.terminate();
+  }, [key, isUntangled]);
+  return isUntangled && untangled?.key === key ? untangled.rows : bands;
 }

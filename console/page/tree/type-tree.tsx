@@ -1,6 +1,15 @@
 /** All types by namespace, with their live values. */
+
+import type { VirtualizerOptions } from "@tanstack/virtual-core";
+import {
+  defaultRangeExtractor,
+  elementScroll,
+  observeElementOffset,
+  observeElementRect,
+  Virtualizer,
+} from "@tanstack/virtual-core";
 import type { VNode } from "preact";
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { TypeDetail } from "../../api.ts";
 import { Empty } from "../controls.tsx";
 import { Icon } from "../icon.tsx";
@@ -10,7 +19,6 @@ import { select, view } from "../view.ts";
 import { flatten, levels, type Row, rowId } from "./rows.ts";
 import { useSummaries } from "./summaries.ts";
 import { TreeRow } from "./tree-row.tsx";
-import { useVirtualizer } from "./use-virtualizer.ts";
 
 export function TypeTree({ keysOf }: { readonly keysOf: TypeDetail | undefined }): VNode {
   const scroller = useRef<HTMLDivElement>(null);
@@ -184,4 +192,43 @@ function Search(props: { readonly onLeave: () => void; readonly onEnter: () => v
       <kbd>/</kbd>
     </label>
   );
+}
+
+const phone = matchMedia("(max-width: 760px)");
+
+/** Lays out the visible rows, and the active one, which assistive technology must find. */
+function useVirtualizer(
+  scroller: { readonly current: HTMLElement | null },
+  rows: readonly Row[],
+  activeIndex: number,
+): Virtualizer<HTMLElement, HTMLElement> {
+  const [, setRenderCount] = useState(0);
+  const isPhone = phone.matches;
+  const options: VirtualizerOptions<HTMLElement, HTMLElement> = {
+    count: rows.length,
+    overscan: 4,
+    getScrollElement: () => scroller.current,
+    // A new function makes the virtualizer ask for the sizes again.
+    getItemKey: useCallback((index: number) => rows[index]?.id ?? index, [rows, isPhone]),
+    estimateSize: (index) => (isPhone ? 44 : rows[index]?.kind === "group" ? 36 : 28),
+    rangeExtractor: useCallback<typeof defaultRangeExtractor>(
+      (range) => {
+        const indexes = new Set(defaultRangeExtractor(range));
+        if (activeIndex < range.count) indexes.add(activeIndex);
+        return [...indexes].sort((left, right) => left - right);
+      },
+      [activeIndex],
+    ),
+    observeElementRect,
+    observeElementOffset,
+    scrollToFn: elementScroll,
+    onChange: () => setRenderCount((count) => count + 1),
+  };
+  const [virtualizer] = useState(() => new Virtualizer(options));
+  virtualizer.setOptions(options);
+  // oxlint-disable-next-line no-underscore-dangle -- These two are the library's interface for adapters.
+  useLayoutEffect(() => virtualizer._didMount(), []);
+  // oxlint-disable-next-line no-underscore-dangle
+  useLayoutEffect(() => virtualizer._willUpdate());
+  return virtualizer;
 }

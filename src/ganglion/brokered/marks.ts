@@ -3,13 +3,6 @@ import type { ArrivalMetadata } from "../../core/impulse.ts";
 import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
 import { traceContextOf } from "../../core/trace-context.ts";
 import { idFromText, idHeaderName } from "../../protocol/nats-headers.ts";
-import {
-  keyFrom,
-  keyHeaderName,
-  keyText,
-  staleAfterFrom,
-  staleAfterHeaderName,
-} from "./kept-headers.ts";
 import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 
 /** Optional headers, which few messages have. */
@@ -96,4 +89,34 @@ function callFrom(text: string): Uint8Array | undefined {
   const bytes = new Uint8Array(text.length / 2);
   for (let at = 0; at < bytes.length; at++) bytes[at] = digitAt(2 * at) * 16 + digitAt(2 * at + 1);
   return bytes;
+}
+
+// The headers of a kept value: `Plexo-Key: tank%201` and `Plexo-Stale-After-Ms: 5000`.
+
+const keyHeaderName = "Plexo-Key";
+const staleAfterHeaderName = "Plexo-Stale-After-Ms";
+
+/** See `Impulse.key`. */
+const keyLengthMax = 256;
+
+/** Percent-encodes a key. A lone surrogate becomes U+FFFD, as on other transports. */
+function keyText(key: string): string {
+  return encodeURIComponent(key.replace(/\p{Surrogate}/gu, "\uFFFD"));
+}
+
+/** Undefined if there is no text, if it is not percent-encoded UTF-8, or if the key is too long. */
+function keyFrom(text: string | undefined): string | undefined {
+  if (text === undefined) return undefined;
+  try {
+    const key = decodeURIComponent(text);
+    return key.length <= keyLengthMax ? key : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined unless the text is a positive integer. */
+function staleAfterFrom(text: string): number | undefined {
+  const staleAfterMs = /^[1-9]\d*$/.test(text) ? Number(text) : Number.NaN;
+  return Number.isSafeInteger(staleAfterMs) ? staleAfterMs : undefined;
 }

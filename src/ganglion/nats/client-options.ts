@@ -1,17 +1,18 @@
 /** Converts the options of a NATS ganglion into those of the NATS client library. */
-import type { ConnectionOptions } from "@nats-io/transport-node";
+import type { ConnectionOptions, TlsOptions } from "@nats-io/transport-node";
 import { checkTopic } from "../../core/topic.ts";
 import { completeBackOff } from "../../io/back-off.ts";
 import { timerMsMax } from "../../io/clock.ts";
+import { readCertificateFile } from "../../io/credentials-file.ts";
+import { identityOptions } from "../../io/tls-server-identity.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
 import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
 import { authenticatorOf, checkCredentials } from "./credentials.ts";
 import type { NatsLinkOptions } from "./link.ts";
 import type { NatsLibrary } from "./load-library.ts";
-import type { NatsOptions } from "./options.ts";
+import type { NatsOptions, NatsTlsOptions } from "./options.ts";
 import { inboxPrefixDefault } from "./subjects.ts";
-import { tlsOptionsOf } from "./tls.ts";
 
 const portDefault = 4222;
 const sendHighWaterBytesDefault = 4 * 1024 * 1024;
@@ -74,4 +75,38 @@ function checkServer(given: string): string {
   throw new UsageError(`server ${JSON.stringify(given)} is not HOST:PORT, as nats.example:4222`, {
     details: { server: given },
   });
+}
+
+// Converts a ganglion's TLS options into those that the NATS client library passes to Node.
+
+/**
+ * Getters read the files for each connection. Given file names, the library (until version 3.5)
+ * reads them without listening for socket errors, so a connection reset during the read would crash
+ * the process.
+ */
+function tlsOptionsOf({
+  caFile,
+  certFile,
+  keyFile,
+  handshakeFirst = false,
+}: NatsTlsOptions): TlsOptions {
+  const options = {
+    handshakeFirst,
+    ...identityOptions,
+    get ca() {
+      return contentOf(caFile);
+    },
+    get cert() {
+      return contentOf(certFile);
+    },
+    get key() {
+      return contentOf(keyFile);
+    },
+  };
+  // "as": the library treats undefined as absent, and has no types for options that it passes on.
+  return options as TlsOptions;
+}
+
+function contentOf(path: string | undefined): string | undefined {
+  return path === undefined ? undefined : readCertificateFile(path);
 }

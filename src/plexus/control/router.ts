@@ -20,6 +20,7 @@ import type {
   KeptValue,
   PlexusId,
   ReceivedValue,
+  Snapshot,
 } from "../../protocol/kept/control-messages.ts";
 import type {
   KeptOutput,
@@ -40,7 +41,6 @@ import type { ClosingRouter } from "./close-notice.ts";
 import { NeighbourChannels } from "./neighbour-channels.ts";
 import { isReserved, reservedTopicOf } from "./reserved-topics.ts";
 import { onlyPermitted } from "./snapshot-filter.ts";
-import { splitSnapshot } from "./split-snapshot.ts";
 
 /** The events that a feature can register for. Each handler gets the events of all topics. */
 export interface ControlHandler {
@@ -464,5 +464,30 @@ function sendControl({ channel, peer }: ChannelRoute, given: KeptMessage): Wait 
 async function sendInOrder(route: ChannelRoute, messages: Iterator<KeptMessage>): Promise<void> {
   for (let next = messages.next(); next.done !== true; next = messages.next()) {
     await sendControl(route, next.value);
+  }
+}
+
+// Splits a snapshot that exceeds the message size limit of a transport.
+
+/**
+ * Yields the encoded parts. A value that is too large by itself is followed by the same part
+ * without it; otherwise the subscriber would request it forever. The transport reports the
+ * oversized part.
+ */
+function* splitSnapshot(snapshot: Snapshot, bytesMax: number): Generator<Uint8Array> {
+  const bytes = encodeKeptMessage(snapshot);
+  const { values } = snapshot;
+  const middle = values.length >> 1;
+  const upTo = values[middle - 1]?.sequence;
+  if (bytes.length <= bytesMax || values.length === 0) {
+    yield bytes;
+  } else if (upTo === undefined) {
+    yield bytes;
+    yield encodeKeptMessage({ ...snapshot, values: [] });
+  } else {
+    const first = { values: values.slice(0, middle), upTo, isLast: false };
+    yield* splitSnapshot({ ...snapshot, ...first }, bytesMax);
+    const rest = { values: values.slice(middle), after: upTo };
+    yield* splitSnapshot({ ...snapshot, ...rest }, bytesMax);
   }
 }

@@ -3,7 +3,6 @@ import { useMemo, useState } from "preact/hooks";
 import type { TypeDetail } from "../../../api.ts";
 import { indented, syntaxErrorOf } from "../json-text.ts";
 import { type Shape, shapeOf } from "../schema/shape.ts";
-import { check } from "./check.ts";
 import { type Draft, draftOf, jsonOf, type Problems } from "./draft.ts";
 import type { Outgoing } from "./recent.tsx";
 
@@ -84,4 +83,51 @@ export function useMessage(detail: TypeDetail, earlier: Outgoing | undefined): M
       setRefusal(`The form cannot hold ${what}.`);
     },
   };
+}
+
+// Checks values in a worker, with a timeout. What it cannot check is left to the server.
+
+const startMsMax = 15_000;
+const checkMsMax = 2_000;
+const none: Problems = new Map();
+
+let worker: Worker | undefined;
+/** The last schema whose check has failed to finish. */
+let slowSchema: string | undefined;
+let previous: Promise<unknown> = Promise.resolve();
+
+/** Never rejects. The checks finish in the order of their calls. */
+function check(json: string, schema: string | undefined): Promise<Problems> {
+  const result = previous.then(() => checkNow(json, schema)).catch(() => none);
+  previous = result;
+  return result;
+}
+
+function checkNow(json: string, schema: string | undefined): Problems | Promise<Problems> {
+  const syntaxError = syntaxErrorOf(json);
+  if (syntaxError !== undefined) return new Map([["", `This is not JSON: ${syntaxError}`]]);
+  if (schema === undefined || schema === slowSchema) return none;
+  const running = (worker ??= new Worker("validate-worker.js", { type: "module" }));
+  return new Promise((resolve) => {
+    const listening = new AbortController();
+    const finish = (problems: Problems): void => {
+      clearTimeout(timer);
+      listening.abort();
+      resolve(problems);
+    };
+    const giveUp = (): void => {
+      running.terminate();
+      [worker, slowSchema] = [undefined, schema];
+      finish(none);
+    };
+    let timer = setTimeout(giveUp, startMsMax);
+    const onMessage = ({ data }: MessageEvent<Problems | "started">): void => {
+      if (data !== "started") return finish(data);
+      clearTimeout(timer);
+      timer = setTimeout(giveUp, checkMsMax);
+    };
+    running.addEventListener("message", onMessage, { signal: listening.signal });
+    running.addEventListener("error", giveUp, { signal: listening.signal });
+    running.postMessage([json, schema]);
+  });
 }

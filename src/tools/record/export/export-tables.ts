@@ -1,13 +1,14 @@
 /** Exports a recording as spreadsheets: scans it, decodes it into a spool, and writes the files. */
 
 import { TopicSet } from "../../../core/topic.ts";
+import { nextImmediate } from "../../../io/immediate.ts";
 import { checkDestinations, type StagedFile, Staging } from "../../../io/staging.ts";
 import { hasFunctions, wrongArgument } from "../../../util/checks/arguments.ts";
 import { UsageError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { Catalog } from "./catalog.ts";
-import { writeCsv } from "./csv.ts";
 import { csvPathsOf } from "./names.ts";
+import type { ExportProgress } from "./options.ts";
 import {
   type ExportOptions,
   type ExportResult,
@@ -15,8 +16,7 @@ import {
   type Settings,
   settingsOf,
 } from "./options.ts";
-import { Progress } from "./progress.ts";
-import type { Sheet } from "./row.ts";
+import type { Cell, Sheet } from "./row.ts";
 import { Spool } from "./spool.ts";
 import { countOf } from "./table.ts";
 import { Tabulator } from "./tabulator.ts";
@@ -163,4 +163,75 @@ function pathsOf(topics: readonly string[], settings: Settings): readonly string
 
 function sumOf(counts: readonly number[]): number {
   return counts.reduce((sum, count) => sum + count, 0);
+}
+
+/** Quotes do not stop a spreadsheet from evaluating text. The full-width forms count in Japan. */
+const formulaStart = /^(?!-\d+$)\s*[-=+@＝＋－＠]/;
+/** Read with the wrong separator, a cell also starts within a text. A negative number is harmless. */
+const innerFormulaStart = /[,;|\t\r\n](?="*(?:[=+@]|-(?![\d.]+(?:e[-+]\d+)?(?:[,;|\]}\r\n]|$))))/g;
+
+/** Writes a table as CSV: RFC 4180, in UTF-8 with the byte order mark that Excel needs. */
+async function writeCsv(sheet: Sheet, file: StagedFile, settings: Settings): Promise<void> {
+  const { separator, decimalComma } = settings;
+  const utf8 = new TextEncoder();
+  const decimal = (text: string): string => (decimalComma ? text.replace(".", ",") : text);
+  const textOf = (cell: Cell, column: number): string => {
+    if (typeof cell === "string") return quoted(cell);
+    if (typeof cell === "number") return decimal(column === 0 ? timeOf(cell) : String(cell));
+    return cell === null ? "" : cell ? "TRUE" : "FALSE";
+  };
+  let text = `\ufeff${sheet.headings.map(quoted).join(separator)}\r\n`;
+  for await (const rows of sheet.batches()) {
+    for (const row of rows) text += `${row.map(textOf).join(separator)}\r\n`;
+    if (text.length < 2 ** 18) continue;
+    await file.append(utf8.encode(text));
+    text = "";
+  }
+  await file.append(utf8.encode(text));
+}
+
+function timeOf(clockMs: number): string {
+  return new Date(clockMs).toISOString().slice(0, -1).replace("T", " ");
+}
+
+function quoted(text: string): string {
+  // Some readers skip a NUL, and would then find a formula behind it.
+  const inert = text.replaceAll("\0", "\ufffd").replace(innerFormulaStart, "$&'");
+  return `"${formulaStart.test(inert) ? "'" : ""}${inert.replaceAll('"', '""')}"`;
+}
+
+const stepsPerReport = 2_000;
+
+/** Reports the progress of one phase, and keeps the export interruptible. */
+class Progress {
+  count = 0;
+  readonly #options: ExportOptions;
+  readonly #phase: ExportProgress["phase"];
+  readonly #totalCount: number | undefined;
+  #stepCount = 0;
+
+  constructor(options: ExportOptions, phase: ExportProgress["phase"], totalCount?: number) {
+    this.#options = options;
+    this.#phase = phase;
+    this.#totalCount = totalCount;
+  }
+
+  /** Returns true if `report` is due. */
+  advance(count: number): boolean {
+    this.count += count;
+    this.#stepCount += 1;
+    return this.#stepCount % stepsPerReport === 0;
+  }
+
+  /** Rejects if the export was cancelled. */
+  async report(): Promise<void> {
+    const { count } = this;
+    // A live source may have grown since the scan.
+    const totalCount =
+      this.#totalCount === undefined ? undefined : Math.max(this.#totalCount, count);
+    this.#options.onProgress?.({ phase: this.#phase, count, totalCount });
+    // A synchronous source would otherwise block the event loop, and with it the signal.
+    await nextImmediate();
+    this.#options.signal?.throwIfAborted();
+  }
 }

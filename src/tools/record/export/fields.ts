@@ -1,8 +1,9 @@
 /** Flattens the values of one type into cells, and adds a column for each new field and unit. */
+
+import { readFields } from "../../../codec/json-schema/fields.ts";
 import type { SchemaText } from "../../../plexus/network/description.ts";
 import { jsonOfValue } from "../../schemas/value-to-json.ts";
 import type { Cell } from "./row.ts";
-import { declaredUnitOf, siblingUnitOf } from "./units.ts";
 
 export const columnsMax = 250;
 const nodesMax = 4 * columnsMax;
@@ -108,4 +109,30 @@ function cellOf(value: unknown): Cell {
   if (!Number.isFinite(value)) return String(value);
   const size = Math.abs(value);
   return size >= 1e15 && size <= 2 ** 64 && Number.isInteger(value) ? `${BigInt(value)}` : value;
+}
+
+// Finds the unit of a field: in the sender's JSON Schema, or in a sibling field named `unit`.
+
+type Members = Readonly<Record<string, unknown>>;
+
+const unitLengthMax = 32;
+
+/** Returns the `unit` keyword at a path. The schema may be malformed. */
+function declaredUnitOf(schema: SchemaText, path: readonly string[]): string | undefined {
+  const unit = schema.text.includes('"unit"') ? readFields(schema)?.at(path).unit : undefined;
+  return isUnit(unit) ? unit : undefined;
+}
+
+/** A member `unit` belongs to `value` and its limits, or else to the object's only number. */
+function siblingUnitOf(members: Members, name: string): string | undefined {
+  const { unit } = members;
+  if (!isUnit(unit)) return undefined;
+  const isMeant = Object.hasOwn(members, "value")
+    ? /^(?:value|min|max|step)$/.test(name)
+    : Object.keys(members).every((each) => (typeof members[each] === "number") === (each === name));
+  return isMeant ? unit : undefined;
+}
+
+function isUnit(value: unknown): value is string {
+  return typeof value === "string" && value !== "" && value.length <= unitLengthMax;
 }

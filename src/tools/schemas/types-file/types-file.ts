@@ -7,9 +7,8 @@ import type { KeptDescription } from "../../../plexus/network/description.ts";
 import { originalsAmong } from "./checkable-schema.ts";
 import { type CodecPlan, planOf } from "./codec-plan.ts";
 import { Declarations } from "./declarations.ts";
-import { columnsMax, commentOf, quoted } from "./escape.ts";
-import { camelJoin, capitalize, Names } from "./identifiers.ts";
-import { type KeepOption, keepOptionOf } from "./keep-option.ts";
+import { columnsMax, commentOf, keyOf, quoted } from "./escape.ts";
+import { camelJoin, capitalize, isPlainVariable, Names } from "./identifiers.ts";
 import { namesOf, type TopicParts } from "./topic-names.ts";
 
 /** A type on the network, as its programs describe it. */
@@ -253,4 +252,49 @@ function call(start: string, args: readonly string[], indent: string): string {
   const line = `${start}(${args.join(", ")});`;
   if (line.length <= columnsMax) return line;
   return `${start}(\n${args.map((each) => `${indent}  ${each},\n`).join("")}${indent});`;
+}
+
+interface KeepOption {
+  /** The options argument of the neuron; undefined if its `keep` cannot be written. */
+  readonly options: string | undefined;
+  /** What the user has to add, as paragraphs of a comment. */
+  readonly notes: readonly string[];
+}
+
+/** The type of a neuron's values. */
+interface ValueType {
+  readonly name: string;
+  readonly declarations: Declarations;
+}
+
+const durableNote =
+  "Its senders store the values. To do the same, add `durable: true`, and give your plexus a `store` or a NATS stream.";
+
+/** Writes the options of a neuron whose values are kept. */
+function keepOptionOf(kept: KeptDescription | undefined, type: ValueType): KeepOption {
+  if (kept === undefined) return { options: undefined, notes: [] };
+  const { hasKeys, keyField, isDurable, staleAfterMs } = kept;
+  const keep = hasKeys ? keyFunctionOf(keyField, type) : "true";
+  const expiry = staleAfterMs === undefined ? "" : `, staleAfterMs: ${staleAfterMs}`;
+  // With `durable`, a plexus without a store could not send the type.
+  const notes = isDurable ? [durableNote] : [];
+  if (keep !== undefined) return { options: `{ keep: ${keep}${expiry} }`, notes };
+  const keyNote =
+    "Its programs keep one value per key, but plexo cannot tell how they compute the key. " +
+    `To use \`state\`, add the options \`{ keep: (value) => …${expiry} }\`.`;
+  return { options: undefined, notes: [keyNote, ...notes] };
+}
+
+function keyFunctionOf(
+  field: string | undefined,
+  { name, declarations }: ValueType,
+): string | undefined {
+  if (field === undefined) return undefined;
+  const member = keyOf(field) === field ? `.${field}` : `[${quoted(field)}]`;
+  if (declarations.isUnknown(name)) {
+    return `(value) => (value as { ${keyOf(field)}: string })${member}`;
+  }
+  // The sender's codec may add or convert the field, so that the schema has no such string.
+  if (!declarations.hasStringMember(name, field)) return undefined;
+  return isPlainVariable(field) ? `({ ${field} }) => ${field}` : `(value) => value${member}`;
 }

@@ -1,12 +1,15 @@
 /** `plexo bridge`: forwards messages between transports until it is interrupted. */
+
+import type { Counts } from "plexo";
 import { type Ganglion, type OpenOptions, Plexus, UsageError } from "plexo";
+import { onOneLine } from "../../../../util/text/one-line.ts";
 import { describeTransports } from "../../connect/listen.ts";
 import { joinAll, withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
+import { countText } from "../../output/quantity.ts";
 import { Screen } from "../../output/screen.ts";
 import { exitCodes, Interruption, interrupted, report, type Shell } from "../../shell.ts";
 import { loadRoutes } from "./routes-module.ts";
-import { BridgeStatus } from "./status.ts";
 
 export interface BridgeOptions {
   /** The topics and patterns to forward. */
@@ -93,4 +96,51 @@ function checkUrls(urls: readonly string[]): void {
   if (repeated !== undefined) {
     throw new UsageError(`${withLoginHidden(repeated)} is given twice; name each network once`);
   }
+}
+
+/** What each transport of a bridge receives, sends and drops. */
+class BridgeStatus {
+  readonly #ganglia: readonly Ganglion[];
+  readonly #names: readonly string[];
+  #before: readonly Counts[];
+  #beforeMs = performance.now();
+
+  constructor(ganglia: readonly Ganglion[], names: readonly string[]) {
+    this.#ganglia = ganglia;
+    const width = Math.max(...names.map(({ length }) => length));
+    this.#names = names.map((name) => onOneLine(name).padEnd(width));
+    this.#before = this.#counts();
+  }
+
+  #counts(): readonly Counts[] {
+    return this.#ganglia.map((ganglion) => ganglion.stats());
+  }
+
+  /** A line for each transport, with the rates since the last call. */
+  lines(): string[] {
+    const [counts, nowMs] = [this.#counts(), performance.now()];
+    const lines = counts.map((now, index) => {
+      const rate = (what: "received" | "sent"): string => {
+        const count = now[what] - (this.#before[index]?.[what] ?? 0);
+        return countText((1_000 * count) / (nowMs - this.#beforeMs)).padStart(7);
+      };
+      const rates = `in ${rate("received")}/s  out ${rate("sent")}/s`;
+      return `${this.#names[index]}  ${rates}  queued ${now.queueDepth}  ${droppedText(now)}`;
+    });
+    [this.#before, this.#beforeMs] = [counts, nowMs];
+    return lines;
+  }
+
+  /** A line for each transport, with the counts since the start. */
+  totals(): string[] {
+    return this.#counts().map((counts, index) => {
+      const name = this.#names[index]?.trimEnd();
+      return `${name}: received ${counts.received}, sent ${counts.sent}, ${droppedText(counts)}`;
+    });
+  }
+}
+
+function droppedText({ dropped }: Counts): string {
+  const reasons = Object.entries(dropped).map(([reason, count]) => `${count} ${reason}`);
+  return `dropped ${reasons.join(", ") || 0}`;
 }

@@ -1,12 +1,13 @@
 /** `plexo export`: converts a recording to spreadsheets. */
 import { UsageError } from "plexo";
+import type { ExportProgress } from "plexo/record";
 import { type ExportResult, exportTables, openRecording } from "plexo/record";
 import { onOneLine } from "../../../../util/text/one-line.ts";
 import type { Period } from "../../duration.ts";
 import { allWritten } from "../../output/line-output.ts";
+import { Screen } from "../../output/screen.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { resolveTimeSpan, type TimePoint } from "../../time-span.ts";
-import { ProgressBar } from "./progress-bar.ts";
 
 /** The options in the form that commander returns. */
 export interface ExportFlags {
@@ -66,4 +67,38 @@ export async function runExport(
   }
   await allWritten(shell.stdout);
   return exitCodes.done;
+}
+
+const labels = { scan: "1/3 scanning", decode: "2/3 decoding", write: "3/3 writing " } as const;
+const redrawMs = 100;
+
+/** Shows the progress of an export on one line of a terminal. */
+class ProgressBar {
+  readonly #screen: Screen;
+  readonly #recordedCount: number;
+  #phase: ExportProgress["phase"] | undefined;
+  #drawnMs = 0;
+
+  /** @param recordedCount The messages of the whole recording, which bound those of the scan. */
+  constructor(shell: Shell, recordedCount: number) {
+    this.#screen = new Screen(shell);
+    this.#recordedCount = recordedCount;
+  }
+
+  show({ phase, count, totalCount = this.#recordedCount }: ExportProgress): void {
+    if (phase === this.#phase && performance.now() - this.#drawnMs < redrawMs) return;
+    this.#phase = phase;
+    this.#drawnMs = performance.now();
+    const share = count >= totalCount ? 1 : count / totalCount;
+    const { columns } = this.#screen;
+    const width = Math.min(Math.max(columns - 45, 5), 40);
+    const bar = "#".repeat(Math.floor(share * width)).padEnd(width, "-");
+    const percent = String(Math.floor(share * 100)).padStart(3);
+    const done = `${count.toLocaleString("en-US")} ${phase === "write" ? "rows" : "messages"}`;
+    this.#screen.replace([`${labels[phase]} [${bar}] ${percent}%  ${done}`.slice(0, columns - 1)]);
+  }
+
+  clear(): void {
+    this.#screen.replace([]);
+  }
 }

@@ -2,6 +2,7 @@
 import { lstat, rm, stat } from "node:fs/promises";
 import { devNull } from "node:os";
 import process from "node:process";
+import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Plexus, TransportError, UsageError } from "plexo";
 import { Monitor } from "plexo/monitor";
@@ -24,7 +25,6 @@ import { reportIncidents } from "../../output/incidents.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { type StopReason, waitForStop } from "../../stop-reason.ts";
 import { Progress } from "./progress.ts";
-import { StatusLine } from "./status-line.ts";
 
 /** The options in the form that commander returns. */
 export interface RecordFlags {
@@ -231,5 +231,42 @@ async function openOutput(flags: RecordFlags): Promise<EventRecorder> {
     throw new UsageError(`${path} exists; choose another name, or overwrite it with --force`, {
       cause,
     });
+  }
+}
+
+const eraseLine = "\r\u001b[K";
+
+/** One line on a terminal that is rewritten in place, below other output. */
+class StatusLine {
+  /** Use this shell for other output: it removes the line first. */
+  readonly shell: Shell;
+  readonly #stream: Shell["stdout"];
+  readonly #isEnabled: boolean;
+  #isShown = false;
+
+  constructor(shell: Shell) {
+    const { stdin, stdout, stderr, env, interruption } = shell;
+    this.#stream = stderr;
+    this.#isEnabled = this.#stream.isTTY === true && env["TERM"] !== "dumb";
+    const erasing = new Writable({
+      write: (chunk: Uint8Array, _encoding, done) => {
+        this.erase();
+        stderr.write(chunk);
+        done();
+      },
+    });
+    this.shell = { stdin, stdout, stderr: erasing, env, interruption };
+  }
+
+  /** @param text ASCII. It is cut to the terminal's width, because a wrapped line cannot be erased. */
+  show(text: string): void {
+    if (!this.#isEnabled) return;
+    this.#stream.write(eraseLine + text.slice(0, (this.#stream.columns || 80) - 1));
+    this.#isShown = true;
+  }
+
+  erase(): void {
+    if (this.#isShown) this.#stream.write(eraseLine);
+    this.#isShown = false;
   }
 }

@@ -1,6 +1,10 @@
 /** `plexo why`: finds out where the messages of a type get lost. */
+
+import type { Schema } from "plexo";
 import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
+import type { ExplainOptions } from "plexo/network";
 import { diagnose, type Finding, Network } from "plexo/network";
+import { loadSchema } from "plexo/schemas";
 import { onOneLine } from "../../../../util/text/one-line.ts";
 import { awaitLateReplies } from "../../connect/late-replies.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
@@ -8,8 +12,8 @@ import { chooseVia } from "../../connect/via.ts";
 import { formatFindings } from "../../output/findings.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { Screen } from "../../output/screen.ts";
+import { keyOfSchema } from "../../payload/schema-key.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
-import { obstaclesAmong } from "./compare-schemas.ts";
 import { examineMachine } from "./machine-checks.ts";
 import { checkPeers } from "./peer-checks.ts";
 
@@ -139,4 +143,25 @@ async function within<T>(timeMs: number, promise: Promise<T>): Promise<T | undef
     (resolve) => (timer = setTimeout(resolve, timeMs, undefined)),
   );
   return await Promise.race([promise, timeout]).finally(() => clearTimeout(timer));
+}
+
+// Compares the schemas that programs announce for one type, for `plexo why`.
+
+/** Loads the schemas of a type's senders and listeners, and returns a function that compares them. */
+async function obstaclesAmong(
+  network: Network,
+  topic: string,
+): Promise<ExplainOptions["obstacles"]> {
+  const { senders = [], listeners = [] } = network.type(topic) ?? {};
+  const schemas = new Map<string, Schema>();
+  for (const { schema: announced } of [...senders, ...listeners]) {
+    if (announced === undefined || schemas.has(keyOfSchema(announced))) continue;
+    // Skip an unreadable schema: its library may be missing, and a peer can announce any text.
+    const schema = await loadSchema(announced).catch(() => undefined);
+    if (schema !== undefined) schemas.set(keyOfSchema(announced), schema);
+  }
+  return (reader, writer) => {
+    const [one, other] = [schemas.get(keyOfSchema(reader)), schemas.get(keyOfSchema(writer))];
+    return one === undefined || other === undefined ? [] : one.obstaclesFrom(other);
+  };
 }
